@@ -180,9 +180,12 @@ export class PooledFile {
     return this.id !== null || this.disk.info(this.path) !== null;
   }
 
-  /** An open descriptor follows the file to its new name. */
+  /**
+   * An open descriptor follows the file to its new name. A file that is not made yet gets that name as well: its old
+   * one may soon be that of another, which it must neither write nor remove.
+   */
   rename(to: string): void {
-    this.disk.rename(this.path, to);
+    if (this.exists()) this.disk.rename(this.path, to);
     this.path = to;
   }
 

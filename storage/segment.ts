@@ -389,7 +389,7 @@ export class Segment {
 
   /** The file of batches first: what is left of a crash in between is told apart by its name. */
   rename(renamed: (path: string) => string): void {
-    for (const file of this.files()) if (file.exists()) file.rename(renamed(file.path));
+    for (const file of this.files()) file.rename(renamed(file.path));
   }
 
   modifiedMs(): number {
