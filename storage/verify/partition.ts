@@ -106,7 +106,7 @@ class PartitionCheck {
     this.readSnapshots();
     const first = this.bases[0] ?? 0;
     const start = first === 0 ? [] : (this.snapshots.find(({ offset }) => offset === first)?.entries ?? null);
-    this.producers = new ProducerRecomputation(given.name, given.compacted ? null : start);
+    this.producers = new ProducerRecomputation(given.name, given.compacted ? null : start, given.compacted);
   }
 
   async run(): Promise<{ readonly end: number | null }> {
@@ -173,7 +173,8 @@ class PartitionCheck {
     } finally {
       disk.close(file);
     }
-    verifyTxnIndex({ ...context, path: `${directory}/${txnIndexName(base)}`, exact: this.producers.exact }, aborted);
+    const known = { exact: this.producers.exact, logStart: this.given.logStart ?? 0 };
+    verifyTxnIndex({ ...context, ...known, path: `${directory}/${txnIndexName(base)}` }, aborted);
   }
 
   /** False where the batch's bytes cannot be trusted. */

@@ -17,9 +17,18 @@ export interface AbortedHere extends AbortedTransaction {
   orStableTo: number;
 }
 
+const lastBatchOf = ({ lastSequence, last }: ProducerEntry): string =>
+  `sequence ${lastSequence}, offset ${last?.lastOffset ?? -1}, ${(last?.offsetDelta ?? 0) + 1} records`;
+
+const stateOf = (entry: ProducerEntry): string =>
+  `epoch ${entry.producerEpoch}, ${lastBatchOf(entry)}, timestamp ${entry.lastTimestamp}, ` +
+  `coordinator epoch ${entry.coordinatorEpoch}, transaction from ${entry.currentTxnFirstOffset}`;
+
 export class ProducerRecomputation {
   /** All that came before is known: the comparison may be strict. */
   readonly exact: boolean;
+  /** Compaction may have removed batches that the producers' state was made of. */
+  private readonly compacted: boolean;
   private readonly partition: string;
   private readonly entries = new Map<number, ProducerEntry>();
   private readonly cursor = new RecordCursor();
@@ -27,9 +36,10 @@ export class ProducerRecomputation {
   /** No other producer has begun a transaction since. */
   private justAborted: AbortedHere[] = [];
 
-  constructor(partition: string, start: readonly ProducerEntry[] | null) {
+  constructor(partition: string, start: readonly ProducerEntry[] | null, compacted: boolean) {
     this.partition = partition;
     this.exact = start !== null;
+    this.compacted = compacted;
     for (const entry of start ?? []) {
       this.entries.set(entry.producerId, entry);
       const { producerId, currentTxnFirstOffset: firstOffset } = entry;
@@ -70,10 +80,9 @@ export class ProducerRecomputation {
       return this.exact ? `it knows producer ${found.producerId}, which has written nothing before it` : null;
     }
     if (!this.exact && known.last === null) return null;
-    const facts = (entry: ProducerEntry) =>
-      `epoch ${entry.producerEpoch}, sequence ${entry.lastSequence}, offset ${entry.last?.lastOffset ?? -1}, ` +
-      `${(entry.last?.offsetDelta ?? 0) + 1} records, timestamp ${entry.lastTimestamp}, ` +
-      `coordinator epoch ${entry.coordinatorEpoch}, transaction from ${entry.currentTxnFirstOffset}`;
+    // After compaction only the producer's last batch can bear witness, if it is still there.
+    if (this.compacted && known.last?.lastOffset !== found.last?.lastOffset) return null;
+    const facts = this.compacted ? lastBatchOf : stateOf;
     const [says, should] = [facts(found), facts(known)];
     return says === should ? null : `it says of producer ${found.producerId}: ${says}; the log says: ${should}`;
   }

@@ -15,10 +15,12 @@ export interface TxnIndexToVerify {
   readonly trusted: boolean;
   /** All that came before the segment is known. */
   readonly exact: boolean;
+  /** Of transactions that ended below it compaction keeps no entry. */
+  readonly logStart: number;
 }
 
 export function verifyTxnIndex(index: TxnIndexToVerify, aborted: readonly AbortedHere[]): void {
-  const { disk, report, path, trusted, exact } = index;
+  const { disk, report, path, trusted, exact, logStart } = index;
   const wrong = (message: string, position: number | null = null) => {
     if (trusted) report.damage(path, message, position);
     else report.note(path, `${message}; the next start builds it again`, position);
@@ -47,8 +49,9 @@ export function verifyTxnIndex(index: TxnIndexToVerify, aborted: readonly Aborte
       disk.close(file);
     }
   }
-  if (!exact) return;
+  // Whatever else is gone: records that are there with their marker count as committed without the entry.
   for (const entry of aborted) {
+    if (!exact && entry.lastOffset < logStart) continue;
     if (!found.has(entry.lastOffset)) wrong(`it lacks the transaction that was aborted at offset ${entry.lastOffset}`);
   }
 }

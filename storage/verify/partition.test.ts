@@ -1,0 +1,38 @@
+/** Of a compacted log less can be checked: its producers' state was made of batches that are gone. */
+import { expect, test } from "bun:test";
+import { CompactedLog } from "../testing/compacted-log.ts";
+import { verifyPartition } from "./partition.ts";
+import { VerifyReport } from "./report.ts";
+
+/** With transactions before and behind the point up to which it is compacted. */
+async function closedAfterCompaction(): Promise<CompactedLog> {
+  const run = new CompactedLog(1, { keys: 200, transactions: true });
+  await run.start();
+  for (let n = 0; n < 300; n++) run.write();
+  await run.sync();
+  expect(await run.compact()).toBe(true);
+  for (let n = 0; n < 50; n++) run.write();
+  await run.finish(run.log.close());
+  return run;
+}
+
+async function damageOf({ made: { disk }, log: { directory, name } }: CompactedLog): Promise<string[]> {
+  const report = new VerifyReport();
+  const unknown = { recoveryPoint: null, highWatermark: null, logStart: null, topicId: null, checkRecord: null };
+  const breathe = async () => {};
+  await verifyPartition({ disk, report, directory, name, clean: true, compacted: true, breathe, ...unknown });
+  return report.findings.filter(({ severity }) => severity === "damage").map(({ message }) => message);
+}
+
+test("producer snapshots may tell of batches that compaction has removed", async () => {
+  expect(await damageOf(await closedAfterCompaction())).toEqual([]);
+});
+
+test("a lost index of aborted transactions is found in a compacted log too", async () => {
+  const run = await closedAfterCompaction();
+  const { disk } = run.made;
+  for (const { name } of disk.list(run.log.directory)) {
+    if (name.endsWith(".txnindex")) disk.unlink(`${run.log.directory}/${name}`);
+  }
+  expect(await damageOf(run)).toContainEqual(expect.stringContaining("it lacks the transaction that was aborted"));
+});
