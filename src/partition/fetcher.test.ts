@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { KafkaError } from "../../protocol/errors.ts";
 import type { FetchRequest, FetchResponse } from "../../protocol/generated/fetch.ts";
 import type { Log } from "../../storage/log.ts";
-import { batchAt, type Fixture, fixture, opened, settle } from "../../storage/testing/log-fixture.ts";
+import { batchAt, type Fixture, fixture, opened, settle, silent } from "../../storage/testing/log-fixture.ts";
 import { refusedPartition } from "./fetch.ts";
 import { Fetcher, type LeaderChannel } from "./fetcher.ts";
 import type { Replica } from "./replica.ts";
@@ -76,5 +76,33 @@ test("remembers who wrote old records just now, not who did while the replica wa
   await answer(1, batchAt(1, from(8)));
   log.producers.removeExpired(made.clock.nowMs());
   expect(log.producers.active()).toMatchObject([{ producerId: 8 }]);
+  await fetcher.close();
+});
+
+/** A follower whose warnings are kept, and whose disk takes what `admit` lets through. */
+async function warning(admit = () => {}) {
+  const warnings: string[] = [];
+  const made = fixture({}, { admit, logger: { ...silent, warn: (line) => void warnings.push(line) } });
+  return { warnings, ...(await following(made, await opened(made))) };
+}
+
+test("records that cannot be taken are asked for less and less often, and the log says why once", async () => {
+  const { asked, answer, fetcher, warnings } = await warning(() => {
+    throw new KafkaError("KAFKA_STORAGE_ERROR", "The disk is full");
+  });
+  for (let n = 0; n < 10; n++) await answer(0, batchAt(0));
+  expect(warnings).toEqual([]);
+  for (let n = 10; n < 100; n++) await answer(0, batchAt(0)); // ten seconds in all
+  expect(asked.length).toBeLessThan(20);
+  expect(warnings).toEqual(["orders-0 cannot be copied from node 2: The disk is full"]);
+  await fetcher.close();
+});
+
+test("a batch that has changed on its way is named in the log at once, and asked for again", async () => {
+  const { asked, answer, fetcher, warnings } = await warning();
+  await answer(0, batchAt(0).fill(0xff, -4));
+  expect(warnings).toEqual([expect.stringMatching(/^orders-0 cannot be copied from node 2: .* checksum/)]);
+  await answer(0, batchAt(0));
+  expect(asked.map(({ offset }) => offset)).toEqual([0, 0, 1]);
   await fetcher.close();
 });

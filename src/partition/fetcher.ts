@@ -58,6 +58,10 @@ export interface FetcherOptions {
 
 /** Errors mostly pass soon (a leader that has not heard of its election yet): the first pause is short. */
 const BACKOFF_MIN_MS = 20;
+/** What has failed so often in a row, which takes some seconds, does not pass by itself: the log says so. */
+const WARN_AFTER_FAILURES = 10;
+/** Of one leader, however many partitions fail. */
+const WARN_EVERY_MS = 60_000;
 /** How long the others wait for logs at work before they ask without them. */
 const GATHER_MS = 20;
 /** With topic ids: every node of a KRaft cluster from 3.3 on speaks them. */
@@ -90,6 +94,7 @@ export class Fetcher {
   /** Of `close`: null before. */
   private ended: Promise<void> | null = null;
   private failures = 0;
+  private warnedMs = Number.NEGATIVE_INFINITY;
   private cancelTimer: Cancel | null = null;
   private stepWanted = false;
   /** The others wait for logs at work, for a while. */
@@ -271,11 +276,11 @@ export class Fetcher {
     const { replica, leaderEpoch } = followed;
     const { log } = replica;
     const { highWatermark, logStartOffset, records } = data;
-    followed.failures = 0;
     if (records !== null && records.length > 0) this.putLast(followed);
     if (isThrottled(followed)) this.options.quota.record(records?.length ?? 0);
     this.options.traffic.replicationBytesIn += records?.length ?? 0;
     const told = (): void => {
+      followed.failures = 0;
       followed.caughtUp = log.logEndOffset >= highWatermark;
       replica.followed(highWatermark, logStartOffset);
     };
@@ -405,6 +410,15 @@ export class Fetcher {
     const pauseMs = backoffMs(followed.failures++, settings.backoffMs);
     followed.delayedUntilMs = clock.ticksMs() + pauseMs;
     logger.debug(`${name}: fetching from node ${leaderId}, again in ${pauseMs} ms: ${message}`);
+    const isDamage = cause instanceof KafkaError && cause.error === "CORRUPT_MESSAGE";
+    if (isDamage || followed.failures >= WARN_AFTER_FAILURES) this.warn(name, message);
+  }
+
+  private warn(partition: string, reason: string): void {
+    const { clock, logger, leaderId } = this.options;
+    if (clock.ticksMs() - this.warnedMs < WARN_EVERY_MS) return;
+    this.warnedMs = clock.ticksMs();
+    logger.warn(`${partition} cannot be copied from node ${leaderId}: ${reason}`);
   }
 }
 

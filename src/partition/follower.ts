@@ -45,7 +45,7 @@ function checkedEnd(log: Log, bytes: Uint8Array, leaderEpoch: number, leaderStar
     const sizeBytes = batch.sizeBytes(bytes, at);
     if (sizeBytes < smallestBytes(bytes, at)) throw corrupt(log, `a batch of ${sizeBytes} bytes`);
     if (sizeBytes > bytes.length - at || leaderEpochOf(bytes, at) > leaderEpoch) break;
-    if (!isIntact(bytes, at)) throw corrupt(log, `the checksum of the batch at ${batch.baseOffset(bytes, at)}`);
+    if (!isIntact(bytes, at)) throw corrupt(log, `a batch with a wrong checksum at ${batch.baseOffset(bytes, at)}`);
     const baseOffset = batch.baseOffset(bytes, at);
     const lastOffset = lastOffsetOf(bytes, at);
     if (baseOffset < nextOffset) {
