@@ -20,8 +20,8 @@ export interface LogParts {
   readonly commit: GroupCommit;
   readonly producers: ProducerState;
   logStartOffset(): number;
-  /** Throws what has made the log unusable. */
-  ensureUsable(): void;
+  /** Throws what has made the log unusable; a DiskError of `use` makes it so. */
+  guard<T>(use: () => T): T;
   failed(error: unknown): void;
 }
 
@@ -61,6 +61,20 @@ export class CompactableLog {
     return found;
   }
 
+  /** Where the gap begins that compaction has left before the batch at `offset`; without a gap, at that offset. */
+  startOfGapBefore(offset: number): number {
+    const { segments } = this.log;
+    const start = this.log.logStartOffset();
+    return this.log.guard(() => {
+      for (let n = segments.floorIndex(offset - 1); n >= 0; n--) {
+        const segment = segments.at(n) as Segment;
+        const end = segment.readNextOffset(offset);
+        if (end > segment.baseOffset) return Math.max(start, end);
+      }
+      return start;
+    });
+  }
+
   lastOfProducers(): Map<number, LastOfProducer> {
     const last = new Map<number, LastOfProducer>();
     for (const { producerId, producerEpoch } of this.log.producers.active()) {
@@ -94,8 +108,7 @@ export class CompactableLog {
    */
   async replace(inputs: readonly Segment[], output: Segment): Promise<void> {
     const { segments, store, commit, producers, options } = this.log;
-    this.log.ensureUsable();
-    const present = new Set(segments.all);
+    const present = this.log.guard(() => new Set(segments.all));
     if (!inputs.every((segment) => present.has(segment))) throw new CompactionStopped("its segments have gone");
     assert(!inputs.includes(segments.active), "the active segment is not compacted");
     try {

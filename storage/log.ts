@@ -97,7 +97,7 @@ export class Log {
       commit: this.commit,
       producers: loaded.producers,
       logStartOffset: () => this.start,
-      ensureUsable: () => this.ensureUsable(),
+      guard: (use) => this.guard(use),
       failed: (error) => this.failed(error),
     });
   }

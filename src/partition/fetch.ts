@@ -7,6 +7,7 @@ import { DiskError } from "../../base/ports.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { WRITE_BYTES_MIN } from "../../protocol/bytes/writer.ts";
 import { KafkaError } from "../../protocol/errors.ts";
+import type { EpochEnd } from "../../storage/leader-epochs.ts";
 import type { AbortedTransaction, LogRead, ViewHolder } from "../../storage/log-read.ts";
 import type { FetchTarget } from "./fetch-sessions.ts";
 import type { FollowerFetch } from "./follower-progress.ts";
@@ -170,7 +171,7 @@ function readTarget(
   const { highWatermark, lastStableOffset, logStartOffset } = log;
   // Who is sent on to another replica hears there whether its log diverges.
   const isCompared = target.lastFetchedEpoch !== -1 && preferred < 0;
-  const divergingEpoch = isCompared ? divergence(replica, target) : noDivergence;
+  const divergingEpoch = isCompared ? divergence(replica, target, ofFollower) : noDivergence;
   const diverged = divergingEpoch !== noDivergence;
   if (diverged) pass.urgent = true;
   if (preferred >= 0) pass.urgent = true;
@@ -303,11 +304,24 @@ function checkFollower(replica: Replica, target: FetchTarget, limits: FetchLimit
 }
 
 /** Where the reader's log and ours part (KIP-595), `noDivergence` where they do not. */
-function divergence(replica: Replica, target: FetchTarget): { epoch: number; endOffset: number } {
+function divergence(replica: Replica, target: FetchTarget, ofFollower: boolean): EpochEnd {
   const { log } = replica;
   const found = log.epochs.endOffsetFor(target.lastFetchedEpoch, log.logEndOffset);
   if (found.epoch === -1 || found.endOffset === -1 || target.fetchOffset < log.logStartOffset) {
     throw new KafkaError("OFFSET_OUT_OF_RANGE", `The end of epoch ${target.lastFetchedEpoch} is not known`);
   }
-  return found.epoch < target.lastFetchedEpoch || found.endOffset < target.fetchOffset ? found : noDivergence;
+  const { epoch } = found;
+  const endOffset = ofFollower ? certainEnd(replica, found.endOffset, target) : found.endOffset;
+  return epoch < target.lastFetchedEpoch || endOffset < target.fetchOffset ? { epoch, endOffset } : noDivergence;
+}
+
+/**
+ * Up to where a follower's records of an epoch that ends at `endOffset` are surely ours. A log that was copied from a
+ * compacted one lets the next epoch begin with its first batch that was left; it may have begun anywhere in the gap
+ * before. What the follower has in that gap was either replaced by later records or never committed: it keeps only
+ * what it knows to be committed. One that does not tell its high watermark keeps all, as with Apache.
+ */
+function certainEnd({ log }: Replica, endOffset: number, { highWatermark, fetchOffset }: FetchTarget): number {
+  if (endOffset === log.logEndOffset || highWatermark >= Math.min(endOffset, fetchOffset)) return endOffset;
+  return Math.min(endOffset, Math.max(highWatermark, log.compaction.startOfGapBefore(endOffset)));
 }

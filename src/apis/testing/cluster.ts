@@ -388,14 +388,20 @@ export class Cluster {
   /** Sends one batch; resolves with the error code and the offset. */
   async produce(
     client: Channel,
-    values: readonly string[],
+    values: readonly (string | { readonly key: string; readonly value: string })[],
     acks = -1,
     index = 0,
   ): Promise<{ errorCode: number; baseOffset: number }> {
     const topicId = this.image.topicsByName.get(TOPIC)?.id ?? "";
     const timestamp = this.nodes[0]?.clock.nowMs() ?? 0;
     const encoder = new TextEncoder();
-    const records = buildBatch(values.map((value) => ({ timestamp, key: null, value: encoder.encode(value) })));
+    const records = buildBatch(
+      values.map((each) =>
+        typeof each === "string"
+          ? { timestamp, key: null, value: encoder.encode(each) }
+          : { timestamp, key: encoder.encode(each.key), value: encoder.encode(each.value) },
+      ),
+    );
     const response = await client.send(Produce, {
       transactionalId: null,
       acks,
