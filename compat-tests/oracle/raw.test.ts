@@ -11,6 +11,7 @@ import { cases } from "./cases/all.ts";
 import { masks, sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
+import { allHaveLearned } from "./raw/learned.ts";
 import { type Answered, runCase } from "./raw/run.ts";
 import { type AnyMessage, Wire } from "./raw/wire.ts";
 import known from "./raw.known.json";
@@ -34,9 +35,10 @@ describe.skipIf(!have)("raw requests", () => {
     test(one.title, async () => {
       const isKnown = reasons.has(one.title);
       const answers: Answered[] = [];
-      // Our node shows what it has acknowledged: only Apache is asked again.
+      // Our node shows what it has acknowledged: only Apache is waited for, and asked again.
+      const expected = isKnown || one.otherwise !== undefined ? undefined : answers;
       const [theirs, ours] = await Promise.all([
-        runCase(apache, one, sorts, [], { expected: isKnown || one.otherwise !== undefined ? undefined : answers }),
+        runCase(apache, one, sorts, [], { expected, learned: () => allHaveLearned(apache, [apache]) }),
         runCase(odradek, one, sorts, [], { answers }),
       ]);
       const found = differencesOf(theirs, ours);

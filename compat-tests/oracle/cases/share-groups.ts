@@ -181,8 +181,11 @@ export const shareGroupCases: readonly Case[] = [
       beat("share-more", "m1", 7),
       described("share-more"),
       { api: "DeleteTopics", request: { topics: [{ name: "share-other" }], timeoutMs: 5_000 }, quiet: true },
-      initialized("share-more", 1),
+      // Asked for offsets before the group has forgotten the topic, Apache looks for it for half a minute. Who shows
+      // a later topic has told its coordinator of the deletion, and a heartbeat is answered behind what that writes.
+      ...createTopic("share-later"),
       beat("share-more", "m3", 7),
+      initialized("share-more", 1),
       described("share-more"),
     ],
   },

@@ -1,20 +1,23 @@
 /** A broker learns of a change a moment after the controller has answered for it. */
 import { ApiVersions, type ApiVersionsResponse } from "../../../protocol/generated/api-versions.ts";
 import { DescribeQuorum, type DescribeQuorumResponse } from "../../../protocol/generated/describe-quorum.ts";
-import type { ClusterNode } from "../../lib/cluster.ts";
+import type { Broker } from "../../lib/brokers.ts";
 import { type AnyMessage, Wire } from "./wire.ts";
 
 const LATE_MS = 30_000;
 
 /** Resolves when each of these brokers has applied all that the controller had decided at the call. */
-export async function allHaveLearned(controller: ClusterNode, brokers: readonly ClusterNode[]): Promise<void> {
-  const decided = (await highWatermark(controller.controller)) - 1;
+export async function allHaveLearned(
+  { controller }: Pick<Broker, "controller">,
+  brokers: readonly Pick<Broker, "bootstrap">[],
+): Promise<void> {
+  const decided = (await highWatermark(controller)) - 1;
   const lateMs = Date.now() + LATE_MS;
   await Promise.all(
-    brokers.map(async ({ id, bootstrap }) => {
+    brokers.map(async ({ bootstrap }) => {
       const wire = await Wire.open(bootstrap);
       while ((await applied(wire)) < decided) {
-        if (Date.now() > lateMs) throw new Error(`broker ${id} has not applied offset ${decided} of the metadata log`);
+        if (Date.now() > lateMs) throw new Error(`${bootstrap} has not applied offset ${decided} of the metadata log`);
         await Bun.sleep(5);
       }
       wire.close();

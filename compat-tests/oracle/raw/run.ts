@@ -51,6 +51,8 @@ export interface Sides {
    * controller has answered for it: what only looks is asked again until both say the same, a hundred times at most.
    */
   readonly expected?: readonly Answered[] | undefined;
+  /** Awaited before what only looks: then the broker knows all that its controller has answered for. */
+  readonly learned?: () => Promise<void>;
   /** What the side has of its own, where an earlier case goes on. */
   readonly own?: Own;
 }
@@ -60,7 +62,7 @@ export async function runCase(
   one: Case,
   sorts: readonly Unordered[],
   more: readonly (readonly [name: string, value: unknown])[] = [],
-  { answers = [], expected, own = new Map() }: Sides = {},
+  { answers = [], expected, learned, own = new Map() }: Sides = {},
 ): Promise<Answered[]> {
   for (const [name, value] of more) own.set(name, value);
   own.set("port", Number(broker.bootstrap.split(":")[1]));
@@ -83,6 +85,7 @@ export async function runCase(
       answers.push(sent(step, `${index} bytes`, frame, own, sorts));
       continue;
     }
+    if (onlyLook.has(step.api)) await learned?.();
     for (const version of versionsOf(step)) {
       // Not before the other one: what is only asked may still make a topic, which it would show when asked again.
       const looks = expected !== undefined && onlyLook.has(step.api);
