@@ -319,7 +319,7 @@ function divergence(replica: Replica, target: FetchTarget, ofFollower: boolean):
  * Up to where a follower's records of an epoch that ends at `endOffset` are surely ours. A log that was copied from a
  * compacted one lets the next epoch begin with its first batch that was left; it may have begun anywhere in the gap
  * before. What the follower has in that gap was either replaced by later records or never committed: it keeps only
- * what it knows to be committed. One that does not tell its high watermark keeps all, as with Apache.
+ * what it knows to be committed. One that does not tell its high watermark keeps all (ADR 0020).
  */
 function certainEnd({ log }: Replica, endOffset: number, { highWatermark, fetchOffset }: FetchTarget): number {
   if (endOffset === log.logEndOffset || highWatermark >= Math.min(endOffset, fetchOffset)) return endOffset;

@@ -67,6 +67,7 @@ const compaction = [
     "A transaction that was aborted before the part being compacted does not hide the keys of the producer's next one. As its source reads, Apache's does if the map of keys is full within a segment, and a deleted record can come back.",
     "If a batch of the first two formats must stay although its records go, an empty batch takes its place. Apache stops compacting the partition.",
     "Compacted segments are on the device before they replace the old ones, and a full disk makes compaction wait. Apache takes the directory offline.",
+    "A former leader gives up records that were never committed, also where compaction has hidden the offset at which its log and the new leader's part. With Apache it keeps them, and replicas in sync differ ([ADR 20](adr/0020-where-logs-part-in-a-gap.md)).",
     "Keys are told apart by a keyed hash of 128 bits instead of MD5, in the same memory.",
     "`log.cleaner.threads` only divides the memory: one log is compacted at a time, in slices of two milliseconds.",
   ),

@@ -1,0 +1,120 @@
+/**
+ * A leader dies with a record that nobody has copied. Its successor compacts, a third replica is copied from that, and
+ * leads when the first comes back. Ours gives the record up. Apache's keeps it, and is in sync with replicas that do not
+ * have it (docs/adr/0020).
+ */
+import { expect, test } from "bun:test";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
+import { available, jars } from "../lib/place.ts";
+import { batch, produce } from "./cases/steps.ts";
+import type { Ask } from "./raw/case.ts";
+import { loadDefinitions } from "./raw/fill.ts";
+import { runCase } from "./raw/run.ts";
+
+const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+
+const TOPIC = "table";
+const ORPHAN = "never committed";
+const HOUR_MS = 3_600_000;
+const LATE_MS = 90_000;
+
+const settings = {
+  "min.insync.replicas": "1",
+  "auto.leader.rebalance.enable": "false",
+  "log.cleanup.policy": "compact",
+  "log.cleaner.backoff.ms": "100",
+  "log.cleaner.dedupe.buffer.size": "2000000",
+  "log.roll.ms": String(HOUR_MS),
+  "replica.fetch.max.bytes": "1", // one batch for each fetch
+};
+
+async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  for (const lateMs = Date.now() + LATE_MS; !(await holds()); await Bun.sleep(100)) {
+    if (Date.now() > lateMs) throw new Error(`in vain: ${what}`);
+  }
+}
+
+/** Asks until the answer is as it should be. */
+function ask(node: ClusterNode, step: Ask, isRight: NonNullable<Ask["until"]>): Promise<void> {
+  return eventually(`${step.api} of node ${node.id}`, async () => {
+    let holds = false;
+    const save: Ask["save"] = (response) => {
+      holds = isRight(response);
+    };
+    await runCase(node, { title: step.api, steps: [{ ...step, save }] }, []);
+    return holds;
+  });
+}
+
+const write = (node: ClusterNode, key: string, value: string, timestamp: number, acks = -1) =>
+  ask(
+    node,
+    produce(TOPIC, batch([value], { key, timestamp }), { acks, versions: [11] }),
+    ({ responses }) => responses[0].partitionResponses[0].errorCode === 0,
+  );
+
+const leads = (node: ClusterNode, inSync: number) =>
+  ask(
+    node,
+    { api: "Metadata", request: { topics: [{ name: TOPIC }], allowAutoTopicCreation: false } },
+    ({ topics }) => {
+      const [partition] = topics[0].partitions;
+      return partition?.leaderId === node.id && partition.isrNodes.length === inSync;
+    },
+  );
+
+function textOf({ directory }: ClusterNode, name: string): string {
+  const path = join(directory, name);
+  return existsSync(path) ? readFileSync(path, "latin1") : "";
+}
+
+/** Which brokers have the record in the end. */
+async function holdersOfOrphan(cluster: Cluster): Promise<number[]> {
+  const [first, second, third] = [cluster.node(2), cluster.node(3), cluster.node(4)];
+  const earlier = Date.now() - 2 * HOUR_MS;
+  const assignments = [{ partitionIndex: 0, brokerIds: [2, 3, 4] }];
+  const request = {
+    topics: [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments }],
+    timeoutMs: 10_000,
+  };
+  await ask(first, { api: "CreateTopics", request }, ({ topics }) => topics[0].errorCode === 0);
+  await leads(first, 3);
+  await write(first, "a", "committed", earlier);
+  await third.stop();
+  second.pause();
+  await write(first, "b", "for a fetch that may be waiting", earlier, 1);
+  await write(first, "c", ORPHAN, earlier, 1);
+  await first.kill();
+  second.resume();
+
+  await leads(second, 1);
+  for (let n = 0; n < 5; n++) await write(second, "d", String(n), earlier);
+  await write(second, "e", "in a new segment", Date.now());
+  await eventually("compaction", () => /^table 0 [1-9]/m.test(textOf(second, "cleaner-offset-checkpoint")));
+  await third.start();
+  await leads(second, 2);
+  await second.stop();
+
+  await leads(third, 1);
+  await first.start();
+  await leads(third, 2);
+  await first.stop(); // its files are at rest
+  const holders = cluster.brokers.filter((node) =>
+    textOf(node, `${TOPIC}-0/00000000000000000000.log`).includes(ORPHAN),
+  );
+  return holders.map(({ id }) => id);
+}
+
+test.skipIf(!have).each([
+  ["apache", [2]],
+  ["odradek", []],
+] as const)(
+  "%s: a record that was never committed, in a gap of compaction, stays on %j",
+  async (kind, holders) => {
+    const cluster = await startCluster({ kind, nodes: { controllers: 1, brokers: 3 }, settings });
+    expect(await holdersOfOrphan(cluster).finally(() => cluster.dispose())).toEqual([...holders]);
+  },
+  300_000,
+);
