@@ -47,7 +47,11 @@ export class Auditor {
     if (current?.broker == null || !current.life.acts) return;
     const { services } = current.broker;
     for (const { log, highWatermark } of services.replicas.all()) {
-      this.check("P1", log.directory, log.logStartOffset, highWatermark);
+      // Compaction rewrites all segments but the last, and moves the batches in them.
+      const { settings, active } = log.compaction;
+      const from = settings.cleanupCompact ? active.baseOffset : log.logStartOffset;
+      if (settings.cleanupCompact && this.cursors.get(log.directory)?.base !== from) this.cursors.delete(log.directory);
+      this.check("P1", log.directory, from, highWatermark);
     }
     const { highWatermark } = services.quorum();
     this.check("R6", METADATA_LOG, 0, Math.max(highWatermark ?? 0, services.image().provenance.offset + 1));

@@ -38,7 +38,7 @@ export class Faults {
     const { faults, scenario } = this.parts;
     for (const kind of faultKinds) {
       const everyMs = faults.get(kind);
-      if (everyMs === undefined) continue;
+      if (everyMs === undefined || kind === "compaction") continue;
       const dice = scenario.world.dice(`fault ${kind}`);
       this.dice.set(kind, dice);
       this.next(kind, dice, everyMs);

@@ -4,11 +4,10 @@
  * their own, which is read back as a consumer with read_committed reads it.
  */
 import { ZERO_UUID } from "../../base/uuid.ts";
-import { CreateTopics } from "../../protocol/generated/create-topics.ts";
-import { type AbortedTransaction, Fetch } from "../../protocol/generated/fetch.ts";
+import { Fetch } from "../../protocol/generated/fetch.ts";
 import { ListOffsets } from "../../protocol/generated/list-offsets.ts";
-import * as batch from "../../protocol/records/batch.ts";
-import { forEachBatch, readRecords } from "../../protocol/records/cursor.ts";
+import { committedIn } from "./committed-records.ts";
+import { compacted, createTopic } from "./create-topic.ts";
 import type { Scenario } from "./scenario.ts";
 import { Indeterminate, type WireClient } from "./wire.ts";
 
@@ -45,14 +44,8 @@ export class Ledger {
     const { scenario } = this;
     const { era } = scenario;
     if (this.madeIn === era) return;
-    const topic = {
-      ...{ name: LEDGER, numPartitions: LEDGER_PARTITIONS, assignments: [], configs: [] },
-      replicationFactor: scenario.plan.topics[0]?.replicationFactor ?? 1,
-    };
-    const request = { topics: [topic], timeoutMs: ANSWER_MS, validateOnly: false };
-    const [result] = (await client.call(CreateTopics, 7, request, 2 * ANSWER_MS)).topics;
-    const error = scenario.error(result?.errorCode ?? 0, "CreateTopics");
-    if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS") throw new Indeterminate(error);
+    const configs = scenario.plan.compacts ? compacted(scenario) : [];
+    await createTopic(scenario, client, { name: LEDGER, partitions: LEDGER_PARTITIONS, configs });
     this.madeIn = era;
   }
 
@@ -127,29 +120,11 @@ export class Ledger {
       };
       const answer = (await client.call(Fetch, 12, request, ANSWER_MS)).responses[0]?.partitions[0];
       if (answer?.errorCode !== 0 || answer.records === null) throw new Indeterminate("nothing can be read");
-      const next = committedIn(answer.records, at, answer.abortedTransactions ?? [], found);
-      if (next === at) throw new Indeterminate("nothing more can be read");
-      at = next;
+      const { records, nextOffset } = committedIn(answer.records, at, answer.abortedTransactions ?? []);
+      if (nextOffset === at) throw new Indeterminate("nothing more can be read");
+      for (const { value } of records) found.push(utf8.decode(value ?? new Uint8Array()));
+      at = nextOffset;
     }
     return found;
   }
-}
-
-/** As consumers do it: what an aborted producer wrote is passed over until its marker. Returns the next offset. */
-function committedIn(bytes: Uint8Array, from: number, aborted: readonly AbortedTransaction[], found: string[]): number {
-  const queue = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
-  const isAborted = new Set<number>();
-  let next = from;
-  forEachBatch(bytes, (at) => {
-    next = batch.lastOffset(bytes, at) + 1;
-    while (queue.length > 0 && (queue[0] as AbortedTransaction).firstOffset < next) {
-      isAborted.add((queue.shift() as AbortedTransaction).producerId);
-    }
-    const producerId = batch.producerId(bytes, at);
-    if (batch.isControl(bytes, at)) isAborted.delete(producerId);
-    else if (!isAborted.has(producerId)) {
-      for (const { value } of readRecords(bytes, at)) found.push(utf8.decode(value ?? new Uint8Array()));
-    }
-  });
-  return next;
 }

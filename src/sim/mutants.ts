@@ -9,6 +9,8 @@ export interface Mutant extends Change {
   readonly name: string;
   /** Where two layers keep a promise, each of them alone: only without both it is broken. */
   readonly also?: Change;
+  /** The search passes over worlds that lack one of these kinds of fault. */
+  readonly needs?: readonly string[];
 }
 
 export interface Change {
@@ -81,6 +83,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "recovery keeps a torn tail",
+    needs: ["powerCutInSync"],
     file: "storage/recover.ts",
     find: "while (walk.next() && isIntact(walk.bytes, walk.at)) {",
     replace: "while (walk.next()) {",
@@ -93,6 +96,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the recovery point is the end of the log",
+    needs: ["powerCutInSync"],
     file: "storage/group-commit.ts",
     find: "let point = this.durableOffset;",
     replace: "let point = this.log.logEndOffset(); return point;",
@@ -129,6 +133,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a damaged log forgets its recovery point",
+    needs: ["recordFlip"],
     file: "storage/log-checkpoints.ts",
     find: "const { heldBack } = this;",
     replace: "const heldBack: readonly HeldBack[] = [];",
@@ -242,6 +247,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "only the last batch of a producer is remembered",
+    needs: ["cut"],
     file: "storage/producer-entry.ts",
     find: "if (this.batches.length === BATCHES_KEPT) this.batches.shift();",
     replace: "if (this.batches.length > 0) this.batches.shift();",
@@ -272,6 +278,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a search believes an index that leads too far",
+    needs: ["indexFlip"],
     file: "storage/segment.ts",
     find: "if (entry.offset > offset) continue; // entries that do not ascend mislead the search",
     replace: "",
@@ -293,6 +300,20 @@ export const mutants: readonly Mutant[] = [
     file: "src/groups/consumer/timers.ts",
     find: "turn.draft.setTimer(consumerSessionKey(groupId, memberId), sessionTimeoutMs, event);",
     replace: "turn.draft.setTimer(consumerSessionKey(groupId, memberId), sessionTimeoutMs * 1_000, event);",
+  },
+  {
+    name: "a tombstone goes before the record that it deletes",
+    needs: ["compaction"],
+    file: "storage/compact.ts",
+    find: "if (cursor.keyLength < 0) continue;",
+    replace: "if (cursor.keyLength < 0 || cursor.valueLength < 0) continue;",
+  },
+  {
+    name: "a compacted segment is not synced",
+    needs: ["compaction"],
+    file: "storage/compact.ts",
+    find: "await output.syncAll();",
+    replace: "",
   },
   ...shareMutants,
   ...streamsMutants,

@@ -30,6 +30,8 @@ export class Network {
   settings: NetworkSettings;
   /** Open connections, by the side that made them: what faults choose from. */
   readonly connections = new Set<End>();
+  /** Host → what may change the bytes on their way to it: the one exception from TCP's promise. */
+  readonly tampering = new Map<string, (bytes: Uint8Array) => void>();
   bytesDelivered = 0;
   private readonly listening = new Map<string, Listening>();
   /** Hosts without power: nobody says that nobody listens there. */
@@ -219,7 +221,8 @@ export class End implements Link {
     if (this.intoTheVoid) return taken;
     const copy = bytes.slice(0, taken);
     if (this.greeting === "") this.greeting = new TextDecoder("latin1").decode(copy.subarray(0, 64));
-    const { dice } = this.network;
+    const { dice, tampering } = this.network;
+    tampering.get(this.remote.host)?.(copy);
     const cuts = cutsMax === 0 ? 0 : dice.below(cutsMax + 1);
     let at = 0;
     for (let n = 0; n < cuts && at < taken; n++) {

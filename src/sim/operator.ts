@@ -73,6 +73,7 @@ export class Operator implements NodeEvents {
     if (counts === undefined) return;
     if (message.startsWith("Became the active controller")) counts.elections++;
     if (message.includes("behind the last valid batch are cut off")) counts.truncations++;
+    if (message.includes(" is compacted to ")) counts.compactions++;
   }
 
   failed(incarnation: Incarnation, failure: unknown): void {

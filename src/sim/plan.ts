@@ -42,6 +42,8 @@ const meanMs = {
   recordFlip: 8_000,
   /** The process ends, and the power goes soon after the next one serves. */
   crashAndPowerCut: 8_000,
+  /** Logs are compacted all the time; each writer of the table writes so often. */
+  compaction: 50,
 } as const;
 
 export type FaultKind = keyof typeof meanMs;
@@ -97,6 +99,8 @@ export interface Workload {
   readonly transactors: number;
   readonly churnEveryMs: number;
   readonly deletesRecords: boolean;
+  /** The ledger and the internal topics are compacted while faults come. */
+  readonly compacts: boolean;
 }
 
 export interface Plan extends Workload {
@@ -112,6 +116,7 @@ export function drawPlan(seed: number, without: ReadonlySet<Omissible<FaultKind>
   const topics = drawTopics(dice);
   const faults = drawFaults(new Dice(seed, "plan of faults"));
   for (const kind of faultKinds) if (without.has(kind)) faults.delete(kind);
+  const compacts = faults.has("compaction");
   const groups = drawNewerGroups(seed, without);
   return {
     seed,
@@ -121,6 +126,7 @@ export function drawPlan(seed: number, without: ReadonlySet<Omissible<FaultKind>
       ...settingsOfGroups(seed, groups.groupProtocols),
       ...groups.shares.settings,
       ...groups.streams.settings,
+      ...(compacts ? settingsOfCompaction(seed) : []),
     ],
     topics,
     network: {
@@ -135,9 +141,10 @@ export function drawPlan(seed: number, without: ReadonlySet<Omissible<FaultKind>
     readEveryMs: 30,
     groups: Array.from({ length: dice.below(3) }, () => dice.between(1, 3)),
     ...groups,
-    transactors: drawTransactors(seed),
+    transactors: drawTransactors(seed, compacts),
     churnEveryMs: dice.pick([500, 2_000, 8_000]),
     deletesRecords: dice.chance(0.3),
+    compacts,
     endsCleanly: dice.chance(0.4),
   };
 }
@@ -149,6 +156,7 @@ function drawFaults(dice: Dice): Map<FaultKind, number> {
     const [wanted, factor] = [dice.chance(kind === "wipe" ? share / 4 : share), dice.pick([0.2, 0.6, 1, 3])];
     if (wanted) faults.set(kind, meanMs[kind] * factor);
   }
+  if (faults.has("wipe")) faults.delete("compaction"); // the table is made once
   return faults;
 }
 
@@ -181,6 +189,20 @@ function drawSettings(dice: Dice): (readonly [string, string])[] {
   ];
 }
 
+/** Segments of the internal topics are closed by their age. A slow cleaner is at work when the next fault comes. */
+export function settingsOfCompaction(seed: number): (readonly [string, string])[] {
+  const dice = new Dice(seed, "compaction");
+  return [
+    ["log.segment.delete.delay.ms", String(dice.pick([0, 700, 60_000]))],
+    ["log.roll.ms", String(dice.pick([300, 1_500]))],
+    ["log.cleaner.backoff.ms", String(dice.pick([100, 1_000]))],
+    ["log.cleaner.min.cleanable.ratio", String(dice.pick([0.01, 0.3]))],
+    ["log.cleaner.io.max.bytes.per.second", String(dice.pick([20_000, 1e9]))],
+    ["log.cleaner.io.buffer.size", "8192"],
+    ["log.cleaner.dedupe.buffer.size", String(2 << 20)],
+  ];
+}
+
 function drawTopics(dice: Dice): TopicPlan[] {
   return Array.from({ length: dice.between(1, 2) }, (_, n) => {
     const configs = [
@@ -197,9 +219,9 @@ function drawTopics(dice: Dice): TopicPlan[] {
 }
 
 /** Worlds without them are as they were before there were any. */
-export function drawTransactors(seed: number): number {
+export function drawTransactors(seed: number, compacts: boolean): number {
   const dice = new Dice(seed, "transactors");
-  return dice.chance(0.3) ? dice.between(1, 3) : 0;
+  return dice.chance(compacts ? 0.7 : 0.3) ? dice.between(1, 3) : 0;
 }
 
 /** Each kind by dice of its own. */

@@ -347,7 +347,7 @@ export class SimProducer {
 /** An acknowledgement by memory that may have been lost before it arrived. */
 const lateAnswer: Answer = { error: "indeterminate", offset: -1 };
 /** Said before anything is appended. */
-const definite: ReadonlySet<string> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"]);
+const definite: ReadonlySet<string> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID", "CORRUPT_MESSAGE"]);
 /** Sending it again would change nothing; a timestamp is one when the clock was set back meanwhile. */
 const final: ReadonlySet<string> = new Set(["RECORD_LIST_TOO_LARGE", "MESSAGE_TOO_LARGE", "INVALID_TIMESTAMP"]);
 const sequenceErrors: ReadonlySet<string> = new Set([

@@ -70,7 +70,7 @@ test.each(regressions)(
       "--seed",
       String(seed),
       "--without",
-      [...without, SHARE_GROUPS, STREAMS_GROUPS].join(),
+      [...without, SHARE_GROUPS, STREAMS_GROUPS, "compaction"].join(),
     ];
     const { stdout, exitCode } = Bun.spawnSync([process.execPath, ...args], { cwd: root });
     expect(stdout.toString()).toContain(": holds");

@@ -46,9 +46,15 @@ export interface Counts {
   directoryMoves: number;
   /** In which a bit or a sector was changed. */
   replicasDamaged: number;
-  /** Partitions that a start has not opened, and reads that were refused, because of damage. */
   metadataDamaged: number;
+  /** Partitions that a start has not opened, and reads that were refused, because of damage. */
   damageFound: number;
+  /** Nodes of a cluster that came back with an empty disk. */
+  disksLost: number;
+  /** Batches that reached a node with a bit changed. */
+  flipsOnWire: number;
+  /** Of one replica each. */
+  compactions: number;
 }
 
 export function noCounts(): Counts {
@@ -67,6 +73,7 @@ export function noCounts(): Counts {
     },
     ...{ declaredGone: 0, uncleanElections: 0, directoriesOffline: 0, directoryMoves: 0 },
     ...{ copiesPicked: 0, replicasDamaged: 0, metadataDamaged: 0, damageFound: 0 },
+    ...{ disksLost: 0, flipsOnWire: 0, compactions: 0 },
   };
 }
 

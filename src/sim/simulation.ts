@@ -14,6 +14,7 @@ import { Operator } from "./operator.ts";
 import { drawPlan, type FaultKind, type Omissible, omissible, type Plan } from "./plan.ts";
 import { Clients, type RunOptions, type RunResult, readAll, runWorld, verifyFiles, within } from "./run.ts";
 import { Scenario } from "./scenario.ts";
+import { TABLE, Table } from "./table.ts";
 import type { World } from "./world.ts";
 
 export function runSeed(options: RunOptions<Omissible<FaultKind>>): RunResult<Omissible<FaultKind>> {
@@ -34,6 +35,7 @@ class Simulation {
   private readonly auditor: Auditor;
   private readonly admin: SimAdmin;
   private readonly clients: Clients;
+  private readonly table: Table;
 
   constructor(world: World, plan: Plan) {
     this.world = world;
@@ -49,6 +51,7 @@ class Simulation {
     operator.attach(scenario, weather);
     this.admin = new SimAdmin(scenario);
     this.clients = new Clients(scenario);
+    this.table = new Table(scenario);
     const damage = new Damage(world, node.disk);
     this.auditor = new Auditor(world, node, damage.directories);
     scenario.onDiskLost(() => this.auditor.diskLost());
@@ -61,6 +64,7 @@ class Simulation {
     this.operator.start();
     this.admin.start();
     clients.start();
+    this.table.start(plan.faults.get("compaction"));
     this.faults.start();
     this.auditor.start();
     world.run(plan.faultsMs);
@@ -72,7 +76,7 @@ class Simulation {
     within(world, "topics exist", () => this.admin.isDone);
     within(world, "G6 groups become stable", () => clients.areStable);
     scenario.windingDown = true;
-    within(world, "every producer comes to an end", () => clients.areIdle);
+    within(world, "every producer comes to an end", () => clients.areIdle && this.table.isIdle);
     this.prove();
   }
 
@@ -82,6 +86,7 @@ class Simulation {
     readAll(scenario, "checker");
     this.clients.checkTransactions("checker");
     this.clients.checkShares("checker");
+    this.checkTable();
     if (world.violation !== null) return;
     if (plan.endsCleanly) operator.stopForGood();
     else operator.crash("power");
@@ -91,6 +96,16 @@ class Simulation {
     readAll(scenario, "checker after the end");
     this.clients.checkTransactions("checker after the end");
     this.clients.checkShares("checker after the end");
+    this.checkTable();
+  }
+
+  private checkTable(): void {
+    const { world, scenario, table } = this;
+    if (!table.exists) return;
+    const logOf = () => scenario.node.current?.broker?.services.replicas.get(TABLE, 0)?.log;
+    within(world, "all of the table is committed", () => logOf()?.highWatermark === (logOf()?.logEndOffset ?? -1));
+    const log = logOf();
+    if (log !== undefined) world.check(() => table.check(log, 1));
   }
 
   private verifyAndStart(): void {

@@ -24,6 +24,7 @@ const passing: ReadonlySet<string> = new Set([
   ...["COORDINATOR_NOT_AVAILABLE", "COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR", "CONCURRENT_TRANSACTIONS"],
   ...["NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION", "KAFKA_STORAGE_ERROR"],
   ...["NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS_AFTER_APPEND", "REQUEST_TIMED_OUT", "NETWORK_EXCEPTION"],
+  "CORRUPT_MESSAGE",
 ]);
 
 /** The producer cannot go on under its epoch. */
@@ -140,7 +141,9 @@ export class TransactionalProducer {
     const baseSequence = this.sequences.get(index) ?? 0;
     const facts = { ...(this.who as Identity), baseSequence, isTransactional: true };
     const timestamp = this.scenario.node.wall.nowMs();
-    const records = buildBatch([{ timestamp, key: null, value: utf8.encode(entry.id) }], facts);
+    const value = utf8.encode(entry.id);
+    // With a key of its own a record outlives compaction, unless it is aborted.
+    const records = buildBatch([{ timestamp, key: this.scenario.plan.compacts ? value : null, value }], facts);
     const topicData = [{ name: LEDGER, topicId: ZERO_UUID, partitionData: [{ index, records }] }];
     const request = { transactionalId: this.name, acks: -1, timeoutMs: 5_000, topicData };
     await this.ask("Produce", async () => {

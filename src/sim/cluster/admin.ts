@@ -48,8 +48,8 @@ export class ClusterAdmin extends SimAdmin {
    */
   private async reassign(): Promise<void> {
     const { plan, moves, scenario, unsure } = this;
-    const topic = moves.pick([...scenario.topics.values()]);
-    const index = moves.below(topic.partitions.length);
+    const topic = moves.pick(this.cluster.movable());
+    const index = moves.below(topic.partitions);
     const key = `${topic.name}-${index}`;
     if (unsure.has(key)) return;
     const present = this.cluster.observer?.newestImage().topicsByName.get(topic.name)?.partitions.get(index);
@@ -88,7 +88,7 @@ export class ClusterAdmin extends SimAdmin {
    */
   async pickCopies(): Promise<void> {
     const { plan, client, cluster } = this;
-    if (plan.directories === 1 && !plan.faults.has("wipe")) return;
+    if (plan.directories === 1 && !plan.faults.has("wipe") && !plan.faults.has("voterWipe")) return;
     for (;;) {
       await client.sleep(PICK_EVERY_MS);
       const image = cluster.observer?.newestImage();

@@ -65,7 +65,7 @@ const regressions: readonly Regression[] = [
   { seed: 709442, found: "the power went while a snapshot took the place of the metadata log: taken for damage" },
 ];
 
-/** With all the faults that there are now, and classic groups, as all were. */
+/** With all faults but the youngest, and classic groups, as all were. */
 const laterRegressions: readonly Regression[] = [
   { seed: 660035, found: "a follower whose log had changed its directory followed nobody" },
   { seed: 703144, found: "a replica was taken away before its acknowledgement arrived, and not counted" },
@@ -93,16 +93,18 @@ const laterRegressions: readonly Regression[] = [
   { seed: 810375, found: "no operator said which copy to trust where the controller believed none" },
 ];
 
-/** With all faults that there are now, and without share groups and applications. */
+/** With all faults but the youngest, and without share groups and applications. */
 const latestRegressions: readonly Regression[] = [
   { seed: 6708306, found: "a replica completed a move although its directory had just failed" },
   { seed: 6708405, found: "a leader lost its memory while it was about to be alone in sync" },
 ];
 
+const youngest = ["voterWipe", "badWire", "compaction"] as const;
+
 for (const [known, without] of [
   [regressions, laterFaults],
-  [laterRegressions, [CONSUMER_PROTOCOL, SHARE_GROUPS, STREAMS_GROUPS]],
-  [latestRegressions, [SHARE_GROUPS, STREAMS_GROUPS]],
+  [laterRegressions, [CONSUMER_PROTOCOL, SHARE_GROUPS, STREAMS_GROUPS, ...youngest]],
+  [latestRegressions, [SHARE_GROUPS, STREAMS_GROUPS, ...youngest]],
 ] as const) {
   let said: Map<number, string> | null = null;
   test.each(known)(

@@ -9,6 +9,7 @@ import type { SimNode } from "../node.ts";
 import type { Operated, Operator } from "../operator.ts";
 import type { TopicPlan } from "../plan.ts";
 import { type Counts, type LiveTopic, reignOn, Scenario } from "../scenario.ts";
+import { TABLE } from "../table.ts";
 import type { WireClient } from "../wire.ts";
 import type { World } from "../world.ts";
 import { ClusterClient } from "./client.ts";
@@ -61,6 +62,12 @@ export class Cluster extends Scenario {
 
   directoriesOf(node: NodePlan): string[] {
     return directoriesOf(this.plan, node);
+  }
+
+  /** The topics whose replicas operators move about. */
+  movable(): Pick<TopicPlan, "name" | "partitions">[] {
+    const planned = [...this.topics.values()].map(({ name, partitions }) => ({ name, partitions: partitions.length }));
+    return this.plan.compacts ? [...planned, { name: TABLE, partitions: 1 }] : planned;
   }
 
   /** Never twice the same: whoever leads next may have what it knows of producers from a snapshot. */

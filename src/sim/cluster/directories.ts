@@ -65,9 +65,9 @@ export class Directories {
 
   /** Some replica of some broker, into any of its directories. */
   move(dice: Dice): void {
-    const { members, observer, topics } = this.cluster;
+    const { members, observer } = this.cluster;
     const member = dice.pick(members.filter(({ plan }) => isBroker(plan)));
-    const here = [...topics.values()].flatMap(({ name }) => {
+    const here = this.cluster.movable().flatMap(({ name }) => {
       const partitions = [...(observer?.newestImage().topicsByName.get(name)?.partitions ?? [])];
       return partitions
         .filter(([, { replicas }]) => replicas.includes(member.plan.id))

@@ -6,6 +6,7 @@ import { setRight } from "../clock.ts";
 import type { Dice } from "../dice.ts";
 import type { Mortal } from "../faults.ts";
 import type { Ending } from "../node.ts";
+import { spoilWireTo } from "./bad-wire.ts";
 import { type Cluster, type ClusterNode, isBroker, isVoter } from "./cluster.ts";
 import { DamagedMetadata } from "./damaged-metadata.ts";
 import { DamagedReplicas } from "./damaged-replicas.ts";
@@ -19,6 +20,8 @@ const isUpOrNoBroker = ({ node, plan }: ClusterNode): boolean => node.isUp || !i
 /** Until all brokers are up, a disk is lost a little later. */
 const WIPE_TRIES = 50;
 const WIPE_AGAIN_MS = 50;
+/** They say how a world is, and are the affair of the simulation. */
+const neverStriking: readonly ClusterFault[] = ["absence", "compaction"];
 
 export class ClusterFaultStream {
   private readonly cluster: Cluster;
@@ -54,7 +57,7 @@ export class ClusterFaultStream {
     const { world, plan } = this.cluster;
     for (const kind of clusterFaults) {
       const everyMs = plan.faults.get(kind);
-      if (everyMs !== undefined && kind !== "absence") this.next(kind, world.dice(`fault ${kind}`), everyMs);
+      if (everyMs !== undefined && !neverStriking.includes(kind)) this.next(kind, world.dice(`fault ${kind}`), everyMs);
     }
   }
 
@@ -105,6 +108,8 @@ export class ClusterFaultStream {
     else if (kind === "syncStall") weather.stall();
     else if (kind === "syncFailure") this.soon(member, () => weather.failSyncs());
     else if (kind === "wipe") this.loseDisk(dice.shuffled(members));
+    else if (kind === "voterWipe") this.loseDisk(dice.shuffled(members.filter((each) => isVoter(each.plan))));
+    else if (kind === "badWire") spoilWireTo(member, this.cluster, dice);
     else if (kind === "voterChange") this.voters.strike(dice);
     else if (kind === "directoryFailure") this.soon(member, () => this.directories.fail(member, dice));
     else if (kind === "damage") (dice.chance(0.25) ? this.damagedMetadata : this.damaged).strike(dice);

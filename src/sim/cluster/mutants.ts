@@ -45,6 +45,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "who waits for a replica that has left waits on",
+    needs: ["directoryFailure"],
     file: "src/partition/replica-manager.ts",
     find: "for (const replica of this.all()) if (replica.isLeader) replica.applyRole(replica.role);",
     replace: "",
@@ -69,6 +70,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a fenced replica may join the ISR",
+    needs: ["staleLeader"],
     file: "src/metadata/controller/alter-partition.ts",
     find: "broker.inControlledShutdown || broker.fenced) return false;",
     replace: "broker.inControlledShutdown) return false;",
@@ -81,12 +83,14 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "AlterPartition without compare-and-set",
+    needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
     find: 'if (partitionEpoch < before.partitionEpoch) return "INVALID_UPDATE_VERSION";',
     replace: "",
   },
   {
     name: "a leader of the past may change the ISR",
+    needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
     // Without the last of the three the first two would be missed by nobody: a new leader has a new partition epoch.
     find: `if (leaderEpoch < before.leaderEpoch) return "FENCED_LEADER_EPOCH";
@@ -96,6 +100,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a replica of an earlier life may join the ISR",
+    needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
     find: "return brokerEpoch === -1 || brokerEpoch === broker.epoch;",
     replace: "return true;",
@@ -126,6 +131,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a vote for a shorter log",
+    needs: ["laggingVoter"],
     file: "src/raft/vote.ts",
     find: "return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);",
     replace: "return log.offset > -2 || other.epoch > -2;",
@@ -162,6 +168,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a controller whose disk was lost does not take the place of its former self",
+    needs: ["voterWipe"],
     file: "src/raft/driver/membership.ts",
     find: "return former === undefined ? this.add(leader) : this.remove(leader, former.directoryId);",
     replace: "return this.add(leader);",
@@ -180,6 +187,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a broker keeps to itself that a log directory has failed",
+    needs: ["directoryFailure"],
     file: "src/lifecycle/lifecycle.ts",
     find: "offlineLogDirs: [...this.offlineDirectories.keys()],",
     replace: "offlineLogDirs: [],",
@@ -192,24 +200,28 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a moved log takes its place without its last records",
+    needs: ["directoryMove"],
     file: "src/partition/log-move.ts",
     find: "while (copy.logEndOffset < log.logEndOffset) this.copySlice(copy);",
     replace: "",
   },
   {
     name: "the old log is deleted before the moved one is synced",
+    needs: ["directoryMove"],
     file: "src/partition/log-move.ts",
     find: "await copy.sync(); // until then",
     replace: "// until then",
   },
   {
     name: "of two logs of a partition a start takes the shorter",
+    needs: ["directoryMove"],
     file: "storage/twins.ts",
     find: "log.logEndOffset >= (other.log(topic, partition)?.logEndOffset ?? 0) ?",
     replace: "log.logEndOffset < (other.log(topic, partition)?.logEndOffset ?? 0) ?",
   },
   {
     name: "what lies on the disk is read unchecked",
+    needs: ["damage"],
     file: "storage/read-check.ts",
     find: "if (fault !== null) throw this.damaged(position, fault);",
     replace: "",
@@ -280,5 +292,61 @@ export const clusterMutants: readonly Mutant[] = [
     find: "if (decided.size === known.size) return;",
     replace:
       "if (decided.size === known.size || !this.endings.has(partition)) return void this.endings.set(partition, known);",
+  },
+  {
+    name: "a leader takes what has changed on the wire",
+    needs: ["badWire"],
+    file: "protocol/records/validate.ts",
+    find: "if (!batch.isValid(bytes, 0)) {",
+    replace: "if (false) {",
+  },
+  {
+    name: "a follower takes what has changed on the wire",
+    needs: ["badWire"],
+    file: "src/partition/follower.ts",
+    find: "if (!isIntact(bytes, at)) throw",
+    replace: "if (false) throw",
+  },
+  {
+    name: "metadata that has changed on the wire is taken",
+    needs: ["badWire"],
+    file: "src/raft/driver/fetcher.ts",
+    find: " || !batch.isValid(bytes, at)) break;",
+    replace: ") break;",
+  },
+  {
+    name: "compaction drops the last record of a key",
+    needs: ["compaction"],
+    file: "storage/compact-batch.ts",
+    find: "offset >= map.get(key, keyAt, keyLength)",
+    replace: "offset > map.get(key, keyAt, keyLength)",
+  },
+  {
+    name: "what is not committed is compacted",
+    needs: ["compaction"],
+    file: "storage/cleanable.ts",
+    find: "Math.min(lastStableOffset, compaction.active.baseOffset)",
+    replace: "compaction.active.baseOffset",
+  },
+  {
+    name: "compaction keeps aborted records and forgets that they are",
+    needs: ["compaction"],
+    file: "storage/compact.ts",
+    find: "transactions.expect(log.abortedTransactions(segment.baseOffset, end));",
+    replace: "",
+  },
+  {
+    name: "a follower refuses the gaps of compaction",
+    needs: ["compaction"],
+    file: "src/partition/follower.ts",
+    find: "if (baseOffset < nextOffset) {",
+    replace: "if (baseOffset !== nextOffset) {",
+  },
+  {
+    name: "a segment that is removed takes the aborted transactions of its successor along",
+    needs: ["compaction"],
+    file: "storage/segment.ts",
+    find: "for (const file of this.files()) file.rename(",
+    replace: "for (const file of this.files()) if (file.exists()) file.rename(",
   },
 ];

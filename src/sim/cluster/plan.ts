@@ -11,6 +11,7 @@ import {
   drawTransactors,
   type Omissible,
   type ProducerPlan,
+  settingsOfCompaction,
   settingsOfGroups,
   type TopicPlan,
   UNCLEAN,
@@ -67,6 +68,12 @@ const meanMs = {
   damage: 2_000,
   /** Once the others are well one broker is gone for so long: they go on without it. */
   absence: 5_000,
+  /** The disk of a voter is lost, in worlds whose voters change. */
+  voterWipe: 3_000,
+  /** Bits of record batches change on their way to one node. */
+  badWire: 1_500,
+  /** Logs are compacted all the time; each writer of the table writes so often. */
+  compaction: 100,
 } as const satisfies Record<DirectedKind, number> & Record<string, number>;
 
 export type ClusterFault = keyof typeof meanMs;
@@ -86,6 +93,7 @@ const unsafeWithoutFlush: Record<"memory" | "sessions", readonly ClusterFault[]>
     "powerCutInSync",
     "syncFailure",
     "wipe",
+    "voterWipe",
     "directoryFailure",
     "damage",
   ],
@@ -162,6 +170,7 @@ export function drawClusterPlan(seed: number, without: ReadonlySet<Omissible<Clu
   const moves = dice.chance(0.4);
   const dynamicQuorum = dice.chance(0.5);
   if (!dynamicQuorum) faults.delete("voterChange");
+  if (!faults.has("voterChange")) faults.delete("voterWipe");
   return {
     seed,
     nodes,
@@ -184,12 +193,9 @@ export function drawClusterPlan(seed: number, without: ReadonlySet<Omissible<Clu
       ...settingsOfGroups(seed, groups.groupProtocols),
       ...settingsOfShares(groups.shares, replicationFactor, minInsync),
       ...groups.streams.settings,
+      ...(faults.has("compaction") ? settingsOfCompaction(seed) : []),
     ],
-    network: {
-      delayMeanMs: dice.pick([0.1, 0.5, 3, 15]),
-      cutsMax: dice.pick([0, 0, 0, 2]),
-      windowBytes: dice.pick([8_192, 65_536, 1 << 20]),
-    },
+    network: drawNetwork(dice),
     disk: { capacityBytes: Infinity, syncMeanMs: dice.pick([0.3, 2, 10]) },
     producers: Array.from({ length: dice.between(1, 3) }, () => acksAllMostly(dice, topics)),
     readers: dice.below(3),
@@ -198,13 +204,22 @@ export function drawClusterPlan(seed: number, without: ReadonlySet<Omissible<Clu
     ...groups,
     // Without flushing a power cut may take a record and leave its marker on another replica.
     streams: { ...groups.streams, isExact: flushes && groups.streams.isExact },
-    transactors: flushes ? drawTransactors(seed) : 0,
+    transactors: flushes ? drawTransactors(seed, faults.has("compaction")) : 0,
     churnEveryMs: dice.pick(moves ? [400, 1_200] : [1_000, 3_000, 20_000]),
     deletesRecords: dice.chance(0.2),
+    compacts: faults.has("compaction"),
     calmMs: dice.pick([0, 2_500, 3_500]),
     downMeanMs: dice.pick([100, 700, 700, 4_000]),
     endsCleanly: dice.chance(0.4),
     moves,
+  };
+}
+
+function drawNetwork(dice: Dice): Workload["network"] {
+  return {
+    delayMeanMs: dice.pick([0.1, 0.5, 3, 15]),
+    cutsMax: dice.pick([0, 0, 0, 2]),
+    windowBytes: dice.pick([8_192, 65_536, 1 << 20]),
   };
 }
 
@@ -302,6 +317,9 @@ const operations: Partial<Record<ClusterFault, number>> = {
   directoryMove: 0.15,
   damage: 0.15,
   absence: 0.5,
+  voterWipe: 0.5,
+  badWire: 0.15,
+  compaction: 0.3,
 };
 /** What worlds had not yet when the first seeds of clusters were run: without it those are as they were. */
 export const laterFaults = new Set([
@@ -312,6 +330,7 @@ export const laterFaults = new Set([
 /** In some worlds nothing else keeps a broker from telling that a directory has failed. */
 export const besideDirectories: readonly ClusterFault[] = [
   ...(["directoryFailure", "directoryMove", "wallJump", "drift", "clientPartition", "clientCrash"] as const),
+  "compaction",
 ];
 
 function drawFaults(seed: number, directed: DirectedKind | null): Map<ClusterFault, number> {

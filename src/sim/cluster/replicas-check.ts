@@ -7,6 +7,7 @@ import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Replica } from "../../partition/replica.ts";
 import type { SimDisk } from "../disk.ts";
+import { rowsOf, TABLE, type Table, textOfRow } from "../table.ts";
 import { type Cluster, isBroker } from "./cluster.ts";
 import { textOf } from "./observer.ts";
 
@@ -64,21 +65,34 @@ function liesIn(cluster: Cluster, nodeId: number, directoryId: string, name: str
   });
 }
 
-/** I4: replicas hold the same batches, byte for byte. */
-export function checkReplicas(cluster: Cluster): void {
+/** I4: replicas hold the same batches, byte for byte; compacted ones the same last record of each key. */
+export function checkReplicas(cluster: Cluster, table: Table): void {
   for (const topic of cluster.observer?.newestImage().topicsById.values() ?? []) {
     for (const [index, { leader, replicas }] of topic.partitions) {
       const led = replicaOf(cluster, leader, topic.id, index);
       if (led === undefined) continue;
+      const compare = cluster.plan.compacts && led.log.compaction.settings.cleanupCompact ? compareRows : compareBytes;
       for (const id of replicas) {
         const replica = replicaOf(cluster, id, topic.id, index);
-        if (id !== leader && replica !== undefined) compare(cluster, led, replica, `nodes ${leader} and ${id}`);
+        if (replica === undefined) continue;
+        if (topic.name === TABLE) table.check(replica.log, id);
+        if (id !== leader) compare(cluster, led, replica, `nodes ${leader} and ${id}`);
       }
     }
   }
 }
 
-function compare(cluster: Cluster, one: Replica, other: Replica, where: string): void {
+function compareRows(cluster: Cluster, one: Replica, other: Replica, where: string): void {
+  const [left, right] = [rowsOf(one.log), rowsOf(other.log)];
+  for (const key of new Set([...left.keys(), ...right.keys()])) {
+    const [row, same] = [left.get(key), right.get(key)];
+    if (row?.offset === same?.offset && row?.value === same?.value) continue;
+    const detail = `key ${key} of ${one.name} has ${textOfRow(row)} and ${textOfRow(same)} on ${where}`;
+    cluster.world.fail("C2 compacted replicas say the same", detail);
+  }
+}
+
+function compareBytes(cluster: Cluster, one: Replica, other: Replica, where: string): void {
   const from = Math.max(one.log.logStartOffset, other.log.logStartOffset);
   const [left, right] = [contentFrom(one, from), contentFrom(other, from)];
   for (const [offset, bytes] of left) {

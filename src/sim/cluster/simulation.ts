@@ -18,6 +18,7 @@ import {
   verifyFiles,
   within,
 } from "../run.ts";
+import { Table } from "../table.ts";
 import type { World } from "../world.ts";
 import { leave } from "./absence.ts";
 import { ClusterAdmin } from "./admin.ts";
@@ -49,6 +50,7 @@ class ClusterSimulation {
   private readonly faults: ClusterFaultStream;
   private readonly admin: ClusterAdmin;
   private readonly clients: Clients;
+  private readonly table: Table;
 
   constructor(world: World, plan: ClusterPlan) {
     this.world = world;
@@ -67,6 +69,7 @@ class ClusterSimulation {
     });
     this.admin = new ClusterAdmin(cluster);
     this.clients = new Clients(cluster);
+    this.table = new Table(cluster);
     this.faults = new ClusterFaultStream(cluster, this.clients.mortals, (member) => this.loseDisk(member));
   }
 
@@ -109,6 +112,9 @@ class ClusterSimulation {
         if (gone !== undefined) this.observer.declaredGone(Number(gone), id);
         if (/ is truncated from /.test(message)) this.cluster.counts.truncations++;
         if (/ is damaged at byte |is not what was written/.test(message)) this.cluster.counts.damageFound++;
+        if (/ is not compacted until /.test(message) && !this.plan.faults.has("damage")) {
+          this.world.fail("C3 a sound log can be compacted", message);
+        }
         const offline = /^Log directory (\S+) is offline/.exec(message)?.[1];
         if (offline !== undefined) this.faults.directories.wentOffline(id, offline);
       },
@@ -120,6 +126,7 @@ class ClusterSimulation {
     this.world.note(`node ${id} loses its disk`);
     if (node.current !== null) node.end("process");
     node.disk.replaced();
+    this.cluster.counts.disksLost++;
     this.observer.diskLost(id);
     this.disks.set(id, (this.disks.get(id) ?? 1) + 1);
     operator.startSoon();
@@ -131,6 +138,7 @@ class ClusterSimulation {
     this.observer.start();
     this.admin.start();
     clients.start();
+    this.table.start(plan.faults.get("compaction"));
     world.run(plan.calmMs);
     this.faults.start();
     world.run(plan.calmMs + plan.faultsMs);
@@ -146,7 +154,7 @@ class ClusterSimulation {
     const absent = leave(cluster);
     if (absent !== null) within(world, "G6 groups are stable without one broker", () => clients.areStable);
     cluster.windingDown = true;
-    within(world, "every producer comes to an end", () => clients.areIdle);
+    within(world, "every producer comes to an end", () => clients.areIdle && this.table.isIdle);
     absent?.operator.start();
     this.comeToRest();
     this.prove();
@@ -171,7 +179,7 @@ class ClusterSimulation {
     if (reason !== null) world.fail("progress", `the cluster does not come to rest: ${reason}`);
     if (world.violation !== null) return;
     this.observer.look();
-    world.check(() => checkReplicas(cluster));
+    world.check(() => checkReplicas(cluster, this.table));
     this.admin.checkCommitted(this.observer.newestImage());
     checkMetadataLogs(cluster);
   }

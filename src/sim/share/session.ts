@@ -13,6 +13,7 @@ import {
 } from "../../../protocol/generated/share-fetch.ts";
 import { byTopic } from "../committing.ts";
 import type { Dice } from "../dice.ts";
+import { LEDGER } from "../ledger.ts";
 import type { Scenario } from "../scenario.ts";
 import { Indeterminate, type WireClient } from "../wire.ts";
 import { ACCEPT, REJECT, RELEASE, RENEW, type Saying, type ShareModel, Sitting } from "./model.ts";
@@ -241,7 +242,9 @@ export class ShareSession {
     const last = acquiredRecords.at(-1);
     if (first === undefined || last === undefined) return;
     const read = topics.read(partition, records, acquiredRecords);
-    if (first.firstOffset < read.first || last.lastOffset > read.last) {
+    // Offsets that compaction has emptied are given like the others, and a member answers that they are gaps.
+    const hasGaps = scenario.plan.compacts && partition.startsWith(`${LEDGER} `);
+    if (!hasGaps && (first.firstOffset < read.first || last.lastOffset > read.last)) {
       const detail = `${partition}: ${first.firstOffset} to ${last.lastOffset}, and has ${read.first} to ${read.last}`;
       scenario.world.fail("S4 who is given records has them", detail);
     }

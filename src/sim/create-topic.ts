@@ -1,0 +1,31 @@
+/** Topics that their clients make for themselves, with as many replicas as those of the plan. */
+import { CreateTopics } from "../../protocol/generated/create-topics.ts";
+import type { TopicPlan } from "./plan.ts";
+import type { Scenario } from "./scenario.ts";
+import { Indeterminate, type WireClient } from "./wire.ts";
+
+const ANSWER_MS = 10_000;
+
+/**
+ * The settings of a topic in which there is soon something to compact. Tombstones and markers go only on a single node:
+ * a replica that is away for longer than they stay would never hear of them.
+ */
+export const compacted = ({ isAlone }: Scenario): TopicPlan["configs"] => [
+  { name: "cleanup.policy", value: "compact" },
+  { name: "internal.segment.bytes", value: "1024" },
+  ...(isAlone ? [{ name: "delete.retention.ms", value: "300" }] : []),
+];
+
+/** Resolves when it exists, whoever has made it. Throws Indeterminate. */
+export async function createTopic(
+  scenario: Scenario,
+  client: WireClient,
+  { name, partitions, configs }: TopicPlan,
+): Promise<void> {
+  const replicationFactor = scenario.plan.topics[0]?.replicationFactor ?? 1;
+  const topic = { name, numPartitions: partitions, replicationFactor, assignments: [], configs: [...configs] };
+  const request = { topics: [topic], timeoutMs: ANSWER_MS, validateOnly: false };
+  const [result] = (await client.call(CreateTopics, 7, request, 2 * ANSWER_MS)).topics;
+  const error = scenario.error(result?.errorCode ?? 0, "CreateTopics");
+  if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS") throw new Indeterminate(error);
+}

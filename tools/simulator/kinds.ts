@@ -1,0 +1,79 @@
+/** What can be simulated: a node, a cluster, a quorum. Code is loaded when it is needed: a planted bug comes first. */
+import { clusterMutants } from "../../src/sim/cluster/mutants.ts";
+import { type Mutant, mutants } from "../../src/sim/mutants.ts";
+import { raftMutants } from "../../src/sim/raft/mutants.ts";
+
+export interface RunResult {
+  readonly seed: number;
+  readonly hash: string;
+  readonly violation: string | null;
+  readonly faults: readonly string[];
+  readonly counts: object;
+  readonly simulatedMs: number;
+}
+
+interface RunOptions {
+  readonly seed: number;
+  readonly without: ReadonlySet<never>;
+  readonly print?: (line: string) => void;
+}
+
+export interface Kind {
+  readonly flags: readonly string[];
+  readonly mutants: readonly Mutant[];
+  readonly run: (options: RunOptions) => Promise<RunResult>;
+  /** What the world of a seed has, without running it. */
+  readonly faultsOf: (seed: number) => Promise<readonly string[]>;
+}
+
+export const node: Kind = {
+  flags: [],
+  mutants,
+  run: async (options) => (await import("../../src/sim/simulation.ts")).runSeed(options),
+  faultsOf: async (seed) => {
+    const { drawPlan, omissible } = await import("../../src/sim/plan.ts");
+    return omissible(drawPlan(seed));
+  },
+};
+
+export const cluster: Kind = {
+  flags: ["--cluster"],
+  mutants: clusterMutants,
+  run: async (options) => (await import("../../src/sim/cluster/simulation.ts")).runClusterSeed(options),
+  faultsOf: async (seed) => {
+    const { omissible } = await import("../../src/sim/plan.ts");
+    return omissible((await import("../../src/sim/cluster/plan.ts")).drawClusterPlan(seed));
+  },
+};
+
+export const raft: Kind = {
+  flags: ["--raft"],
+  mutants: raftMutants,
+  run: async (options) => (await import("../../src/sim/raft/raft-simulation.ts")).runRaftSeed(options),
+  faultsOf: async (seed) => [...(await import("../../src/sim/raft/plan.ts")).drawRaftPlan(seed).faults.keys()],
+};
+
+/** What a promise that nobody watches rejects with fails the seed, as it would end the process. */
+const unheard: unknown[] = [];
+process.on("unhandledRejection", (failure) => {
+  // Thrown into the code of a host that is gone.
+  if (failure instanceof Error && failure.name === "HostGone") return;
+  unheard.push(failure);
+});
+
+export async function runOne(
+  seed: number,
+  kind: Kind,
+  without: readonly string[] = [],
+  trace = false,
+): Promise<RunResult> {
+  const print = trace ? { print: (line: string) => console.log(line) } : {};
+  const result = await kind.run({ seed, without: new Set(without as never[]), ...print });
+  await new Promise<void>((resolve) => setImmediate(resolve));
+  const [failure] = unheard.splice(0);
+  if (failure === undefined || result.violation !== null) return result;
+  const detail = failure instanceof Error ? failure.stack : String(failure);
+  return { ...result, violation: `no promise fails unheard: ${detail}` };
+}
+
+export const invariantOf = (violation: string | null): string | null => violation?.split(":")[0] ?? null;

@@ -1,0 +1,88 @@
+/** Plants bugs, and looks for the seeds that find them. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Change, Mutant } from "../../src/sim/mutants.ts";
+import { runOne } from "./kinds.ts";
+import { type Options, root, spawnSimulator, UsageError } from "./options.ts";
+import { type Find, seedsInTable, withTable } from "./planted-table.ts";
+import { seedsHaving } from "./seeds.ts";
+
+/** As many seeds as a planted bug may take to be found. */
+const MUTANT_SEEDS = 2_000;
+const DOCUMENT = join(root, "docs/simulator.md");
+
+/** Changes the text of one file as it is loaded; nothing of the simulator may have been loaded before. */
+function plant({ name, also, ...change }: Mutant): void {
+  plantChange(name, change);
+  if (also !== undefined) plantChange(`${name}, also`, also);
+}
+
+function plantChange(name: string, { file, find, replace }: Change): void {
+  const path = join(root, file);
+  Bun.plugin({
+    name,
+    setup(build) {
+      const filter = new RegExp(`${file.replaceAll(/[.]/g, "\\.")}$`);
+      build.onLoad({ filter }, (loaded) => {
+        const text = readFileSync(loaded.path, "utf8");
+        if (loaded.path !== path) return { contents: text, loader: "ts" };
+        if (text.split(find).length !== 2) throw new Error(`${name}: ${file} does not hold its text once`);
+        return { contents: text.replace(find, () => replace), loader: "ts" };
+      });
+    },
+  });
+}
+
+/** The seeds that are named, then one after the other whose world has what the bug needs, until one finds it. */
+export async function runMutant(name: string, options: Options): Promise<number> {
+  const { kind, single, having, from, seeds, without } = options;
+  const mutant = kind.mutants.find((each) => each.name === name);
+  if (mutant === undefined) throw new UsageError(`There is no mutant "${name}"`);
+  plant(mutant);
+  const searched = seedsHaving(kind, [...(mutant.needs ?? []), ...having], from, seeds ?? MUTANT_SEEDS);
+  for (const some of [single, searched]) {
+    for await (const seed of some) {
+      const { violation } = await runOne(seed, kind, without);
+      if (violation === null) continue;
+      console.log(JSON.stringify({ seed, violation: violation.split("\n")[0] }));
+      return 0;
+    }
+  }
+  return 1;
+}
+
+/** In a process of its own, because what a bug changes is loaded once. The seed that found it last is tried first. */
+async function search(name: string, last: number | undefined, { kind, from, seeds }: Options): Promise<Find | null> {
+  const limits = ["--seed", String(last ?? ""), "--from", String(from), "--seeds", String(seeds ?? MUTANT_SEEDS)];
+  const child = spawnSimulator([...kind.flags, "--mutant", name, ...limits]);
+  const said = (await new Response(child.stdout).text()).trim().split("\n").at(-1) ?? "";
+  if ((await child.exited) !== 0) return null;
+  const found = JSON.parse(said) as Find;
+  const { violation } = await runOne(found.seed, kind);
+  if (violation === null) return found;
+  console.log(`seed ${found.seed} fails without a planted bug too: ${violation}`);
+  return null;
+}
+
+export async function runMutants(options: Options): Promise<number> {
+  const { kind, jobs, write } = options;
+  const [title = "--node"] = kind.flags;
+  const last = seedsInTable(readFileSync(DOCUMENT, "utf8"), title);
+  const finds = new Map<string, Find | null>(kind.mutants.map(({ name }) => [name, null]));
+  const waiting = kind.mutants.values();
+  const oneAfterTheOther = async () => {
+    for (const { name } of waiting) {
+      const startedMs = performance.now();
+      const found = await search(name, last.get(name), options);
+      finds.set(name, found);
+      const seconds = `${((performance.now() - startedMs) / 1000).toFixed(0)} s`.padStart(6);
+      const how = found && `seed ${String(found.seed).padStart(4)}  ${found.violation.slice(0, 90)}`;
+      console.log(`${name.padEnd(52)} ${seconds}  ${how ?? "NOT FOUND"}`);
+    }
+  };
+  await Promise.all(Array.from({ length: jobs }, oneAfterTheOther));
+  const count = [...finds.values()].filter((found) => found !== null).length;
+  console.log(`\n${count} of ${finds.size} planted bugs found`);
+  if (write) writeFileSync(DOCUMENT, withTable(readFileSync(DOCUMENT, "utf8"), title, finds));
+  return count === finds.size ? 0 : 1;
+}

@@ -1,0 +1,78 @@
+/** The command line of the simulator. */
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { cluster, type Kind, node, raft } from "./kinds.ts";
+
+export const root = join(import.meta.dir, "../..");
+
+export const USAGE = `npm run sim -- [--cluster | --raft] ...
+  --seeds N [--from 1] [--jobs 1]   N seeds, in so many processes
+  --seed S[,T...] [--trace]         these seeds, with their histories
+  --with a,b                        only seeds whose worlds have these kinds of fault
+  --without a,b                     leaves these kinds of fault out of every world
+  --mutants [--write] [--jobs 1]    plants each bug and shows a seed that finds it
+  --mutant NAME                     plants one bug and stops at the seed that finds it`;
+
+export class UsageError extends Error {}
+
+export interface Options {
+  readonly kind: Kind;
+  readonly single: readonly number[];
+  readonly from: number;
+  readonly seeds: number | null;
+  readonly jobs: number;
+  /** This process is one of `jobs`, the one with this number from 0 on, and reports in JSON. */
+  readonly job: number | null;
+  readonly trace: boolean;
+  readonly having: readonly string[];
+  readonly without: readonly string[];
+  readonly mutants: boolean;
+  readonly mutant: string | null;
+  /** The table of the planted bugs goes into the documentation. */
+  readonly write: boolean;
+}
+
+/** @throws UsageError: a run of an hour must not turn out to have been another one than was meant. */
+export function parseOptions(args: string[]): Options {
+  const values = valuesOf(args);
+  const { trace, mutants, mutant = null, write } = values;
+  return {
+    kind: values.cluster ? cluster : values.raft ? raft : node,
+    single: list(values.seed).map((seed) => whole("seed", seed, 0)),
+    from: whole("from", values.from ?? "1", 0),
+    seeds: values.seeds === undefined ? null : whole("seeds", values.seeds, 1),
+    jobs: whole("jobs", values.jobs ?? "1", 1),
+    job: values.job === undefined ? null : whole("job", values.job, 0),
+    having: list(values.with),
+    without: list(values.without),
+    ...{ trace, mutants, mutant, write },
+  };
+}
+
+function valuesOf(args: string[]) {
+  const flag = { type: "boolean", default: false } as const;
+  const text = { type: "string" } as const;
+  const options = {
+    ...{ cluster: flag, raft: flag, trace: flag, mutants: flag, write: flag },
+    ...{ seed: text, seeds: text, from: text, jobs: text, job: text, with: text, without: text, mutant: text },
+  };
+  try {
+    return parseArgs({ args, options }).values;
+  } catch (cause) {
+    throw new UsageError((cause as Error).message);
+  }
+}
+
+const list = (text = ""): string[] => text.split(",").filter((each) => each !== "");
+
+function whole(name: string, text: string, least: number): number {
+  const value = Number(text);
+  if (Number.isSafeInteger(value) && value >= least) return value;
+  throw new UsageError(`--${name} takes a whole number of at least ${least}, not "${text}"`);
+}
+
+/** The simulator once more, in a process of its own that ends with this one. */
+export function spawnSimulator(args: readonly string[]) {
+  const command = [process.execPath, "--no-orphans", join(root, "tools/sim.ts"), ...args];
+  return Bun.spawn(command, { cwd: root, stdout: "pipe", stderr: "inherit" });
+}
