@@ -83,6 +83,17 @@ export function holdsBatch(
   return found !== null && (crc === null || batch.crc(found, 0) === crc);
 }
 
+/** Whether the log has no batch with an offset in [from, to), and goes on behind. */
+export function hasGap(disk: SimDisk, directory: string, from: number, to: number): boolean {
+  let next = Infinity;
+  for (const [, bytes] of segmentsOf(disk, directory, false)) {
+    forEachBatch(bytes, (at) => {
+      if (batch.lastOffset(bytes, at) >= from) next = Math.min(next, batch.baseOffset(bytes, at));
+    });
+  }
+  return next >= to && next < Infinity;
+}
+
 /** Of which leader epoch the producer's batch at the offset is; null where another one is, or none. */
 export function epochOfBatch(disk: SimDisk, directory: string, offset: number, id: string): number | null {
   const found = batchAt(segmentFiles(disk, directory, false), offset);

@@ -14,6 +14,7 @@ import {
 import type { Replica } from "../../partition/replica.ts";
 import type { SimDisk } from "../disk.ts";
 import { ELECTION, electionEpoch } from "../disk-check.ts";
+import { hasGap } from "../log-files.ts";
 import type { PartitionModel } from "../model.ts";
 import { UNCLEAN } from "../plan.ts";
 import type { Life } from "../world.ts";
@@ -300,7 +301,8 @@ export class Observer {
     const { log, leaderEpoch, isLeader } = replica;
     const key = `${replica.topicId} ${replica.partition}`;
     const { highWatermark, logEndOffset } = log;
-    const committed = this.knownAsCommitted(known, key, replica);
+    let committed = this.knownAsCommitted(known, key, replica);
+    if (logEndOffset < committed && this.isReplaced(nodeId, replica, committed)) committed = logEndOffset;
     // One that joins late begins where the leader's log does: with a batch that may reach back behind that.
     const joins = logEndOffset === log.logStartOffset && !this.isInSync(nodeId, replica);
     if (logEndOffset < committed && !joins) {
@@ -326,6 +328,17 @@ export class Observer {
     history.committed.set(leaderEpoch, { end, epochs });
     history.partitionEpoch = Math.max(history.partitionEpoch, replica.role.partitionEpoch);
     this.checkFrozen(replica, history);
+  }
+
+  /** Who is out of sync may give up what another replica has compacted away (ADR 0020): all up to this offset is. */
+  private isReplaced(nodeId: number, replica: Replica, upTo: number): boolean {
+    const { cluster } = this;
+    const { name, log } = replica;
+    if (!cluster.plan.compacts || !log.compaction.settings.cleanupCompact || this.isInSync(nodeId, replica))
+      return false;
+    return cluster.members.some(({ plan, node }) =>
+      cluster.directoriesOf(plan).some((path) => hasGap(node.disk, `${path}/${name}`, log.logEndOffset, upTo)),
+    );
   }
 
   private modelOf({ topicId, partition }: Replica): PartitionModel | undefined {
