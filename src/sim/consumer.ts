@@ -229,8 +229,11 @@ export class SimConsumer {
     let position = this.positions.get(partition);
     while (topic !== undefined && index !== undefined && position !== undefined) {
       const limits = { maxWaitMs: dice.pick([0, 50]), minBytes: 1, maxBytes: 20_000 };
+      const leader = scenario.leaderOf(topic.name, index);
       const { error, nextOffset } = await fetchFrom(scenario, client, dice, topic, index, position, limits);
-      if (error === "OFFSET_OUT_OF_RANGE") return this.beginAgain(partition);
+      // A former leader may follow by now, with an empty disk. Java's consumer sends its epoch, and is told so.
+      const isOfLeader = scenario.isLatest(client, leader, scenario.leaderOf(topic.name, index));
+      if (error === "OFFSET_OUT_OF_RANGE" && isOfLeader) return this.beginAgain(partition);
       this.positions.set(partition, nextOffset);
       if (nextOffset === position || scenario.world.nowMs >= untilMs) return;
       position = nextOffset;

@@ -99,12 +99,19 @@ const latestRegressions: readonly Regression[] = [
   { seed: 6708405, found: "a leader lost its memory while it was about to be alone in sync" },
 ];
 
+/** With everything that worlds have now. */
+const presentRegressions: readonly Regression[] = [
+  { seed: 2479, found: "a replica out of sync was held to records that its leader had compacted away" },
+  { seed: 3053, found: "a consumer began anew on the word of a follower that had lost its disk" },
+];
+
 const youngest = ["voterWipe", "badWire", "compaction"] as const;
 
 for (const [known, without] of [
   [regressions, laterFaults],
   [laterRegressions, [CONSUMER_PROTOCOL, SHARE_GROUPS, STREAMS_GROUPS, ...youngest]],
   [latestRegressions, [SHARE_GROUPS, STREAMS_GROUPS, ...youngest]],
+  [presentRegressions, []],
 ] as const) {
   let said: Map<number, string> | null = null;
   test.each(known)(
