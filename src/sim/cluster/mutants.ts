@@ -54,7 +54,8 @@ export const clusterMutants: readonly Mutant[] = [
     name: "a follower reports what it has not synced",
     file: "src/partition/fetcher.ts",
     find: "else this.work(followed, log.sync().then(told));",
-    replace: "else told();",
+    // Each request looks once more whether its offset is durable.
+    replace: "else { this.isHeld = () => true; log.sync().then(told, () => {}); }",
   },
   {
     name: "the high watermark moves below min.insync.replicas",
