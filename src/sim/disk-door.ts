@@ -234,7 +234,7 @@ export class DiskDoor implements Disk {
   private later(operation: string, path: string, done: (failed: boolean) => void): Promise<void> {
     const { disk } = this;
     disk.syncs++;
-    const delayMs = 0.05 + disk.dice.exponential(disk.options.syncMeanMs) + disk.faults.stallMs();
+    const delayMs = 0.05 + disk.dice.exponential(disk.options.syncMeanMs) + disk.faults.stallMs(path);
     if (this.syncsCounted.test(path) && this.syncsLeft-- === 0)
       disk.world.at(delayMs * disk.dice.unit(), () => this.doomNow(), this.life);
     return new Promise((resolve, reject) => {

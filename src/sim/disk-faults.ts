@@ -23,6 +23,7 @@ export class DiskWeather implements DiskFaults {
   private windows: Window[] = [];
   private stalledUntilMs = 0;
   private stallMeanMs = 0;
+  private stalledPaths = /./;
 
   constructor(world: World, dice: Dice) {
     this.world = world;
@@ -52,7 +53,8 @@ export class DiskWeather implements DiskFaults {
     this.windows.push({ untilMs: this.world.nowMs + forMs, code: "EIO", operations: null, paths, probability: 1 });
   }
 
-  stall(): void {
+  stall(paths = /./): void {
+    this.stalledPaths = paths;
     this.stalledUntilMs = this.world.nowMs + this.dice.between(100, 6_000);
     this.stallMeanMs = this.dice.pick([50, 300, 2_000]);
   }
@@ -72,8 +74,9 @@ export class DiskWeather implements DiskFaults {
     return null;
   }
 
-  stallMs(): number {
-    return this.world.nowMs < this.stalledUntilMs ? this.dice.exponential(this.stallMeanMs) : 0;
+  stallMs(path: string): number {
+    const isStalled = this.world.nowMs < this.stalledUntilMs && this.stalledPaths.test(path);
+    return isStalled ? this.dice.exponential(this.stallMeanMs) : 0;
   }
 
   private fail(code: string, operations: ReadonlySet<string>, forMs: number): void {

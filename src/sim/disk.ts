@@ -29,7 +29,7 @@ export interface DiskFaults {
   /** The system's code where this operation is to fail. */
   failure(operation: string, path: string): string | null;
   /** Added to a sync. */
-  stallMs(): number;
+  stallMs(path: string): number;
 }
 
 export const noDiskFaults: DiskFaults = { failure: () => null, stallMs: () => 0 };

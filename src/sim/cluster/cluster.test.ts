@@ -105,7 +105,7 @@ const presentRegressions: readonly Regression[] = [
   { seed: 3053, found: "a consumer began anew on the word of a follower that had lost its disk" },
 ];
 
-const youngest = ["voterWipe", "badWire", "compaction"] as const;
+const youngest = ["voterWipe", "badWire", "powerCutInMove", "compaction"] as const;
 
 for (const [known, without] of [
   [regressions, laterFaults],

@@ -63,8 +63,8 @@ export class Directories {
     }
   }
 
-  /** Some replica of some broker, into any of its directories. */
-  move(dice: Dice): void {
+  /** Some replica of some broker, into any of its directories. `begins` is told where its records will be. */
+  move(dice: Dice, begins: (member: ClusterNode, segments: RegExp) => void = () => {}): void {
     const { members, observer } = this.cluster;
     const member = dice.pick(members.filter(({ plan }) => isBroker(plan)));
     const here = this.cluster.movable().flatMap(({ name }) => {
@@ -73,7 +73,10 @@ export class Directories {
         .filter(([, { replicas }]) => replicas.includes(member.plan.id))
         .map(([n]) => [name, n] as const);
     });
-    if (here.length > 0) void this.ask(member, dice.pick(here), dice.pick(this.cluster.directoriesOf(member.plan)));
+    if (here.length === 0) return;
+    const [partition, path] = [dice.pick(here), dice.pick(this.cluster.directoriesOf(member.plan))];
+    begins(member, new RegExp(`^${path}/${partition.join("-")}/.*\\.log$`));
+    void this.ask(member, partition, path);
   }
 
   private async ask({ plan, node }: ClusterNode, [name, index]: readonly [string, number], path: string) {

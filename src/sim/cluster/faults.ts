@@ -114,6 +114,7 @@ export class ClusterFaultStream {
     else if (kind === "directoryFailure") this.soon(member, () => this.directories.fail(member, dice));
     else if (kind === "damage") (dice.chance(0.25) ? this.damagedMetadata : this.damaged).strike(dice);
     else if (kind === "directoryMove") this.directories.move(dice);
+    else if (kind === "powerCutInMove") this.cutPowerInMove(dice);
     else if (kind === "uncleanElection") this.endUncleanly(dice);
     else if (kind === "drift") node.wall.drift = (dice.unit() - 0.5) * 0.1;
     else if (kind === "wallJump") node.wall.jump((dice.unit() - 0.5) * dice.pick([2_000, 60_000, 7_200_000]));
@@ -137,6 +138,14 @@ export class ClusterFaultStream {
     end.slownessMs = dice.between(20, 2_000);
     cluster.world.at(dice.between(500, 6_000), () => {
       end.slownessMs = 0;
+    });
+  }
+
+  /** The copy has taken the place of the log, its device is slow, and the power goes before it has the last records. */
+  private cutPowerInMove(dice: Dice): void {
+    this.directories.move(dice, (member, segments) => {
+      member.weather.stall(segments);
+      this.soon(member, () => member.operator.powerCutInSync(0, segments));
     });
   }
 

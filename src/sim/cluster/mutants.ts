@@ -208,14 +208,14 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "the old log is deleted before the moved one is synced",
-    needs: ["directoryMove"],
+    needs: ["powerCutInMove"],
     file: "src/partition/log-move.ts",
     find: "await copy.sync(); // until then",
     replace: "// until then",
   },
   {
     name: "of two logs of a partition a start takes the shorter",
-    needs: ["directoryMove"],
+    needs: ["powerCutInMove"],
     file: "storage/twins.ts",
     find: "log.logEndOffset >= (other.log(topic, partition)?.logEndOffset ?? 0) ?",
     replace: "log.logEndOffset < (other.log(topic, partition)?.logEndOffset ?? 0) ?",

@@ -72,6 +72,8 @@ const meanMs = {
   voterWipe: 3_000,
   /** Bits of record batches change on their way to one node. */
   badWire: 1_500,
+  /** The power goes as a replica arrives in another log directory. */
+  powerCutInMove: 2_000,
   /** Logs are compacted all the time; each writer of the table writes so often. */
   compaction: 100,
 } as const satisfies Record<DirectedKind, number> & Record<string, number>;
@@ -94,6 +96,7 @@ const unsafeWithoutFlush: Record<"memory" | "sessions", readonly ClusterFault[]>
     "syncFailure",
     "wipe",
     "voterWipe",
+    "powerCutInMove",
     "directoryFailure",
     "damage",
   ],
@@ -248,7 +251,7 @@ function drawJoining(
 }
 
 function drawDirectories(seed: number, faults: ReadonlyMap<ClusterFault, number>): number {
-  const hasSeveral = faults.has("directoryFailure") || faults.has("directoryMove");
+  const hasSeveral = faults.has("directoryFailure") || faults.has("directoryMove") || faults.has("powerCutInMove");
   return hasSeveral ? new Dice(seed, "log directories").between(2, 3) : 1;
 }
 
@@ -319,6 +322,7 @@ const operations: Partial<Record<ClusterFault, number>> = {
   absence: 0.5,
   voterWipe: 0.5,
   badWire: 0.15,
+  powerCutInMove: 0.1,
   compaction: 0.3,
 };
 /** What worlds had not yet when the first seeds of clusters were run: without it those are as they were. */
