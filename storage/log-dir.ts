@@ -112,6 +112,7 @@ export class LogDirectory {
       newName: (topic, partition) => this.markedName(topic, partition, FUTURE_DIRECTORY_SUFFIX),
       openLog: (name, topic, partition) => this.openLog(name, topic, partition, {}),
       deleteLog: (from, topic, partition) => this.deleteLog(from, topic, partition),
+      checkpoint: () => this.checkpoint(),
       ensureOnline: () => this.ensureOnline(),
       failIfDisk: (error) => this.failIfDisk(error),
     });

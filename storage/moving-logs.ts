@@ -19,6 +19,7 @@ export interface MovingLogsHost {
   openLog(name: string, topic: string, partition: number): Promise<Log>;
   /** Renames to `-delete` and out of the map; the files go later. */
   deleteLog(from: Map<string, Log>, topic: string, partition: number): Promise<void>;
+  checkpoint(): Promise<void>;
   ensureOnline(): void;
   failIfDisk(error: unknown): void;
 }
@@ -41,6 +42,8 @@ export class MovingLogs {
   async create(topic: string, partition: number, topicId: string): Promise<Log> {
     await this.drop(topic, partition);
     const { host } = this;
+    // What the checkpoints still say of an earlier log of this name, recovery would believe of the copy.
+    await host.checkpoint();
     const log = await this.open(host.newName(topic, partition), topic, partition, topicId);
     await this.orFail(() => replaceFile(host.disk, markOf(log), ""));
     return log;

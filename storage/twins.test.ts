@@ -95,3 +95,19 @@ describe("a copy that a move had begun", () => {
     expect(names()).toEqual(["orders-0"]);
   });
 });
+
+test("a copy is not held to the checkpoints of a log that had its name in that directory before", async () => {
+  const target = await open("/b");
+  const former = await target.create("orders", 0, TOPIC_ID);
+  append(former, { count: 3 });
+  await former.sync();
+  former.updateHighWatermark(3);
+  await target.checkpoint();
+  await target.markStray("orders", 0);
+  const copy = await target.moving.settle(await target.moving.create("orders", 0, TOPIC_ID));
+  append(copy, { count: 3 });
+  disk.crash("none");
+
+  const again = await open("/b");
+  expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 0]);
+});

@@ -101,6 +101,7 @@ const latestRegressions: readonly Regression[] = [
 
 /** With everything that worlds have now. */
 const presentRegressions: readonly Regression[] = [
+  { seed: 1533, found: "a torn copy was believed, by the recovery point of an earlier log of its name" },
   { seed: 2479, found: "a replica out of sync was held to records that its leader had compacted away" },
   { seed: 3053, found: "a consumer began anew on the word of a follower that had lost its disk" },
 ];
