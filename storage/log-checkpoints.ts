@@ -26,7 +26,7 @@ export interface LogCheckpointsOptions {
   readonly disk: Disk;
   /** Of the directory. */
   readonly path: string;
-  readonly logs: ReadonlyMap<string, Log>;
+  readonly logs: () => readonly Log[];
   readonly alsoSynced?: () => readonly PartitionOffset[];
   readonly recoveryPointBytes?: () => number;
   /** All of its logs are open, and none is being closed: what is written names them all. */
@@ -106,7 +106,7 @@ export class LogCheckpoints {
 
   private offsetsFor(file: LogCheckpoint): readonly PartitionOffset[] {
     const { heldBack } = this;
-    const logs = [...this.options.logs.values()];
+    const logs = this.options.logs();
     switch (file) {
       case RECOVERY_POINTS_FILE: {
         const points = logs.map((log) => place(log, log.recoveryPoint));

@@ -99,7 +99,7 @@ export class LogDirectory {
     this.removals = new Removals(options.clock);
     this.checkpoints = new LogCheckpoints({
       ...options,
-      logs: this.open,
+      logs: () => [...this.open.values(), ...this.moving.leaving()],
       isInUse: () => this.loaded && !this.closed && this.failure === null,
       failIfDisk: (error) => this.failIfDisk(error),
     });

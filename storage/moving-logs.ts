@@ -38,6 +38,11 @@ export class MovingLogs {
     yield* this.going.values();
   }
 
+  /** Those that have given up their place: until they are discarded, a start may need them. */
+  leaving(): Iterable<Log> {
+    return this.going.values().filter(({ name }) => !this.host.logs.has(name));
+  }
+
   /** An empty log beside all others; what an earlier move left of one goes. */
   async create(topic: string, partition: number, topicId: string): Promise<Log> {
     await this.drop(topic, partition);

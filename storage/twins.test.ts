@@ -111,3 +111,22 @@ test("a copy is not held to the checkpoints of a log that had its name in that d
   const again = await open("/b");
   expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 0]);
 });
+
+test("a log that has given up its place stays in the checkpoints while its copy may lack something", async () => {
+  const source = await open("/a");
+  const log = await source.create("orders", 0, TOPIC_ID);
+  append(log, { count: 3 });
+  append(log, { count: 3 });
+  log.roll();
+  append(log, { count: 3 });
+  await log.sync();
+  const compacted = log.compaction.openCleaned(0); // to nothing: above the recovery point that looks like a loss
+  compacted.seal();
+  await compacted.syncAll();
+  await log.compaction.replace(log.compaction.sealedFrom(0), compacted);
+  source.moving.giveUp(log);
+  await source.checkpoint();
+  disk.crash("none");
+
+  expect((await open("/a")).log("orders", 0)?.logEndOffset).toBe(9);
+});

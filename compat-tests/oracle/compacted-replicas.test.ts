@@ -1,7 +1,7 @@
 /**
  * A leader dies with a record that nobody has copied. Its successor compacts, a third replica is copied from that, and
- * leads when the first comes back. Ours gives the record up. Apache's keeps it, and is in sync with replicas that do not
- * have it (docs/adr/0020).
+ * leads when the first comes back. Ours gives the record up. Apache's keeps it, and is in sync with replicas that do
+ * not have it (docs/adr/0020).
  */
 import { expect, test } from "bun:test";
 import { existsSync, readFileSync } from "node:fs";
