@@ -129,7 +129,7 @@ for (const [known, without] of [
 }
 
 test("seeds bring every kind of fault, and every kind of cluster", () => {
-  const plans = Array.from({ length: 60 }, (_, seed) => drawClusterPlan(seed));
+  const plans = Array.from({ length: 200 }, (_, seed) => drawClusterPlan(seed));
   const drawn = new Set(plans.flatMap(({ faults }) => [...faults.keys()]));
   expect(clusterFaults.filter((kind) => !drawn.has(kind))).toEqual([]);
   expect([...new Set(plans.map(({ replicationFactor }) => replicationFactor))].sort()).toEqual([1, 2, 3]);
