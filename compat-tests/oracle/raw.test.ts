@@ -35,10 +35,11 @@ describe.skipIf(!have)("raw requests", () => {
     test(one.title, async () => {
       const isKnown = reasons.has(one.title);
       const answers: Answered[] = [];
-      // Our node shows what it has acknowledged: only Apache is waited for, and asked again.
-      const expected = isKnown || one.otherwise !== undefined ? undefined : answers;
+      // Our node shows what it has acknowledged: only Apache is asked again, or waited for where it is to differ.
+      const differs = isKnown || one.otherwise !== undefined;
+      const patience = differs ? { learned: () => allHaveLearned(apache, [apache]) } : { expected: answers };
       const [theirs, ours] = await Promise.all([
-        runCase(apache, one, sorts, [], { expected, learned: () => allHaveLearned(apache, [apache]) }),
+        runCase(apache, one, sorts, [], patience),
         runCase(odradek, one, sorts, [], { answers }),
       ]);
       const found = differencesOf(theirs, ours);

@@ -172,6 +172,9 @@ export const adminCases: readonly Case[] = [
       { ...quota({ user: "alice" }, [["consumer_byte_rate", null]]), controller: true },
       // Apache's broker hears of it a moment later.
       { ...quotas(["user", 0, "alice"]), until: ({ entries }) => entries.length === 1 },
+      // They would close connections of the cases that follow.
+      quota({ ip: "127.0.0.1" }, [["connection_creation_rate", null]]),
+      quota({ ip: null }, [["connection_creation_rate", null]]),
     ],
   },
   {
