@@ -63,6 +63,8 @@ const ofTransaction: ReadonlySet<number> = new Set([AddPartitionsToTxn, AddOffse
 export class ClusterClient extends WireClient {
   /** Of its reads, how many go to any replica. */
   followerReads = 0;
+  /** All of its reads go to this node, whoever leads. */
+  readsFrom: number | null = null;
   private readonly dice: Dice;
   private readonly bootstrap: readonly Bootstrap[];
   private readonly connections = new Map<number, Promise<WireConnection>>();
@@ -124,6 +126,7 @@ export class ClusterClient extends WireClient {
       if (coordinator === undefined) throw new Indeterminate("no coordinator is known");
       return coordinator;
     }
+    if (key === Fetch.key && this.readsFrom !== null) return this.readsFrom;
     const place = placeOf(key, request);
     if (place === null) return this.anyNode();
     const { leader, replicas } = await this.led(...place);

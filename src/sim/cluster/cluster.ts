@@ -75,7 +75,7 @@ export class Cluster extends Scenario {
     return Number.NaN;
   }
 
-  override client(name: string): WireClient {
+  override client(name: string): ClusterClient {
     const bootstrap = this.members
       .filter(({ plan }) => isBroker(plan))
       .map(({ plan: { id }, node: { host } }) => ({ nodeId: id, host }));

@@ -7,6 +7,8 @@
 import { CLEAN_SHUTDOWN_FILE } from "../../../storage/clean-shutdown.ts";
 import { Damage } from "../damage.ts";
 import type { Dice } from "../dice.ts";
+import { fetchFrom } from "../fetching.ts";
+import { Indeterminate } from "../wire.ts";
 import { type Cluster, type ClusterNode, isBroker } from "./cluster.ts";
 
 /** Until all are up and in sync, it strikes a little later. */
@@ -57,8 +59,30 @@ export class DamagedReplicas {
       cluster.counts.replicasDamaged++;
       this.damaged.set(member, directory);
       cluster.observer?.holdings.lost(member.plan.id);
+      void this.readAgain(member, directory);
       cluster.world.at(dice.exponential(REPAIR_MEAN_MS), () => this.repair(member));
     });
+  }
+
+  /** Other consumers are at the end of the partition. This one reads the damaged replica from its beginning. */
+  private async readAgain(member: ClusterNode, directory: string): Promise<void> {
+    const { cluster } = this;
+    const [, name = "", index] = /([^/]+)-(\d+)$/.exec(directory) ?? [];
+    const topic = cluster.topics.get(name);
+    if (topic === undefined) return;
+    const client = cluster.client(`rereader-${cluster.counts.replicasDamaged}`);
+    client.readsFrom = member.plan.id;
+    const dice = cluster.world.dice(client.name);
+    const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 100_000 };
+    for (let at = topic.partitions[Number(index)]?.earliest ?? 0; this.has(member); ) {
+      const before = at;
+      try {
+        at = (await fetchFrom(cluster, client, dice, topic, Number(index), at, limits)).nextOffset;
+      } catch (failure) {
+        if (!(failure instanceof Indeterminate)) throw failure;
+      }
+      if (at === before) await client.sleep(TRY_AGAIN_MS);
+    }
   }
 
   /** Once the others have everything. */

@@ -181,6 +181,16 @@ export class Observer {
     this.fail("nobody who lives is declared gone", `broker ${nodeId} serves since ${servedMs} ms`);
   }
 
+  /** C4: a record that may yet be truncated or aborted replaces none. A key that is written again would hide it. */
+  compacted(nodeId: number, topic: string, index: number, endOffset: number): void {
+    const log = this.cluster.members
+      .find(({ plan }) => plan.id === nodeId)
+      ?.node.current?.broker?.services.replicas.get(topic, index)?.log;
+    if (log === undefined || endOffset <= log.lastStableOffset) return;
+    const detail = `${log.name} on node ${nodeId} to ${endOffset}, it is stable to ${log.lastStableOffset}`;
+    this.fail("C4 only what is decided is compacted", detail);
+  }
+
   /** The node has started. */
   serves(nodeId: number): void {
     this.servesSince.set(nodeId, this.cluster.world.nowMs);

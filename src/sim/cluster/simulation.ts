@@ -115,6 +115,8 @@ class ClusterSimulation {
         if (/ is not compacted until /.test(message) && !this.plan.faults.has("damage")) {
           this.world.fail("C3 a sound log can be compacted", message);
         }
+        const [, topic, index, end] = /^(\S+)-(\d+) is compacted to (\d+)/.exec(message) ?? [];
+        if (topic !== undefined) this.observer.compacted(id, topic, Number(index), Number(end));
         const offline = /^Log directory (\S+) is offline/.exec(message)?.[1];
         if (offline !== undefined) this.faults.directories.wentOffline(id, offline);
       },
