@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -13,18 +14,22 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Members of a share group that say what they do with each record, once the broker has taken it: accept, reject what
- * begins with "bad", release "again" when it comes first. With "hold" they keep what they get.
+ * begins with "bad", release "again" when it comes first. With "hold" they keep what they get. With "meet" each keeps
+ * its first records until all have some: members are given their partitions a heartbeat apart, in which the first
+ * would do all the work.
  */
 public class Worker {
-    /** Servers, group, topic, how many members, and "hold" or "work". */
+    /** Servers, group, topic, how many members, and "work", "meet" or "hold". */
     public static void main(String[] args) {
-        for (int n = 0; n < Integer.parseInt(args[3]); n++) {
+        int members = Integer.parseInt(args[3]);
+        var emptyHanded = new CountDownLatch(args[4].equals("meet") ? members : 0);
+        for (int n = 0; n < members; n++) {
             int member = n;
-            new Thread(() -> work(args, member)).start();
+            new Thread(() -> work(args, member, emptyHanded)).start();
         }
     }
 
-    static void work(String[] args, int member) {
+    static void work(String[] args, int member, CountDownLatch emptyHanded) {
         boolean holds = args[4].equals("hold");
         Map<String, Object> settings = new HashMap<>(Map.of(
             "bootstrap.servers", args[0],
@@ -35,10 +40,11 @@ public class Worker {
             "value.deserializer", StringDeserializer.class));
         try (var consumer = new KafkaShareConsumer<String, String>(settings)) {
             consumer.subscribe(List.of(args[2]));
-            System.out.println("ready");
             while (true) {
                 var records = consumer.poll(Duration.ofMillis(500));
                 if (records.isEmpty()) continue;
+                emptyHanded.countDown();
+                emptyHanded.await();
                 List<String> done = new ArrayList<>();
                 for (ConsumerRecord<String, String> record : records) {
                     String facts = " " + record.value() + " " + record.deliveryCount().orElse((short) 0) + " " + member;

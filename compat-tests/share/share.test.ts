@@ -4,7 +4,7 @@ import { Kafka, logLevel, type Producer } from "kafkajs";
 import { type Broker, startSubject } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
-import { readsFromStart, Workers } from "./workers.ts";
+import { type Manner, readsFromStart, Workers } from "./workers.ts";
 
 setDefaultTimeout(300_000);
 
@@ -27,8 +27,8 @@ describe.skipIf(!have)("Java's share consumers", () => {
     await broker?.dispose();
   });
 
-  const work = (group: string, topic: string, members: number, holds = false): Workers => {
-    const started = new Workers(broker.bootstrap, group, topic, members, holds);
+  const work = (group: string, topic: string, members: number, manner?: Manner): Workers => {
+    const started = new Workers(broker.bootstrap, group, topic, members, manner);
     workers.push(started);
     return started;
   };
@@ -37,24 +37,22 @@ describe.skipIf(!have)("Java's share consumers", () => {
 
   test("accept, release and reject: each record is done once", async () => {
     await readsFromStart(broker.bootstrap, "shop");
-    await send("orders", ["first"]);
-    const three = work("shop", "orders", 3);
-    await three.until(() => three.doneBy("accept").length === 1 && three.other.length === 3);
     const [good, bad, again] = [named("good", 500), named("bad", 10), named("again", 10)];
     for (let n = 0; n < 10; n++) await send("orders", [...good.slice(50 * n, 50 * n + 50), bad[n]!, again[n]!]);
-    const wanted = ["first", ...good, ...again].sort();
+    const three = work("shop", "orders", 3, "meet");
+    const wanted = [...good, ...again].sort();
     await three.until(() => three.doneBy("accept").length >= wanted.length && three.doneBy("reject").length >= 10);
     expect(three.doneBy("accept").sort()).toEqual(wanted);
     expect(three.doneBy("reject").sort()).toEqual(bad);
     expect(three.doneBy("release").sort()).toEqual(again);
-    expect(new Set(three.done.map(({ member }) => member)).size).toBeGreaterThan(1);
+    expect(new Set(three.done.map(({ member }) => member))).toEqual(new Set([0, 1, 2]));
     await three.kill();
   });
 
   test("killed with records in hand: another gets them", async () => {
     await readsFromStart(broker.bootstrap, "night");
     await send("letters", named("letter", 15));
-    const first = work("night", "letters", 1, true);
+    const first = work("night", "letters", 1, "hold");
     await first.until(() => first.done.length === 15);
     await first.kill();
     const second = work("night", "letters", 1);

@@ -13,6 +13,9 @@ export interface Done {
   readonly member: number;
 }
 
+/** What members do with their records: see Worker.java. */
+export type Manner = "work" | "meet" | "hold";
+
 export class Workers {
   readonly done: Done[] = [];
   readonly other: string[] = [];
@@ -20,9 +23,9 @@ export class Workers {
   private readonly errors: Promise<string>;
   private wake: () => void = () => {};
 
-  constructor(bootstrap: string, group: string, topic: string, members: number, holds = false) {
+  constructor(bootstrap: string, group: string, topic: string, members: number, manner: Manner = "work") {
     const command = ["java", ...javaFlags, "-cp", `${jars("4.3.1")}/*`, join(import.meta.dir, "Worker.java")];
-    const args = [bootstrap, group, topic, String(members), holds ? "hold" : "work"];
+    const args = [bootstrap, group, topic, String(members), manner];
     this.process = Bun.spawn([...command, ...args], { stdin: "ignore", stdout: "pipe", stderr: "pipe" });
     this.errors = new Response(this.process.stderr).text();
     void this.listen();
