@@ -26,7 +26,7 @@ export interface LogCheckpointsOptions {
   readonly disk: Disk;
   /** Of the directory. */
   readonly path: string;
-  readonly logs: () => readonly Log[];
+  readonly logs: ReadonlyMap<string, Log>;
   readonly alsoSynced?: () => readonly PartitionOffset[];
   readonly recoveryPointBytes?: () => number;
   /** All of its logs are open, and none is being closed: what is written names them all. */
@@ -48,6 +48,7 @@ export class LogCheckpoints {
    * start take the damage for a torn tail and cut off what had been synced.
    */
   private heldBack: HeldBack[] = [];
+  private readonly leaving = new Map<string, Log>();
   private readonly written = new Map<LogCheckpoint, string>();
   private running: Promise<void> = Promise.resolve();
   /** Of sealed segments, since the recovery points were last written for their sake. */
@@ -59,6 +60,19 @@ export class LogCheckpoints {
 
   holdBack(offsets: HeldBack): void {
     this.heldBack.push(offsets);
+  }
+
+  /**
+   * The log is no longer among the directory's, and is written down until it has `left`: a start that found it under
+   * its name without a recovery point would take the gaps of compaction for losses, and cut it there.
+   */
+  leaves(log: Log): void {
+    this.leaving.set(log.name, log);
+  }
+
+  /** It has another name, durably. */
+  left(log: Log): void {
+    if (this.leaving.get(log.name) === log) this.leaving.delete(log.name);
   }
 
   /** The damaged log is no longer there: a new one may have its name. */
@@ -106,7 +120,8 @@ export class LogCheckpoints {
 
   private offsetsFor(file: LogCheckpoint): readonly PartitionOffset[] {
     const { heldBack } = this;
-    const logs = this.options.logs();
+    const open = this.options.logs;
+    const logs = [...open.values(), ...this.leaving.values().filter(({ name }) => !open.has(name))];
     switch (file) {
       case RECOVERY_POINTS_FILE: {
         const points = logs.map((log) => place(log, log.recoveryPoint));

@@ -99,7 +99,7 @@ export class LogDirectory {
     this.removals = new Removals(options.clock);
     this.checkpoints = new LogCheckpoints({
       ...options,
-      logs: () => [...this.open.values(), ...this.moving.leaving()],
+      logs: this.open,
       isInUse: () => this.loaded && !this.closed && this.failure === null,
       failIfDisk: (error) => this.failIfDisk(error),
     });
@@ -113,6 +113,7 @@ export class LogDirectory {
       openLog: (name, topic, partition) => this.openLog(name, topic, partition, {}),
       deleteLog: (from, topic, partition) => this.deleteLog(from, topic, partition),
       checkpoint: () => this.checkpoint(),
+      leaves: (log) => this.checkpoints.leaves(log),
       ensureOnline: () => this.ensureOnline(),
       failIfDisk: (error) => this.failIfDisk(error),
     });
@@ -437,12 +438,14 @@ export class LogDirectory {
     const isDamaged = log === undefined && from === this.open && this.damaged.has(name);
     if (log === undefined && !isDamaged) return null;
     from.delete(name);
+    if (log !== undefined && from === this.open) this.checkpoints.leaves(log);
     try {
       if (log !== undefined) await this.cleaner.without(name, () => log.retire());
       const marked = this.markedName(topic, partition, suffix);
       disk.rename(log?.directory ?? `${this.path}/${name}`, `${this.path}/${marked}`);
       await disk.syncDirectory(this.path);
-      if (isDamaged) this.letGoOfDamaged(name);
+      if (log === undefined) this.letGoOfDamaged(name);
+      else this.checkpoints.left(log);
       if (!this.open.has(name)) {
         this.cleaner.forget(name);
         this.gone.add(name);
@@ -462,7 +465,7 @@ export class LogDirectory {
   }
 
   private markedName(topic: string, partition: number, suffix: Parameters<typeof markedDirectoryName>[3]): string {
-    return markedDirectoryName(topic, partition, uniqueId(this.options.random.bytes(16)), suffix);
+    return markedDirectoryName(topic, partition, this.options.random.bytes(16).toHex(), suffix);
   }
 
   private deleteLater(name: string, delayMs: number): void {
@@ -491,9 +494,4 @@ export class LogDirectory {
   private failIfDisk(error: unknown): void {
     if (error instanceof DiskError && !isDiskFull(error)) this.fail(error); // a full one may have room the next time
   }
-}
-
-/** 32 hexadecimal digits. */
-function uniqueId(bytes: Uint8Array): string {
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -20,6 +20,8 @@ export interface MovingLogsHost {
   /** Renames to `-delete` and out of the map; the files go later. */
   deleteLog(from: Map<string, Log>, topic: string, partition: number): Promise<void>;
   checkpoint(): Promise<void>;
+  /** Keeps it in the checkpoints until it is deleted. */
+  leaves(log: Log): void;
   ensureOnline(): void;
   failIfDisk(error: unknown): void;
 }
@@ -36,11 +38,6 @@ export class MovingLogs {
   *all(): Iterable<Log> {
     yield* this.coming.values();
     yield* this.going.values();
-  }
-
-  /** Those that have given up their place: until they are discarded, a start may need them. */
-  leaving(): Iterable<Log> {
-    return this.going.values().filter(({ name }) => !this.host.logs.has(name));
   }
 
   /** An empty log beside all others; what an earlier move left of one goes. */
@@ -95,6 +92,7 @@ export class MovingLogs {
   giveUp(log: Log): void {
     assert(this.host.logs.get(log.name) === log, "the log that goes was here");
     this.host.logs.delete(log.name);
+    this.host.leaves(log);
     this.going.set(log.name, log);
   }
 

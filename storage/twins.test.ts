@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from "bun:test";
 import { Prng } from "../base/prng.ts";
 import { FakeClock } from "../base/testing/fake-clock.ts";
 import { MemoryDisk } from "../base/testing/memory-disk.ts";
+import type { Log } from "./log.ts";
 import { LogDirectory } from "./log-dir.ts";
 import { defaultLogSettings } from "./settings.ts";
 import { append, settle, silent } from "./testing/log-fixture.ts";
@@ -112,21 +113,47 @@ test("a copy is not held to the checkpoints of a log that had its name in that d
   expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 0]);
 });
 
-test("a log that has given up its place stays in the checkpoints while its copy may lack something", async () => {
-  const source = await open("/a");
-  const log = await source.create("orders", 0, TOPIC_ID);
+/** Nine offsets, the first six compacted to nothing: above the recovery point that looks like a loss. */
+async function compactedLog(directory: LogDirectory): Promise<Log> {
+  const log = await directory.create("orders", 0, TOPIC_ID);
   append(log, { count: 3 });
   append(log, { count: 3 });
   log.roll();
   append(log, { count: 3 });
   await log.sync();
-  const compacted = log.compaction.openCleaned(0); // to nothing: above the recovery point that looks like a loss
+  const compacted = log.compaction.openCleaned(0);
   compacted.seal();
   await compacted.syncAll();
   await log.compaction.replace(log.compaction.sealedFrom(0), compacted);
-  source.moving.giveUp(log);
+  return log;
+}
+
+test("a log that has given up its place stays in the checkpoints while its copy may lack something", async () => {
+  const source = await open("/a");
+  source.moving.giveUp(await compactedLog(source));
   await source.checkpoint();
   disk.crash("none");
 
   expect((await open("/a")).log("orders", 0)?.logEndOffset).toBe(9);
 });
+
+test.each(["moved", "deleted", "stray"])(
+  "a %s log stays in the checkpoints as long as it has its name",
+  async (how) => {
+    const source = await open("/a");
+    const log = await compactedLog(source);
+    disk.gate = (path) => (path.endsWith(".log") ? new Promise(() => {}) : Promise.resolve());
+    append(log, { count: 3 });
+    void log.sync(); // it is renamed when this is over
+    await settle(clock);
+    if (how === "moved") {
+      source.moving.giveUp(log);
+      void source.moving.discard("orders", 0);
+    } else void (how === "deleted" ? source.delete("orders", 0) : source.markStray("orders", 0));
+    await settle(clock);
+    await source.checkpoint();
+    disk = disk.crashImage("none");
+
+    expect((await open("/a")).log("orders", 0)?.logEndOffset).toBe(9);
+  },
+);
