@@ -2,13 +2,17 @@
  * A leader dies with a record that nobody has copied. Its successor compacts, a third replica is copied from that, and
  * leads when the first comes back. Ours gives the record up. Apache's keeps it, and is in sync with replicas that do
  * not have it (docs/adr/0020).
+ *
+ * In the same history a key is deleted, and its tombstone expires, while two replicas are away: in both systems they
+ * keep the record.
  */
 import { expect, test } from "bun:test";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { code } from "../../protocol/errors.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
-import { batch, produce } from "./cases/steps.ts";
+import { batch, fetch, produce } from "./cases/steps.ts";
 import type { Ask } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
@@ -17,6 +21,7 @@ const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null &&
 
 const TOPIC = "table";
 const ORPHAN = "never committed";
+const DELETED = "key that is deleted";
 const HOUR_MS = 3_600_000;
 const LATE_MS = 90_000;
 
@@ -26,6 +31,8 @@ const settings = {
   "log.cleanup.policy": "compact",
   "log.cleaner.backoff.ms": "100",
   "log.cleaner.dedupe.buffer.size": "2000000",
+  "log.cleaner.delete.retention.ms": "1",
+  "log.cleaner.min.cleanable.ratio": "0.01",
   "log.roll.ms": String(HOUR_MS),
   "replica.fetch.max.bytes": "1", // one batch for each fetch
 };
@@ -48,7 +55,7 @@ function ask(node: ClusterNode, step: Ask, isRight: NonNullable<Ask["until"]>): 
   });
 }
 
-const write = (node: ClusterNode, key: string, value: string, timestamp: number, acks = -1) =>
+const write = (node: ClusterNode, key: string, value: string | null, timestamp: number, acks = -1) =>
   ask(
     node,
     produce(TOPIC, batch([value], { key, timestamp }), { acks, versions: [11] }),
@@ -67,13 +74,20 @@ const leads = (node: ClusterNode, inSync: number) =>
 
 function textOf({ directory }: ClusterNode, name: string): string {
   const path = join(directory, name);
-  return existsSync(path) ? readFileSync(path, "latin1") : "";
+  try {
+    return readFileSync(path, "latin1");
+  } catch (error) {
+    if ((error as { code?: string }).code === "ENOENT") return ""; // not yet, or compaction is replacing it
+    throw error;
+  }
 }
 
-/** Which brokers have the record in the end. */
-async function holdersOfOrphan(cluster: Cluster): Promise<number[]> {
+const firstSegmentOf = (node: ClusterNode): string => textOf(node, `${TOPIC}-0/00000000000000000000.log`);
+
+/** Which brokers have the two records in the end. */
+async function holdersIn(cluster: Cluster): Promise<{ orphan: number[]; deleted: number[] }> {
   const [first, second, third] = [cluster.node(2), cluster.node(3), cluster.node(4)];
-  const earlier = Date.now() - 2 * HOUR_MS;
+  const earlier = Date.now() - 4 * HOUR_MS;
   const assignments = [{ partitionIndex: 0, brokerIds: [2, 3, 4] }];
   const request = {
     topics: [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments }],
@@ -82,6 +96,7 @@ async function holdersOfOrphan(cluster: Cluster): Promise<number[]> {
   await ask(first, { api: "CreateTopics", request }, ({ topics }) => topics[0].errorCode === 0);
   await leads(first, 3);
   await write(first, "a", "committed", earlier);
+  await write(first, DELETED, "committed", earlier);
   await third.stop();
   second.pause();
   await write(first, "b", "for a fetch that may be waiting", earlier, 1);
@@ -91,30 +106,40 @@ async function holdersOfOrphan(cluster: Cluster): Promise<number[]> {
 
   await leads(second, 1);
   for (let n = 0; n < 5; n++) await write(second, "d", String(n), earlier);
-  await write(second, "e", "in a new segment", Date.now());
+  await write(second, DELETED, null, earlier);
+  await write(second, "e", "in a new segment", earlier + 2 * HOUR_MS);
   await eventually("compaction", () => /^table 0 [1-9]/m.test(textOf(second, "cleaner-offset-checkpoint")));
+  await write(second, "f", "for a second compaction", Date.now());
+  await eventually("the tombstone's end", () => firstSegmentOf(second).includes("in a new segment"));
   await third.start();
   await leads(second, 2);
+  // A follower does not say that it is none: the simulator's consumer relies on that.
+  const outOfRange = code("OFFSET_OUT_OF_RANGE");
+  const beyond = fetch(TOPIC, { offset: 1_000 }, { versions: [12] });
+  await ask(third, beyond, ({ responses }) => responses[0].partitions[0].errorCode === outOfRange);
   await second.stop();
 
   await leads(third, 1);
   await first.start();
   await leads(third, 2);
-  await first.stop(); // its files are at rest
-  const holders = cluster.brokers.filter((node) =>
-    textOf(node, `${TOPIC}-0/00000000000000000000.log`).includes(ORPHAN),
-  );
-  return holders.map(({ id }) => id);
+  await first.stop(); // their files are at rest
+  await third.stop();
+  const holders = (text: string) =>
+    cluster.brokers.filter((node) => firstSegmentOf(node).includes(text)).map(({ id }) => id);
+  return { orphan: holders(ORPHAN), deleted: holders(DELETED) };
 }
 
 test.skipIf(!have).each([
   ["apache", [2]],
   ["odradek", []],
 ] as const)(
-  "%s: a record that was never committed, in a gap of compaction, stays on %j",
+  "%s: a record that was never committed, in a gap of compaction, stays on %j; who misses a tombstone keeps its record",
   async (kind, holders) => {
     const cluster = await startCluster({ kind, nodes: { controllers: 1, brokers: 3 }, settings });
-    expect(await holdersOfOrphan(cluster).finally(() => cluster.dispose())).toEqual([...holders]);
+    expect(await holdersIn(cluster).finally(() => cluster.dispose())).toEqual({
+      orphan: [...holders],
+      deleted: [2, 4],
+    });
   },
   300_000,
 );

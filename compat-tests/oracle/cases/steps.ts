@@ -54,11 +54,16 @@ const utf8 = new TextEncoder();
 /** A fixed time of this decade: recent enough to be kept, the same on both sides. */
 export const baseTime = Math.floor(Date.now() / 3_600_000) * 3_600_000;
 
-export function batch(values: readonly string[], options: BatchOptions = {}): Uint8Array {
+/** Null is a tombstone. */
+export function batch(values: readonly (string | null)[], options: BatchOptions = {}): Uint8Array {
   const { timestamp = baseTime, key = "key", codec = "none", ...producer } = options;
   const builder = new RecordBatchBuilder({ codec, ...producer });
   for (const [index, value] of values.entries()) {
-    builder.append(timestamp + index, key === null ? null : utf8.encode(key), utf8.encode(value));
+    builder.append(
+      timestamp + index,
+      key === null ? null : utf8.encode(key),
+      value === null ? null : utf8.encode(value),
+    );
   }
   return builder.build();
 }
