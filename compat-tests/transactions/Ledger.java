@@ -75,6 +75,7 @@ public class Ledger {
             sent.add(producer.send(new ProducerRecord<>(each.topic(), each.partition(), "k", name)));
         }
         if (ThreadLocalRandom.current().nextBoolean()) {
+            producer.flush(); // or the commit may overtake its records, as an abort does below
             producer.commitTransaction();
             return Fate.COMMITTED;
         }

@@ -146,7 +146,7 @@ const transactions = [
   "A log remembers a producer for `producer.id.expiration.ms` after its last write, even if its records are old (a backfill, a mirror). Apache goes by the timestamps of the records and may forget a producer that still writes: a batch that is sent again is then there twice.",
   "## Transactions",
   "If the coordinator has aborted a transaction because it took too long, a later commit is answered with PRODUCER_FENCED, as in a later Kafka: a Kafka Streams thread goes on after that. 4.3.1 answers INVALID_TXN_STATE, which ends the thread.",
-  "Apache's Java producer (4.3.1; the source of 4.4.0 reads the same) may end a transaction before it has sent its records, if `abortTransaction()` follows `send()` on a busy machine. It then sends them with the next transaction, and they count if that is committed. This happens with Apache's brokers too. Call `flush()` first, and nothing is left to send.",
+  "Apache's Java producer (4.3.1; the source of 4.4.0 reads the same) may end a transaction before it has sent its records, if `abortTransaction()` follows `send()` on a busy machine. It then sends them with the next transaction, and they count if that is committed. This happens with Apache's brokers too. A `commitTransaction()` that overtakes all of its records is a commit of nothing, which either broker refuses with INVALID_TXN_STATE. Call `flush()` first, and nothing is left to send.",
   "A pattern for ListTransactions (`kafka-transactions list --transactional-id-pattern`) may have 1,000 characters and 1,000 compiled instructions: a larger one would hold up all other requests.",
 ];
 
