@@ -1,7 +1,7 @@
 /** Groups of the newer consumer protocol (KIP-848), heartbeat by heartbeat. */
 import type { Ask, Case, Own } from "../raw/case.ts";
 import { loaded, ready } from "./groups.ts";
-import { createTopic, topicId } from "./steps.ts";
+import { createTopic, listed, topicId } from "./steps.ts";
 
 interface Beat {
   readonly group: string;
@@ -122,7 +122,7 @@ export const consumerGroupCases: readonly Case[] = [
       beat({ group: "kip-one", member: "m1", epoch: 1 }),
       beat({ group: "kip-one", member: "m1", epoch: 1, owned: { "kip-one": [0, 1, 2] } }),
       described("kip-one"),
-      { api: "ListGroups", versions: [4, 5], request: {} },
+      listed("kip-one", {}, [4, 5]),
       { api: "DescribeGroups", versions: [5, 6], request: { groups: ["kip-one"] } },
       beat({ group: "kip-one", member: "m1", epoch: 5 }),
       beat({ group: "kip-one", member: "m2", epoch: 1 }),

@@ -1,6 +1,6 @@
 /** The classic group protocol and committed offsets. */
 import type { Ask, Case, Own } from "../raw/case.ts";
-import { batch, createTopic, produce, topicId } from "./steps.ts";
+import { batch, createTopic, listed, produce, topicId } from "./steps.ts";
 
 export const ready = (group: string): Ask => ({
   api: "FindCoordinator",
@@ -124,7 +124,7 @@ export const groupCases: readonly Case[] = [
       sync("one", "first", 1, { protocolName: "other" }),
       sync("one", "first", 1, { protocolType: "other" }),
       { api: "DescribeGroups", versions: "all", request: { groups: ["one"] } },
-      { api: "ListGroups", versions: "all", request: {} },
+      listed("one", {}, "all"),
       join({ group: "one", member: "first", protocols: [protocol("range", [3])] }),
       sync("one", "first", 2),
       join({ group: "one", member: "stranger" }),
@@ -396,10 +396,10 @@ export const groupCases: readonly Case[] = [
         api: "OffsetDelete",
         request: { groupId: "membered", topics: [{ name: "membered", partitions: [{ partitionIndex: 0 }] }] },
       },
-      { api: "ListGroups", versions: [4, 5], request: { statesFilter: ["Stable"] } },
-      { api: "ListGroups", versions: [4, 5], request: { statesFilter: ["nonsense"] } },
-      { api: "ListGroups", versions: [5], request: { typesFilter: ["classic"] } },
-      { api: "ListGroups", versions: [5], request: { typesFilter: ["consumer"] } },
+      listed("membered", { statesFilter: ["Stable"] }, [4, 5]),
+      listed("membered", { statesFilter: ["nonsense"] }, [4, 5]),
+      listed("membered", { typesFilter: ["classic"] }, [5]),
+      listed("membered", { typesFilter: ["consumer"] }, [5]),
       produce("membered", batch(["x"])),
     ],
   },

@@ -2,7 +2,7 @@
 import type { Ask, Case } from "../raw/case.ts";
 import { join as joinConsumers } from "./consumer-groups.ts";
 import { loaded, ready } from "./groups.ts";
-import { batch, createTopic, produce, topicId } from "./steps.ts";
+import { batch, createTopic, listed, produce, topicId } from "./steps.ts";
 
 export const beat = (groupId: string, memberId: string, memberEpoch: number, more: object = {}): Ask => ({
   api: "ShareGroupHeartbeat",
@@ -126,9 +126,9 @@ export const shareGroupCases: readonly Case[] = [
       beat("share-one", "m2", 3),
       beat("share-one", "m1", 3, { subscribedTopicNames: ["share-one"] }),
       described("share-one"),
-      { api: "ListGroups", versions: [4, 5], request: { typesFilter: [] } },
-      { api: "ListGroups", request: { typesFilter: ["Share"], statesFilter: ["stable"] } },
-      { api: "ListGroups", request: { typesFilter: ["share"], statesFilter: ["Empty"] } },
+      listed("share-one", { typesFilter: [] }, [4, 5]),
+      listed("share-one", { typesFilter: ["Share"], statesFilter: ["stable"] }),
+      listed("share-one", { typesFilter: ["share"], statesFilter: ["Empty"] }),
       remove("share-one"),
       beat("share-one", "m1", -1),
       beat("share-one", "m1", -1),

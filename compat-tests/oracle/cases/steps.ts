@@ -128,6 +128,12 @@ export function fetch(topic: string, options: FetchOptions = {}, more: Partial<A
   };
 }
 
+/** What ListGroups says of one group. Those that other cases have left change whenever their sessions end. */
+export function listed(group: string, request: Ask["request"], versions: Ask["versions"] = "newest"): Ask {
+  const isOwn = ({ groupId }: { groupId: string }) => groupId === group;
+  return { api: "ListGroups", versions, request, compared: (all) => ({ ...all, groups: all.groups.filter(isOwn) }) };
+}
+
 export type Difference = readonly [field: string, apache: number | string, odradek: number | string];
 
 /** What an answer says otherwise, below `place`. */

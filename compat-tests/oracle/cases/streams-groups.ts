@@ -2,7 +2,7 @@
 import type { Ask, Case } from "../raw/case.ts";
 import { commitInTransaction, withProducer } from "./consumer-groups.ts";
 import { loaded, ready } from "./groups.ts";
-import { createTopic } from "./steps.ts";
+import { createTopic, listed } from "./steps.ts";
 import {
   commit,
   counting,
@@ -41,8 +41,8 @@ export const streamsGroupCases: readonly Case[] = [
       streamsBeat({ group: "st-one", member: "m2", epoch: 3 }),
       streamsBeat({ group: "st-one", member: "m1", epoch: 3, owned: { 0: [3] } }),
       streamsBeat({ group: "st-one", member: "m1", epoch: 3, owned: { 2: [0] } }),
-      { api: "ListGroups", request: { typesFilter: ["streams"] } },
-      { api: "ListGroups", request: { statesFilter: ["stable"], typesFilter: ["Streams"] } },
+      listed("st-one", { typesFilter: ["streams"] }),
+      listed("st-one", { statesFilter: ["stable"], typesFilter: ["Streams"] }),
       ...[1, 3].flatMap((times): Ask[] => {
         const groupIds = Array<string>(times).fill("st-one");
         return [
@@ -222,8 +222,8 @@ export const streamsGroupCases: readonly Case[] = [
       streamsJoin("st-topics", "m1", reading("st-late-2", "st-late-1", "st-late-4", "st-late-3")),
       streamsBeat({ group: "st-topics", member: "m1", epoch: 2 }),
       described("st-topics"),
-      { api: "ListGroups", request: { statesFilter: ["NotReady"] } },
-      { api: "ListGroups", request: { statesFilter: ["not_ready"] } },
+      listed("st-topics", { statesFilter: ["NotReady"] }),
+      listed("st-topics", { statesFilter: ["not_ready"] }),
       ...[1, 2, 3, 4].flatMap((n) => createTopic(`st-late-${n}`, n)),
       streamsBeat(
         { group: "st-topics", member: "m1", epoch: 2 },

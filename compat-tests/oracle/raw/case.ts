@@ -15,6 +15,8 @@ export interface Ask {
   readonly versions?: "all" | readonly number[] | "newest";
   readonly request: Partial | ((own: Own, version: number) => Partial);
   readonly save?: (response: AnyResponse, own: Own) => void;
+  /** The part of the answer that is this case's own, where not all of it is. */
+  readonly compared?: (response: AnyResponse) => AnyResponse;
   /** Asks again until the answer says so: for what a broker does a moment later. */
   readonly until?: (response: AnyResponse) => boolean;
   /** How long to wait for an answer before it counts as silence. */

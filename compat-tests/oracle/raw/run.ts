@@ -112,7 +112,7 @@ const isSame = ({ api, leaves }: Answered, other: Answered | undefined): boolean
 
 function asked(step: Ask, title: string, answer: Answer, own: Own, sorts: readonly Unordered[]): Answered {
   if ("response" in answer) step.save?.(answer.response, own);
-  const value = "response" in answer ? answer.response : answer;
+  const value = "response" in answer ? (step.compared?.(answer.response) ?? answer.response) : answer;
   const names = new Map([...own].map(([name, ownValue]) => [ownValue, name]));
   return { api: step.api, step: title, leaves: leavesOf(value, names, step.api, sorts), quiet: step.quiet ?? false };
 }
