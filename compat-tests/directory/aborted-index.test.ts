@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { Producer } from "kafkajs";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { isrFull, leaderOf } from "../cluster/partitions.ts";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
 import { electPreferred } from "../mixed/views.ts";
@@ -30,9 +31,7 @@ test.skipIf(!have)(
     const kafka = clientOf(cluster);
     const admin = kafka.admin();
     await admin.connect();
-    await admin.createTopics({
-      topics: [{ topic, replicaAssignment: [{ partition: 0, replicas: [leader.id, follower.id] }] }],
-    });
+    await createTopics(admin, [{ topic, replicaAssignment: [{ partition: 0, replicas: [leader.id, follower.id] }] }]);
     const begin = async (
       transactionalId: string,
     ): Promise<[Producer, Awaited<ReturnType<Producer["transaction"]>>]> => {

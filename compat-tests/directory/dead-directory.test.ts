@@ -6,7 +6,7 @@ import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync, mkdirSync, renameSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, KafkaJSProtocolError, logLevel } from "kafkajs";
-import { withAdmin } from "../lib/admin.ts";
+import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, jars, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
@@ -73,7 +73,10 @@ describe.skipIf(!have)("a node without one of its log directories", () => {
     const settings = { "log.dirs": `${a},${b}`, "metadata.log.dir": a };
     broker = await (kind === "apache" ? startApache({ settings }) : startOdradek({ settings }));
     await withAdmin(kafkaOf(broker), (admin) =>
-      admin.createTopics({ topics: topics.map((topic) => ({ topic, numPartitions: 1, replicationFactor: 1 })) }),
+      createTopics(
+        admin,
+        topics.map((topic) => ({ topic, numPartitions: 1, replicationFactor: 1 })),
+      ),
     );
     expect(await ends(broker, topics)).toEqual([0, 0, 0, 0]);
     expect(await written(broker, topics)).toEqual(topics);

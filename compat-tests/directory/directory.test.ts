@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { CompressionCodecs, CompressionTypes, Kafka, logLevel } from "kafkajs";
-import { withAdmin } from "../lib/admin.ts";
+import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { installKafkajsCodecs } from "../lib/kafkajs-codecs.ts";
 import { available, jars, root } from "../lib/place.ts";
@@ -85,9 +85,7 @@ describe.skipIf(!have)("a directory that both brokers use in turn", () => {
     await withAdmin(kafkaOf(broker), async (admin) => {
       const topics = Object.keys(codecs).map((codec) => ({ topic: `codec-${codec}`, numPartitions: 1 }));
       const compact = [{ name: "cleanup.policy", value: "compact" }];
-      await admin.createTopics({
-        topics: [...topics, { topic: "compacted", configEntries: compact }, { topic: "short" }],
-      });
+      await createTopics(admin, [...topics, { topic: "compacted", configEntries: compact }, { topic: "short" }]);
     });
     await write(broker, "apache-1");
     const producer = kafkaOf(broker).producer();

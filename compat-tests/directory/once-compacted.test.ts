@@ -8,6 +8,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Admin, ConfigResourceTypes, type Kafka } from "kafkajs";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { available, jars, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
@@ -77,7 +78,7 @@ describe.skipIf(!have)("a follower's copy of a topic that was once compacted", (
       return config.map(([name, value]) => ({ name, value }));
     };
     const replicaAssignment = [{ partition: 0, replicas: [leader.id] }];
-    await admin.createTopics({ topics: [{ topic, replicaAssignment, configEntries: configure("compact") }] });
+    await createTopics(admin, [{ topic, replicaAssignment, configEntries: configure("compact") }]);
     const producer = kafka.producer({ idempotent: false });
     await producer.connect();
     for (let n = 0; n < 100; n++) {

@@ -6,6 +6,7 @@ import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
 import { readdirSync, readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 
@@ -23,7 +24,7 @@ test.skipIf(!have).each(["apache", "odradek"] as const)(
     const before = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING });
     const admin = before.admin();
     await admin.connect();
-    await admin.createTopics({ topics: [{ topic }] });
+    await createTopics(admin, [{ topic }]);
     const producer = before.producer();
     await producer.connect();
     for (let n = 0; n < 10; n++) await producer.send({ topic, messages: [{ value: `${n}` }] });

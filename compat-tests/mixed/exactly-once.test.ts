@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { join } from "node:path";
 import type { Admin } from "kafkajs";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
@@ -40,7 +41,7 @@ describe.skipIf(!have).each([
       topic("__consumer_offsets", LEADER),
       topic("__transaction_state", COORDINATOR),
     ];
-    await admin.createTopics({ waitForLeaders: true, topics });
+    await createTopics(admin, topics);
   });
   afterAll(async () => {
     await admin?.disconnect();

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
@@ -105,7 +106,7 @@ describe.skipIf(!have)("the metadata log", () => {
     for (const cluster of clusters) {
       const admin = clientOf(cluster).admin();
       await admin.connect();
-      await admin.createTopics({ topics: [{ topic: "orders", numPartitions: 3, replicationFactor: 1 }] });
+      await createTopics(admin, [{ topic: "orders", numPartitions: 3, replicationFactor: 1 }]);
       await admin.disconnect();
     }
   });

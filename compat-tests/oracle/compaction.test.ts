@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, logLevel } from "kafkajs";
-import { withAdmin } from "../lib/admin.ts";
+import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
 import { installKafkajsCodecs } from "../lib/kafkajs-codecs.ts";
 import { available, jars } from "../lib/place.ts";
@@ -38,7 +38,7 @@ const cleaning = {
 
 const kafkaOf = (broker: Broker) => new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING });
 
-async function createTopics(broker: Broker): Promise<void> {
+async function prepareTopics(broker: Broker): Promise<void> {
   await withAdmin(kafkaOf(broker), async (admin) => {
     const created = Object.entries(topics).map(([topic, own]) => {
       const config = {
@@ -50,7 +50,7 @@ async function createTopics(broker: Broker): Promise<void> {
       };
       return { topic, configEntries: Object.entries(config).map(([name, value]) => ({ name, value })) };
     });
-    await admin.createTopics({ topics: created });
+    await createTopics(admin, created);
   });
   await commits(kafkaOf(broker), "group-0", 0); // the topic is made for it
   await withAdmin(kafkaOf(broker), async (admin) => {
@@ -222,7 +222,7 @@ describe.skipIf(!have)("the same directory, compacted by Apache and by Odradek",
   beforeAll(async () => {
     broker = await startApache({ settings: { ...quiet, "offsets.topic.num.partitions": "1" } });
     host = new ScriptHost();
-    await createTopics(broker);
+    await prepareTopics(broker);
     await fill(broker, "first");
     await broker.stop();
     await cleanTwice("first");

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
@@ -35,8 +36,8 @@ async function fill(broker: Broker): Promise<void> {
       { name: "segment.bytes", value: "1048576" },
       { name: "index.interval.bytes", value: "1024" },
     ];
-    await admin.createTopics({ topics: [{ topic: "filled", numPartitions: 1, configEntries }] });
-    await admin.createTopics({ topics: [{ topic: "gone", numPartitions: 2 }] });
+    await createTopics(admin, [{ topic: "filled", numPartitions: 1, configEntries }]);
+    await createTopics(admin, [{ topic: "gone", numPartitions: 2 }]);
     await admin.deleteTopics({ topics: ["gone"] });
     const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
     await producer.connect();

@@ -7,6 +7,7 @@ import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, has, jars, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
@@ -137,7 +138,7 @@ async function observe(broker: Broker): Promise<Seen> {
     numPartitions: 1,
     configEntries: Object.entries(configs).map(([name, value]) => ({ name, value })),
   }));
-  await admin.createTopics({ topics: wanted, waitForLeaders: true });
+  await createTopics(admin, wanted);
   await admin.disconnect();
   const place = temporary("strace");
   try {

@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
@@ -135,7 +136,7 @@ async function fill(broker: Broker): Promise<void> {
     { topic: "beside.it", numPartitions: 1 },
     { topic: "compacted", numPartitions: 1, configEntries: [{ name: "cleanup.policy", value: "compact" }] },
   ];
-  await admin.createTopics({ topics, waitForLeaders: true });
+  await createTopics(admin, topics);
   const producer = kafka.producer();
   await producer.connect();
   for (let n = 0; n < 5; n++) {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Admin, ConfigResourceTypes, Kafka, logLevel, type Producer } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 
@@ -103,7 +104,7 @@ class Run {
     const created = Object.entries(topics).map(([title, [configs]]) => {
       return { topic: nameOf(title), numPartitions: 1, configEntries: entries(configs) };
     });
-    await this.admin.createTopics({ topics: created, waitForLeaders: true });
+    await createTopics(this.admin, created);
     const seen = Object.entries(topics).map(async ([title, [, steps]]) => [title, await this.steps(title, steps)]);
     const all = Object.fromEntries(await Promise.all(seen));
     await Promise.all([this.admin.disconnect(), this.producer.disconnect()]);

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startSubject } from "../lib/brokers.ts";
 import { startCluster } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
@@ -105,7 +106,7 @@ describe.each(clusters)("%s", (_, kinds, have) => {
     };
     const admin = as("node").admin();
     await admin.connect();
-    await admin.createTopics({ topics: [{ topic: "shared", numPartitions: 3, replicationFactor: 3 }] });
+    await createTopics(admin, [{ topic: "shared", numPartitions: 3, replicationFactor: 3 }]);
     const producer = as("alice").producer();
     await producer.connect();
     /** One message for each leader. */

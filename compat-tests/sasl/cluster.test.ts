@@ -6,6 +6,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
 import { available, jars } from "../lib/place.ts";
@@ -79,7 +80,7 @@ describe.each(three)("%s", (_, kinds, have) => {
     const kafka = clientOf(cluster);
     const admin = kafka.admin();
     await admin.connect();
-    await admin.createTopics({ topics: [{ topic: "logged-in", numPartitions: 3, replicationFactor: 3 }] });
+    await createTopics(admin, [{ topic: "logged-in", numPartitions: 3, replicationFactor: 3 }]);
     await admin.disconnect();
     const written = await write(kafka, "logged-in", 5_000);
     expect(await read(kafka, "logged-in", written)).toBe(written);

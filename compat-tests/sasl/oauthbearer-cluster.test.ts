@@ -4,6 +4,7 @@
  */
 import { afterAll, expect, test } from "bun:test";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
 import { clientSecret, IdentityProvider, issuer } from "./identity-provider.ts";
@@ -55,7 +56,7 @@ test.skipIf(!have)("nodes replicate while their tokens end and begin", async () 
   const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, sasl, reauthenticationThreshold: 2_000 });
   const admin = kafka.admin();
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic: "tokens", numPartitions: 3, replicationFactor: 3 }] });
+  await createTopics(admin, [{ topic: "tokens", numPartitions: 3, replicationFactor: 3 }]);
   const producer = kafka.producer();
   await producer.connect();
   for (const started = performance.now(); performance.now() - started < 2.5 * TOKEN_SECONDS * 1000; ) {
