@@ -1,9 +1,12 @@
 /**
  * Looks into the node while it runs, again and again: whatever it calls committed lies on the device, where no power
- * cut takes it. A power cut would show the same, were it to come in the very moment in which a promise is ahead.
+ * cut takes it. A power cut would show the same, were it to come in the very moment in which a promise is ahead. So
+ * with what a start or a follower would rely on: the recovery point, and the leader epochs.
  */
 import * as batch from "../../protocol/records/batch.ts";
-import { logName, offsetOf } from "../../storage/files.ts";
+import { INDEX_SUFFIX, LOG_SUFFIX, logName, offsetOf, TIME_INDEX_SUFFIX } from "../../storage/files.ts";
+import type { Log } from "../../storage/log.ts";
+import { FileImage } from "./file-image.ts";
 import type { SimNode } from "./node.ts";
 import type { World } from "./world.ts";
 
@@ -15,6 +18,8 @@ interface Cursor {
   readonly base: number;
   readonly position: number;
   readonly nextOffset: number;
+  /** Leader epoch → the last offset that was found of it. */
+  readonly epochs: Map<number, number>;
 }
 
 export class Auditor {
@@ -23,6 +28,8 @@ export class Auditor {
   /** Directories with wrong bits in them, which need not be looked at. */
   private readonly damaged: ReadonlySet<string>;
   private readonly cursors = new Map<string, Cursor>();
+  /** The base of the segment with which a recovery of the log would have begun, at the last look. */
+  private readonly recoveryBases = new WeakMap<Log, number>();
 
   constructor(world: World, node: SimNode, damaged: ReadonlySet<string>) {
     this.world = world;
@@ -52,6 +59,9 @@ export class Auditor {
       const from = settings.cleanupCompact ? active.baseOffset : log.logStartOffset;
       if (settings.cleanupCompact && this.cursors.get(log.directory)?.base !== from) this.cursors.delete(log.directory);
       this.check("P1", log.directory, from, highWatermark);
+      if (this.damaged.has(log.directory)) continue;
+      this.checkRecoveryPoint(log);
+      this.checkEpochs(log);
     }
     const { highWatermark } = services.quorum();
     this.check("R6", METADATA_LOG, 0, Math.max(highWatermark ?? 0, services.image().provenance.offset + 1));
@@ -70,6 +80,33 @@ export class Auditor {
     this.world.fail(`${promise} what is committed is on the device`, detail);
   }
 
+  /** A segment that recovery would no longer read has been synced, with its indexes. */
+  private checkRecoveryPoint(log: Log): void {
+    const { compaction, directory, recoveryPoint } = log;
+    const sealed = compaction.sealedFrom(this.recoveryBases.get(log) ?? 0);
+    for (const [n, { baseOffset }] of sealed.entries()) {
+      const nextBase = (sealed[n + 1] ?? compaction.active).baseOffset;
+      if (nextBase > recoveryPoint) return;
+      this.recoveryBases.set(log, nextBase);
+      for (const suffix of [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX]) {
+        const path = `${directory}/${logName(baseOffset).replace(LOG_SUFFIX, suffix)}`;
+        const file = this.node.disk.find(path);
+        if (!(file instanceof FileImage && file.isDirty)) continue;
+        this.world.fail("what lies below the recovery point is synced", `${path} is not, below ${recoveryPoint}`);
+      }
+    }
+  }
+
+  /** The list forgets deleted records, which a crash before the next checkpoint of log starts brings back. */
+  private checkEpochs({ directory, epochs }: Log): void {
+    const from = epochs.earliest?.startOffset ?? 0;
+    for (const [epoch, offset] of this.cursors.get(directory)?.epochs ?? []) {
+      if (offset < from || epochs.epochFor(offset) === epoch) continue;
+      const detail = `${directory} has offset ${offset} of epoch ${epoch}, and says ${epochs.epochFor(offset)}`;
+      this.world.fail("the leader epochs are those of the batches", detail);
+    }
+  }
+
   private exists(directory: string, { base }: Cursor): boolean {
     return this.node.disk.durableContent(`${directory}/${logName(base)}`, Number.MAX_SAFE_INTEGER) !== null;
   }
@@ -78,24 +115,26 @@ export class Auditor {
     const names = this.node.disk.durableNames(directory).filter((name) => name.endsWith(".log"));
     const bases = names.map((name) => offsetOf(name) ?? 0).sort((a, b) => a - b);
     const base = bases.findLast((each) => each <= logStartOffset) ?? bases[0] ?? 0;
-    return { base, position: 0, nextOffset: base };
+    return { base, position: 0, nextOffset: base, epochs: new Map() };
   }
 
   /** As far as whole batches go, and no further than is committed: what follows may still be cut off. */
   private advanced(directory: string, from: Cursor, highWatermark: number): Cursor {
+    const { epochs } = from;
     let { base, position, nextOffset } = from;
     for (;;) {
       const bytes = this.node.disk.durableContent(`${directory}/${logName(base)}`, position) ?? new Uint8Array(0);
       let at = 0;
       while (nextOffset < highWatermark && bytes.length - at >= batch.HEADER_SIZE && batch.isValid(bytes, at)) {
         nextOffset = batch.lastOffset(bytes, at) + 1;
+        epochs.set(batch.partitionLeaderEpoch(bytes, at), nextOffset - 1);
         at += batch.sizeBytes(bytes, at);
       }
       position += at;
-      const following = { base: nextOffset, position: 0, nextOffset };
+      const following = { base: nextOffset, position: 0, nextOffset, epochs };
       if (nextOffset >= highWatermark || base === nextOffset || !this.exists(directory, following)) break;
       [base, position] = [nextOffset, 0];
     }
-    return { base, position, nextOffset };
+    return { base, position, nextOffset, epochs };
   }
 }

@@ -2,12 +2,12 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { mutants } from "./mutants.ts";
+import { changesOf, mutants } from "./mutants.ts";
 
 const root = join(import.meta.dir, "../..");
 
 test.each(mutants.map((mutant) => [mutant.name, mutant] as const))("%s: has its place in the code", (_, mutant) => {
-  for (const { file, find, replace } of mutant.also === undefined ? [mutant] : [mutant, mutant.also]) {
+  for (const { file, find, replace } of changesOf(mutant)) {
     expect(readFileSync(join(root, file), "utf8").split(find)).toHaveLength(2);
     expect(replace).not.toBe(find);
   }

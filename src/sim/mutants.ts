@@ -7,8 +7,8 @@ import { streamsMutants } from "./streams/mutants.ts";
 
 export interface Mutant extends Change {
   readonly name: string;
-  /** Where two layers keep a promise, each of them alone: only without both it is broken. */
-  readonly also?: Change;
+  /** Where several layers keep a promise, each of them alone: only without all it is broken. */
+  readonly also?: Change | readonly Change[];
   /** The search passes over worlds that lack one of these kinds of fault. */
   readonly needs?: readonly string[];
 }
@@ -19,6 +19,8 @@ export interface Change {
   readonly find: string;
   readonly replace: string;
 }
+
+export const changesOf = (mutant: Mutant): Change[] => [mutant, mutant.also ?? []].flat();
 
 export const mutants: readonly Mutant[] = [
   {
@@ -96,7 +98,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the recovery point is the end of the log",
-    needs: ["powerCutInSync"],
     file: "storage/group-commit.ts",
     find: "let point = this.durableOffset;",
     replace: "let point = this.log.logEndOffset(); return point;",
@@ -143,11 +144,14 @@ export const mutants: readonly Mutant[] = [
     file: "src/partition/replica.ts",
     find: "if (leaderEpoch > (epochs.latest?.epoch ?? -1)) epochs.assign",
     replace: "epochs.assign",
-    also: {
-      file: "src/metadata/publisher.ts",
-      find: "if (!this.caughtUp) return;",
-      replace: "",
-    },
+    also: [
+      {
+        file: "src/metadata/publisher.ts",
+        find: "this.caughtUp ||= toldHighWatermark !== null && endOffset >= toldHighWatermark;",
+        replace: "this.caughtUp = true;",
+      },
+      { file: "src/partition/replica-manager.ts", find: "!isRegistered(this.image)", replace: "false" },
+    ],
   },
   {
     name: "a full index takes one more entry",

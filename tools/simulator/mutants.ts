@@ -1,7 +1,7 @@
 /** Plants bugs, and looks for the seeds that find them. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Change, Mutant } from "../../src/sim/mutants.ts";
+import { type Change, changesOf, type Mutant } from "../../src/sim/mutants.ts";
 import { runOne } from "./kinds.ts";
 import { type Options, root, spawnSimulator, UsageError } from "./options.ts";
 import { type Find, seedsInTable, withTable } from "./planted-table.ts";
@@ -12,9 +12,8 @@ const MUTANT_SEEDS = 2_000;
 const DOCUMENT = join(root, "docs/simulator.md");
 
 /** Changes the text of one file as it is loaded; nothing of the simulator may have been loaded before. */
-function plant({ name, also, ...change }: Mutant): void {
-  plantChange(name, change);
-  if (also !== undefined) plantChange(`${name}, also`, also);
+function plant(mutant: Mutant): void {
+  for (const change of changesOf(mutant)) plantChange(mutant.name, change);
 }
 
 function plantChange(name: string, { file, find, replace }: Change): void {
