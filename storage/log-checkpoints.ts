@@ -4,6 +4,7 @@
  * after a crash, from the device.
  */
 import { unreachable } from "../base/assert.ts";
+import { NameMap } from "../base/name-map.ts";
 import type { Disk } from "../base/ports.ts";
 import {
   HIGH_WATERMARKS_FILE,
@@ -48,7 +49,7 @@ export class LogCheckpoints {
    * start take the damage for a torn tail and cut off what had been synced.
    */
   private heldBack: HeldBack[] = [];
-  private readonly leaving = new Map<string, Log>();
+  private readonly leaving = new NameMap<Log>();
   private readonly written = new Map<LogCheckpoint, string>();
   private running: Promise<void> = Promise.resolve();
   /** Of sealed segments, since the recovery points were last written for their sake. */
