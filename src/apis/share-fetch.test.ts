@@ -229,6 +229,17 @@ test("records deleted from the log are nobody's any more", async () => {
   expect(await shares.say("a", 1, [ack(0, 1, ACCEPT)])).toBe("NONE");
 });
 
+test("deleted records that are accepted stay finished, although a crash may take the deletion back", async () => {
+  const shares = await Shares.open();
+  await shares.append(4);
+  expect(await shares.get("a", 0)).toBe("0-3x1");
+  shares.plane.replicas.get("orders", 0)?.deleteRecords(3);
+  expect(await shares.get("b", 0)).toBe(""); // a fetch finds that the log begins later
+  const write = spyOn(shares.persister, "write");
+  expect(await shares.say("a", 1, [ack(0, 1, ACCEPT)])).toBe("NONE");
+  expect(write.mock.calls.map(([{ topics }]) => topics[0]?.partitions[0]?.startOffset)).toEqual([3]);
+});
+
 test("a log that compaction has left to begin late is read from there", async () => {
   const shares = await Shares.open();
   const records = buildBatch([{ timestamp: 1, key: null, value: new Uint8Array(5) }]);

@@ -36,6 +36,8 @@ export class SharePartition {
   private end: number;
   /** False: nothing below `end` is available, so that nobody need look. */
   private hasAvailable = false;
+  /** The start was moved here because the log begins here. A crash may still bring back what lay before. */
+  private deletedTo = -Infinity;
   /** No lock ends before: `expire` is to be called then. Infinity: nobody holds anything. */
   wakeAtMs = Infinity;
 
@@ -148,7 +150,9 @@ export class SharePartition {
       throw refusal;
     }
     if (acknowledging.hasRenewed) this.wakeAtMs = Math.min(this.wakeAtMs, nowMs + rules.lockDurationMs);
-    return change.batches.length === 0 ? null : change;
+    // Of deleted records the start offset says that they are finished, and every write has it.
+    const isOfDeleted = (batches[0]?.firstOffset ?? Infinity) < this.deletedTo;
+    return change.batches.length > 0 || isOfDeleted ? change : null;
   }
 
   /** The member is gone: others get what it held. Null where that was nothing. */
@@ -233,6 +237,7 @@ export class SharePartition {
   /** The log begins later now: what lay before is gone, whoever held it. */
   logStartMoved(offset: number): void {
     if (offset <= this.startOffset) return;
+    this.deletedTo = offset;
     this.flights.dropBelow(offset);
     this.end = Math.max(this.end, offset);
     this.trim();
