@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { available, jars } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
-import { coordinated, ofShare } from "../oracle/cases/share-state.ts";
+import { coordinated } from "../oracle/cases/share-groups.ts";
+import { ofShare } from "../oracle/cases/share-state.ts";
 import { createTopic } from "../oracle/cases/steps.ts";
 import type { Ask, Own } from "../oracle/raw/case.ts";
 import { loadDefinitions } from "../oracle/raw/fill.ts";
@@ -33,14 +34,14 @@ const looks = [0, 1, 2].flatMap((partition) => [
 
 const before: readonly Ask[] = [
   ...createTopic("orders", 3),
-  coordinated("orders"),
+  ...coordinated("g", "orders", 3),
   ...[0, 1, 2].map((partition) => ask("InitializeShareGroupState", { partition, stateEpoch: 1, startOffset: 2 })),
   ask("ReadShareGroupState", { leaderEpoch: 4 }),
   ...[3, 6, 9, 12, 15].map(write),
   ask("DeleteShareGroupState", { partition: 1 }),
   ...looks,
 ];
-const after: readonly Ask[] = [coordinated("orders"), ...looks, ...[4, 20, 22].map(write), ...looks];
+const after: readonly Ask[] = [...coordinated("g", "orders", 3), ...looks, ...[4, 20, 22].map(write), ...looks];
 
 /** The records of all partitions, as Apache's tool reads them. */
 async function dumped({ directory }: Broker, own: Own): Promise<string[]> {

@@ -1,12 +1,13 @@
 /** What the coordinator of share groups' state asks the authorizer for: only nodes may ask it. */
 import { ask, cluster, type Question } from "./access-steps.ts";
-import { coordinated, ofShare } from "./share-state.ts";
+import { coordinated } from "./share-groups.ts";
+import { ofShare } from "./share-state.ts";
 import { createTopic, topicId } from "./steps.ts";
 
 export const shareStateQuestions: readonly Question[] = [
   {
     title: "The state of share groups",
-    prepare: [...createTopic("ss"), { ...coordinated("ss"), quiet: true }],
+    prepare: [...createTopic("ss"), ...coordinated("g", "ss", 1)],
     rules: [cluster("CLUSTER_ACTION")],
     asks: [
       ask("FindCoordinator", (own) => ({ keyType: 2, coordinatorKeys: [`g:${topicId(own, "ss")}:0`] })),

@@ -93,8 +93,8 @@ export const coordinated = (group: string, topic: string, partitions: number): A
         groupId: group,
         topics: [{ topicId: topicId(own, topic), partitions: all.map((partition) => ({ partition })) }],
       }),
-      until: ({ results }) =>
-        results[0].partitions.every(({ errorCode }: { errorCode: number }) => ![14, 15, 16].includes(errorCode)),
+      // Those of Apache's hear of a topic later than its leaders.
+      until: ({ results }) => results[0].partitions.every(({ errorCode }: { errorCode: number }) => errorCode === 0),
       quiet: true,
     },
   ];

@@ -1,5 +1,6 @@
 /** The state of share groups: what its coordinator tells partition leaders and group coordinators (KIP-932). */
 import type { AnyResponse, Ask, Case, Own } from "../raw/case.ts";
+import { coordinated } from "./share-groups.ts";
 import { createTopic, topicId } from "./steps.ts";
 
 const isPatient = ({ results }: AnyResponse): boolean =>
@@ -30,14 +31,6 @@ const share = (groupId: string, topic: string) => {
   };
 };
 
-/** Creates the topic of states, and waits until it is coordinated. */
-export const coordinated = (topic: string): Ask => ({
-  api: "FindCoordinator",
-  request: (own) => ({ keyType: 2, coordinatorKeys: [`any:${topicId(own, topic)}:0`] }),
-  until: ({ coordinators }) => coordinators[0].errorCode === 0,
-  quiet: true,
-});
-
 const batch = (firstOffset: number, lastOffset: number, deliveryState = 2, deliveryCount = 1) => ({
   ...{ firstOffset, lastOffset, deliveryState, deliveryCount },
 });
@@ -54,7 +47,7 @@ export const shareStateCases: readonly Case[] = [
     title: "FindCoordinator of a share partition",
     steps: [
       ...createTopic("share-found"),
-      coordinated("share-found"),
+      ...coordinated("g", "share-found", 1),
       {
         api: "FindCoordinator",
         versions: [5, 6],
@@ -67,7 +60,7 @@ export const shareStateCases: readonly Case[] = [
     title: "The state of a share partition, from its beginning to its end",
     steps: [
       ...createTopic("share-a", 2),
-      coordinated("share-a"),
+      ...coordinated("share-state", "share-a", 2),
       s.summary({}, { versions: [0, 1] }),
       s.initialize({ stateEpoch: 1, startOffset: -1 }),
       s.summary({}, { versions: [0, 1] }),
@@ -101,7 +94,7 @@ export const shareStateCases: readonly Case[] = [
     title: "Epochs of share partitions",
     steps: [
       ...createTopic("share-e"),
-      coordinated("share-e"),
+      ...coordinated("share-epochs", "share-e", 1),
       e.initialize({ stateEpoch: 5, startOffset: 0 }),
       e.initialize({ stateEpoch: 4, startOffset: 0 }),
       e.initialize({ stateEpoch: -1, startOffset: 3 }),
@@ -120,7 +113,7 @@ export const shareStateCases: readonly Case[] = [
     title: "Share partitions that there are not",
     steps: [
       ...createTopic("share-x"),
-      coordinated("share-x"),
+      ...coordinated("share-errors", "share-x", 1),
       x.read({ leaderEpoch: 0 }),
       x.write({ startOffset: 0 }),
       ...[{ partition: -1 }, { partition: 1 }].flatMap((partition) => [
@@ -140,7 +133,7 @@ export const shareStateCases: readonly Case[] = [
     title: "Requests for many share partitions, or none",
     steps: [
       ...createTopic("share-many", 20),
-      coordinated("share-many"),
+      ...coordinated("many", "share-many", 20),
       ofShare(
         "InitializeShareGroupState",
         "many",
