@@ -33,6 +33,7 @@ export const streamsMutants: readonly Mutant[] = [
   },
   {
     name: "a member of an application may commit in any epoch",
+    needs: ["streamsGroups"],
     file: "src/groups/streams/offsets.ts",
     find: 'if (!isInEpoch(group, member, request)) throw new KafkaError("STALE_MEMBER_EPOCH");',
     replace: "",
