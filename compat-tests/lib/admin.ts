@@ -1,5 +1,5 @@
 /** An administrator of kafkajs, connected for as long as it is used. */
-import type { Admin, ITopicConfig, Kafka } from "kafkajs";
+import { type Admin, type ITopicConfig, type Kafka, KafkaJSProtocolError } from "kafkajs";
 
 export async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<T>): Promise<T> {
   const admin = kafka.admin();
@@ -13,13 +13,17 @@ export async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<
  */
 export async function createTopics(admin: Admin, topics: ITopicConfig[]): Promise<void> {
   await admin.createTopics({ topics, waitForLeaders: false });
+  await heardOf(() => admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) }));
+}
+
+/** Each broker hears of a topic in its own time, and kafkajs asks any of them. */
+export async function heardOf<Result>(ask: () => Promise<Result>): Promise<Result> {
   for (;;) {
     try {
-      await admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) });
-      return;
-    } catch (error) {
-      if ((error as { type?: string }).type !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+      return await ask();
+    } catch (cause) {
+      if (!(cause instanceof KafkaJSProtocolError) || cause.type !== "UNKNOWN_TOPIC_OR_PARTITION") throw cause;
     }
-    await Bun.sleep(20);
+    await Bun.sleep(50);
   }
 }

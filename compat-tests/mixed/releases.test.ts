@@ -3,10 +3,10 @@
  * controllers of our brokers. Every record that we write into the metadata log is one that they can read.
  */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { KafkaJSProtocolError } from "kafkajs";
 import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/api-versions.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { LoadTool } from "../cluster/load.ts";
+import { heardOf } from "../lib/admin.ts";
 import type { ClusterNode } from "../lib/cluster.ts";
 import { available, jars } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
@@ -24,18 +24,6 @@ async function metadataVersionOn({ bootstrap }: ClusterNode): Promise<number | u
   if (!("response" in answer)) throw new Error("ApiVersions was not answered");
   const { finalizedFeatures } = answer.response as ApiVersionsResponse;
   return finalizedFeatures.find(({ name }) => name === "metadata.version")?.maxVersionLevel;
-}
-
-/** Each broker hears of a topic in its own time, and kafkajs asks any of them. */
-async function heardOf<Result>(ask: () => Promise<Result>): Promise<Result> {
-  for (;;) {
-    try {
-      return await ask();
-    } catch (cause) {
-      if (!(cause instanceof KafkaJSProtocolError) || cause.type !== "UNKNOWN_TOPIC_OR_PARTITION") throw cause;
-    }
-    await Bun.sleep(50);
-  }
 }
 
 describe.skipIf(!have)("earlier releases", () => {
