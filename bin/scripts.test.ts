@@ -64,7 +64,7 @@ afterAll(() => {
 });
 
 test("each of Kafka's commands has a launcher, and they differ only in the name", () => {
-  const files = readdirSync(import.meta.dir).filter((name) => name.startsWith("kafka-"));
+  const files = readdirSync(import.meta.dir).filter((name) => name.endsWith(".sh") && name !== "launch.sh");
   expect(files.sort()).toEqual(
     scriptNames(registry)
       .map((name) => `${name}.sh`)

@@ -34,7 +34,9 @@ function casesOf(prefix: string, options: OptionSpecs, subcommands: readonly str
 async function completionScript(tools: ToolContext["tools"]): Promise<string> {
   const cases: string[] = [];
   const allSubcommands = new Set<string>();
-  for (const [name, { load }] of Object.entries(tools)) {
+  const renames: string[] = [];
+  for (const [name, { load, script = name }] of Object.entries(tools)) {
+    if (script !== name) renames.push(`${script}) name=${name} ;;`);
     const declared = (await load()).command;
     const subcommands = "subcommands" in declared ? declared.subcommands : {};
     for (const [word, { options }] of Object.entries(subcommands)) {
@@ -47,6 +49,7 @@ async function completionScript(tools: ToolContext["tools"]): Promise<string> {
   return `_odradek() {
   local name=\${COMP_WORDS[0]##*/} subcommand= word words=
   name=\${name%.sh}
+  case $name in ${renames.join(" ")} esac
   if [[ $name == odradek ]]; then name=\${COMP_WORDS[1]}; ((COMP_CWORD > 1)) || name=; fi
   for word in "\${COMP_WORDS[@]:1:$((COMP_CWORD - 1))}"; do
     case $word in ${[...allSubcommands].join("|")}) subcommand=$word ;; esac

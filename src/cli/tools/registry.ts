@@ -5,6 +5,8 @@ export interface ToolEntry {
   readonly summary: string;
   /** Kafka has no such script, so there is no bin/kafka-NAME.sh. */
   readonly own?: true;
+  /** The name of its script, without `.sh`, where that is not kafka-NAME. */
+  readonly script?: string;
   load(): Promise<{ readonly command: Tool | ToolGroup }>;
 }
 
@@ -63,10 +65,16 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
   completion: { summary: "Print a shell completion script.", own: true, load: () => import("./completion.ts") },
 };
 
-/** By NAME, kafka-NAME or kafka-NAME.sh. */
+/** By NAME, or by the name of its script with or without `.sh`. */
 export function findTool(word: string): ToolEntry | undefined {
   const name = /^kafka-(.+?)(?:\.sh)?$/.exec(word)?.[1] ?? word;
-  return Object.hasOwn(tools, name) ? tools[name] : undefined;
+  if (Object.hasOwn(tools, name)) return tools[name];
+  return Object.values(tools).find(({ script }) => script === word.replace(/\.sh$/, ""));
+}
+
+/** Whether a command, or a link to the executable, has the name of one of Apache's scripts. */
+export function isScriptName(word: string): boolean {
+  return word.startsWith("kafka-") || findTool(word)?.script === word.replace(/\.sh$/, "");
 }
 
 /** For `odradek --help`. */

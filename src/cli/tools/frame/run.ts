@@ -3,7 +3,7 @@ import { DiskError } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { ClientError } from "../../../client/errors.ts";
 import { ConfigError } from "../../../config/error.ts";
-import { findTool, type ToolEntry, tools } from "../registry.ts";
+import { findTool, isScriptName, type ToolEntry, tools } from "../registry.ts";
 import { ToolContext } from "./context.ts";
 import { canonicalWords } from "./flags.ts";
 import { OutputClosed, type ToolIo } from "./io.ts";
@@ -28,7 +28,7 @@ export async function runTool(word: string, args: readonly string[], io: ToolIo)
   try {
     const entry: ToolEntry | undefined = findTool(word);
     if (entry === undefined) throw new ToolError(`Unknown command ${word}; see odradek --help.`);
-    const isScript = word.startsWith("kafka-");
+    const isScript = isScriptName(word);
     const invocation = { name: isScript ? word : `odradek ${word}`, summary: entry.summary, isScript, args };
     exitCode = await dispatch((await entry.load()).command, invocation, io);
   } catch (failure) {
