@@ -40,6 +40,13 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...["src/broker", "src/quota", "src/security", "src/server", "src/peer", "src/rpc", "src/client"],
     ...["console/build", "package.json"],
   ],
+  // The codec and the client, which the broker and the commands load without the server.
+  "src/zookeeper/protocol": ["base", "protocol/bytes", "protocol/frame-cutter"],
+  "src/zookeeper/tree": ["base", "protocol/bytes", "src/zookeeper/protocol"],
+  "src/zookeeper/quorum": ["base", "protocol", "src/raft", "src/zookeeper/protocol"],
+  "src/zookeeper/server": [
+    ...["base", "protocol", "src/raft", "src/zookeeper/protocol", "src/zookeeper/tree", "src/zookeeper/quorum"],
+  ],
   "src/demo": ["base", "protocol", "src/config", "src/cli", "src/client", "src/runtime"],
   "src/runtime": ["base"],
   "src/test-kit": ["bin/locate.cjs"],
@@ -53,23 +60,23 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/container": ["base", "protocol", "src/config", "src/identity", "src/security", "src/client", "src/runtime"],
   "src/cli": [
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/security", "src/identity"],
-    ...["src/runtime", "src/client", "src/container"],
+    ...["src/runtime", "src/client", "src/container", "src/zookeeper/protocol"],
   ],
   "src/cli/tools": [
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/security", "src/peer"],
-    ...["src/groups", "src/txn", "src/share", "src/runtime", "src/client"],
+    ...["src/groups", "src/txn", "src/share", "src/runtime", "src/client", "src/zookeeper/protocol"],
   ],
   "src/broker": [
     "src/broker",
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/partition", "src/coordinator"],
     ...["src/groups", "src/txn", "src/share", "src/apis", "src/lifecycle", "src/server", "src/security", "src/quota"],
-    ...["src/peer", "src/rpc", "src/identity"],
+    ...["src/peer", "src/rpc", "src/identity", "src/zookeeper/protocol"],
   ],
   // The whole node, behind doors of its own.
   "src/sim": [
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/partition", "src/coordinator"],
     ...["src/groups", "src/apis", "src/lifecycle", "src/server", "src/broker", "src/security", "src/quota", "src/peer"],
-    ...["src/identity", "src/cli/verify"],
+    ...["src/identity", "src/cli/verify", "src/zookeeper"],
   ],
   "src/main": [
     ...["base", "src/cli", "src/config", "src/runtime", "src/broker", "src/http", "src/container", "src/test-server"],
@@ -106,6 +113,7 @@ const platformAllowed: readonly RegExp[] = [
   /^protocol\/records\/codecs\.ts$/,
   /^src\/groups\/topic-hash\.ts$/,
   /^src\/security\//,
+  /^src\/zookeeper\/tree\/acl\.ts$/,
   /^src\/cli\/(arguments\.ts$|tools\/)/,
   /^src\/(container|demo|http|test-kit|test-server)\//,
   /^src\/sim\/microtasks\.ts$/,
