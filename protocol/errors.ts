@@ -1,5 +1,5 @@
 /**
- * Every error that Kafka's protocol has: one row per error, as in Apache Kafka 4.3.1. The name and code are the wire's;
+ * Every error that Kafka's protocol has: one row per error, as in Apache Kafka. The name and code are the wire's;
  * the message is what a reply carries where nobody said it better, so it is part of the protocol too. A test compares
  * the table with the real `Errors` class where Java is there.
  */
@@ -273,10 +273,7 @@ export const errors = {
   ),
   SHARE_SESSION_NOT_FOUND: retriable(122, "The share session was not found."),
   INVALID_SHARE_SESSION_EPOCH: retriable(123, "The share session epoch is invalid."),
-  FENCED_STATE_EPOCH: final(
-    124,
-    "The share coordinator rejected the request because the share-group state epoch did not match.",
-  ),
+  FENCED_STATE_EPOCH: final(124, "The coordinator rejected the request because the state epoch did not match."),
   INVALID_VOTER_KEY: final(125, "The voter key doesn't match the receiving replica's key."),
   DUPLICATE_VOTER: final(126, "The voter is already part of the set of voters."),
   VOTER_NOT_FOUND: final(127, "The voter is not part of the set of voters."),
@@ -286,6 +283,15 @@ export const errors = {
   STREAMS_INVALID_TOPOLOGY_EPOCH: final(131, "The supplied topology epoch is invalid."),
   STREAMS_TOPOLOGY_FENCED: final(132, "The supplied topology epoch is outdated."),
   SHARE_SESSION_LIMIT_REACHED: retriable(133, "The limit of share sessions has been reached."),
+  GROUP_DELETION_FAILED: final(
+    134,
+    "DeleteGroups could not complete; see the error message on the per-group result for details.",
+  ),
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: final(
+    135,
+    "The broker could not process the topology description update; see the error message for details.",
+  ),
+  CONTROLLER_ID_NOT_REGISTERED: final(136, "The given controller ID was not registered."),
 } as const satisfies Record<string, ErrorFact>;
 
 export type ErrorName = keyof typeof errors;

@@ -5,13 +5,14 @@
  */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { libsComplete, libsDirectory, RELEASE } from "../protocol/generate/main.ts";
+import { libsComplete, libsDirectory } from "../protocol/generate/main.ts";
+import { KAFKA_RELEASE } from "../protocol/release.ts";
 
 /** A whole broker with its tools. */
 const artifacts = [
-  { groupId: "org.apache.kafka", artifactId: "kafka_2.13", version: RELEASE },
-  { groupId: "org.apache.kafka", artifactId: "kafka-tools", version: RELEASE },
-  { groupId: "org.apache.kafka", artifactId: "kafka-shell", version: RELEASE },
+  { groupId: "org.apache.kafka", artifactId: "kafka_2.13", version: KAFKA_RELEASE },
+  { groupId: "org.apache.kafka", artifactId: "kafka-tools", version: KAFKA_RELEASE },
+  { groupId: "org.apache.kafka", artifactId: "kafka-shell", version: KAFKA_RELEASE },
   { groupId: "org.apache.logging.log4j", artifactId: "log4j-slf4j-impl", version: "2.24.3" },
 ];
 

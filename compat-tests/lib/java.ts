@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { cache, folder, jars } from "./place.ts";
 
 /** The Apache Kafka release that tests run against by default. */
-export const RELEASE = "4.3.1";
+export const RELEASE = process.env.COMPAT_RELEASE ?? "4.3.1";
 
 /** The C1 compiler alone, the serial collector, and no bytecode verification of released jars. */
 export const FAST_STARTUP = [

@@ -11,6 +11,13 @@ import { cache, folder, has, jars, root } from "./place.ts";
 
 /** Each set is a class path of its own: Maven coordinates. */
 const sets: Readonly<Record<string, readonly string[]>> = {
+  "4.4.0": [
+    "org.apache.kafka:kafka_2.13:4.4.0",
+    "org.apache.kafka:kafka-tools:4.4.0",
+    "org.apache.kafka:kafka-shell:4.4.0",
+    "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
+  ],
+  "streams-4.4.0": ["org.apache.kafka:kafka-streams:4.4.0", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
   "4.3.1": [
     "org.apache.kafka:kafka_2.13:4.3.1",
     "org.apache.kafka:kafka-tools:4.3.1",
@@ -28,6 +35,7 @@ const sets: Readonly<Record<string, readonly string[]>> = {
   // Earlier releases, as peers in a cluster.
   "4.0.1": ["org.apache.kafka:kafka_2.13:4.0.1", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
   "4.2.0": ["org.apache.kafka:kafka_2.13:4.2.0", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
+  "3.9.1": ["org.apache.kafka:kafka_2.13:3.9.1"],
   "2.6.0": ["org.apache.kafka:kafka_2.13:2.6.0"],
   "1.0.0": ["org.apache.kafka:kafka_2.11:1.0.0"],
 };

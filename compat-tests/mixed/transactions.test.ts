@@ -91,7 +91,7 @@ describe.skipIf(!have)("a transaction of Apache's coordinator", () => {
     expect(produced.responses[0]?.partitionResponses[0]?.errorCode).toBe(0);
     await ask(theirs, AddOffsetsToTxn, 3, { ...who, groupId });
     const partition = { partitionIndex: 0, committedOffset, committedLeaderEpoch: -1, committedMetadata: "" };
-    const member = { generationId: -1, memberId: "", groupInstanceId: null };
+    const member = { generationIdOrMemberEpoch: -1, memberId: "", groupInstanceId: null };
     const offsets = { ...who, ...member, groupId, topics: [{ name: "orders", partitions: [partition] }] };
     const noted = await ask(theirs, TxnOffsetCommit, 3, offsets);
     expect(noted.topics[0]?.partitions[0]?.errorCode).toBe(0);

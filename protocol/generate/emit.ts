@@ -127,16 +127,16 @@ function indent(text: string): string {
   return `${lines.join("\n").replace(/\n+$/, "")}\n`;
 }
 
-function headOf(definitions: readonly Definition[], release: string): string {
+function headOf(definitions: readonly Definition[]): string {
   const [first] = definitions as [Definition];
   const paths = definitions.map((definition) => definition.path).join(" and ");
-  return `// From ${first.artifact}-${release}.jar: ${paths}. Do not edit: npm run generate.`;
+  return `// From ${first.artifact}: ${paths}. Do not edit: npm run generate.`;
 }
 
 const TAKEN = new Set(["Reader", "Writer", "Message", "RecordSchema"]);
 
 /** One file for an API; null where no version of it is valid any more. */
-export function emitApi(request: Definition, response: Definition, release: string): EmittedFile | null {
+export function emitApi(request: Definition, response: Definition): EmittedFile | null {
   if (request.versions === null || response.versions === null) return null;
   const api = request.name.replace(/Request$/, "");
   const both = new Set(request.structs.map((struct) => struct.name));
@@ -153,15 +153,15 @@ export function emitApi(request: Definition, response: Definition, release: stri
     `listeners: [${request.listeners.map((listener) => `"${listener}"`).join(", ")}],\n` +
     `readRequest: read${request.name},\nwriteRequest: write${request.name},\n` +
     `readResponse: read${response.name},\nwriteResponse: write${response.name},\n};\n`;
-  return { path: `${kebab(api)}.ts`, text: withImports(headOf([request, response], release), body, 1, "Message") };
+  return { path: `${kebab(api)}.ts`, text: withImports(headOf([request, response]), body, 1, "Message") };
 }
 
-export function emitHeaders(headers: readonly Definition[], release: string): EmittedFile {
+export function emitHeaders(headers: readonly Definition[]): EmittedFile {
   const body = headers.map((definition) => emitShapes(shapesOf(definition, (name) => name))).join("\n");
-  return { path: "headers.ts", text: withImports(headOf(headers, release), body, 1, "") };
+  return { path: "headers.ts", text: withImports(headOf(headers), body, 1, "") };
 }
 
-export function emitRecord(definition: Definition, log: string, release: string): EmittedFile {
+export function emitRecord(definition: Definition, log: string): EmittedFile {
   const { name, versions } = definition;
   if (versions === null) throw new Error(`${name} has no version`);
   const body =
@@ -170,5 +170,5 @@ export function emitRecord(definition: Definition, log: string, release: string)
     `name: "${name}",\napiKey: ${definition.apiKey},\nversions: [${versions.min}, ${versions.max}],\n` +
     `flexibleFrom: ${definition.flexible?.min ?? "Infinity"},\nread: read${name},\nwrite: write${name},\n};\n`;
   const path = `records/${log}/${kebab(name)}.ts`;
-  return { path, text: withImports(headOf([definition], release), body, 3, "RecordSchema") };
+  return { path, text: withImports(headOf([definition]), body, 3, "RecordSchema") };
 }

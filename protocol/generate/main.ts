@@ -4,16 +4,14 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { KAFKA_RELEASE } from "../release.ts";
 import type { Source } from "./plan.ts";
 import { plan, readSources } from "./plan.ts";
 import { entriesOf } from "./zip.ts";
 
-/** The release that the generated code, the error table and the tests speak of. */
-export const RELEASE = "4.3.1";
-
 const root = join(import.meta.dirname, "../..");
 /** Apache's jars, as they come from Maven: the definitions are in them, and tests ask their classes. */
-export const libsDirectory = join(root, ".cache/jars", RELEASE);
+export const libsDirectory = join(root, ".cache/jars", KAFKA_RELEASE);
 /** The last file that a download writes. */
 export const libsComplete = join(libsDirectory, ".complete");
 const generated = join(root, "protocol/generated");
@@ -34,7 +32,7 @@ export function cachedSources(): Source[] | null {
   if (!existsSync(libsComplete)) return null;
   const sources: Source[] = [];
   for (const artifact of definedIn) {
-    for (const entry of entriesOf(readFileSync(join(libsDirectory, `${artifact}-${RELEASE}.jar`)))) {
+    for (const entry of entriesOf(readFileSync(join(libsDirectory, `${artifact}-${KAFKA_RELEASE}.jar`)))) {
       if (!/^(common\/)?(message|metadata)\/\w+\.json$/.test(entry.name)) continue;
       sources.push({ artifact, path: entry.name, text: new TextDecoder().decode(entry.read()) });
     }
@@ -56,7 +54,7 @@ function filesUnder(directory: string, ending: string): string[] {
 
 /** The paths below `protocol/generated/` that differ from what the definitions give. */
 export function differences(sources: readonly Source[]): string[] {
-  const wanted = new Map(plan(readSources(sources), RELEASE).map((file) => [file.path, file.text]));
+  const wanted = new Map(plan(readSources(sources)).map((file) => [file.path, file.text]));
   const found = filesUnder(generated, ".ts");
   const stale = found.filter((path) => readFileSync(join(generated, path), "utf8") !== wanted.get(path));
   const missing = [...wanted.keys()].filter((path) => !found.includes(path));
@@ -75,7 +73,7 @@ function main(check: boolean): number {
     console.error(`protocol/generated differs from its definitions:\n${differing.join("\n")}`);
     return 1;
   }
-  const files = plan(readSources(sources), RELEASE);
+  const files = plan(readSources(sources));
   rmSync(generated, { recursive: true, force: true });
   for (const file of files) {
     mkdirSync(dirname(join(generated, file.path)), { recursive: true });

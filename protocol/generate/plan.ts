@@ -25,6 +25,7 @@ const logOfArtifact: ReadonlyMap<string, string> = new Map([
   ["kafka-storage", "storage"],
 ]);
 const logOfName: ReadonlyMap<string, string> = new Map([
+  ["AbortedTxn", "storage"],
   ["ConsumerProtocolAssignment", "group"],
   ["ConsumerProtocolSubscription", "group"],
   ["ControlRecordTypeSchema", "raft"],
@@ -66,8 +67,8 @@ export function isRecord(definition: Definition): boolean {
   return definition.type !== "request" && definition.type !== "response" && definition.type !== "header";
 }
 
-/** Every file of `protocol/generated/`, for one Kafka release. */
-export function plan(definitions: readonly Definition[], release: string): EmittedFile[] {
+/** Every file of `protocol/generated/`. */
+export function plan(definitions: readonly Definition[]): EmittedFile[] {
   const byName = new Map(definitions.map((definition) => [definition.name, definition]));
   const named = (name: string): Definition => {
     const definition = byName.get(name);
@@ -79,14 +80,14 @@ export function plan(definitions: readonly Definition[], release: string): Emitt
   for (const request of definitions) {
     if (request.type !== "request") continue;
     const name = request.name.replace(/Request$/, "");
-    const file = emitApi(request, named(`${name}Response`), release);
+    const file = emitApi(request, named(`${name}Response`));
     if (file === null) continue;
     files.push(file);
     apis.push({ name, key: request.apiKey as number });
   }
-  files.push(emitHeaders([named("RequestHeader"), named("ResponseHeader")], release));
+  files.push(emitHeaders([named("RequestHeader"), named("ResponseHeader")]));
   const records = definitions.filter(isRecord).map((definition) => ({ definition, log: logOf(definition) }));
-  for (const { definition, log } of records) files.push(emitRecord(definition, log, release));
+  for (const { definition, log } of records) files.push(emitRecord(definition, log));
   const of = (log: string) => records.filter((record) => record.log === log).map((record) => record.definition);
   const metadata = of("metadata").map((definition) => [definition.apiKey as number, definition] as const);
   files.push(emitTypeIndex("metadata", "metadata", "The records of the metadata log by type.", metadata));

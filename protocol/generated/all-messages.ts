@@ -89,6 +89,8 @@ import { StreamsGroupDescribe } from "./streams-group-describe.ts";
 import { DescribeShareGroupOffsets } from "./describe-share-group-offsets.ts";
 import { AlterShareGroupOffsets } from "./alter-share-group-offsets.ts";
 import { DeleteShareGroupOffsets } from "./delete-share-group-offsets.ts";
+import { StreamsGroupTopologyDescriptionUpdate } from "./streams-group-topology-description-update.ts";
+import { UnregisterController } from "./unregister-controller.ts";
 
 export const allMessages: readonly Message<unknown, unknown>[] = [
   Produce,
@@ -180,4 +182,6 @@ export const allMessages: readonly Message<unknown, unknown>[] = [
   DescribeShareGroupOffsets,
   AlterShareGroupOffsets,
   DeleteShareGroupOffsets,
+  StreamsGroupTopologyDescriptionUpdate,
+  UnregisterController,
 ];

@@ -1,6 +1,7 @@
 // Every record schema by name, for tools and tests. Do not edit: npm run generate.
 import type { RecordSchema } from "../message.ts";
 import { AbortTransactionRecord } from "./records/metadata/abort-transaction-record.ts";
+import { AbortedTxn } from "./records/storage/aborted-txn.ts";
 import { AccessControlEntryRecord } from "./records/metadata/access-control-entry-record.ts";
 import { BeginTransactionRecord } from "./records/metadata/begin-transaction-record.ts";
 import { BrokerRegistrationChangeRecord } from "./records/metadata/broker-registration-change-record.ts";
@@ -89,12 +90,14 @@ import { TransactionLogKey } from "./records/transaction/transaction-log-key.ts"
 import { TransactionLogValue } from "./records/transaction/transaction-log-value.ts";
 import { UnfenceBrokerRecord } from "./records/metadata/unfence-broker-record.ts";
 import { UnregisterBrokerRecord } from "./records/metadata/unregister-broker-record.ts";
+import { UnregisterControllerRecord } from "./records/metadata/unregister-controller-record.ts";
 import { UserScramCredentialRecord } from "./records/metadata/user-scram-credential-record.ts";
 import { VotersRecord } from "./records/raft/voters-record.ts";
 import { ZkMigrationStateRecord } from "./records/metadata/zk-migration-state-record.ts";
 
 export const allRecords: readonly RecordSchema<unknown>[] = [
   AbortTransactionRecord,
+  AbortedTxn,
   AccessControlEntryRecord,
   BeginTransactionRecord,
   BrokerRegistrationChangeRecord,
@@ -183,6 +186,7 @@ export const allRecords: readonly RecordSchema<unknown>[] = [
   TransactionLogValue,
   UnfenceBrokerRecord,
   UnregisterBrokerRecord,
+  UnregisterControllerRecord,
   UserScramCredentialRecord,
   VotersRecord,
   ZkMigrationStateRecord,

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/AlterReplicaLogDirsRequest.json and common/message/AlterReplicaLogDirsResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/AlterReplicaLogDirsRequest.json and common/message/AlterReplicaLogDirsResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/ApiVersionsRequest.json and common/message/ApiVersionsResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/ApiVersionsRequest.json and common/message/ApiVersionsResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
@@ -6,20 +6,26 @@ import type { Message } from "../message.ts";
 export interface ApiVersionsRequest {
   clientSoftwareName: string;
   clientSoftwareVersion: string;
+  clusterId: string | null;
+  nodeId: number;
 }
 
 export function readApiVersionsRequest(from: Reader, version: number): ApiVersionsRequest {
   const flexible = version >= 3;
   const clientSoftwareName = flexible ? from.compactString() : "";
   const clientSoftwareVersion = flexible ? from.compactString() : "";
+  const clusterId: string | null = version <= 4 ? null : from.compactNullableString();
+  const nodeId = version <= 4 ? -1 : from.int32();
   if (flexible) from.skipTags();
-  return { clientSoftwareName, clientSoftwareVersion };
+  return { clientSoftwareName, clientSoftwareVersion, clusterId, nodeId };
 }
 
 export function writeApiVersionsRequest(to: Writer, value: ApiVersionsRequest, version: number): void {
   const flexible = version >= 3;
   if (flexible) to.compactString(value.clientSoftwareName);
   if (flexible) to.compactString(value.clientSoftwareVersion);
+  if (version === 5) to.compactNullableString(value.clusterId);
+  if (version === 5) to.int32(value.nodeId);
   if (flexible) to.noTags();
 }
 
@@ -177,7 +183,7 @@ export function writeFinalizedFeatureKey(to: Writer, value: FinalizedFeatureKey,
 export const ApiVersions: Message<ApiVersionsRequest, ApiVersionsResponse> = {
   key: 18,
   name: "ApiVersions",
-  versions: [0, 4],
+  versions: [0, 5],
   flexibleFrom: 3,
   latestVersionUnstable: false,
   listeners: ["broker", "controller"],

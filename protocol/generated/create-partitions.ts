@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/CreatePartitionsRequest.json and common/message/CreatePartitionsResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/CreatePartitionsRequest.json and common/message/CreatePartitionsResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/DeleteGroupsRequest.json and common/message/DeleteGroupsResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/DeleteGroupsRequest.json and common/message/DeleteGroupsResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
@@ -36,6 +36,7 @@ export interface DeleteGroupsResponse {
 export interface DeletableGroupResult {
   groupId: string;
   errorCode: number;
+  errorMessage: string | null;
 }
 
 export function readDeleteGroupsResponse(from: Reader, version: number): DeleteGroupsResponse {
@@ -60,8 +61,9 @@ export function readDeletableGroupResult(from: Reader, version: number): Deletab
   const flexible = version >= 2;
   const groupId = flexible ? from.compactString() : from.string();
   const errorCode = from.int16();
+  const errorMessage: string | null = version <= 2 ? null : from.compactNullableString();
   if (flexible) from.skipTags();
-  return { groupId, errorCode };
+  return { groupId, errorCode, errorMessage };
 }
 
 export function writeDeletableGroupResult(to: Writer, value: DeletableGroupResult, version: number): void {
@@ -69,13 +71,14 @@ export function writeDeletableGroupResult(to: Writer, value: DeletableGroupResul
   if (flexible) to.compactString(value.groupId);
   else to.string(value.groupId);
   to.int16(value.errorCode);
+  if (version === 3) to.compactNullableString(value.errorMessage);
   if (flexible) to.noTags();
 }
 
 export const DeleteGroups: Message<DeleteGroupsRequest, DeleteGroupsResponse> = {
   key: 42,
   name: "DeleteGroups",
-  versions: [0, 2],
+  versions: [0, 3],
   flexibleFrom: 2,
   latestVersionUnstable: false,
   listeners: ["broker"],

@@ -6,6 +6,12 @@ export const recordLayouts: Readonly<Record<string, readonly FieldLayout[]>> = {
   AbortTransactionRecord: [
     { name: "reason", versions: [0, 0], default: null },
   ],
+  AbortedTxn: [
+    { name: "producerId", versions: [0, 0] },
+    { name: "firstOffset", versions: [0, 0] },
+    { name: "lastOffset", versions: [0, 0] },
+    { name: "lastStableOffset", versions: [0, 0] },
+  ],
   AccessControlEntryRecord: [
     { name: "id", versions: [0, 0] },
     { name: "resourceType", versions: [0, 0] },
@@ -592,6 +598,8 @@ export const recordLayouts: Readonly<Record<string, readonly FieldLayout[]>> = {
       { name: "key", versions: [0, 0] },
       { name: "value", versions: [0, 0] },
     ] },
+    { name: "storedDescriptionTopologyEpoch", versions: [0, 0], default: -1 },
+    { name: "failedDescriptionTopologyEpoch", versions: [0, 0], default: -1 },
   ],
   StreamsGroupTargetAssignmentMemberKey: [
     { name: "groupId", versions: [0, 0] },
@@ -683,6 +691,9 @@ export const recordLayouts: Readonly<Record<string, readonly FieldLayout[]>> = {
   UnregisterBrokerRecord: [
     { name: "brokerId", versions: [0, 0] },
     { name: "brokerEpoch", versions: [0, 0] },
+  ],
+  UnregisterControllerRecord: [
+    { name: "controllerId", versions: [0, 0] },
   ],
   UserScramCredentialRecord: [
     { name: "name", versions: [0, 0] },

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/StreamsGroupDescribeRequest.json and common/message/StreamsGroupDescribeResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/StreamsGroupDescribeRequest.json and common/message/StreamsGroupDescribeResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
@@ -6,20 +6,24 @@ import type { Message } from "../message.ts";
 export interface StreamsGroupDescribeRequest {
   groupIds: string[];
   includeAuthorizedOperations: boolean;
+  includeTopologyDescription: boolean;
 }
 
-export function readStreamsGroupDescribeRequest(from: Reader, _version: number): StreamsGroupDescribeRequest {
+export function readStreamsGroupDescribeRequest(from: Reader, version: number): StreamsGroupDescribeRequest {
   const groupIds: string[] = [];
   for (let left = from.compactArrayLength(1); left > 0; left--) groupIds.push(from.compactString());
   const includeAuthorizedOperations = from.bool();
+  const includeTopologyDescription = version === 0 ? false : from.bool();
   from.skipTags();
-  return { groupIds, includeAuthorizedOperations };
+  return { groupIds, includeAuthorizedOperations, includeTopologyDescription };
 }
 
-export function writeStreamsGroupDescribeRequest(to: Writer, value: StreamsGroupDescribeRequest, _version: number): void {
+export function writeStreamsGroupDescribeRequest(to: Writer, value: StreamsGroupDescribeRequest, version: number): void {
   to.compactArrayLength(value.groupIds.length);
   for (const each of value.groupIds) to.compactString(each);
   to.bool(value.includeAuthorizedOperations);
+  if (version === 1) to.bool(value.includeTopologyDescription);
+  if (version === 0 && value.includeTopologyDescription) to.unsupported("StreamsGroupDescribeRequest.includeTopologyDescription", version);
   to.noTags();
 }
 
@@ -38,6 +42,9 @@ export interface DescribedGroup {
   topology: Topology | null;
   members: Member[];
   authorizedOperations: number;
+  topologyDescription: TopologyDescription | null;
+  topologyDescriptionStatus: number;
+  assignorName: string | null;
 }
 
 export interface Topology {
@@ -105,6 +112,30 @@ export interface TopicInfo {
   topicConfigs: KeyValue[];
 }
 
+export interface TopologyDescription {
+  subtopologies: TopologyDescriptionSubtopology[];
+  globalStores: TopologyDescriptionGlobalStore[];
+}
+
+export interface TopologyDescriptionSubtopology {
+  subtopologyId: string;
+  nodes: TopologyDescriptionNode[];
+}
+
+export interface TopologyDescriptionNode {
+  name: string;
+  nodeType: number;
+  sourceTopics: string[];
+  sinkTopic: string | null;
+  stores: string[];
+  successors: string[];
+}
+
+export interface TopologyDescriptionGlobalStore {
+  source: TopologyDescriptionNode;
+  processor: TopologyDescriptionNode;
+}
+
 export function readStreamsGroupDescribeResponse(from: Reader, version: number): StreamsGroupDescribeResponse {
   const throttleTimeMs = from.int32();
   const groups: DescribedGroup[] = [];
@@ -131,8 +162,11 @@ export function readDescribedGroup(from: Reader, version: number): DescribedGrou
   const members: Member[] = [];
   for (let left = from.compactArrayLength(28); left > 0; left--) members.push(readMember(from, version));
   const authorizedOperations = from.int32();
+  const topologyDescription: TopologyDescription | null = version === 0 ? null : (from.int8() < 0 ? null : readTopologyDescription(from, version));
+  const topologyDescriptionStatus = version === 0 ? 0 : from.int8();
+  const assignorName: string | null = version === 0 ? null : from.compactNullableString();
   from.skipTags();
-  return { errorCode, errorMessage, groupId, groupState, groupEpoch, assignmentEpoch, topology, members, authorizedOperations };
+  return { errorCode, errorMessage, groupId, groupState, groupEpoch, assignmentEpoch, topology, members, authorizedOperations, topologyDescription, topologyDescriptionStatus, assignorName };
 }
 
 export function writeDescribedGroup(to: Writer, value: DescribedGroup, version: number): void {
@@ -150,6 +184,15 @@ export function writeDescribedGroup(to: Writer, value: DescribedGroup, version: 
   to.compactArrayLength(value.members.length);
   for (const each of value.members) writeMember(to, each, version);
   to.int32(value.authorizedOperations);
+  if (version === 1) {
+    if (value.topologyDescription === null) to.int8(-1);
+    else {
+      to.int8(1);
+      writeTopologyDescription(to, value.topologyDescription, version);
+    }
+  }
+  if (version === 1) to.int8(value.topologyDescriptionStatus);
+  if (version === 1) to.compactNullableString(value.assignorName);
   to.noTags();
 }
 
@@ -341,10 +384,82 @@ export function writeTopicInfo(to: Writer, value: TopicInfo, version: number): v
   to.noTags();
 }
 
+export function readTopologyDescription(from: Reader, version: number): TopologyDescription {
+  const subtopologies: TopologyDescriptionSubtopology[] = [];
+  for (let left = from.compactArrayLength(3); left > 0; left--) subtopologies.push(readTopologyDescriptionSubtopology(from, version));
+  const globalStores: TopologyDescriptionGlobalStore[] = [];
+  for (let left = from.compactArrayLength(15); left > 0; left--) globalStores.push(readTopologyDescriptionGlobalStore(from, version));
+  from.skipTags();
+  return { subtopologies, globalStores };
+}
+
+export function writeTopologyDescription(to: Writer, value: TopologyDescription, version: number): void {
+  to.compactArrayLength(value.subtopologies.length);
+  for (const each of value.subtopologies) writeTopologyDescriptionSubtopology(to, each, version);
+  to.compactArrayLength(value.globalStores.length);
+  for (const each of value.globalStores) writeTopologyDescriptionGlobalStore(to, each, version);
+  to.noTags();
+}
+
+export function readTopologyDescriptionSubtopology(from: Reader, version: number): TopologyDescriptionSubtopology {
+  const subtopologyId = from.compactString();
+  const nodes: TopologyDescriptionNode[] = [];
+  for (let left = from.compactArrayLength(7); left > 0; left--) nodes.push(readTopologyDescriptionNode(from, version));
+  from.skipTags();
+  return { subtopologyId, nodes };
+}
+
+export function writeTopologyDescriptionSubtopology(to: Writer, value: TopologyDescriptionSubtopology, version: number): void {
+  to.compactString(value.subtopologyId);
+  to.compactArrayLength(value.nodes.length);
+  for (const each of value.nodes) writeTopologyDescriptionNode(to, each, version);
+  to.noTags();
+}
+
+export function readTopologyDescriptionNode(from: Reader, _version: number): TopologyDescriptionNode {
+  const name = from.compactString();
+  const nodeType = from.int8();
+  const sourceTopics: string[] = [];
+  for (let left = from.compactArrayLength(1); left > 0; left--) sourceTopics.push(from.compactString());
+  const sinkTopic: string | null = from.compactNullableString();
+  const stores: string[] = [];
+  for (let left = from.compactArrayLength(1); left > 0; left--) stores.push(from.compactString());
+  const successors: string[] = [];
+  for (let left = from.compactArrayLength(1); left > 0; left--) successors.push(from.compactString());
+  from.skipTags();
+  return { name, nodeType, sourceTopics, sinkTopic, stores, successors };
+}
+
+export function writeTopologyDescriptionNode(to: Writer, value: TopologyDescriptionNode, _version: number): void {
+  to.compactString(value.name);
+  to.int8(value.nodeType);
+  to.compactArrayLength(value.sourceTopics.length);
+  for (const each of value.sourceTopics) to.compactString(each);
+  to.compactNullableString(value.sinkTopic);
+  to.compactArrayLength(value.stores.length);
+  for (const each of value.stores) to.compactString(each);
+  to.compactArrayLength(value.successors.length);
+  for (const each of value.successors) to.compactString(each);
+  to.noTags();
+}
+
+export function readTopologyDescriptionGlobalStore(from: Reader, version: number): TopologyDescriptionGlobalStore {
+  const source = readTopologyDescriptionNode(from, version);
+  const processor = readTopologyDescriptionNode(from, version);
+  from.skipTags();
+  return { source, processor };
+}
+
+export function writeTopologyDescriptionGlobalStore(to: Writer, value: TopologyDescriptionGlobalStore, version: number): void {
+  writeTopologyDescriptionNode(to, value.source, version);
+  writeTopologyDescriptionNode(to, value.processor, version);
+  to.noTags();
+}
+
 export const StreamsGroupDescribe: Message<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse> = {
   key: 89,
   name: "StreamsGroupDescribe",
-  versions: [0, 0],
+  versions: [0, 1],
   flexibleFrom: 0,
   latestVersionUnstable: false,
   listeners: ["broker"],

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/StreamsGroupHeartbeatRequest.json and common/message/StreamsGroupHeartbeatResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/StreamsGroupHeartbeatRequest.json and common/message/StreamsGroupHeartbeatResponse.json. Do not edit: npm run generate.
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
@@ -294,12 +294,14 @@ export interface StreamsGroupHeartbeatResponse {
   memberId: string;
   memberEpoch: number;
   heartbeatIntervalMs: number;
-  acceptableRecoveryLag: number;
+  acceptableRecoveryLagLegacy: number;
   taskOffsetIntervalMs: number;
+  acceptableRecoveryLag: number;
   status: Status[] | null;
   activeTasks: StreamsGroupHeartbeatResponseTaskIds[] | null;
   standbyTasks: StreamsGroupHeartbeatResponseTaskIds[] | null;
   warmupTasks: StreamsGroupHeartbeatResponseTaskIds[] | null;
+  topologyDescriptionRequired: boolean;
   endpointInformationEpoch: number;
   partitionsByUserEndpoint: EndpointToPartitions[] | null;
 }
@@ -337,8 +339,9 @@ export function readStreamsGroupHeartbeatResponse(from: Reader, version: number)
   const memberId = from.compactString();
   const memberEpoch = from.int32();
   const heartbeatIntervalMs = from.int32();
-  const acceptableRecoveryLag = from.int32();
+  const acceptableRecoveryLagLegacy = version === 0 ? from.int32() : 0;
   const taskOffsetIntervalMs = from.int32();
+  const acceptableRecoveryLag = version === 0 ? -1 : from.int64();
   const statusCount = from.compactNullableArrayLength(3);
   const status: Status[] | null = statusCount < 0 ? null : [];
   for (let left = statusCount; left > 0; left--) status!.push(readStatus(from, version));
@@ -351,12 +354,13 @@ export function readStreamsGroupHeartbeatResponse(from: Reader, version: number)
   const warmupTasksCount = from.compactNullableArrayLength(3);
   const warmupTasks: StreamsGroupHeartbeatResponseTaskIds[] | null = warmupTasksCount < 0 ? null : [];
   for (let left = warmupTasksCount; left > 0; left--) warmupTasks!.push(readStreamsGroupHeartbeatResponseTaskIds(from, version));
+  const topologyDescriptionRequired = version === 0 ? false : from.bool();
   const endpointInformationEpoch = from.int32();
   const partitionsByUserEndpointCount = from.compactNullableArrayLength(7);
   const partitionsByUserEndpoint: EndpointToPartitions[] | null = partitionsByUserEndpointCount < 0 ? null : [];
   for (let left = partitionsByUserEndpointCount; left > 0; left--) partitionsByUserEndpoint!.push(readEndpointToPartitions(from, version));
   from.skipTags();
-  return { throttleTimeMs, errorCode, errorMessage, memberId, memberEpoch, heartbeatIntervalMs, acceptableRecoveryLag, taskOffsetIntervalMs, status, activeTasks, standbyTasks, warmupTasks, endpointInformationEpoch, partitionsByUserEndpoint };
+  return { throttleTimeMs, errorCode, errorMessage, memberId, memberEpoch, heartbeatIntervalMs, acceptableRecoveryLagLegacy, taskOffsetIntervalMs, acceptableRecoveryLag, status, activeTasks, standbyTasks, warmupTasks, topologyDescriptionRequired, endpointInformationEpoch, partitionsByUserEndpoint };
 }
 
 export function writeStreamsGroupHeartbeatResponse(to: Writer, value: StreamsGroupHeartbeatResponse, version: number): void {
@@ -366,8 +370,9 @@ export function writeStreamsGroupHeartbeatResponse(to: Writer, value: StreamsGro
   to.compactString(value.memberId);
   to.int32(value.memberEpoch);
   to.int32(value.heartbeatIntervalMs);
-  to.int32(value.acceptableRecoveryLag);
+  if (version === 0) to.int32(value.acceptableRecoveryLagLegacy);
   to.int32(value.taskOffsetIntervalMs);
+  if (version === 1) to.int64(value.acceptableRecoveryLag);
   to.compactArrayLength(value.status?.length ?? -1);
   for (const each of value.status ?? []) writeStatus(to, each, version);
   to.compactArrayLength(value.activeTasks?.length ?? -1);
@@ -376,6 +381,7 @@ export function writeStreamsGroupHeartbeatResponse(to: Writer, value: StreamsGro
   for (const each of value.standbyTasks ?? []) writeStreamsGroupHeartbeatResponseTaskIds(to, each, version);
   to.compactArrayLength(value.warmupTasks?.length ?? -1);
   for (const each of value.warmupTasks ?? []) writeStreamsGroupHeartbeatResponseTaskIds(to, each, version);
+  if (version === 1) to.bool(value.topologyDescriptionRequired);
   to.int32(value.endpointInformationEpoch);
   to.compactArrayLength(value.partitionsByUserEndpoint?.length ?? -1);
   for (const each of value.partitionsByUserEndpoint ?? []) writeEndpointToPartitions(to, each, version);
@@ -460,7 +466,7 @@ export function writeStreamsGroupHeartbeatResponseEndpoint(to: Writer, value: St
 export const StreamsGroupHeartbeat: Message<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> = {
   key: 88,
   name: "StreamsGroupHeartbeat",
-  versions: [0, 0],
+  versions: [0, 1],
   flexibleFrom: 0,
   latestVersionUnstable: false,
   listeners: ["broker"],

@@ -1,4 +1,5 @@
-// From kafka-clients-4.3.1.jar: common/message/TxnOffsetCommitRequest.json and common/message/TxnOffsetCommitResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/TxnOffsetCommitRequest.json and common/message/TxnOffsetCommitResponse.json. Do not edit: npm run generate.
+import { ZERO_UUID } from "../../base/uuid.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
@@ -8,7 +9,7 @@ export interface TxnOffsetCommitRequest {
   groupId: string;
   producerId: number;
   producerEpoch: number;
-  generationId: number;
+  generationIdOrMemberEpoch: number;
   memberId: string;
   groupInstanceId: string | null;
   topics: TxnOffsetCommitRequestTopic[];
@@ -16,6 +17,7 @@ export interface TxnOffsetCommitRequest {
 
 export interface TxnOffsetCommitRequestTopic {
   name: string;
+  topicId: string;
   partitions: TxnOffsetCommitRequestPartition[];
 }
 
@@ -32,13 +34,13 @@ export function readTxnOffsetCommitRequest(from: Reader, version: number): TxnOf
   const groupId = flexible ? from.compactString() : from.string();
   const producerId = from.int64();
   const producerEpoch = from.int16();
-  const generationId = flexible ? from.int32() : -1;
+  const generationIdOrMemberEpoch = flexible ? from.int32() : -1;
   const memberId = flexible ? from.compactString() : "";
   const groupInstanceId: string | null = flexible ? from.compactNullableString() : null;
   const topics: TxnOffsetCommitRequestTopic[] = [];
   for (let left = flexible ? from.compactArrayLength(3) : from.arrayLength(6); left > 0; left--) topics.push(readTxnOffsetCommitRequestTopic(from, version));
   if (flexible) from.skipTags();
-  return { transactionalId, groupId, producerId, producerEpoch, generationId, memberId, groupInstanceId, topics };
+  return { transactionalId, groupId, producerId, producerEpoch, generationIdOrMemberEpoch, memberId, groupInstanceId, topics };
 }
 
 export function writeTxnOffsetCommitRequest(to: Writer, value: TxnOffsetCommitRequest, version: number): void {
@@ -49,8 +51,8 @@ export function writeTxnOffsetCommitRequest(to: Writer, value: TxnOffsetCommitRe
   else to.string(value.groupId);
   to.int64(value.producerId);
   to.int16(value.producerEpoch);
-  if (flexible) to.int32(value.generationId);
-  if (!flexible && value.generationId !== -1) to.unsupported("TxnOffsetCommitRequest.generationId", version);
+  if (flexible) to.int32(value.generationIdOrMemberEpoch);
+  if (!flexible && value.generationIdOrMemberEpoch !== -1) to.unsupported("TxnOffsetCommitRequest.generationIdOrMemberEpoch", version);
   if (flexible) to.compactString(value.memberId);
   if (!flexible && value.memberId !== "") to.unsupported("TxnOffsetCommitRequest.memberId", version);
   if (flexible) to.compactNullableString(value.groupInstanceId);
@@ -63,17 +65,19 @@ export function writeTxnOffsetCommitRequest(to: Writer, value: TxnOffsetCommitRe
 
 export function readTxnOffsetCommitRequestTopic(from: Reader, version: number): TxnOffsetCommitRequestTopic {
   const flexible = version >= 3;
-  const name = flexible ? from.compactString() : from.string();
+  const name = version <= 2 ? from.string() : version <= 5 ? from.compactString() : "";
+  const topicId = version <= 5 ? ZERO_UUID : from.uuid();
   const partitions: TxnOffsetCommitRequestPartition[] = [];
   for (let left = flexible ? from.compactArrayLength(18) : from.arrayLength(14); left > 0; left--) partitions.push(readTxnOffsetCommitRequestPartition(from, version));
   if (flexible) from.skipTags();
-  return { name, partitions };
+  return { name, topicId, partitions };
 }
 
 export function writeTxnOffsetCommitRequestTopic(to: Writer, value: TxnOffsetCommitRequestTopic, version: number): void {
   const flexible = version >= 3;
-  if (flexible) to.compactString(value.name);
-  else to.string(value.name);
+  if (version >= 3 && version <= 5) to.compactString(value.name);
+  else if (!flexible) to.string(value.name);
+  if (version === 6) to.uuid(value.topicId);
   if (flexible) to.compactArrayLength(value.partitions.length);
   else to.arrayLength(value.partitions.length);
   for (const each of value.partitions) writeTxnOffsetCommitRequestPartition(to, each, version);
@@ -107,6 +111,7 @@ export interface TxnOffsetCommitResponse {
 
 export interface TxnOffsetCommitResponseTopic {
   name: string;
+  topicId: string;
   partitions: TxnOffsetCommitResponsePartition[];
 }
 
@@ -135,17 +140,19 @@ export function writeTxnOffsetCommitResponse(to: Writer, value: TxnOffsetCommitR
 
 export function readTxnOffsetCommitResponseTopic(from: Reader, version: number): TxnOffsetCommitResponseTopic {
   const flexible = version >= 3;
-  const name = flexible ? from.compactString() : from.string();
+  const name = version <= 2 ? from.string() : version <= 5 ? from.compactString() : "";
+  const topicId = version <= 5 ? ZERO_UUID : from.uuid();
   const partitions: TxnOffsetCommitResponsePartition[] = [];
   for (let left = flexible ? from.compactArrayLength(7) : from.arrayLength(6); left > 0; left--) partitions.push(readTxnOffsetCommitResponsePartition(from, version));
   if (flexible) from.skipTags();
-  return { name, partitions };
+  return { name, topicId, partitions };
 }
 
 export function writeTxnOffsetCommitResponseTopic(to: Writer, value: TxnOffsetCommitResponseTopic, version: number): void {
   const flexible = version >= 3;
-  if (flexible) to.compactString(value.name);
-  else to.string(value.name);
+  if (version >= 3 && version <= 5) to.compactString(value.name);
+  else if (!flexible) to.string(value.name);
+  if (version === 6) to.uuid(value.topicId);
   if (flexible) to.compactArrayLength(value.partitions.length);
   else to.arrayLength(value.partitions.length);
   for (const each of value.partitions) writeTxnOffsetCommitResponsePartition(to, each, version);
@@ -170,7 +177,7 @@ export function writeTxnOffsetCommitResponsePartition(to: Writer, value: TxnOffs
 export const TxnOffsetCommit: Message<TxnOffsetCommitRequest, TxnOffsetCommitResponse> = {
   key: 28,
   name: "TxnOffsetCommit",
-  versions: [0, 5],
+  versions: [0, 6],
   flexibleFrom: 3,
   latestVersionUnstable: false,
   listeners: ["broker"],

@@ -1,4 +1,4 @@
-// From kafka-clients-4.3.1.jar: common/message/VoteRequest.json and common/message/VoteResponse.json. Do not edit: npm run generate.
+// From kafka-clients: common/message/VoteRequest.json and common/message/VoteResponse.json. Do not edit: npm run generate.
 import { ZERO_UUID } from "../../base/uuid.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";

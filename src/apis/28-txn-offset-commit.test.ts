@@ -59,7 +59,7 @@ async function commit(offset: number, more: Partial<TxnOffsetCommitRequest> = {}
     groupId: "readers",
     producerId: 7,
     producerEpoch: 0,
-    generationId: -1,
+    generationIdOrMemberEpoch: -1,
     memberId: "",
     groupInstanceId: null,
     topics: [{ name: "orders", partitions: [partition] }],
@@ -129,7 +129,7 @@ test("an offset whose transaction ends while its coordinator is asked is not wri
 });
 
 test("who says which member it is must be one of the generation; who does not may commit", async () => {
-  expect(await commit(5, { generationId: 1 })).toBe("ILLEGAL_GENERATION");
+  expect(await commit(5, { generationIdOrMemberEpoch: 1 })).toBe("ILLEGAL_GENERATION");
   const member = { groupId: "readers", sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 60_000, groupInstanceId: null };
   const protocols = [{ name: "range", metadata: subscription("orders") }];
   const join = { ...member, memberId: "", protocolType: "consumer", protocols, reason: null };
@@ -137,9 +137,9 @@ test("who says which member it is must be one of the generation; who does not ma
   const joining = plane.call(joinGroup, { ...join, memberId }, 4);
   await pass(10_000);
   expect((await joining).generationId).toBe(1);
-  expect(await commit(5, { memberId: "x", generationId: 1 })).toBe("UNKNOWN_MEMBER_ID");
-  expect(await commit(5, { memberId, generationId: 0 })).toBe("ILLEGAL_GENERATION");
-  expect(await commit(5, { memberId, generationId: 1 })).toBe("NONE");
+  expect(await commit(5, { memberId: "x", generationIdOrMemberEpoch: 1 })).toBe("UNKNOWN_MEMBER_ID");
+  expect(await commit(5, { memberId, generationIdOrMemberEpoch: 0 })).toBe("ILLEGAL_GENERATION");
+  expect(await commit(5, { memberId, generationIdOrMemberEpoch: 1 })).toBe("NONE");
   expect(await commit(6)).toBe("NONE");
 });
 

@@ -39,6 +39,7 @@ export const txnOffsetCommit = api({
     throttleTimeMs: 0,
     topics: topics.map(({ name, partitions }) => ({
       name,
+      topicId: ZERO_UUID,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     })),
   }),
@@ -50,8 +51,8 @@ export const txnOffsetCommit = api({
     const known = knownTopics(services.image(), named, reply, false, mayRead);
     if (known.length === 0) return answered(reply.response, apiVersion);
     const topics = known.map((topic) => ({ ...topic, topicId: ZERO_UUID }));
-    const { groupId, memberId, groupInstanceId, generationId } = request;
-    const member = { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId };
+    const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
+    const member = { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch };
     const committed = await commit(services, request, { ...member, retentionTimeMs: -1, topics }, apiVersion);
     return answered(reply.merge(committed), apiVersion);
   },
@@ -88,6 +89,7 @@ function answered({ topics }: OffsetCommitResponse, apiVersion: number): TxnOffs
     throttleTimeMs: 0,
     topics: topics.map(({ name, partitions }) => ({
       name,
+      topicId: ZERO_UUID,
       partitions: partitions.map(({ partitionIndex, errorCode }) => ({ partitionIndex, errorCode: codeOf(errorCode) })),
     })),
   };

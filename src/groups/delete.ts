@@ -17,11 +17,11 @@ const groupsPerSlice = 100;
 
 export function deleteGroup(turn: Turn, state: GroupState, groupId: string): DeletableGroupResult {
   const refused = undeletable(state, groupId);
-  if (refused !== null) return { groupId, errorCode: code(refused) };
+  if (refused !== null) return { groupId, errorCode: code(refused), errorMessage: null };
   deleteAllOffsets(turn, state, groupId);
   endEmptyGroup(turn, state, groupId);
   turn.log.info(`Deleted group ${groupId}`);
-  return { groupId, errorCode: 0 };
+  return { groupId, errorCode: 0, errorMessage: null };
 }
 
 function undeletable(state: GroupState, groupId: string): ErrorName | null {

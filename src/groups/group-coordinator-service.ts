@@ -342,7 +342,10 @@ export class GroupCoordinatorService implements GroupCoordinator {
           const refused = await this.share.deleteStates(partition, ids);
           const left = refused.size === 0 ? ids : ids.filter((groupId) => !refused.has(groupId));
           const deleted = await this.runtime.write(partition, (shard, nowMs) => shard.deleteGroups(left, nowMs));
-          return [...Array.from(refused, ([groupId, errorCode]) => ({ groupId, errorCode })), ...deleted];
+          return [
+            ...Array.from(refused, ([groupId, errorCode]) => ({ groupId, errorCode, errorMessage: null })),
+            ...deleted,
+          ];
         },
         (error) => deleteRefusal(ids, error),
       ),
@@ -382,5 +385,5 @@ function fetchError(error: ErrorName): ErrorName {
 }
 
 function deleteRefusal(groupIds: readonly string[], error: ErrorName): DeletableGroupResult[] {
-  return groupIds.map((groupId) => ({ groupId, errorCode: code(error) }));
+  return groupIds.map((groupId) => ({ groupId, errorCode: code(error), errorMessage: null }));
 }

@@ -18,6 +18,7 @@ import { readResponseHeader, requestFrame } from "../../protocol/frame.ts";
 import { FrameCutter, FrameError } from "../../protocol/frame-cutter.ts";
 import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/api-versions.ts";
 import { type Message, type RequestOf, requestIn } from "../../protocol/message.ts";
+import { ownVersionsRequest } from "../../protocol/versions-request.ts";
 import { logIn, type PeerLogin, refusalIn } from "./login.ts";
 import { Outbox } from "./outbox.ts";
 
@@ -109,6 +110,8 @@ type VersionRange = readonly [min: number, max: number];
 
 /** Apache's own answer to versions that it does not know is in version 0 (KIP-511). */
 const FALLBACK_VERSION = 0;
+/** Of ApiVersions. Version 5 adds only ids that we do not send, and costs a round trip with nodes before 4.4. */
+const FIRST_VERSION = 4;
 const FRAME_BYTES_MAX = 0x7fff_ffff;
 /** A session is renewed when that much of its time is over, as Apache's clients do; at the earliest. */
 const RENEWAL_SHARE = 0.85;
@@ -222,7 +225,7 @@ export class Channel {
           if (!isCurrent()) return;
           this.outbox = new Outbox(link);
           this.step = "versions";
-          this.askVersions(ApiVersions.versions[1]);
+          this.askVersions(FIRST_VERSION);
         },
         data: (bytes) => {
           if (isCurrent()) this.received(cutter, bytes);
@@ -247,9 +250,8 @@ export class Channel {
   }
 
   private askVersions(version: number): void {
-    const request = { clientSoftwareName: "odradek", clientSoftwareVersion: "1" };
     const resolve = (response: unknown): void => this.versionsTold(response as ApiVersionsResponse, version);
-    this.writeNow(ApiVersions, request, version, resolve);
+    this.writeNow(ApiVersions, ownVersionsRequest, version, resolve);
   }
 
   private writeNow(message: AnyMessage, request: unknown, version: number, resolve: (response: unknown) => void): void {

@@ -57,7 +57,7 @@ export const commitInTransaction = (group: string, memberId: string, generationI
     groupId: group,
     producerId: own.get("producer"),
     producerEpoch: 0,
-    generationId,
+    generationIdOrMemberEpoch: generationId,
     memberId,
     topics: [{ name: group, partitions: [{ partitionIndex: 0, committedOffset: 3 }] }],
   }),

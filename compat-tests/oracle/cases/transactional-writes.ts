@@ -228,8 +228,8 @@ export const transactionalWriteCases: readonly Case[] = [
       commit("commits", 5, { back: 1 }),
       commit("commits", 5, { more: { transactionalId: "nobody" } }),
       addGroup("commits"),
-      commit("commits", 5, { more: { generationId: 3, memberId: "x" } }),
-      commit("commits", 5, { group: "no-such-group", more: { generationId: 3 } }),
+      commit("commits", 5, { more: { generationIdOrMemberEpoch: 3, memberId: "x" } }),
+      commit("commits", 5, { group: "no-such-group", more: { generationIdOrMemberEpoch: 3 } }),
       commit("commits", 5, { back: 1 }),
       commit("commits", 5, {
         partitions: [

@@ -26,6 +26,7 @@ import { AbortTransactionRecord } from "./metadata/abort-transaction-record.ts";
 import { RemoveDelegationTokenRecord } from "./metadata/remove-delegation-token-record.ts";
 import { RegisterControllerRecord } from "./metadata/register-controller-record.ts";
 import { ClearElrRecord } from "./metadata/clear-elr-record.ts";
+import { UnregisterControllerRecord } from "./metadata/unregister-controller-record.ts";
 
 export const metadataRecords: ReadonlyMap<number, RecordSchema<unknown>> = new Map<number, RecordSchema<unknown>>([
   [0, RegisterBrokerRecord],
@@ -54,4 +55,5 @@ export const metadataRecords: ReadonlyMap<number, RecordSchema<unknown>> = new M
   [26, RemoveDelegationTokenRecord],
   [27, RegisterControllerRecord],
   [28, ClearElrRecord],
+  [29, UnregisterControllerRecord],
 ]);

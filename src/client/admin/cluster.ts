@@ -4,6 +4,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { ApiVersions, type ApiVersionsResponse } from "../../../protocol/generated/api-versions.ts";
 import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
 import type { Message, RequestOf } from "../../../protocol/message.ts";
+import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import { ChannelError } from "../../peer/channel.ts";
 import type { Client, ClusterNode } from "../client.ts";
 import { ClientError, check, isRetriable } from "../errors.ts";
@@ -94,10 +95,7 @@ export async function findNode(client: Client, nodeId?: number): Promise<Cluster
 
 /** One attempt. */
 export async function apiVersionsOf(client: Client, address: Address): Promise<ApiVersionsResponse> {
-  const response = await client.send(address, ApiVersions, {
-    clientSoftwareName: "odradek",
-    clientSoftwareVersion: "1",
-  });
+  const response = await client.send(address, ApiVersions, ownVersionsRequest);
   check(response);
   return response;
 }

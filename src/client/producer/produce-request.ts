@@ -4,6 +4,7 @@ import { ZERO_UUID } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { ApiVersions } from "../../../protocol/generated/api-versions.ts";
 import { Produce, type ProduceRequest } from "../../../protocol/generated/produce.ts";
+import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import { ChannelError } from "../../peer/channel.ts";
 import { byTopic } from "../admin/topics.ts";
 import { type Client, isRejection } from "../client.ts";
@@ -81,7 +82,7 @@ async function send(client: Client, leaderId: number, request: ProduceRequest): 
 async function sendUnacknowledged(client: Client, leaderId: number, request: ProduceRequest): Promise<Results> {
   const channel = client.channel(await client.broker(leaderId), purpose);
   const written = channel.send(Produce, request, PRODUCE_VERSION_MAX, { expectsResponse: false });
-  const read = channel.send(ApiVersions, { clientSoftwareName: "", clientSoftwareVersion: "" }, 0).then(
+  const read = channel.send(ApiVersions, ownVersionsRequest, 0).then(
     () => -1,
     () => new KafkaError("UNKNOWN_SERVER_ERROR", "The broker closed the connection; with acks=0 it gives no reason."),
   );

@@ -181,8 +181,8 @@ describe("offsets that go", () => {
     const answer = world.groups.deleteGroups(["g", "none"]);
     await world.turn();
     expect(await answer).toEqual([
-      { groupId: "g", errorCode: 0 },
-      { groupId: "none", errorCode: 69 },
+      { groupId: "g", errorCode: 0, errorMessage: null },
+      { groupId: "none", errorCode: 69, errorMessage: null },
     ]);
     expect(await world.fetch()).toEqual({});
     expect(world.describe().groupState).toBe("Dead");
@@ -192,7 +192,7 @@ describe("offsets that go", () => {
 
   test("not by DeleteGroups of a group with members", async () => {
     await world.stable(1);
-    expect(await world.groups.deleteGroups(["g"])).toEqual([{ groupId: "g", errorCode: 68 }]);
+    expect(await world.groups.deleteGroups(["g"])).toEqual([{ groupId: "g", errorCode: 68, errorMessage: null }]);
   });
 
   test("with their topic, unless they are of another topic of that name", async () => {

@@ -25,6 +25,9 @@ export function describeStreamsGroup(group: StreamsGroup): DescribedGroup {
     topology: describeTopology(group),
     members: Array.from(group.members.values(), (member) => describeMember(group, member)),
     authorizedOperations: operationsOmitted,
+    topologyDescription: null,
+    topologyDescriptionStatus: 0,
+    assignorName: null,
   };
 }
 
@@ -39,6 +42,9 @@ export function describeStreamsError(groupId: string, error: ErrorName, errorMes
     topology: null,
     members: [],
     authorizedOperations: operationsOmitted,
+    topologyDescription: null,
+    topologyDescriptionStatus: 0,
+    assignorName: null,
   };
 }
 

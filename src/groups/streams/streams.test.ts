@@ -235,9 +235,13 @@ describe("a streams group", () => {
     const topics = ["t", "other"].map((name) => ({ name, partitions: [{ partitionIndex: 0 }] }));
     const deleted = await settled(world.groups.deleteOffsets({ groupId: "g", topics }));
     expect(deleted.topics.map(({ partitions }) => partitions[0]?.errorCode)).toEqual([86, 0]);
-    expect(await settled(world.groups.deleteGroups(["g"]))).toEqual([{ groupId: "g", errorCode: 68 }]);
+    expect(await settled(world.groups.deleteGroups(["g"]))).toEqual([
+      { groupId: "g", errorCode: 68, errorMessage: null },
+    ]);
     await member.leave();
-    expect(await settled(world.groups.deleteGroups(["g"]))).toEqual([{ groupId: "g", errorCode: 0 }]);
+    expect(await settled(world.groups.deleteGroups(["g"]))).toEqual([
+      { groupId: "g", errorCode: 0, errorMessage: null },
+    ]);
     expect(described().errorCode).toBe(69);
     expect(await world.fetch()).toEqual({});
   });

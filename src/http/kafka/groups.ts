@@ -78,7 +78,14 @@ export async function membershipOf(session: Session, { id, type, coordinator }: 
   }
   if (type === "streams") {
     return streamsMembership(
-      checked((await session.callAt(coordinator, apis.streamsGroupDescribe, request)).groups[0]),
+      checked(
+        (
+          await session.callAt(coordinator, apis.streamsGroupDescribe, {
+            ...request,
+            includeTopologyDescription: false,
+          })
+        ).groups[0],
+      ),
     );
   }
   const { groups } = await (type === "share"

@@ -13,6 +13,7 @@ import type {
 import { ApiVersions } from "../../../protocol/generated/api-versions.ts";
 import type { RemoveRaftVoterRequest } from "../../../protocol/generated/remove-raft-voter.ts";
 import type { UpdateRaftVoterRequest, UpdateRaftVoterResponse } from "../../../protocol/generated/update-raft-voter.ts";
+import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import type { Endpoint, ReplicaKey, Voter } from "../state.ts";
 import { additionRefused, keyText, updateRefused, voterRefused, withAdded, withRemoved } from "../voter-changes.ts";
 import { votersOf } from "../voters.ts";
@@ -67,8 +68,7 @@ export class VoterRequests {
   ): Promise<void> {
     const { host } = this;
     const { epoch } = host.state;
-    const asked = { clientSoftwareName: "odradek", clientSoftwareVersion: "1" };
-    const told = await host.network.ask(address, ApiVersions, asked).catch(() => null);
+    const told = await host.network.ask(address, ApiVersions, ownVersionsRequest).catch(() => null);
     host.whenIdle(() => {
       const { state } = host;
       if (this.pending !== pending || state.role.name !== "leader" || state.epoch !== epoch) return;

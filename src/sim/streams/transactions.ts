@@ -2,6 +2,7 @@
  * How a thread commits where an application is to process each record once (exactly_once_v2): what came of the records
  * and how far it has read are of one transaction.
  */
+import { ZERO_UUID } from "../../../base/uuid.ts";
 import { TxnOffsetCommit, type TxnOffsetCommitRequest } from "../../../protocol/generated/txn-offset-commit.ts";
 import { ANSWER_MS, type Committed, describeCommits, type Identity, type Party } from "../committing.ts";
 import type { Dice } from "../dice.ts";
@@ -71,12 +72,13 @@ export class ThreadTransactions implements OffsetTransactions {
   /** "NONE", the last refusal, or null where there was no answer. */
   private async tell(
     { scenario, client, model }: Party,
-    { memberId, epoch: generationId }: Identity,
+    { memberId, epoch: generationIdOrMemberEpoch }: Identity,
     producer: TransactionalProducer,
-    topics: TxnOffsetCommitRequest["topics"],
+    topics: readonly Omit<TxnOffsetCommitRequest["topics"][number], "topicId">[],
   ): Promise<string | null> {
-    const member = { groupId: model.name, generationId, memberId, groupInstanceId: null };
-    const request = { ...producer.signature, ...member, topics };
+    const member = { groupId: model.name, generationIdOrMemberEpoch, memberId, groupInstanceId: null };
+    const named = topics.map((topic) => ({ ...topic, topicId: ZERO_UUID }));
+    const request = { ...producer.signature, ...member, topics: named };
     try {
       const reply = await client.call(TxnOffsetCommit, producer.isNew ? 5 : this.dice.pick([3, 4]), request, ANSWER_MS);
       const codes = reply.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));

@@ -1,4 +1,4 @@
-// From kafka-group-coordinator-4.3.1.jar: common/message/ShareGroupCurrentMemberAssignmentValue.json. Do not edit: npm run generate.
+// From kafka-group-coordinator: common/message/ShareGroupCurrentMemberAssignmentValue.json. Do not edit: npm run generate.
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";

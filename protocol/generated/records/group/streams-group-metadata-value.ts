@@ -1,4 +1,4 @@
-// From kafka-group-coordinator-4.3.1.jar: common/message/StreamsGroupMetadataValue.json. Do not edit: npm run generate.
+// From kafka-group-coordinator: common/message/StreamsGroupMetadataValue.json. Do not edit: npm run generate.
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";
@@ -8,6 +8,8 @@ export interface StreamsGroupMetadataValue {
   metadataHash: bigint;
   validatedTopologyEpoch: number;
   lastAssignmentConfigs: LastAssignmentConfig[] | null;
+  storedDescriptionTopologyEpoch: number;
+  failedDescriptionTopologyEpoch: number;
 }
 
 export interface LastAssignmentConfig {
@@ -20,6 +22,8 @@ export function readStreamsGroupMetadataValue(from: Reader, version: number): St
   const metadataHash = from.hash64();
   let validatedTopologyEpoch = -1;
   let lastAssignmentConfigs: LastAssignmentConfig[] | null = [];
+  let storedDescriptionTopologyEpoch = -1;
+  let failedDescriptionTopologyEpoch = -1;
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -34,10 +38,18 @@ export function readStreamsGroupMetadataValue(from: Reader, version: number): St
         for (let left = count; left > 0; left--) lastAssignmentConfigs!.push(readLastAssignmentConfig(from, version));
         break;
       }
+      case 2: {
+        storedDescriptionTopologyEpoch = from.int32();
+        break;
+      }
+      case 3: {
+        failedDescriptionTopologyEpoch = from.int32();
+        break;
+      }
       default: from.skip(size);
     }
   }
-  return { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs };
+  return { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs, storedDescriptionTopologyEpoch, failedDescriptionTopologyEpoch };
 }
 
 export function writeStreamsGroupMetadataValue(to: Writer, value: StreamsGroupMetadataValue, version: number): void {
@@ -45,7 +57,9 @@ export function writeStreamsGroupMetadataValue(to: Writer, value: StreamsGroupMe
   to.hash64(value.metadataHash);
   const hasValidatedTopologyEpoch = value.validatedTopologyEpoch !== -1;
   const hasLastAssignmentConfigs = !(value.lastAssignmentConfigs?.length === 0);
-  to.unsignedVarint((hasValidatedTopologyEpoch ? 1 : 0) + (hasLastAssignmentConfigs ? 1 : 0));
+  const hasStoredDescriptionTopologyEpoch = value.storedDescriptionTopologyEpoch !== -1;
+  const hasFailedDescriptionTopologyEpoch = value.failedDescriptionTopologyEpoch !== -1;
+  to.unsignedVarint((hasValidatedTopologyEpoch ? 1 : 0) + (hasLastAssignmentConfigs ? 1 : 0) + (hasStoredDescriptionTopologyEpoch ? 1 : 0) + (hasFailedDescriptionTopologyEpoch ? 1 : 0));
   if (hasValidatedTopologyEpoch) {
     const mark = to.openTag(0);
     to.int32(value.validatedTopologyEpoch);
@@ -55,6 +69,16 @@ export function writeStreamsGroupMetadataValue(to: Writer, value: StreamsGroupMe
     const mark = to.openTag(1);
     to.compactArrayLength(value.lastAssignmentConfigs?.length ?? -1);
     for (const each of value.lastAssignmentConfigs ?? []) writeLastAssignmentConfig(to, each, version);
+    to.closeTag(mark);
+  }
+  if (hasStoredDescriptionTopologyEpoch) {
+    const mark = to.openTag(2);
+    to.int32(value.storedDescriptionTopologyEpoch);
+    to.closeTag(mark);
+  }
+  if (hasFailedDescriptionTopologyEpoch) {
+    const mark = to.openTag(3);
+    to.int32(value.failedDescriptionTopologyEpoch);
     to.closeTag(mark);
   }
 }

@@ -1,4 +1,4 @@
-// From kafka-metadata-4.3.1.jar: common/metadata/ClearElrRecord.json. Do not edit: npm run generate.
+// From kafka-metadata: common/metadata/ClearElrRecord.json. Do not edit: npm run generate.
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";

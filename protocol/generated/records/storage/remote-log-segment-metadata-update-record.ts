@@ -1,4 +1,4 @@
-// From kafka-storage-4.3.1.jar: message/RemoteLogSegmentMetadataUpdateRecord.json. Do not edit: npm run generate.
+// From kafka-storage: message/RemoteLogSegmentMetadataUpdateRecord.json. Do not edit: npm run generate.
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";

@@ -5,6 +5,7 @@ import { code } from "../../../../protocol/errors.ts";
 import { ApiVersions } from "../../../../protocol/generated/api-versions.ts";
 import { Metadata, type MetadataResponse } from "../../../../protocol/generated/metadata.ts";
 import { SaslHandshake } from "../../../../protocol/generated/sasl-handshake.ts";
+import { ownVersionsRequest } from "../../../../protocol/versions-request.ts";
 import type { Client } from "../../../client/client.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { ChannelError } from "../../../peer/channel.ts";
@@ -86,8 +87,7 @@ async function diagnoseTransport(probes: Probes, address: Address, failure: Chan
     );
   }
   const plaintext = await probes.withProtocol("PLAINTEXT");
-  const request = { clientSoftwareName: "odradek", clientSoftwareVersion: "1" };
-  const result = await plaintext.send(address, ApiVersions, request).catch((cause: unknown) => cause);
+  const result = await plaintext.send(address, ApiVersions, ownVersionsRequest).catch((cause: unknown) => cause);
   if (result instanceof ChannelError)
     return result.step === "connect" ? unreachable(where, "the connection times out") : null;
   const fix = `Set security.protocol=${sasl}PLAINTEXT ${PROPERTIES}, or use the port of the broker's TLS listener.`;
