@@ -31,6 +31,34 @@ export async function createTopic(
   while ((await endOffsets(bootstrap, name, numPartitions)) === null) await Bun.sleep(20);
 }
 
+/** Partition `p` is led by `brokers[p % brokers.length]`, whose node id is its index plus one, and is on all of them. */
+export async function createReplicatedTopic(
+  brokers: readonly string[],
+  name: string,
+  partitions: number,
+  configs: readonly { name: string; value: string }[],
+): Promise<void> {
+  const assignments = Array.from({ length: partitions }, (_, partitionIndex) => {
+    return { partitionIndex, brokerIds: brokers.map((_, i) => ((partitionIndex + i) % brokers.length) + 1) };
+  });
+  const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs: [...configs] };
+  const request = { topics: [topic], timeoutMs: 60_000, validateOnly: false };
+  const { topics } = await ask(brokers[0] as string, CreateTopics, 7, request);
+  if (topics[0]?.errorCode !== 0) throw new Error(`${name} was not created: ${topics[0]?.errorMessage}`);
+  while ((await replicatedEndOffsets(brokers, name, partitions)) === null) await Bun.sleep(10);
+}
+
+/** The sum of the latest offsets that the leaders report; null while a partition has no leader that serves. */
+export async function replicatedEndOffsets(
+  brokers: readonly string[],
+  name: string,
+  partitions: number,
+): Promise<number | null> {
+  const responses = await Promise.all(brokers.map((broker) => latest(broker, name, partitions)));
+  const served = responses.flat().filter(({ errorCode }) => errorCode === 0);
+  return served.length === partitions ? served.reduce((sum, { offset }) => sum + offset, 0) : null;
+}
+
 export async function deleteTopic(bootstrap: string, name: string): Promise<void> {
   const request = { topics: [{ name, topicId: "AAAAAAAAAAAAAAAAAAAAAA" }], topicNames: [], timeoutMs: 60_000 };
   await ask(bootstrap, DeleteTopics, 6, request);

@@ -8,6 +8,8 @@ import type { Socket } from "bun";
 export interface LoadOptions {
   /** host:port */
   readonly bootstrap: string;
+  /** The CA certificate of a TLS listener, as PEM. */
+  readonly ca?: string | undefined;
   /** Requests under way at a time. */
   readonly inFlight: number;
   /** The next frame, size included; null: nothing more now. */
@@ -35,16 +37,21 @@ export class LoadConnection {
   static async connect(options: LoadOptions): Promise<LoadConnection> {
     const connection = new LoadConnection(options);
     const [host, port] = options.bootstrap.split(":") as [string, string];
+    const { ca } = options;
+    const handshake = Promise.withResolvers<void>();
     connection.socket = await Bun.connect({
       // Apache answers on one of the two loopbacks only, and IPv6 costs the kernel a little more: the same for all.
       hostname: host === "localhost" ? "127.0.0.1" : host,
       port: Number(port),
+      tls: ca === undefined ? false : { ca },
       socket: {
+        handshake: (_, succeeded, failure) => (succeeded ? handshake.resolve() : handshake.reject(failure)),
         data: (_, bytes) => connection.receive(bytes),
         drain: () => connection.flush(),
         close: () => connection.idle?.(),
       },
     });
+    if (ca !== undefined) await handshake.promise;
     return connection;
   }
 

@@ -5,6 +5,7 @@ import { readResponseHeader, requestFrame, responseFrame } from "../protocol/fra
 import { Fetch, type FetchResponse } from "../protocol/generated/fetch.ts";
 import { Produce } from "../protocol/generated/produce.ts";
 import { RecordBatchBuilder } from "../protocol/records/builder.ts";
+import type { Codec } from "../protocol/records/codecs.ts";
 import { consumerFetch, consumerPartition } from "../protocol/testing/consumer-fetch.ts";
 
 export const sender = { correlationId: 7, clientId: "bench" };
@@ -17,6 +18,8 @@ export interface BatchShape {
   readonly acks: number;
   readonly records: number;
   readonly valueBytes: number;
+  /** With a codec, "none" included, the values are JSON that differs from record to record. */
+  readonly codec?: Codec | undefined;
 }
 
 export interface EncodedProduce {
@@ -25,11 +28,27 @@ export interface EncodedProduce {
   readonly bytes: number;
 }
 
-export function produceFrame(topic: string, index: number, { acks, records: count, valueBytes }: BatchShape) {
-  const builder = new RecordBatchBuilder();
+const actions = ["view", "click", "search", "add-to-cart", "purchase", "logout"];
+
+/** An event with repeated field names and pseudo-random values, padded to `bytes`. */
+function jsonValue(index: number, bytes: number): Uint8Array {
+  const hash = Bun.hash.crc32(String(index));
+  const event = {
+    id: 1_000_000 + index,
+    user: `u-${hash.toString(16)}`,
+    action: actions[hash % actions.length],
+    price: (hash % 100_000) / 100,
+    page: "",
+  };
+  event.page = "/catalog/items/".padEnd(Math.max(0, bytes - JSON.stringify(event).length), String(hash % 997));
+  return new TextEncoder().encode(JSON.stringify(event));
+}
+
+export function produceFrame(topic: string, index: number, { acks, records: count, valueBytes, codec }: BatchShape) {
+  const builder = new RecordBatchBuilder({ codec: codec ?? "none" });
   const nowMs = Date.now();
   const value = new Uint8Array(valueBytes).map((_, i) => 32 + ((i * 7) % 90));
-  for (let i = 0; i < count; i++) builder.append(nowMs, null, value);
+  for (let i = 0; i < count; i++) builder.append(nowMs, null, codec === undefined ? value : jsonValue(i, valueBytes));
   const records = builder.build();
   const topicData = [{ name: topic, topicId: NO_ID, partitionData: [{ index, records }] }];
   const request = { transactionalId: null, acks, timeoutMs: 30_000, topicData };

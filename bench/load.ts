@@ -6,6 +6,7 @@ import { Reader } from "../protocol/bytes/reader.ts";
 import { readResponseHeader } from "../protocol/frame.ts";
 import { Fetch } from "../protocol/generated/fetch.ts";
 import * as batch from "../protocol/records/batch.ts";
+import type { Codec } from "../protocol/records/codecs.ts";
 import { LoadConnection } from "./client.ts";
 import { fetchFrame, fetchVersion, isProduceError, produceFrame } from "./frames.ts";
 import { type Latencies, latenciesOf } from "./measure.ts";
@@ -13,6 +14,13 @@ import { type Latencies, latenciesOf } from "./measure.ts";
 export interface Job {
   readonly kind: "produce" | "fetch";
   readonly bootstrap: string;
+  /**
+   * The leader of partition `p` is `leaders[p % leaders.length]`. With it, connection `c` uses only the partitions `c`,
+   * `c + connections`, …, which must have one leader; without it, each producer writes to all partitions in turn.
+   */
+  readonly leaders?: readonly string[];
+  /** The CA certificate of a TLS listener, as PEM. */
+  readonly ca?: string | undefined;
   readonly topic: string;
   readonly partitions: number;
   readonly connections: number;
@@ -22,6 +30,7 @@ export interface Job {
   /** Records in a batch, and the bytes of each value. */
   readonly records?: number;
   readonly valueBytes?: number;
+  readonly codec?: Codec;
   /** Fetch: bytes asked for of a partition. */
   readonly fetchBytes?: number;
 }
@@ -33,6 +42,8 @@ export interface Result extends Latencies {
   readonly seconds: number;
   /** Answers with an error code, which spoil the run. */
   readonly errors: number;
+  /** The CPU time of the load generator itself. */
+  readonly cpuSeconds: number;
 }
 
 interface Tally {
@@ -45,13 +56,13 @@ interface Tally {
 
 type Answered = (answer: Uint8Array, latencyMs: number) => void;
 
-const batchOf = ({ acks = 1, records = 1, valueBytes = 100 }: Job) => ({ acks, records, valueBytes });
+const batchOf = ({ acks = 1, records = 1, valueBytes = 100, codec }: Job) => ({ acks, records, valueBytes, codec });
 
 /** One connection's frames and what its answers mean. */
 function producer(job: Job, index: number, tally: Tally): { next: () => Uint8Array; answered: Answered } {
-  const frames = Array.from({ length: job.partitions }, (_, partition) =>
-    produceFrame(job.topic, partition, batchOf(job)),
-  );
+  const frames = Array.from({ length: job.partitions }, (_, partition) => partition)
+    .filter((partition) => job.leaders === undefined || partition % job.connections === index)
+    .map((partition) => produceFrame(job.topic, partition, batchOf(job)));
   let turn = index; // connections begin at different partitions
   const bytes = frames[0]?.bytes ?? 0;
   return {
@@ -111,17 +122,28 @@ async function run(job: Job): Promise<Result> {
     Array.from({ length: job.connections }, (_, index) => {
       const worker = job.kind === "produce" ? producer(job, index, tally) : consumer(job, index, tally);
       const inFlight = job.kind === "fetch" ? 1 : job.inFlight;
-      return LoadConnection.connect({ bootstrap: job.bootstrap, inFlight, ...worker });
+      const bootstrap = job.leaders?.[index % job.leaders.length] ?? job.bootstrap;
+      return LoadConnection.connect({ bootstrap, ca: job.ca, inFlight, ...worker });
     }),
   );
   const began = performance.now();
+  const cpuBefore = process.cpuUsage();
   for (const connection of connections) connection.pump();
   await Bun.sleep(job.seconds * 1_000);
   await Promise.all(connections.map((connection) => connection.stop()));
   const seconds = (performance.now() - began) / 1_000;
+  const { user, system } = process.cpuUsage(cpuBefore);
   for (const connection of connections) connection.close();
   const { requests, records, bytes, errors } = tally;
-  return { requests, records, bytes, errors, seconds, ...latenciesOf(tally.latencies) };
+  return {
+    requests,
+    records,
+    bytes,
+    errors,
+    seconds,
+    cpuSeconds: (user + system) / 1e6,
+    ...latenciesOf(tally.latencies),
+  };
 }
 
 console.log(JSON.stringify(await run(JSON.parse(process.argv[2] as string) as Job)));

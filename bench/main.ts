@@ -11,6 +11,7 @@ import { jars } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
 import { commandRows } from "./command-rows.ts";
 import { consoleRows } from "./console-rows.ts";
+import { defaultRows } from "./default-rows.ts";
 import { gate } from "./gate.ts";
 import { httpRows } from "./http-rows.ts";
 import { latencyRows } from "./latency-rows.ts";
@@ -26,6 +27,7 @@ import { storageRows } from "./storage-rows.ts";
 import { testKitRows } from "./test-kit-rows.ts";
 
 const rows: readonly Row[] = [
+  ...defaultRows,
   ...loadRows,
   ...latencyRows,
   ...stockRows,
@@ -47,6 +49,7 @@ const { values: options, positionals: names } = parseArgs({
     ...{ full: flag, write: flag, tables: flag, gate: flag, update: flag, profile: flag, help: flag },
     rounds: { type: "string", default: String(ROUNDS) },
     minutes: { type: "string" },
+    "warm-up": { type: "string", default: "30" },
   },
 });
 
@@ -92,6 +95,7 @@ async function main(): Promise<void> {
     {
       rounds: Number(options.rounds),
       seconds: minutes * 60,
+      warmUpSeconds: Number(options["warm-up"]),
       done: (measured) => {
         found.push(measured);
         for (const line of rowTable(measured)) console.log(line);
@@ -116,7 +120,8 @@ async function main(): Promise<void> {
 }
 
 if (options.help) {
-  console.log("npm run bench -- [ROW…] [--full] [--rounds N] [--minutes N] [--write | --tables | --gate | --profile]");
+  console.log("npm run bench -- [ROW…] [--full] [--rounds N] [--minutes N] [--warm-up SECONDS]");
+  console.log("                 [--write | --tables | --gate | --profile]");
   console.log(`Rows: ${rows.map(({ name }) => name).join(" ")}`);
   process.exit(0);
 }

@@ -1,5 +1,6 @@
 /** The shape of a row, and what a run of it found. */
 import type { Broker } from "../compat-tests/lib/brokers.ts";
+import type { Deployment } from "./deployment.ts";
 import type { Limit, Subject, SyncMode } from "./subject.ts";
 
 export type Figures = Readonly<Record<string, number>>;
@@ -44,7 +45,17 @@ export interface OwnRow extends RowPlan {
   measureFloor?(): Promise<Figures>;
 }
 
-export type Row = SharedRow | OwnRow;
+/** Measured on long-running deployments of both systems with their default settings (deployment.ts). */
+export interface DeploymentRow extends RowPlan {
+  readonly nodes: 1 | 3;
+  /** Also measures Apache with `flush.messages=1` and Odradek without fsync. */
+  readonly variants: boolean;
+  measureDeployed(deployment: Deployment, topic: string): Promise<Figures>;
+  /** The same load on a process that only does the I/O that the row needs. */
+  measureFloor?(): Promise<Figures>;
+}
+
+export type Row = SharedRow | OwnRow | DeploymentRow;
 
 export interface Measured {
   readonly row: RowFacts;

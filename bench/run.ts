@@ -1,10 +1,11 @@
 /**
  * Runs rows: each round measures every subject once, in turn (A B A B …). A measurement that fails or takes too long
- * ends its row, with the rounds that it has; the nodes are then started anew, so that it costs the next row nothing.
+ * ends its row, with the rounds that it has; the nodes are then restarted, so that it costs the next row nothing.
  * With a time for the whole run each row gets an equal share of what is left, at least one round.
  */
 import type { Broker } from "../compat-tests/lib/brokers.ts";
-import type { Figures, Measured, OwnRow, Row, SharedRow } from "./row.ts";
+import { Deployments } from "./deployment.ts";
+import type { DeploymentRow, Figures, Measured, OwnRow, Row, SharedRow } from "./row.ts";
 import {
   type LimitProcess,
   type Subject,
@@ -23,6 +24,8 @@ export interface Plan {
   readonly rounds: number;
   /** For the whole run. */
   readonly seconds: number;
+  /** How long Apache's JVM works before a deployment row is measured. */
+  readonly warmUpSeconds: number;
   done(measured: Measured): void;
 }
 
@@ -32,6 +35,7 @@ export class BenchRun {
   private rowsLeft: number;
   /** What must not be left running. */
   private subjects: Subjects | null = null;
+  private deployments: Deployments | null = null;
   private own: Broker | null = null;
   private limits: LimitProcess[] = [];
 
@@ -42,15 +46,23 @@ export class BenchRun {
 
   /** Ends what it has started. */
   async dispose(): Promise<void> {
-    const { subjects, own, limits } = this;
+    const { subjects, deployments, own, limits } = this;
+    this.deployments = null;
     this.subjects = null;
     this.own = null;
     this.limits = [];
     for (const limit of limits) limit.dispose();
-    await Promise.all([subjects?.dispose(), own?.dispose()]);
+    await Promise.all([subjects?.dispose(), deployments?.dispose(), own?.dispose()]);
   }
 
   async all(rows: readonly Row[]): Promise<void> {
+    for (const nodes of [1, 3]) {
+      const deployed = rows.filter((row): row is DeploymentRow => "nodes" in row && row.nodes === nodes);
+      if (deployed.length === 0) continue;
+      await this.deploy(deployed).catch(() => this.dispose()); // the row tries again, and says what failed
+      for (const row of deployed) await this.row(row, (round) => this.deployedRound(row, round, deployed));
+      await this.dispose();
+    }
     for (const row of rows) if ("measureOwn" in row) await this.row(row, () => this.ownRound(row));
     for (const sync of ["page cache", "synced"] satisfies SyncMode[]) {
       const shared = rows.filter((row): row is SharedRow => "measure" in row && row.sync === sync);
@@ -93,6 +105,27 @@ export class BenchRun {
     for (const [i, subject] of subjects.entries()) {
       yield [subject.label, await within(row, subject.label, row.measure(subject, `${row.name}-${i}-${round}`))];
     }
+  }
+
+  private async deploy(rows: readonly DeploymentRow[]): Promise<Deployments> {
+    const deployments = new Deployments();
+    this.deployments = deployments;
+    await deployments.start(rows, this.plan.warmUpSeconds);
+    return deployments;
+  }
+
+  private async *deployedRound(
+    row: DeploymentRow,
+    round: number,
+    rows: readonly DeploymentRow[],
+  ): AsyncGenerator<[string, Figures]> {
+    const { all } = this.deployments ?? (await this.deploy(rows));
+    for (const [i, deployment] of all.entries()) {
+      const { label, isVariant } = deployment;
+      if (isVariant && !row.variants) continue;
+      yield [label, await within(row, label, row.measureDeployed(deployment, `${row.name}-${i}-${round}`))];
+    }
+    if (row.measureFloor !== undefined) yield ["floor", await within(row, "floor", row.measureFloor())];
   }
 
   private async warmSubjects(sync: SyncMode): Promise<Subjects> {

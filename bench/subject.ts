@@ -26,16 +26,22 @@ export interface Subjects {
 }
 
 export const FLUSHED = "Apache, flush.messages=1";
+export const UNFLUSHED = "Odradek, no fsync";
 
 /** Apache with the flags that its own script gives the JVM. */
 export const startPeer = (): Promise<Broker> => startApache({ asInProduction: true });
 
 let program: string | null = null;
 
-/** As it is started from a package: out of one file. */
-export function startOurs(sync: SyncMode): Promise<Broker> {
+/** Odradek as it is started from a package: one file. */
+export function bundledProgram(): string {
   program ??= bundle();
-  return startOdradek({ program, settings: sync === "page cache" ? { "odradek.flush.before.ack": "false" } : {} });
+  return program;
+}
+
+export function startOurs(sync: SyncMode): Promise<Broker> {
+  const settings: Record<string, string> = sync === "page cache" ? { "odradek.flush.before.ack": "false" } : {};
+  return startOdradek({ program: bundledProgram(), settings });
 }
 
 export async function startSubjects(sync: SyncMode): Promise<Subjects> {
@@ -71,8 +77,9 @@ const scripts: Readonly<Record<Limit, string>> = {
   mapped: "mapped.ts",
 };
 
-export async function startLimit(kind: Limit, sync: SyncMode): Promise<LimitProcess> {
-  const command = [process.execPath, join(import.meta.dir, scripts[kind]), kind, sync];
+/** With `replicas`, the floor writes each connection's bytes to that many files of its own. */
+export async function startLimit(kind: Limit, sync: SyncMode, replicas = 0): Promise<LimitProcess> {
+  const command = [process.execPath, join(import.meta.dir, scripts[kind]), kind, sync, String(replicas)];
   const child = Bun.spawn(command, { stdin: "ignore", stdout: "pipe", stderr: "inherit" });
   const { value } = await child.stdout.getReader().read();
   const port = Number(new TextDecoder().decode(value));

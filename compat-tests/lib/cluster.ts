@@ -33,6 +33,10 @@ export interface ClusterOptions {
   readonly own?: readonly Readonly<Record<string, string>>[];
   /** The flags that Apache's own start script gives its JVM, for figures. */
   readonly asInProduction?: boolean;
+  /** Of Odradek, where it is not the checkout's sources. */
+  readonly program?: string;
+  /** A further listener of each node, by index, such as `SSL://localhost:9094`. */
+  readonly moreListeners?: readonly string[];
   /** How many log directories each node has; one where it is not given. */
   readonly logDirs?: number;
   /** Where each node lives, by index: in one network namespace each where partitions are to be made. */
@@ -53,6 +57,7 @@ interface Plan {
   readonly clientPort: number;
   /** 0 where it is no controller. */
   readonly controllerPort: number;
+  readonly furtherListener: string;
   readonly logDirs: readonly string[];
   readonly spec: LaunchSpec;
 }
@@ -209,6 +214,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 async function planned(options: ClusterOptions, path: string): Promise<Plan[]> {
   const { kind: common, kinds = [], nodes, settings = {}, own = [], asInProduction = false, sites = [] } = options;
   const { dynamicQuorum = false, logDirs = 1 } = options;
+  const program = options.program === undefined ? {} : { program: options.program };
   const combined = typeof nodes === "number";
   const controllers = combined ? nodes : nodes.controllers;
   const count = combined ? nodes : nodes.controllers + nodes.brokers;
@@ -226,8 +232,17 @@ async function planned(options: ClusterOptions, path: string): Promise<Plan[]> {
       host,
       clientPort: isBroker ? (ports[2 * index] as number) : 0,
       controllerPort: isController ? (ports[2 * index + 1] as number) : 0,
+      furtherListener: options.moreListeners?.[index] ?? "",
       logDirs: ["data", "data-2", "data-3"].slice(0, logDirs).map((name) => join(directory, name)),
-      spec: { kind, release, file: join(directory, "server.properties"), directory, asInProduction, prefix },
+      spec: {
+        kind,
+        release,
+        file: join(directory, "server.properties"),
+        directory,
+        asInProduction,
+        prefix,
+        ...program,
+      },
     };
   });
   for (const [index, plan] of plans.entries()) {
@@ -246,6 +261,7 @@ function properties(
   const listeners = [
     clientPort > 0 ? `PLAINTEXT://${host}:${clientPort}` : "",
     controllerPort > 0 ? `CONTROLLER://${host}:${controllerPort}` : "",
+    plan.furtherListener,
   ].filter((listener) => listener !== "");
   const brokers = all.filter((each) => each.clientPort > 0).length;
   const replication = String(Math.max(1, Math.min(3, brokers)));

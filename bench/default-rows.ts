@@ -1,0 +1,149 @@
+/**
+ * The headline rows: each system at its own default settings, so Odradek fsyncs and Apache does not. Producers use
+ * acks=all and JSON records of 100 B, on 4 connections with 5 requests in flight and a partition each.
+ */
+import { codecs } from "../protocol/records/codecs.ts";
+import { createReplicatedTopic, replicatedEndOffsets } from "./admin.ts";
+import { type Deployment, discardTopic } from "./deployment.ts";
+import type { Job, Result } from "./load.ts";
+import { usageOf } from "./measure.ts";
+import { atLeast, type Column, type DeploymentRow, type Figures } from "./row.ts";
+import { generate, startLimit } from "./subject.ts";
+
+type Load = Omit<Job, "bootstrap" | "topic" | "seconds">;
+
+const SECONDS = 1.5;
+const WARM_UP_SECONDS = 1;
+/** What a fetch row reads again and again: this many seconds of 16 KB batches. */
+const FILL_SECONDS = 0.25;
+
+const standard = { connections: 4, inFlight: 5, partitions: 4 } as const;
+const oneRecord: Load = { ...standard, kind: "produce", acks: -1, records: 1, valueBytes: 100, codec: "none" };
+const oneAtATime: Load = { ...oneRecord, connections: 1, inFlight: 1, partitions: 1 };
+const kilobytes = (size: number): Load => ({ ...oneRecord, records: Math.floor((size * 1024) / 110) });
+const fetches: Load = { ...standard, kind: "fetch", fetchBytes: 1 << 20 };
+
+interface Plan {
+  readonly name: string;
+  readonly title: string;
+  readonly load: Load;
+  readonly aim: number | null;
+  readonly tls?: true;
+  readonly variants?: true;
+}
+
+const compressed = codecs.filter((codec) => codec !== "none");
+
+const oneNode: readonly Plan[] = [
+  { name: "record", title: "produce one record a request", load: oneRecord, aim: 3, variants: true },
+  { name: "serial", title: "produce one record, one request at a time", load: oneAtATime, aim: 0.8, variants: true },
+  { name: "16k", title: "produce 16 KB batches", load: kilobytes(16), aim: 1.5, variants: true },
+  { name: "900k", title: "produce 900 KB batches", load: kilobytes(900), aim: 1.5, variants: true },
+  ...compressed.map((codec) => {
+    return { name: codec, title: `produce 64 KB batches, ${codec}`, load: { ...kilobytes(64), codec }, aim: 1.25 };
+  }),
+  { name: "tls-produce", title: "produce 16 KB batches over TLS", load: kilobytes(16), aim: 1.5, tls: true },
+  { name: "fetch", title: "fetch cached records, 1 MB a request", load: fetches, aim: 1.25 },
+  { name: "tls-fetch", title: "fetch cached records over TLS", load: fetches, aim: 1.5, tls: true },
+  {
+    name: "partitions",
+    title: "produce 16 KB batches to 1,000 partitions in turn",
+    load: { ...kilobytes(16), partitions: 1_000 },
+    aim: null,
+  },
+];
+
+const threeNodes: readonly Plan[] = [
+  { name: "record", title: "produce one record a request", load: oneRecord, aim: 3 },
+  { name: "serial", title: "produce one record, one request at a time", load: oneAtATime, aim: 1 },
+  { name: "16k", title: "produce 16 KB batches", load: kilobytes(16), aim: 1.25 },
+  { name: "lz4", title: "produce 64 KB batches, lz4", load: { ...kilobytes(64), codec: "lz4" }, aim: 1.25 },
+  { name: "fetch", title: "fetch cached records, 1 MB a request", load: fetches, aim: 1.25 },
+];
+
+const otherColumns: readonly Column[] = [
+  { key: "mbPerSecond", title: "MB/s" },
+  { key: "p50Ms", title: "p50 ms" },
+  { key: "p99Ms", title: "p99 ms" },
+  { key: "cpuPerGb", title: "broker CPU s/GB" },
+  { key: "busyCores", title: "busy cores, brokers and client" },
+];
+
+function rowOf(plan: Plan, nodes: 1 | 3): DeploymentRow {
+  const { name, title, load, aim, tls, variants = false } = plan;
+  const hasFloor = load.kind === "produce" && load.partitions === load.connections && tls === undefined;
+  return {
+    name: `${nodes === 1 ? "default" : "replicated"}-${name}`,
+    title: nodes === 1 ? title : `three replicas: ${title}`,
+    headline: true,
+    sync: "synced",
+    nodes,
+    variants,
+    // Creating and deleting the partitions takes Apache much longer than the measurement.
+    ...(load.partitions > standard.partitions ? { roundsMax: 2 } : {}),
+    columns: [{ key: "recordsPerSecond", title: "records/s", ...(aim && { aim: atLeast(aim) }) }, ...otherColumns],
+    measureDeployed: (deployment, topic) => measure(deployment, topic, plan),
+    ...(hasFloor ? { measureFloor: () => measureFloor(load, nodes) } : {}),
+  };
+}
+
+export const defaultRows: readonly DeploymentRow[] = [
+  ...oneNode.map((plan) => rowOf(plan, 1)),
+  ...threeNodes.map((plan) => rowOf(plan, 3)),
+];
+
+async function measure(deployment: Deployment, topic: string, { load, tls }: Plan): Promise<Figures> {
+  const { brokers, tlsBrokers, ca, pids, topicConfigs, isWarmingUp = false } = deployment;
+  const partitions = isWarmingUp ? Math.min(load.partitions, standard.partitions) : load.partitions;
+  await createReplicatedTopic(brokers, topic, partitions, topicConfigs);
+  const plain: Job = { ...load, partitions, topic, bootstrap: "", leaders: brokers, seconds: SECONDS };
+  const job: Job = {
+    ...plain,
+    ...(tls && { leaders: tlsBrokers, ca }),
+    ...(isWarmingUp && { seconds: WARM_UP_SECONDS }),
+  };
+  let acknowledged = 0;
+  // The first request to a new partition waits for its files, and for its followers to begin.
+  if (load.kind === "fetch" || brokers.length > 1 || partitions > standard.partitions) {
+    const first = load.kind === "fetch" ? kilobytes(16) : {};
+    const seconds = partitions > standard.partitions ? SECONDS : FILL_SECONDS;
+    acknowledged += (await checked({ ...plain, ...first, seconds })).records;
+  }
+  const { result, figures } = await timed(job, pids);
+  if (load.kind === "produce") acknowledged += result.records;
+  const present = await replicatedEndOffsets(brokers, topic, partitions);
+  if (present !== acknowledged)
+    throw new Error(`${topic}: ${acknowledged} records were acknowledged, ${present} exist`);
+  await discardTopic(deployment, topic);
+  return figures;
+}
+
+async function measureFloor(load: Load, replicas: number): Promise<Figures> {
+  const { subject, dispose } = await startLimit("floor", "synced", replicas);
+  const { bootstrap, pid } = subject;
+  const job: Job = { ...load, topic: "floor", bootstrap, leaders: [bootstrap], seconds: SECONDS };
+  return (await timed(job, [pid]).finally(dispose)).figures;
+}
+
+async function checked(job: Job): Promise<Result> {
+  const result = await generate<Result>("load.ts", job);
+  if (result.errors > 0) throw new Error(`${job.topic}: ${result.errors} responses with an error`);
+  return result;
+}
+
+async function timed(job: Job, pids: readonly number[]): Promise<{ result: Result; figures: Figures }> {
+  const cpuNow = () => pids.map(usageOf).reduce((sum, usage) => sum + usage.userSeconds + usage.systemSeconds, 0);
+  const before = cpuNow();
+  const result = await checked(job);
+  const cpuSeconds = cpuNow() - before;
+  const { records, bytes, seconds, p50Ms, p99Ms } = result;
+  const figures = {
+    recordsPerSecond: records / seconds,
+    mbPerSecond: bytes / seconds / 1e6,
+    p50Ms,
+    p99Ms,
+    cpuPerGb: cpuSeconds / (bytes / 1e9),
+    busyCores: (cpuSeconds + result.cpuSeconds) / seconds,
+  };
+  return { result, figures };
+}

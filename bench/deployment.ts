@@ -1,0 +1,113 @@
+/** Both systems with their default settings, as one node or three, started and warmed up once for many rows. */
+import { readdirSync } from "node:fs";
+import { type Cluster, startCluster } from "../compat-tests/lib/cluster.ts";
+import type { Kind } from "../compat-tests/lib/launch.ts";
+import { reservePort } from "../compat-tests/lib/ports.ts";
+import { run } from "../compat-tests/lib/process.ts";
+import { Authority } from "../src/security/testing/certificates.ts";
+import { deleteTopic } from "./admin.ts";
+import type { DeploymentRow } from "./row.ts";
+import { bundledProgram, FLUSHED, UNFLUSHED } from "./subject.ts";
+
+export interface Deployment {
+  /** The heading of its column. */
+  readonly label: string;
+  /** Its durability is not the default one. */
+  readonly isVariant: boolean;
+  /** The plaintext and the TLS address of each broker, in the order of the node ids. */
+  readonly brokers: readonly string[];
+  readonly tlsBrokers: readonly string[];
+  readonly ca: string;
+  readonly pids: readonly number[];
+  readonly directories: readonly string[];
+  readonly topicConfigs: readonly { readonly name: string; readonly value: string }[];
+  /** True while it warms up: a row may then save time. */
+  readonly isWarmingUp?: true;
+}
+
+/** Only so that a deleted topic is gone before the next measurement. */
+const quickDeletion = { "log.segment.delete.delay.ms": "50", "log.initial.task.delay.ms": "50" };
+/** Bun compiles hot code sooner than the JVM. */
+const OWN_SHARE_OF_WARM_UP = 1 / 4;
+
+export class Deployments {
+  readonly all: Deployment[] = [];
+  private readonly clusters: Cluster[] = [];
+  private readonly authority = new Authority();
+
+  /** The rows all have the same number of nodes. They are also the load that warms the brokers up. */
+  async start(rows: readonly DeploymentRow[], warmUpSeconds: number): Promise<void> {
+    const { nodes } = rows[0] as DeploymentRow;
+    const hasVariants = rows.some(({ variants }) => variants);
+    const apache = await this.deploy("Apache", "apache", nodes, {});
+    const ours = [await this.deploy("Odradek", "odradek", nodes, {})];
+    if (hasVariants) {
+      const unflushed = await this.deploy(UNFLUSHED, "odradek", nodes, { "odradek.flush.before.ack": "false" });
+      ours.push({ ...unflushed, isVariant: true });
+    }
+    const topicConfigs = [{ name: "flush.messages", value: "1" }];
+    this.all.push(apache, { ...apache, label: FLUSHED, isVariant: true, topicConfigs }, ...ours);
+    await warmUp(apache, rows, warmUpSeconds);
+    for (const each of ours) {
+      const own = rows.filter(({ variants }) => variants || !each.isVariant);
+      await warmUp(each, own, (warmUpSeconds * OWN_SHARE_OF_WARM_UP * own.length) / rows.length);
+    }
+  }
+
+  async dispose(): Promise<void> {
+    await Promise.all(this.clusters.splice(0).map((cluster) => cluster.dispose()));
+  }
+
+  private async deploy(label: string, kind: Kind, nodes: number, own: Record<string, string>): Promise<Deployment> {
+    const ca = this.authority.certificate;
+    const subject = [{ shortName: "CN", value: "localhost" }];
+    const { key, certificate } = this.authority.issue({ subject, hosts: ["localhost", "127.0.0.1"] });
+    const tlsBrokers: string[] = [];
+    while (tlsBrokers.length < nodes) tlsBrokers.push(`localhost:${await reservePort()}`);
+    const cluster = await startCluster({
+      kind,
+      nodes,
+      asInProduction: true,
+      program: bundledProgram(),
+      moreListeners: tlsBrokers.map((address) => `SSL://${address}`),
+      settings: {
+        ...quickDeletion,
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
+        "ssl.keystore.type": "PEM",
+        "ssl.keystore.key": oneLine(key),
+        "ssl.keystore.certificate.chain": oneLine(certificate),
+        ...own,
+      },
+    });
+    this.clusters.push(cluster);
+    return {
+      label,
+      isVariant: false,
+      brokers: cluster.nodes.map(({ bootstrap }) => bootstrap),
+      tlsBrokers,
+      ca,
+      pids: cluster.nodes.map(({ pid }) => pid),
+      directories: cluster.nodes.map(({ directory }) => directory),
+      topicConfigs: [],
+    };
+  }
+}
+
+const oneLine = (pem: string): string => pem.replace(/\r?\n/g, "\\n");
+
+/** Runs every row at least once, and goes on in turn until the time is over. */
+async function warmUp(deployment: Deployment, rows: readonly DeploymentRow[], seconds: number): Promise<void> {
+  const untilMs = performance.now() + seconds * 1_000;
+  for (let i = 0; i < rows.length || performance.now() < untilMs; i++) {
+    const row = rows[i % rows.length] as DeploymentRow;
+    await row.measureDeployed({ ...deployment, isWarmingUp: true }, `warm-up-${i}`);
+  }
+}
+
+/** Deletes the topic and waits for the disk, so that the next measurement does not pay for this one's writes. */
+export async function discardTopic({ brokers, directories }: Deployment, topic: string): Promise<void> {
+  await deleteTopic(brokers[0] as string, topic);
+  const remains = (directory: string) => readdirSync(directory).some((name) => name.startsWith(`${topic}-`));
+  while (directories.some(remains)) await Bun.sleep(20);
+  await run(["sync", "--file-system", directories[0] as string]);
+}
