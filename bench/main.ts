@@ -9,6 +9,7 @@ import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { jars } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
+import { backlogRows } from "./backlog-rows.ts";
 import { commandRows } from "./command-rows.ts";
 import { consoleRows } from "./console-rows.ts";
 import { defaultRows } from "./default-rows.ts";
@@ -28,6 +29,7 @@ import { testKitRows } from "./test-kit-rows.ts";
 
 const rows: readonly Row[] = [
   ...defaultRows,
+  ...backlogRows,
   ...loadRows,
   ...latencyRows,
   ...stockRows,

@@ -51,6 +51,8 @@ export class BunDisk implements Disk {
   readonly #maps: MappedFiles | null;
   /** Of any file: several handles may be of the same one. */
   #truncations = 0;
+  /** All loads read into this buffer at once: its content is never used. */
+  #discarded: Uint8Array | null = null;
 
   constructor(system: SystemCalls | null, mapsMax?: number) {
     this.#system = system;
@@ -164,7 +166,8 @@ export class BunDisk implements Disk {
   load(file: FileId, position: number, length: number): Promise<void> {
     return this.#whileOpen(file, (open) =>
       this.#loads.run(async () => {
-        const scratch = new Uint8Array(Math.min(length, LOAD_CHUNK_BYTES));
+        this.#discarded ??= new Uint8Array(LOAD_CHUNK_BYTES);
+        const scratch = this.#discarded;
         for (let at = position; at < position + length; at += scratch.length) {
           const count = Math.min(scratch.length, position + length - at);
           try {

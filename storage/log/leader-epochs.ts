@@ -95,6 +95,11 @@ export class LeaderEpochs {
     return this.list.findLast((entry) => entry.startOffset <= offset)?.epoch ?? null;
   }
 
+  /** The start of the first epoch that begins after the offset; Infinity if there is none. */
+  nextStartAfter(offset: number): number {
+    return this.list.find((entry) => entry.startOffset > offset)?.startOffset ?? Number.POSITIVE_INFINITY;
+  }
+
   previousEpoch(epoch: number): number | null {
     return this.list.findLast((entry) => entry.epoch < epoch)?.epoch ?? null;
   }

@@ -3,9 +3,9 @@
  * is read and checked once, before it is first served, and again whenever its pages had left memory. Where a
  * read begins the offset index says, which has no checksum: its entry must agree with the batch that it points at.
  */
-import type { Disk } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import * as batch from "../../protocol/records/batch.ts";
+import { haveValidCrcs } from "../../protocol/records/crc-chain.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -13,6 +13,8 @@ import type { LeaderEpochs } from "./leader-epochs.ts";
 
 /** So many ranges of a segment are known as checked. What is forgotten is read and checked once more, no worse. */
 const RANGES_MAX = 1024;
+/** Read and checked at a time: small enough to stay in the processor's cache between the two. */
+const BLOCK_BYTES = 256 << 10;
 
 interface CheckedRange {
   from: number;
@@ -28,6 +30,12 @@ export class CheckedRanges {
     if (from >= to) return true;
     const range = this.ranges[this.firstReaching(from)];
     return range !== undefined && range.from <= from && to <= range.to;
+  }
+
+  /** The first position at or after `from` that is not checked. */
+  endFrom(from: number): number {
+    const range = this.ranges[this.firstReaching(from)];
+    return range !== undefined && range.from <= from ? range.to : from;
   }
 
   add(from: number, to: number): void {
@@ -80,53 +88,103 @@ export class CheckedRanges {
   }
 }
 
-/** What the neighbours of a range say. */
+/** What a range is checked against. */
 export interface Surroundings {
-  readonly disk: Disk;
   readonly epochs: LeaderEpochs;
   /** No batch of the segment reaches this offset: the next segment's base, or the end of the log. */
   readonly endOffset: number;
 }
 
-/** A check of the batches in [from, to), in steps. `from` is where a batch begins. */
-export class RangeCheck {
+/**
+ * Checks the batches that begin in [from, to) and marks them as checked. `from` is the start of a batch. Returns the
+ * end of the last one.
+ * @throws CORRUPT_MESSAGE
+ */
+export function checkBatches(segment: Segment, from: number, to: number, around: Surroundings): number {
+  const end = new RangeCheck(segment, from, around).run(to);
+  segment.checked.add(from, end);
+  return end;
+}
+
+class RangeCheck {
   private readonly segment: Segment;
-  private readonly from: number;
-  private readonly to: number;
   private readonly around: Surroundings;
-  private readonly walk: WholeWalk;
+  private position: number;
+  /** The lowest offset that the batch at `position` may have. */
   private next: number;
 
-  constructor(segment: Segment, from: number, to: number, around: Surroundings, blockBytes: number) {
+  constructor(segment: Segment, from: number, around: Surroundings) {
     this.segment = segment;
-    this.from = from;
-    this.to = to;
     this.around = around;
-    this.walk = new WholeWalk(
-      around.disk,
-      segment.file.get(),
-      from,
-      segment.sizeBytes,
-      Math.min(blockBytes, to - from),
-    );
+    this.position = from;
     this.next = from === 0 ? segment.baseOffset : Number.NEGATIVE_INFINITY;
   }
 
-  /** True when all of the range is whole. @throws CORRUPT_MESSAGE */
-  step(budgetBytes: number): boolean {
-    const { walk, to } = this;
-    const until = Math.min(to, walk.position + walk.sizeBytes + budgetBytes);
-    while (walk.position + walk.sizeBytes < until) {
-      const position = walk.position + walk.sizeBytes;
+  run(to: number): number {
+    const { checkBuffer } = this.segment.file.pool;
+    while (this.position < to) {
+      const until = Math.min(to, this.position + BLOCK_BYTES);
+      if (!this.checkBlock(checkBuffer, until)) this.checkEach(until);
+    }
+    this.compareWithNext(this.position);
+    return this.position;
+  }
+
+  /**
+   * The fast path: one read and one CRC for all batches that begin before `until` and fit into the buffer. Returns false
+   * if it made no progress: the batches are corrupt, of an old magic, or too large.
+   */
+  private checkBlock(buffer: Uint8Array, until: number): boolean {
+    const wanted = until - this.position;
+    let bytes = this.read(buffer, wanted + batch.HEADER_SIZE);
+    if (bytes.length < batch.HEADER_SIZE) return false;
+    const firstBytes = batch.sizeBytes(bytes, 0);
+    if (firstBytes > bytes.length && firstBytes <= buffer.length) bytes = this.read(buffer, firstBytes);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const { epochs } = this.around;
+    const firstOffset = batch.baseOffset(bytes, 0);
+    const epoch = batch.partitionLeaderEpoch(bytes, 0);
+    if (!this.isEpochOf(firstOffset, epoch)) return false;
+    const epochEnd = epochs.nextStartAfter(firstOffset);
+    let { next } = this;
+    let at = 0;
+    while (at < wanted && at + batch.HEADER_SIZE <= bytes.length) {
+      const size = batch.LOG_OVERHEAD + view.getInt32(at + 8);
+      const base = view.getInt32(at) * 0x1_0000_0000 + view.getUint32(at + 4);
+      const lastOffsetDelta = view.getInt32(at + 23);
+      if (size < batch.HEADER_SIZE || at + size > bytes.length || bytes[at + 16] !== 2) break;
+      if (base < next || lastOffsetDelta < 0 || base >= epochEnd || view.getInt32(at + 12) !== epoch) break;
+      next = base + lastOffsetDelta + 1;
+      at += size;
+    }
+    if (at === 0 || !haveValidCrcs(bytes.subarray(0, at))) return false;
+    this.position += at;
+    this.next = next;
+    return true;
+  }
+
+  private read(buffer: Uint8Array, length: number): Uint8Array {
+    const { file, sizeBytes } = this.segment;
+    const into = buffer.subarray(0, Math.min(length, sizeBytes - this.position));
+    return buffer.subarray(0, file.disk.readInto(file.get(), this.position, into));
+  }
+
+  /** Full validation, which names the fault. */
+  private checkEach(until: number): void {
+    const { file, sizeBytes } = this.segment;
+    const walk = new WholeWalk(file.disk, file.get(), this.position, sizeBytes, until - this.position);
+    while (this.position < until) {
+      const { position } = this;
       if (!walk.next()) throw this.damaged(position, "the batch is incomplete");
       const fault = this.faultOf(walk.bytes, walk.at);
       if (fault !== null) throw this.damaged(position, fault);
       this.next = lastOffsetOf(walk.bytes, walk.at) + 1;
+      this.position += walk.sizeBytes;
     }
-    if (walk.position + walk.sizeBytes < to) return false;
-    this.compareWithNext(walk.position + walk.sizeBytes);
-    this.segment.checked.add(this.from, walk.position + walk.sizeBytes);
-    return true;
+  }
+
+  private isEpochOf(offset: number, epoch: number): boolean {
+    return epoch === batch.NO_LEADER_EPOCH || (this.around.epochs.epochFor(offset) ?? epoch) === epoch;
   }
 
   /** Offsets and epoch are not in the checksum: the neighbours and the leader epochs must agree with them. */
@@ -136,10 +194,9 @@ export class RangeCheck {
     if (batch.magic(bytes, at) < 2) return last < this.next ? `offset ${last} follows ${this.next - 1}` : null;
     const base = batch.baseOffset(bytes, at);
     if (base < this.next || last < base) return `offset ${base} follows ${this.next - 1}`;
-    const { epochs } = this.around;
     const epoch = leaderEpochOf(bytes, at);
-    const expected = epoch === batch.NO_LEADER_EPOCH ? null : epochs.epochFor(base);
-    return expected === null || expected === epoch ? null : `the batch has leader epoch ${epoch}, expected ${expected}`;
+    if (this.isEpochOf(base, epoch)) return null;
+    return `the batch has leader epoch ${epoch}, expected ${this.around.epochs.epochFor(base)}`;
   }
 
   /** A wrong offset of the last batch shows in what follows it. */

@@ -1,6 +1,6 @@
 /** Where in which file a range of offsets lies; and that what lies there is whole, before it is handed out. */
 import { assert } from "../../base/assert.ts";
-import { DiskError, type FileView } from "../../base/ports.ts";
+import { type Clock, DiskError, type FileView } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import { pause } from "../producer-state/producer-rebuild.ts";
@@ -10,10 +10,13 @@ import type { LogDoors, LogOptions } from "../settings.ts";
 import { LatestSearch } from "./latest-search.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
 import { type AbortedTransaction, emptyRead, type LogRead, type ViewHolder } from "./log-read.ts";
-import { RangeCheck } from "./read-check.ts";
+import { ReadAhead } from "./read-ahead.ts";
+import { checkBatches } from "./read-check.ts";
 
-/** A larger range is checked in steps of this size, between which other work has its turn. */
-const CHECK_STEP_BYTES = 256 * 1024;
+/** A cached range up to this size is checked at once, which takes less time than sending it. */
+const INLINE_CHECK_BYTES = 2 << 20;
+/** Other ranges are checked in steps of this size, one in each event loop turn. */
+const CHECK_STEP_BYTES = 512 << 10;
 /** The same where only the headers of batches are read. */
 const HEADERS_STEP_BYTES = 16 << 20;
 const HEADERS_BYTES = 4096;
@@ -50,6 +53,7 @@ export class Reads {
   private readonly guard: <T>(use: () => T) => T;
   /** Each is reported once. */
   private readonly damages = new Set<string>();
+  private readAhead: ReadAhead | null = null;
 
   constructor(
     doors: ReadDoors,
@@ -95,8 +99,8 @@ export class Reads {
   /** @throws CORRUPT_MESSAGE where the range is not what was written */
   check(range: Range): void {
     if (isChecked(range)) return;
-    const check = this.checkOf(range);
-    this.guard(() => this.reporting(() => check.step(Number.POSITIVE_INFINITY)));
+    const { segment, searchedFrom, position, length } = range;
+    this.guard(() => this.checkBetween(segment, segment.checked.endFrom(searchedFrom), position + length));
   }
 
   /**
@@ -186,32 +190,38 @@ export class Reads {
   }
 
   private prepareBytes(range: Range): Promise<void> | null {
-    const { segment, position, length } = range;
-    const { disk } = this.doors;
-    const file = segment.file.get();
-    const warm = disk.cached(file, position, length);
-    if (warm && (isChecked(range) || length <= CHECK_STEP_BYTES)) return null;
-    // What has left memory comes back from the device, which may have changed it.
-    if (!warm) segment.checked.forget(position, position + length);
-    return this.prepareInSteps(range, warm ? null : disk.load(file, position, length));
+    const { segment, searchedFrom, position, length } = range;
+    const end = position + length;
+    const isWarm = this.doors.disk.cached(segment.file.get(), position, length);
+    if (isWarm && isChecked(range)) return null;
+    this.readAhead ??= new ReadAhead();
+    const loading = isWarm ? null : this.readAhead.load(segment, position, end);
+    const loadsNext = this.readAhead.loadAfter(segment, position, end);
+    // The disk may have changed what was evicted. The kernel reads ahead too, by an unknown amount.
+    if (!isWarm || loadsNext) segment.checked.forget(position, Number.POSITIVE_INFINITY);
+    return isWarm && end - searchedFrom <= INLINE_CHECK_BYTES ? null : this.prepareInSteps(range, loading);
   }
 
-  private async prepareInSteps(range: Range, loading: Promise<void> | null): Promise<void> {
-    const { segment } = range;
+  private async prepareInSteps(range: Range, loading: Promise<unknown> | null): Promise<void> {
+    const { segment, searchedFrom, position, length } = range;
     segment.file.pin();
     try {
       await loading;
-      const check = this.checkOf(range);
-      while (!this.reporting(() => check.step(CHECK_STEP_BYTES))) await pause(this.doors.clock);
+      for (let at = searchedFrom; ; await endOfTurn(this.doors.clock)) {
+        const end = Math.min(position + length, segment.sizeBytes); // it may have been truncated meanwhile
+        at = segment.checked.endFrom(at);
+        if (at < end) at = this.checkBetween(segment, at, Math.min(end, at + CHECK_STEP_BYTES));
+        if (at >= end) return;
+      }
     } finally {
       segment.file.unpin();
     }
   }
 
-  private checkOf({ segment, searchedFrom, position, length }: Range): RangeCheck {
+  /** Returns the end of the last batch that was checked. */
+  private checkBetween(segment: Segment, from: number, to: number): number {
     const endOffset = this.after(segment)?.baseOffset ?? this.logEndOffset();
-    const around = { disk: this.doors.disk, epochs: this.epochs, endOffset };
-    return new RangeCheck(segment, searchedFrom, position + length, around, CHECK_STEP_BYTES);
+    return this.reporting(() => checkBatches(segment, from, to, { epochs: this.epochs, endOffset }));
   }
 
   /** An operator must hear of damage, once. */
@@ -385,6 +395,9 @@ const rangeOf = (segment: Segment, from: number, to: number): Range => ({
   startOffset: segment.baseOffset,
   firstBatchIncomplete: false,
 });
+
+/** Unlike a timer, this adds no millisecond of waiting. */
+const endOfTurn = (clock: Clock): Promise<void> => new Promise((resume) => clock.turnEnd(resume));
 
 function isChecked({ segment, searchedFrom, position, length }: Range): boolean {
   return segment.checked.covers(searchedFrom, position + length);

@@ -29,7 +29,7 @@ import type { LogOptions } from "../settings.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
 import { fileNames, finishInterruptedWork } from "./interrupted-work.ts";
 import { LeaderEpochs } from "./leader-epochs.ts";
-import { RangeCheck } from "./read-check.ts";
+import { checkBatches } from "./read-check.ts";
 
 /** Records below the recovery point are corrupt or missing: the partition must not be served from this directory. */
 export class LogDamaged extends Error {
@@ -306,9 +306,7 @@ class Loader {
   private checkEnd(end: number): void {
     const { active } = this.segments;
     const from = active.searchFor(Number.POSITIVE_INFINITY).position;
-    const around = { disk: this.options.disk, epochs: this.epochs, endOffset: end };
-    const check = new RangeCheck(active, from, active.sizeBytes, around, 1 << 20);
-    while (!check.step(Number.POSITIVE_INFINITY));
+    checkBatches(active, from, active.sizeBytes, { epochs: this.epochs, endOffset: end });
     const { fsyncedOffset, recoveryPoint } = this;
     const isShort = fsyncedOffset > 0 && end < (recoveryPoint === 0 ? fsyncedOffset : recoveryPoint);
     // Checked even if all fsynced records have been deleted.

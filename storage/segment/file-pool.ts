@@ -10,6 +10,8 @@ import type { Disk, FileId } from "../../base/ports.ts";
 export const WINDOW_BYTES = 4096;
 const WINDOWS = 32;
 const headerBytes = 8192;
+/** Holds a batch of the default `max.message.bytes`. */
+const CHECK_BYTES = (1 << 20) + 4096;
 /** Of the sixteen syncs that a disk has under way (src/runtime/bun-disk.ts), so that others find a place. */
 const UNAWAITED_MAX = 8;
 
@@ -35,6 +37,7 @@ export class FilePool {
   readonly windows: readonly IndexWindow[];
   private readonly openMax: number;
   private readonly open = new Set<PooledFile>();
+  private checkBytes: Uint8Array | null = null;
   private uses = 0;
   private indexes = 0;
   /** A file that is being synced cannot be closed: so many of all at a time. */
@@ -49,6 +52,12 @@ export class FilePool {
     this.windows = Array.from({ length: WINDOWS }, () => {
       return { owner: null, block: -1, length: 0, bytes: new Uint8Array(0) };
     });
+  }
+
+  /** For one synchronous check of whole batches at a time. */
+  get checkBuffer(): Uint8Array {
+    this.checkBytes ??= new Uint8Array(CHECK_BYTES);
+    return this.checkBytes;
   }
 
   /** Each index has its own, so that the same blocks of several are not always in each other's place. */
@@ -144,7 +153,7 @@ export class PooledFile {
   /** Held open by so many: views and syncs under way. */
   pins = 0;
   private closing = false;
-  private readonly pool: FilePool;
+  readonly pool: FilePool;
 
   constructor(pool: FilePool, path: string) {
     this.pool = pool;

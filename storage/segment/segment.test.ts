@@ -203,6 +203,7 @@ describe("records are found by time", () => {
       bytesRead += count;
       return count;
     };
+    made.clock.turnEnd = (run) => made.clock.after(0, run); // a turn ends only when the loop below says so
     const perTurn: number[] = [];
     const learning = again.prepareTimestampLookup(1039)?.();
     for (let turn = 0; turn < 50; turn++) {
