@@ -43,7 +43,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   // The codec and the client, which the broker and the commands load without the server.
   "src/zookeeper/protocol": ["base", "protocol/bytes", "protocol/frame-cutter"],
   "src/zookeeper/tree": ["base", "protocol/bytes", "src/zookeeper/protocol"],
-  "src/zookeeper/quorum": ["base", "protocol", "src/raft", "src/zookeeper/protocol"],
+  "src/zookeeper/quorum": ["base", "protocol", "storage/checkpoint", "src/raft", "src/zookeeper/protocol"],
   "src/zookeeper/server": [
     ...["base", "protocol", "src/raft", "src/zookeeper/protocol", "src/zookeeper/tree", "src/zookeeper/quorum"],
   ],

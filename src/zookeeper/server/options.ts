@@ -1,6 +1,8 @@
 /** What a ZooKeeper server is started with, and what its owner gets back. */
-import type { Address, Ports } from "../../../base/ports.ts";
+import type { Address } from "../../../base/ports.ts";
 import { FRAME_BYTES_MAX, type Requester, type Stat } from "../protocol/messages.ts";
+import type { Member } from "../quorum/peers.ts";
+import type { LogOptions } from "../quorum/replicated-log.ts";
 import type { Mount } from "./mount.ts";
 
 export interface ZooKeeperSettings {
@@ -38,29 +40,17 @@ export const defaultZooKeeperSettings: ZooKeeperSettings = {
   maxSessions: 50_000,
   maxConnectionWatches: 100_000,
   maxWatches: 1_000_000,
-  fourLetterWords: ["ruok", "srvr", "stat", "mntr", "conf", "isro"],
+  fourLetterWords: ["ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"],
   containerCheckIntervalMs: 60_000,
   snapCount: 100_000,
 };
 
-/** A `server.N` line: N, and the address at which that server replicates the znode log. */
-export interface Member extends Address {
-  readonly id: number;
-}
+export type { Member };
 
-export interface ZooKeeperOptions {
-  readonly ports: Pick<Ports, "clock" | "random" | "net" | "disk" | "logger">;
-  /** An absolute path for the znode log alone. It is created if it is missing. */
-  readonly directory: string;
+export interface ZooKeeperOptions extends LogOptions {
   /** Host "" binds every address; port 0 a free port. */
   readonly clientAddress: Address;
-  /** `myid` */
-  readonly serverId: number;
-  /** All servers, this one included. With fewer than two, the server is standalone and binds no quorum port. */
-  readonly members: readonly Member[];
   readonly settings?: Partial<ZooKeeperSettings>;
-  /** The server cannot go on, because its disk failed. */
-  readonly onFatal: (error: unknown) => void;
 }
 
 export type ServerMode = "standalone" | "leader" | "follower";
