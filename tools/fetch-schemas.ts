@@ -4,8 +4,9 @@
  * cache is ignored by git: the definitions are Apache's text, what we make of them (`protocol/generated/`) is ours.
  */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { libsComplete, libsDirectory } from "../protocol/generate/main.ts";
+import { dirname, join } from "node:path";
+import { LEGACY_RELEASE } from "../protocol/generate/legacy.ts";
+import { legacyJar, libsComplete, libsDirectory } from "../protocol/generate/main.ts";
 import { KAFKA_RELEASE } from "../protocol/release.ts";
 
 /** A whole broker with its tools. */
@@ -22,7 +23,15 @@ function xml(tags: Readonly<Record<string, string>>): string {
     .join("");
 }
 
+function fetchLegacyJar(): boolean {
+  if (existsSync(legacyJar)) return true;
+  const artifact = `-Dartifact=org.apache.kafka:kafka-clients:${LEGACY_RELEASE}`;
+  const command = ["mvn", "-q", "-B", "dependency:copy", artifact, `-DoutputDirectory=${dirname(legacyJar)}`];
+  return Bun.spawnSync(command, { stdout: "inherit", stderr: "inherit" }).exitCode === 0;
+}
+
 function main(): number {
+  if (!fetchLegacyJar()) return 1;
   if (existsSync(libsComplete)) return 0;
   mkdirSync(libsDirectory, { recursive: true });
   const pom = join(libsDirectory, "pom.xml");

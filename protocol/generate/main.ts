@@ -5,6 +5,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { KAFKA_RELEASE } from "../release.ts";
+import type { EmittedFile } from "./emit.ts";
+import { LEGACY_RELEASE, planLegacy } from "./legacy.ts";
 import type { Source } from "./plan.ts";
 import { plan, readSources } from "./plan.ts";
 import { entriesOf } from "./zip.ts";
@@ -14,6 +16,8 @@ const root = join(import.meta.dirname, "../..");
 export const libsDirectory = join(root, ".cache/jars", KAFKA_RELEASE);
 /** The last file that a download writes. */
 export const libsComplete = join(libsDirectory, ".complete");
+/** Has the definitions of the versions that Kafka 4.0 removed. */
+export const legacyJar = join(root, ".cache/jars", LEGACY_RELEASE, `kafka-clients-${LEGACY_RELEASE}.jar`);
 const generated = join(root, "protocol/generated");
 
 /** The jars that carry definitions. */
@@ -29,15 +33,19 @@ const definedIn = [
 
 /** The definitions in the cached jars; null where these have not been fetched. */
 export function cachedSources(): Source[] | null {
-  if (!existsSync(libsComplete)) return null;
-  const sources: Source[] = [];
-  for (const artifact of definedIn) {
-    for (const entry of entriesOf(readFileSync(join(libsDirectory, `${artifact}-${KAFKA_RELEASE}.jar`)))) {
-      if (!/^(common\/)?(message|metadata)\/\w+\.json$/.test(entry.name)) continue;
-      sources.push({ artifact, path: entry.name, text: new TextDecoder().decode(entry.read()) });
-    }
-  }
-  return sources;
+  if (!existsSync(libsComplete) || !existsSync(legacyJar)) return null;
+  return definedIn.flatMap((artifact) => sourcesIn(join(libsDirectory, `${artifact}-${KAFKA_RELEASE}.jar`), artifact));
+}
+
+function sourcesIn(jar: string, artifact: string): Source[] {
+  return [...entriesOf(readFileSync(jar))]
+    .filter(({ name }) => /^(common\/)?(message|metadata)\/\w+\.json$/.test(name))
+    .map((entry) => ({ artifact, path: entry.name, text: new TextDecoder().decode(entry.read()) }));
+}
+
+function allFiles(sources: readonly Source[]): EmittedFile[] {
+  const definitions = readSources(sources);
+  return [...plan(definitions), ...planLegacy(sourcesIn(legacyJar, `kafka-clients ${LEGACY_RELEASE}`), definitions)];
 }
 
 function filesUnder(directory: string, ending: string): string[] {
@@ -54,7 +62,7 @@ function filesUnder(directory: string, ending: string): string[] {
 
 /** The paths below `protocol/generated/` that differ from what the definitions give. */
 export function differences(sources: readonly Source[]): string[] {
-  const wanted = new Map(plan(readSources(sources)).map((file) => [file.path, file.text]));
+  const wanted = new Map(allFiles(sources).map((file) => [file.path, file.text]));
   const found = filesUnder(generated, ".ts");
   const stale = found.filter((path) => readFileSync(join(generated, path), "utf8") !== wanted.get(path));
   const missing = [...wanted.keys()].filter((path) => !found.includes(path));
@@ -73,7 +81,7 @@ function main(check: boolean): number {
     console.error(`protocol/generated differs from its definitions:\n${differing.join("\n")}`);
     return 1;
   }
-  const files = plan(readSources(sources));
+  const files = allFiles(sources);
   rmSync(generated, { recursive: true, force: true });
   for (const file of files) {
     mkdirSync(dirname(join(generated, file.path)), { recursive: true });
