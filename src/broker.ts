@@ -66,8 +66,11 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
   };
   try {
     const foundation = await layFoundation({ config, ports, clusterId, onFatal }, cleanup);
+    const legacy = config.get("odradek.legacy.protocol.enable") ? await import("./broker/legacy-protocol.ts") : null;
     const node = assembleNode(foundation, cleanup);
-    startServer(foundation, node, options.apis ?? apiByKey, cleanup);
+    const apis = options.apis ?? apiByKey;
+    legacy?.serveLegacyProtocol(foundation, node.services, apis, cleanup);
+    startServer(foundation, node, apis, cleanup);
     if (options.attach !== undefined) await options.attach(foundation, node.services, cleanup);
     const failure = await Promise.race([joinCluster(foundation, node), fatal.promise]);
     if (failure !== undefined) throw failure.error;

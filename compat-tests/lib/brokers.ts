@@ -35,6 +35,8 @@ export interface StartOptions {
   readonly asInProduction?: boolean;
   /** Of Odradek, where it is not the checkout's sources. */
   readonly program?: string;
+  /** Of Apache Kafka, where it is not the default one. */
+  readonly release?: string;
 }
 
 interface Place {
@@ -44,6 +46,7 @@ interface Place {
   readonly file?: string;
   readonly asInProduction?: boolean;
   readonly program?: string;
+  readonly release?: string;
   remove(): void;
 }
 
@@ -90,7 +93,8 @@ const propertiesFile = (at: Place) => at.file ?? join(at.directory, "server.prop
 
 /** Apache Kafka from the jars, formatted by its own tool. Ready when it says so. */
 export async function startApache(options: StartOptions = {}): Promise<Broker> {
-  const at = { ...(await place("apache")), asInProduction: options.asInProduction ?? false };
+  const { asInProduction = false, release } = options;
+  const at = { ...(await place("apache")), asInProduction, ...(release && { release }) };
   writeFileSync(propertiesFile(at), properties(at, options.settings ?? {}));
   await formatBy("apache", at);
   return launchOn("apache", at);
@@ -113,13 +117,20 @@ export async function startFormattedBy(tool: Broker["kind"], kind: Broker["kind"
 
 async function formatBy(tool: Broker["kind"], at: Place): Promise<void> {
   const args = ["format", "--standalone", "-t", newClusterId(), "-c", propertiesFile(at)];
-  const formatted = await run([...storageTool(tool), ...args]);
+  const formatted = await run([...storageTool(tool, at.release), ...args]);
   if (formatted.exitCode !== 0) throw new Error(`format failed: ${formatted.stderr}${formatted.stdout}`);
 }
 
 async function launchOn(kind: Broker["kind"], at: Place): Promise<Broker> {
-  const { directory, asInProduction = false, program } = at;
-  const spec = { kind, file: propertiesFile(at), directory, asInProduction, ...(program && { program }) };
+  const { directory, asInProduction = false, program, release } = at;
+  const spec = {
+    kind,
+    file: propertiesFile(at),
+    directory,
+    asInProduction,
+    ...(program && { program }),
+    ...(release && { release }),
+  };
   return handle(spec, at, await launch(spec));
 }
 

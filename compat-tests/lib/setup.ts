@@ -35,7 +35,8 @@ const sets: Readonly<Record<string, readonly string[]>> = {
   // Earlier releases, as peers in a cluster.
   "4.0.1": ["org.apache.kafka:kafka_2.13:4.0.1", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
   "4.2.0": ["org.apache.kafka:kafka_2.13:4.2.0", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
-  "3.9.1": ["org.apache.kafka:kafka_2.13:3.9.1"],
+  // The last release with the API versions that 4.0 removed.
+  "3.9.1": ["org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-simple:1.7.36"],
   "2.6.0": ["org.apache.kafka:kafka_2.13:2.6.0"],
   "1.0.0": ["org.apache.kafka:kafka_2.11:1.0.0"],
 };

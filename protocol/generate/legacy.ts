@@ -4,8 +4,8 @@
  * a request is upgraded.
  */
 import { type EmittedFile, emitApi } from "./emit.ts";
-import { type Definition, readDefinition } from "./read.ts";
 import type { Source } from "./plan.ts";
+import { type Definition, readDefinition } from "./read.ts";
 
 export const LEGACY_RELEASE = "3.9.1";
 

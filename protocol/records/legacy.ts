@@ -1,7 +1,7 @@
 /**
- * Message sets of magic 0 and 1, as Kafka wrote them before 0.11: old directories still hold them, no client may send
- * them any more. An entry is one message, or one whose value is a compressed set of messages. Its offset is then that
- * of the last one; inner offsets count from 0 in magic 1 and are absolute in magic 0.
+ * Message sets of magic 0 and 1, as Kafka wrote them before 0.11: old directories hold them, and Produce v0-2 carries
+ * them. An entry is one message, or one whose value is a compressed set of messages. Its offset is then that of the
+ * last one; inner offsets count from 0 in magic 1 and are absolute in magic 0.
  *
  * Offset 0 (8), size 8 (4), CRC-32 12 (4), magic 16 (1), attributes 17 (1), [magic 1: timestamp 18 (8)], key, value.
  */
@@ -90,20 +90,25 @@ function codecOfEntry(bytes: Uint8Array, at: number): Codec {
 
 function readInner(set: Uint8Array): ReadRecord[] {
   const records: ReadRecord[] = [];
+  forEachMessage(set, (at) => records.push(readEntry(set, at)));
+  return records;
+}
+
+/** Visits the position of each whole message in an uncompressed set. @throws CORRUPT_MESSAGE, INVALID_RECORD */
+export function forEachMessage(set: Uint8Array, visit: (at: number) => void): void {
   let at = 0;
   while (set.length - at >= batch.LOG_OVERHEAD) {
     const size = batch.sizeBytes(set, at);
     if (size < SIZE_MIN) throw corrupt(`Record size ${size} is less than the minimum record overhead`);
     if (size > set.length - at) break;
     if (codecOfEntry(set, at) !== "none") throw invalid("Inner messages must not be compressed");
-    records.push(readEntry(set, at));
+    visit(at);
     at += size;
   }
-  return records;
 }
 
 /** One message as it stands. */
-function readEntry(bytes: Uint8Array, at: number): ReadRecord {
+export function readEntry(bytes: Uint8Array, at: number): ReadRecord {
   const end = at + batch.sizeBytes(bytes, at);
   const magic = batch.magic(bytes, at);
   if (magic !== 0 && magic !== 1) throw corrupt(`Magic ${magic} in a message set`);

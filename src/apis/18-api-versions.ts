@@ -18,6 +18,7 @@ import { KRAFT_VERSION, METADATA_VERSION, supportedFeatures } from "../metadata/
 import type { MetadataImage } from "../metadata/image.ts";
 import { type AnyApi, api, type ListenerKind } from "./api.ts";
 import { byNameHash } from "./response-order.ts";
+import type { Services } from "./services.ts";
 
 const PRODUCE_KEY = 0;
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
@@ -44,12 +45,12 @@ export const apiVersions = api<ApiVersionsRequest, ApiVersionsResponse>({
     errorCode,
     apiKeys: errorCode === code("UNSUPPORTED_VERSION") ? [ownRange] : [],
   }),
-  handle({ apis, image, kraftVersion }, request, { apiVersion, listenerKind }) {
+  handle({ apis, legacyApis, image, kraftVersion }, request, { apiVersion, listenerKind }) {
     if (apiVersion >= 3 && !isNamed(request)) return { ...nothing, errorCode: code("INVALID_REQUEST") };
     const { features, provenance } = image();
     return {
       ...nothing,
-      apiKeys: advertised(apis, listenerKind),
+      apiKeys: advertised(apis, listenerKind, legacyApis),
       supportedFeatures: byNameHash(supported(apiVersion), ({ name }) => name),
       finalizedFeatures: byNameHash(finalized(features, kraftVersion()), ({ name }) => name),
       finalizedFeaturesEpoch: provenance.offset,
@@ -61,16 +62,16 @@ function isNamed({ clientSoftwareName, clientSoftwareVersion }: ApiVersionsReque
   return softwarePattern.test(clientSoftwareName) && softwarePattern.test(clientSoftwareVersion);
 }
 
-function advertised(apis: readonly AnyApi[], listener: ListenerKind): ApiVersion[] {
+function advertised(apis: readonly AnyApi[], listener: ListenerKind, legacyApis: Services["legacyApis"]): ApiVersion[] {
   return apis
     .filter((each) => each.advertised !== false && each.listeners.includes(listener))
-    .map((each) => rangeOf(each, listener))
+    .map((each) => rangeOf(each, listener, legacyApis?.has(each.message.key) === true))
     .sort((a, b) => a.apiKey - b.apiKey);
 }
 
-function rangeOf({ message, versions: [min, max] }: AnyApi, listener: ListenerKind): ApiVersion {
+function rangeOf({ message, versions: [min, max] }: AnyApi, listener: ListenerKind, hasLegacy: boolean): ApiVersion {
   // Old librdkafka takes a broker whose Produce does not begin at 0 for one without any (KAFKA-18659).
-  const minVersion = message.key === PRODUCE_KEY && listener === "broker" ? 0 : min;
+  const minVersion = (hasLegacy || message.key === PRODUCE_KEY) && listener === "broker" ? 0 : min;
   return { apiKey: message.key, minVersion, maxVersion: max };
 }
 

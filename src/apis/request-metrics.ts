@@ -82,7 +82,8 @@ export class RequestMetrics {
   }
 
   /** The errors of a reply, those of its parts each, and NONE where there is none. */
-  answers({ message }: AnyApi, answer: unknown, version: number): void {
+  answers({ message }: AnyApi, answer: unknown, apiVersion: number): void {
+    const version = Math.max(apiVersion, message.versions[0]); // a removed version is served as the oldest one
     const { errors } = this.#of(message.name)[0] as ApiMetrics;
     for (const { versions, path } of errorPlaces.get(message.key) ?? []) {
       if (version >= versions[0] && version <= versions[1]) countErrors(answer as Part, path, 0, errors);

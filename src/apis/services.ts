@@ -78,6 +78,8 @@ export interface Services {
   readonly clusterId: string;
   /** What this node speaks: the registry. */
   readonly apis: readonly AnyApi[];
+  /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */
+  legacyApis?: ReadonlyMap<number, AnyApi>;
   readonly config: LiveConfig;
   /** Null where `authorizer.class.name` is empty: everybody may do everything. */
   readonly authorizer: Authorizer | null;

@@ -168,7 +168,7 @@ describe("bad input closes the connection", () => {
     ["a size beyond the limit", sizes[2]!, "Invalid receive (size = 2147483647 larger than 104857600)"],
     ["no header", headless, "malformed request header: 2 bytes expected, 1 remain"],
     ["an unknown key", frameOf(toyMessage(777, "No"), 9), "malformed request header: unknown API key 777"],
-    ["a version below", frameOf(exclusive, 9, undefined, 0), "version 0 of Metadata is not supported"],
+    ["a version below", frameOf(exclusive, 9, undefined, -1), "version -1 of Metadata is not supported"],
     ["a version above", frameOf(exclusive, 9, undefined, 10), "version 10 of Metadata is not supported"],
     ["a lying length", cut, "malformed Metadata v1 request: 2130706432 bytes expected, 0 remain"],
   ];

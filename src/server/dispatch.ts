@@ -23,6 +23,9 @@ const API_VERSIONS_KEY = 18;
 const WRITER_BYTES = 64 << 10;
 /** For requests of unauthenticated clients, which are rejected whatever they contain. */
 const REFUSED_ELEMENTS_MAX = 1_000;
+const CLIENT_ID_SHOWN_MAX = 200;
+/** Their removed versions were for brokers, or for early access: no setting brings them back. */
+const withoutLegacyVersions = /^(WriteTxnMarkers|Share)/;
 
 /** A request that closes its connection without a response; the message is for the log. */
 export class BadRequest extends Error {
@@ -102,15 +105,26 @@ export class Dispatch implements Transport<Request, Outcome> {
     return this.#reject(api, header, errorResponse(api, decodeBody(api, from, header), header.apiVersion, error));
   }
 
-  #apiOf({ apiKey, apiVersion }: RequestHeader, connection: ConnectionFacts): AnyApi {
+  #apiOf(header: RequestHeader, connection: ConnectionFacts): AnyApi {
+    const { apiKey, apiVersion } = header;
     const api = this.#apis.get(apiKey);
     if (!api?.listeners.includes(connection.listenerKind)) {
       throw new BadRequest(`API key ${apiKey} is not enabled on listener ${connection.listener}`);
     }
-    if (apiKey !== API_VERSIONS_KEY && !isServed(api, apiVersion)) {
-      throw new BadRequest(`version ${apiVersion} of ${api.message.name} is not supported`);
-    }
-    return api;
+    return apiKey === API_VERSIONS_KEY || isServed(api, apiVersion) ? api : this.#legacyApiOf(api, header, connection);
+  }
+
+  #legacyApiOf(api: AnyApi, { apiKey, apiVersion, clientId }: RequestHeader, connection: ConnectionFacts): AnyApi {
+    const { name } = api.message;
+    const unsupported = `version ${apiVersion} of ${name} is not supported`;
+    const isRemoved = apiVersion >= 0 && apiVersion < api.versions[0] && !withoutLegacyVersions.test(name);
+    if (!isRemoved || connection.listenerKind !== "broker") throw new BadRequest(unsupported);
+    const legacy = this.#services.legacyApis?.get(apiKey);
+    if (legacy !== undefined) return legacy;
+    const client = JSON.stringify((clientId ?? "").slice(0, CLIENT_ID_SHOWN_MAX));
+    throw new BadRequest(
+      `${unsupported}: Kafka 4.0 removed it. Upgrade client ${client}, or set odradek.legacy.protocol.enable=true`,
+    );
   }
 
   /** For a request that never reaches `invoke`: its errors are counted all the same. */

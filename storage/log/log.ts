@@ -118,6 +118,11 @@ export class Log {
     return this.segments.count;
   }
 
+  /** The segments from the log start on, oldest first. */
+  segmentTimes(): readonly { readonly baseOffset: number; modifiedMs(): number }[] {
+    return this.segments.from(this.local.logStartOffset);
+  }
+
   /** Bytes that still fit into the active segment. A follower uses it to roll where its leader did. */
   get segmentRoomBytes(): number {
     return this.options.settings.segmentBytes - this.segments.active.sizeBytes;

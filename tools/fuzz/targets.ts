@@ -1,6 +1,7 @@
 /** Every fuzz target. */
 import { fileTargets } from "./file-targets.ts";
+import { legacyTargets } from "./legacy-targets.ts";
 import type { Target } from "./run.ts";
 import { wireTargets } from "./wire-targets.ts";
 
-export const targets: readonly Target[] = [...wireTargets, ...fileTargets];
+export const targets: readonly Target[] = [...wireTargets, ...legacyTargets, ...fileTargets];

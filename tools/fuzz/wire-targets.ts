@@ -29,7 +29,8 @@ function inventingReader(random: Prng): Reader {
   return new Proxy({} as Reader, { get: (_, method: string) => () => invent(method) });
 }
 
-function requestSample(message: Message<unknown, unknown>, version: number): Sample {
+/** `message` writes the sample, and `decoder` parses it. */
+export function requestSample(message: Message<unknown, unknown>, version: number, decoder = message): Sample {
   const headerVersion = version >= message.flexibleFrom ? 2 : 1;
   const inventor = inventingReader(new Prng(message.key * 100 + version));
   const writer = new Writer();
@@ -40,7 +41,7 @@ function requestSample(message: Message<unknown, unknown>, version: number): Sam
     parse(bytes) {
       const reader = new Reader(bytes);
       readRequestHeader(reader, headerVersion);
-      message.readRequest(reader, version);
+      decoder.readRequest(reader, version);
     },
   };
 }
@@ -64,7 +65,7 @@ function resealed(bytes: Uint8Array): Uint8Array {
 const validator = new RecordValidator();
 const PRODUCE_VERSION = 9;
 
-function produce(bytes: Uint8Array, codec: Codec | null): void {
+export function produce(bytes: Uint8Array, codec: Codec | null): void {
   validateProduceRecords(bytes, PRODUCE_VERSION);
   const limits = { maxMessageBytes: 1 << 20, timestampBeforeMaxMs: Infinity, timestampAfterMaxMs: Infinity };
   const valid = validator.validate(

@@ -22,7 +22,7 @@ export const ownRows = [
     status: "works",
     doc: "The Kafka listener whose TLS and SASL settings the HTTP listener uses. By default it is the strictest broker listener." },
   { name: "odradek.legacy.protocol.enable", type: "boolean", default: false, importance: "medium", dynamic: "read-only",
-    status: "accepted",
+    status: "works",
     doc: "Serves the API versions that Kafka 4.0 removed (KIP-896), and converts message formats v0 and v1 for the clients that use them. The default is true on a broker that joined through zookeeper.connect." },
   { name: "odradek.log.format", type: "string", default: "text", oneOf: ["text", "json"], importance: "medium",
     dynamic: "read-only", status: "works",

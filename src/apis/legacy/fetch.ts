@@ -1,0 +1,175 @@
+/**
+ * Fetch v0-3: the current handler reads the batches, which are converted to magic 0 (v0-1) or 1 (v2-3). v1 throttle
+ * time, v3 a size limit of the whole response, which the first message may exceed (KIP-74).
+ * A connection has one fetch at a time, so the two limits here bound its memory, but for one batch.
+ */
+import { NameMap } from "../../../base/name-map.ts";
+import type { Random } from "../../../base/ports.ts";
+import { code } from "../../../protocol/errors.ts";
+import type { FetchPartition, FetchRequest, FetchResponse, PartitionData } from "../../../protocol/generated/fetch.ts";
+import { Fetch } from "../../../protocol/generated/legacy/fetch.ts";
+import * as batch from "../../../protocol/records/batch.ts";
+import { refusedPartition } from "../../partition/fetch.ts";
+import { errorCodeOf } from "../../partition/refusal.ts";
+import type { Answer, Api, FileSource, RequestContext } from "../api.ts";
+import type { Services } from "../services.ts";
+import { adapt, upgraded } from "./adapter.ts";
+import { downConvert } from "./down-convert.ts";
+import { Pacer } from "./pacer.ts";
+
+type FetchApi = Api<FetchRequest, FetchResponse>;
+
+/** Stored bytes that one response is made of. */
+const READ_BYTES_MAX = 8 << 20;
+/** Uncompressed bytes read and written for one response; no further batch is converted beyond it. */
+const WORK_BYTES_MAX = 32 << 20;
+const MAGIC_1_SINCE = 2;
+const RESPONSE_LIMIT_SINCE = 3;
+const noMessages = new Uint8Array(0);
+
+export function legacyFetch(current: FetchApi): FetchApi {
+  return adapt(current, Fetch, {
+    handle: (services, request, context) => new LegacyFetch(current, services, request, context).run(),
+  });
+}
+
+class LegacyFetch {
+  readonly #current: FetchApi;
+  readonly #services: Services;
+  readonly #context: RequestContext;
+  readonly #request: FetchRequest;
+  readonly #targets = new NameMap<FetchPartition>();
+  readonly #pacer: Pacer;
+  /** Of the converted messages. */
+  #responseBytes = 0;
+  /** A fetch offset was moved past batches that have nothing for this client. */
+  #hasSkipped = false;
+
+  constructor(current: FetchApi, services: Services, request: FetchRequest, context: RequestContext) {
+    this.#current = current;
+    this.#services = services;
+    this.#context = context;
+    this.#pacer = new Pacer(services.clock);
+    // Before v3 clients do not take turns among their partitions, and the first ones could use up every response.
+    const topics =
+      context.apiVersion >= RESPONSE_LIMIT_SINCE
+        ? request.topics
+        : rotated(request.topics, services.random).map((topic) => ({
+            ...topic,
+            partitions: rotated(topic.partitions, services.random),
+          }));
+    this.#request = { ...request, topics, maxBytes: Math.min(request.maxBytes, READ_BYTES_MAX) };
+    for (const { topic, partitions } of topics) {
+      for (const target of partitions) this.#targets.set(`${topic}-${target.partition}`, target);
+    }
+  }
+
+  /**
+   * The client cannot move past a transaction marker, because it never sees one. Where markers are all there is, the
+   * fetch continues behind them; otherwise a client at the end of such a log would poll without a pause.
+   */
+  async run(): Promise<Answer<FetchResponse>> {
+    const { clock } = this.#services;
+    const deadlineMs = clock.ticksMs() + this.#request.maxWaitMs;
+    for (;;) {
+      const response = await this.#read(Math.max(0, deadlineMs - clock.ticksMs()));
+      if (typeof response === "symbol") return response;
+      this.#hasSkipped = false;
+      let hasError = false;
+      for (const { topic, partitions } of response.responses) {
+        for (const [at, stored] of partitions.entries()) {
+          const answer = stored.errorCode === 0 ? await this.#convert(topic, stored) : stored;
+          hasError ||= answer.errorCode !== 0;
+          partitions[at] = answer;
+        }
+      }
+      if (!this.#hasSkipped || hasError || this.#responseBytes > 0 || this.#isSpent) return response;
+    }
+  }
+
+  get #isSpent(): boolean {
+    return this.#pacer.bytes >= WORK_BYTES_MAX;
+  }
+
+  /** The records are copies, read from the files: touching mapped bytes of a failing disk would end the process. */
+  async #read(maxWaitMs: number): Promise<Answer<FetchResponse>> {
+    const releases: (() => void)[] = [];
+    let files: ReadonlyMap<Uint8Array, FileSource> = new Map();
+    const context: RequestContext = {
+      ...upgraded(this.#current, this.#context),
+      afterSent: (run) => void releases.push(run),
+      readsFiles: (sources) => {
+        files = sources;
+      },
+    };
+    const copied = (answer: PartitionData): PartitionData => {
+      const file = answer.records === null ? undefined : files.get(answer.records);
+      if (file === undefined) return answer;
+      try {
+        const records = new Uint8Array((answer.records as Uint8Array).length);
+        file.readInto(0, records);
+        return { ...answer, records };
+      } catch {
+        return refusedPartition(answer.partitionIndex, code("NOT_LEADER_OR_FOLLOWER")); // KAFKA_STORAGE_ERROR before v6
+      }
+    };
+    try {
+      const response = await this.#current.handle(this.#services, { ...this.#request, maxWaitMs }, context);
+      if (typeof response !== "symbol")
+        for (const each of response.responses) each.partitions = each.partitions.map(copied);
+      return response;
+    } finally {
+      for (const release of releases) release();
+    }
+  }
+
+  async #convert(topic: string, answer: PartitionData): Promise<PartitionData> {
+    const stored = answer.records ?? noMessages;
+    const target = this.#targets.get(`${topic}-${answer.partitionIndex}`) as FetchPartition;
+    const { apiVersion } = this.#context;
+    if (apiVersion < RESPONSE_LIMIT_SINCE && stored.length > Math.max(0, target.partitionMaxBytes)) {
+      this.#responseBytes++;
+      return { ...answer, records: partialMessage(target.partitionMaxBytes, stored.length) };
+    }
+    const sets: Uint8Array[] = [];
+    let bytes = 0;
+    for (let at = 0; stored.length - at >= batch.HEADER_UP_TO_MAGIC && !this.#isSpent; ) {
+      const end = at + batch.sizeBytes(stored, at);
+      if (end > stored.length) break;
+      if (this.#pacer.mustYield) await this.#pacer.nextTurn();
+      this.#pacer.bytes += end - at;
+      try {
+        const magic = apiVersion >= MAGIC_1_SINCE ? 1 : 0;
+        const { messages, isComplete } = downConvert(stored.subarray(at, end), magic, target.fetchOffset, this.#pacer);
+        const room = Math.min(target.partitionMaxBytes - bytes, this.#request.maxBytes - this.#responseBytes);
+        if (bytes > 0 && messages.length > room) break;
+        sets.push(messages);
+        bytes += messages.length;
+        this.#responseBytes += messages.length;
+        if (!isComplete) break;
+      } catch (cause) {
+        if (bytes > 0) break; // the next fetch starts at this batch, and gets the error
+        return refusedPartition(answer.partitionIndex, errorCodeOf(cause));
+      }
+      if (bytes === 0 && batch.magic(stored, at) === 2) {
+        target.fetchOffset = batch.lastOffset(stored, at) + 1;
+        this.#hasSkipped = true;
+      }
+      at = end;
+    }
+    return { ...answer, records: Buffer.concat(sets) };
+  }
+}
+
+function rotated<Item>(items: Item[], random: Random): Item[] {
+  const first = items.length < 2 ? 0 : random.below(items.length);
+  return [...items.slice(first), ...items.slice(0, first)];
+}
+
+/** The beginning of a message that does not fit, which tells a client before v3 to ask for more bytes. */
+function partialMessage(maxBytes: number, sizeBytes: number): Uint8Array {
+  const bytes = new Uint8Array(Math.max(batch.LOG_OVERHEAD, maxBytes));
+  batch.putInt64(bytes, 0, -1);
+  batch.putInt32(bytes, 8, sizeBytes);
+  return bytes.subarray(0, Math.max(0, maxBytes));
+}

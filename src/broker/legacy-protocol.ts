@@ -1,0 +1,41 @@
+/** Wires the API versions that Kafka 4.0 removed. Loaded only with `odradek.legacy.protocol.enable`. */
+import type { AnyApi } from "../apis/api.ts";
+import { legacyApis } from "../apis/legacy/registry.ts";
+import type { Services } from "../apis/services.ts";
+import { ChannelError } from "../peer/channel.ts";
+import { BrokerChannels } from "../rpc/broker-channels.ts";
+import { interBrokerLogin } from "../rpc/peer-sasl.ts";
+import type { CleanupStack } from "./cleanup-stack.ts";
+import type { Foundation } from "./foundation.ts";
+
+export function serveLegacyProtocol(
+  { config, ports, identity, metadata }: Foundation,
+  services: Services,
+  apis: ReadonlyMap<number, AnyApi>,
+  cleanup: CleanupStack,
+): void {
+  const profile = {
+    clientId: `broker-${identity.nodeId}-offsets`,
+    login: interBrokerLogin(config, ports),
+    settings: {
+      requestTimeoutMs: config.get("request.timeout.ms"),
+      setupTimeoutMs: config.get("socket.connection.setup.timeout.ms"),
+    },
+  };
+  const listener = config.static.interBrokerListenerName;
+  const channels = new BrokerChannels({ ports, listener, purpose: "offsets", profile, image: services.image });
+  metadata.publisher.subscribe(({ after }) => channels.imageChanged(after));
+  let isClosed = false;
+  cleanup.defer(() => {
+    isClosed = true;
+    channels.close();
+  });
+  services.legacyApis = legacyApis(apis, async (brokerId, message, request, version) => {
+    try {
+      return isClosed ? null : ((await channels.to(brokerId)?.send(message, request, version)) ?? null);
+    } catch (cause) {
+      if (cause instanceof ChannelError) return null;
+      throw cause;
+    }
+  });
+}
