@@ -7,6 +7,8 @@ RUN npm run build:binary && mv build/odradek-linux-* build/odradek
 
 # The image holds one executable and no Node. The executable needs glibc and a writable /tmp.
 FROM debian:bookworm-slim
+# Loaded only for Kerberos.
+RUN apt-get update && apt-get install -y --no-install-recommends libgssapi-krb5-2 && rm -rf /var/lib/apt/lists/*
 COPY --from=build /odradek/build/odradek /usr/local/bin/odradek
 WORKDIR /odradek
 # Owned by the broker's user, so that `docker run --user 1000` works with a new volume too.

@@ -2,6 +2,7 @@
  * All that a node can do to the world, on one page. `src/runtime/` implements these doors with Bun, `src/sim/` with a
  * seeded simulator; nothing else names a clock, a socket, a file or a random number.
  */
+import type { Gssapi } from "./gssapi.ts";
 
 export type Cancel = () => void;
 
@@ -35,6 +36,8 @@ export interface Net {
   checkTls?(tls: TlsServer | TlsClient): void;
   /** Sends one HTTP request. Rejects, with a sentence, for every status but 200. The simulated net has no HTTP. */
   ask?(question: HttpQuestion): Promise<string>;
+  /** The system's Kerberos library, loaded by the first call. The simulated net has none. */
+  readonly gssapi?: Gssapi | undefined;
   /** The name by which other machines reach this one. Rejects if this machine does not know its own name. */
   hostName(): Promise<string>;
 }

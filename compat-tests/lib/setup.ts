@@ -1,7 +1,7 @@
 /**
  * Fetches what the compatibility tests run against into `.cache/`: Apache's jars by Maven, the Python clients by pip
- * into an environment of their own, kcat and Chromium from the system's packages. A step that was done before is
- * skipped. The package managers run at the same time.
+ * into an environment of their own, kcat, Chromium and MIT Kerberos from the system's packages. A step that was
+ * done before is skipped. The package managers run at the same time.
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -112,21 +112,32 @@ async function fetchPython(): Promise<boolean> {
   return done;
 }
 
-/** Each is both a command and the name of its Debian package. */
+/** Debian packages, and whether each is installed. */
+const systemPackages: Readonly<Record<string, boolean>> = {
+  kcat: has("kcat"),
+  chromium: has("chromium"),
+  "krb5-kdc": existsSync("/usr/sbin/krb5kdc"),
+  "krb5-admin-server": existsSync("/usr/sbin/kadmin.local"),
+  "libsasl2-modules-gssapi-mit": existsSync("/usr/share/doc/libsasl2-modules-gssapi-mit"),
+};
+
 async function fetchSystemPackages(): Promise<boolean> {
-  const missing = ["kcat", "chromium"].filter((name) => !has(name));
+  const missing = Object.keys(systemPackages).filter((name) => !systemPackages[name]);
   if (missing.length === 0) return true;
   if (!has("apt-get") || process.getuid?.() !== 0) return false;
-  return (
-    (await run(["apt-get", "update", "-qq"])) &&
-    run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", ...missing])
-  );
+  const install = ["apt-get", "install", "-y", "-qq", "--no-install-recommends", ...missing];
+  const done =
+    (await run(["apt-get", "update", "-qq"])) && (await run(install, root, { DEBIAN_FRONTEND: "noninteractive" }));
+  // The tests start a KDC of their own, so the services that these packages enable are not needed.
+  const services = missing.filter((name) => name.startsWith("krb5-"));
+  if (done && services.length > 0 && has("systemctl")) await run(["systemctl", "disable", "--now", ...services]);
+  return done;
 }
 
 const steps: Readonly<Record<string, () => Promise<boolean>>> = {
   "Apache Kafka's jars": fetchJarsAndArchive,
   "Python clients": fetchPython,
-  "kcat and Chromium": fetchSystemPackages,
+  "kcat, Chromium and Kerberos": fetchSystemPackages,
   "npm clients": () => run(["npm", "ci", "--ignore-scripts", "--silent"], join(root, "compat-tests")),
 };
 

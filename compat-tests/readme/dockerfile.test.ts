@@ -23,7 +23,8 @@ test.skipIf(!mustRun)(
       mkdirSync(dirname(join(path, "app", file)), { recursive: true });
       cpSync(join(root, file), join(path, "app", file));
     }
-    for (const instruction of instructions("RUN")) {
+    // Without a container, apt-get would change this machine.
+    for (const instruction of instructions("RUN").filter((each) => !each.startsWith("apt-get"))) {
       const step = instruction.replace(/install -d .* \/data$/, `install -d ${join(path, "data")}`);
       const done = await run(["sh", "-c", step], { cwd: join(path, "app"), timeoutMs: 300_000 });
       expect([step, done.exitCode]).toEqual([step, 0]);

@@ -4,6 +4,7 @@ import type { LiveConfig } from "../config/live.ts";
 import { clusterOptions, type Identity, openCluster } from "../identity/identity.ts";
 import { ListenerCertificates } from "../security/listener-tls.ts";
 import { Gate } from "../server/gate.ts";
+import { checkKerberos } from "../server/listener-kerberos.ts";
 import type { CleanupStack } from "./cleanup-stack.ts";
 import { loggingAs } from "./components.ts";
 import { type LockedDirectories, lockDirectories } from "./directories.ts";
@@ -31,8 +32,9 @@ export interface Foundation extends Omit<FoundationOptions, "clusterId"> {
 
 export async function layFoundation(options: FoundationOptions, cleanup: CleanupStack): Promise<Foundation> {
   const { config, ports, onFatal } = options;
-  // First, so that a wrong key store fails the startup before a directory is formatted.
+  // First, so that a wrong key store or keytab fails the startup before a directory is formatted.
   const certificates = new ListenerCertificates(config, loggingAs("security", ports));
+  await checkKerberos(config.static, loggingAs("security", ports));
   const { interBrokerListenerName, controllerListenerNames } = config.static;
   const controllerNet = certificates.toward(controllerListenerNames[0] as string, ports.net);
   const peerPorts = { ...ports, net: certificates.toward(interBrokerListenerName, ports.net) };

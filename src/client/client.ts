@@ -12,6 +12,7 @@ import { Channel, ChannelError, type ChannelOptions } from "../peer/channel.ts";
 import type { ReadFile } from "../security/tls-settings.ts";
 import { ClientError, check, explainChannelError, formatAddress, isRetriable } from "./errors.ts";
 import type { ClientProperties } from "./properties.ts";
+import type { Surroundings } from "./security.ts";
 
 export type ClientPorts = Pick<Ports, "clock" | "disk" | "net" | "random">;
 
@@ -21,6 +22,8 @@ export interface ClientOptions {
   readonly properties: ClientProperties;
   /** Reads the key stores that the properties name. */
   readonly readFile: ReadFile;
+  /** For the JAAS file and the krb5.conf that KAFKA_OPTS names, and for relative paths in JAAS options. */
+  readonly surroundings?: Surroundings;
   /** How long to retry while no node has ever responded. Default: `default.api.timeout.ms`. */
   readonly bootstrapTimeoutMs?: number;
   /** Called with the reason of each failed connection that `retry` tries again. */
@@ -80,7 +83,7 @@ export class Client {
     if (protocol === "PLAINTEXT") return new Client(options, { protocol, tls: undefined, login: undefined });
     const { clientLogin, clientTls } = await import("./security.ts");
     const tls = protocol.endsWith("SSL") ? await clientTls(properties, readFile) : undefined;
-    const login = protocol.startsWith("SASL") ? await clientLogin(properties, ports) : undefined;
+    const login = protocol.startsWith("SASL") ? await clientLogin(properties, ports, options.surroundings) : undefined;
     return new Client(options, { protocol, tls, login });
   }
 

@@ -1,9 +1,13 @@
 /** TLS and SASL of a client, from the `ssl.*` and `sasl.*` properties. Loaded only when security.protocol needs it. */
 import type { Ports, TlsClient } from "../../base/ports.ts";
+import { clientLoginFromJaasFile, krb5ConfOf } from "../config/input/jaas-file.ts";
+import type { ExternalSources } from "../config/input/sources.ts";
 import { parseJaas } from "../config/jaas.ts";
+import { kerberosIdentity, kerberosService } from "../config/kerberos.ts";
 import { listenerConfig, listenerPrefix } from "../config/listener-config.ts";
 import { nodeTokenSettings } from "../config/oauthbearer.ts";
 import type { PeerLogin } from "../peer/login.ts";
+import { gssapiClient, gssapiOf } from "../security/gssapi.ts";
 import { plainClient } from "../security/plain.ts";
 import { mechanisms } from "../security/sasl.ts";
 import { scramClient } from "../security/scram-client.ts";
@@ -15,6 +19,10 @@ import type { ClientProperties } from "./properties.ts";
 const NO_LISTENER = "client";
 const NONCE_BYTES = 24;
 
+export interface Surroundings extends ExternalSources {
+  readonly workingDirectory: string;
+}
+
 export async function clientTls(properties: ClientProperties, readFile: ReadFile): Promise<TlsClient> {
   const { tlsOf } = await import("../security/tls-settings.ts");
   if (properties.string("ssl.engine.factory.class")) throw needsJava("ssl.engine.factory.class");
@@ -24,18 +32,29 @@ export async function clientTls(properties: ClientProperties, readFile: ReadFile
 export async function clientLogin(
   properties: ClientProperties,
   ports: Pick<Ports, "clock" | "disk" | "net" | "random">,
-): Promise<() => PeerLogin> {
-  if (properties.string("sasl.mechanism") === undefined) {
+  surroundings?: Surroundings,
+): Promise<(host: string) => PeerLogin> {
+  const mechanism = properties.choice("sasl.mechanism", mechanisms, "GSSAPI");
+  if (properties.string("sasl.client.callback.handler.class")) throw needsJava("sasl.client.callback.handler.class");
+  const jaas =
+    properties.string("sasl.jaas.config") ??
+    (surroundings && clientLoginFromJaasFile(mechanism, surroundings, surroundings.workingDirectory)[0]?.[1]);
+  if (jaas === undefined) {
     throw new ClientError(
-      `Set sasl.mechanism to one of ${mechanisms.join(", ")}: its default, GSSAPI, is not supported.`,
+      properties.string("sasl.mechanism") === undefined
+        ? `Set sasl.mechanism (${mechanisms.join(", ")}) and sasl.jaas.config in the client properties.`
+        : `Set sasl.jaas.config in the client properties: ${mechanism} needs it.`,
     );
   }
-  const mechanism = properties.choice("sasl.mechanism", mechanisms, "PLAIN");
-  if (properties.string("sasl.client.callback.handler.class")) throw needsJava("sasl.client.callback.handler.class");
-  const jaas = properties.string("sasl.jaas.config");
-  if (jaas === undefined)
-    throw new ClientError(`Set sasl.jaas.config in the client properties: ${mechanism} needs it.`);
-  const { options } = parseJaas(jaas);
+  const entry = parseJaas(jaas);
+  const { options } = entry;
+  if (mechanism === "GSSAPI") {
+    const { environment = {}, workingDirectory = "/" } = surroundings ?? {};
+    const files = { workingDirectory, krb5Conf: krb5ConfOf(environment) };
+    const identity = kerberosIdentity(entry, "sasl.jaas.config", files);
+    const service = kerberosService(entry, properties.string("sasl.kerberos.service.name") ?? null);
+    return (host) => ({ mechanism, exchange: gssapiClient(gssapiOf(ports.net), identity, service, host) });
+  }
   if (mechanism === "OAUTHBEARER") {
     const { oauthBearerClient, TokenSource } = await import("../security/token-source.ts");
     const source = new TokenSource(tokenSettings(properties, options), ports);

@@ -2,13 +2,15 @@
  * The SASL configuration of one listener: its mechanisms, and for each the JAAS entry in
  * `listener.name.NAME.MECHANISM.sasl.jaas.config`, which names one of Kafka's login modules and the users.
  */
+import type { KerberosIdentity } from "../../base/gssapi.ts";
 import { ConfigError } from "./error.ts";
 import { type JaasEntry, parseJaas } from "./jaas.ts";
+import { KERBEROS_MODULE, type KerberosFiles, kerberosIdentity, kerberosService } from "./kerberos.ts";
 import { listenerConfig, listenerPrefix } from "./listener-config.ts";
 import { type NodeTokenSettings, nodeTokenSettings, tokenSettings } from "./oauthbearer.ts";
 import type { StaticConfig } from "./static-config.ts";
 
-export type SaslMechanism = "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER";
+export type SaslMechanism = "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER" | "GSSAPI";
 
 const PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule";
@@ -19,6 +21,7 @@ export const loginModules: ReadonlyMap<string, string> = new Map<SaslMechanism, 
   ["SCRAM-SHA-256", SCRAM_MODULE],
   ["SCRAM-SHA-512", SCRAM_MODULE],
   ["OAUTHBEARER", "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"],
+  ["GSSAPI", KERBEROS_MODULE],
 ]);
 
 const mechanisms: readonly string[] = [...loginModules.keys()];
@@ -30,12 +33,7 @@ type Resolved = Omit<StaticConfig, "notes">;
 /** @throws ConfigError for an unsupported mechanism */
 function knownMechanism(name: string, setting: string): SaslMechanism {
   if (mechanisms.includes(name)) return name as SaslMechanism;
-  const supported = mechanisms.join(", ");
-  throw new ConfigError(
-    name === "GSSAPI"
-      ? `${setting} is GSSAPI (Kerberos), the default, which is not supported: use one of ${supported}.`
-      : `${setting} names ${name}, which is not supported: use one of ${supported}.`,
-  );
+  throw new ConfigError(`${setting} names ${name}, which is not supported: use one of ${mechanisms.join(", ")}.`);
 }
 
 /** `sasl.enabled.mechanisms` of a listener. @throws ConfigError */
@@ -78,24 +76,42 @@ export function asksForLogin(
 
 /** The credentials with which this node authenticates to other nodes. */
 export type NodeLogin =
-  | { readonly mechanism: Exclude<SaslMechanism, "OAUTHBEARER">; readonly user: string; readonly password: string }
+  | {
+      readonly mechanism: Exclude<SaslMechanism, "OAUTHBEARER" | "GSSAPI">;
+      readonly user: string;
+      readonly password: string;
+    }
+  | { readonly mechanism: "GSSAPI"; readonly identity: KerberosIdentity; readonly service: string }
   | { readonly mechanism: "OAUTHBEARER"; readonly token: NodeTokenSettings };
 
 /** The setting that names the mechanism for other brokers, and the one for controllers. */
 export type NodeSetting = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
 
 /** @throws ConfigError where the settings name none */
-export function nodeLogin(given: Given, listener: string, setting: NodeSetting): NodeLogin {
+export function nodeLogin(given: Given & KerberosFiles, listener: string, setting: NodeSetting): NodeLogin {
   const get = listenerConfig(given.originals, listener);
   const isController = setting === "sasl.mechanism.controller.protocol";
   const name = isController ? get("sasl.mechanism.controller.protocol") : get("sasl.mechanism.inter.broker.protocol");
   const mechanism = knownMechanism(name, setting);
-  const { options } = loginOf(given, listener, mechanism);
+  const entry = loginOf(given, listener, mechanism);
+  const { options } = entry;
+  if (mechanism === "GSSAPI") {
+    const identity = kerberosIdentity(entry, jaasName(listener, mechanism), given);
+    return { mechanism, identity, service: kerberosService(entry, get("sasl.kerberos.service.name")) };
+  }
   if (mechanism === "OAUTHBEARER") return { mechanism, token: nodeTokenSettings(given, listener, options) };
   const user = options.get("username");
   const password = options.get("password");
   if (user !== undefined && password !== undefined) return { mechanism, user, password };
   throw new ConfigError(`${jaasName(listener, mechanism)} has no username and password for this node itself.`);
+}
+
+/** The principal and keytab with which a listener accepts Kerberos tickets. @throws ConfigError */
+export function acceptorIdentity(given: Given & KerberosFiles, listener: string): KerberosIdentity {
+  const name = jaasName(listener, "GSSAPI");
+  const identity = kerberosIdentity(loginOf(given, listener, "GSSAPI"), name, given);
+  if (identity.source === "keytab") return identity;
+  throw new ConfigError(`${name} needs useKeyTab=true: a listener cannot accept clients with a ticket cache.`);
 }
 
 /** Checks that every SASL listener has supported mechanisms, each with a JAAS entry. @throws ConfigError */
@@ -105,6 +121,7 @@ export function checkSasl(config: Resolved): void {
     for (const mechanism of enabledMechanisms(config, name)) {
       loginOf(config, name, mechanism);
       if (mechanism === "OAUTHBEARER") tokenSettings(config, name);
+      if (mechanism === "GSSAPI") acceptorIdentity(config, name);
     }
   }
 }

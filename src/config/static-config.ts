@@ -39,6 +39,8 @@ export interface StaticConfig {
   readonly metadataLogDir: string;
   /** Relative paths in settings, such as those of key stores, are resolved against it. */
   readonly workingDirectory: string;
+  /** The system property `java.security.krb5.conf`; null if it is not set. */
+  readonly krb5Conf: string | null;
   /** `odradek.metrics.listener`; null if metrics are disabled. */
   readonly metricsListener: Address | null;
   /** Of the authorizer, where there is one. */

@@ -6,7 +6,7 @@ import { openAccess, parseAccess } from "./access.ts";
 import { parseBootstrapServer, parseMetricsListener, parseVoter } from "./endpoints.ts";
 import { ConfigError } from "./error.ts";
 import { checkEffects, checkKeys } from "./input/check-keys.ts";
-import { loginsFromJaasFile } from "./input/jaas-file.ts";
+import { krb5ConfOf, loginsFromJaasFile } from "./input/jaas-file.ts";
 import { absolutePath } from "./input/paths.ts";
 import { dropPreKraft, translatePreKraft } from "./input/pre-kraft.ts";
 import { resolvePlaceholders } from "./input/providers.ts";
@@ -59,7 +59,13 @@ export function parseStatic(options: StaticOptions): StaticConfig {
       for (const [name, value] of loginsFromJaasFile(config, sources, workingDirectory)) settings.set(name, value);
       checkSasl(config);
     }
-    return { ...config, isStandalone, secretNames, notes: notes.map(redact) };
+    return {
+      ...config,
+      krb5Conf: krb5ConfOf(sources.environment),
+      isStandalone,
+      secretNames,
+      notes: notes.map(redact),
+    };
   } catch (error) {
     throw error instanceof ConfigError ? new ConfigError(redact(error.message), error.requirement) : error;
   }
@@ -136,6 +142,7 @@ function resolve(originals: ReadonlyMap<string, string>, workingDirectory: strin
     quorumBootstrapServers: get("controller.quorum.bootstrap.servers").map(parseBootstrapServer),
     ...directoriesOf(originals, workingDirectory),
     workingDirectory,
+    krb5Conf: null,
     metricsListener: parseMetricsListener(get("odradek.metrics.listener")),
     access: get("authorizer.class.name") === "" ? openAccess : parseAccess(originals),
     secretNames: new Set<string>(),

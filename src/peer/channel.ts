@@ -90,8 +90,8 @@ export interface ChannelOptions {
   readonly random: Random;
   readonly address: Address;
   readonly clientId: string;
-  /** Where the peer's listener speaks SASL: a new exchange for each login. */
-  readonly login?: (() => PeerLogin) | undefined;
+  /** Where the peer's listener speaks SASL: a new exchange for each login to that host. */
+  readonly login?: ((host: string) => PeerLogin) | undefined;
   readonly settings?: Partial<ChannelSettings>;
   readonly events?: Partial<ChannelEvents>;
 }
@@ -297,8 +297,9 @@ export class Channel {
     this.pump();
   }
 
-  private logIn(login: () => PeerLogin): void {
+  private logIn(loginTo: (host: string) => PeerLogin): void {
     const { link } = this;
+    const login = (): PeerLogin => loginTo(this.options.address.host);
     const isCurrent = (): boolean => this.link === link && this.current !== "closed";
     // A password is hashed on another thread: meanwhile the connection may have ended, and another one begun.
     const gone = new Promise<never>(() => {});

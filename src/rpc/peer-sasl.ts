@@ -5,36 +5,36 @@ import type { NodeTokenSettings } from "../config/oauthbearer.ts";
 import { asksForLogin, type NodeSetting, nodeLogin } from "../config/sasl.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import type { PeerLogin } from "../peer/login.ts";
+import { gssapiClient, gssapiOf } from "../security/gssapi.ts";
 import { randomNonce } from "../security/nonce.ts";
 import { plainClient } from "../security/plain.ts";
 import { scramClient } from "../security/scram-client.ts";
 import { oauthBearerClient, TokenSource } from "../security/token-source.ts";
 
 type PeerPorts = Pick<Ports, "clock" | "disk" | "net" | "random">;
+type LoginTo = (host: string) => PeerLogin;
 
 /** For channels to other brokers. Undefined where their listener has no SASL. */
-export function interBrokerLogin({ static: given }: LiveConfig, ports: PeerPorts): (() => PeerLogin) | undefined {
+export function interBrokerLogin({ static: given }: LiveConfig, ports: PeerPorts): LoginTo | undefined {
   return peerLogin(given, given.interBrokerListenerName, "sasl.mechanism.inter.broker.protocol", ports);
 }
 
 /** For channels to controllers. */
-export function controllerLogin({ static: given }: LiveConfig, ports: PeerPorts): (() => PeerLogin) | undefined {
+export function controllerLogin({ static: given }: LiveConfig, ports: PeerPorts): LoginTo | undefined {
   return peerLogin(given, given.controllerListenerNames[0] ?? "", "sasl.mechanism.controller.protocol", ports);
 }
 
 /** A standalone node needs no credentials, so missing ones are reported only when a connection needs them. */
-function peerLogin(
-  given: StaticConfig,
-  listener: string,
-  setting: NodeSetting,
-  ports: PeerPorts,
-): (() => PeerLogin) | undefined {
+function peerLogin(given: StaticConfig, listener: string, setting: NodeSetting, ports: PeerPorts): LoginTo | undefined {
   if (!asksForLogin(given, listener)) return undefined;
-  return () => {
+  return (host) => {
     const login = nodeLogin(given, listener, setting);
     const { mechanism } = login;
     if (mechanism === "OAUTHBEARER") {
       return { mechanism, exchange: oauthBearerClient(tokenSource(given, listener, login.token, ports)) };
+    }
+    if (mechanism === "GSSAPI") {
+      return { mechanism, exchange: gssapiClient(gssapiOf(ports.net), login.identity, login.service, host) };
     }
     const { user, password } = login;
     const exchange =

@@ -1,5 +1,6 @@
 /** TCP by Bun: `write` is one system call that says how many bytes it took, and Bun keeps none of the rest. */
 import { hostname } from "node:os";
+import type { Gssapi } from "../../base/gssapi.ts";
 import type {
   Address,
   ConnectEvents,
@@ -24,6 +25,7 @@ type Accept = (link: Link) => LinkEvents;
 
 export class BunNet implements Net {
   readonly #handshakeMs: number;
+  #gssapi: Promise<Gssapi> | null = null;
 
   /** How long a client may take for the handshake of TLS. */
   constructor(handshakeMs = HANDSHAKE_MS) {
@@ -37,6 +39,11 @@ export class BunNet implements Net {
   ask(question: HttpQuestion): Promise<string> {
     return askHttp(question);
   }
+
+  readonly gssapi: Gssapi = async (call) => {
+    this.#gssapi ??= import("./gssapi-threads.ts").then(({ gssapiThreads }) => gssapiThreads());
+    return (await this.#gssapi)(call);
+  };
 
   checkTls(tls: TlsServer | TlsClient): void {
     contextOf(tls);

@@ -79,6 +79,7 @@ export class ListenerCertificates {
       listen: (address, accept, tls) => net.listen(address, accept, tls),
       connect: (address, events) => net.connect(address, events, (this.#loaded.get(listener) as Loaded).tls.client),
       hostName: () => net.hostName(),
+      gssapi: net.gssapi,
       ...(net.ask === undefined ? {} : { ask: (question) => (net.ask as NonNullable<Net["ask"]>)(question) }),
     };
   }

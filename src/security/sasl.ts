@@ -3,10 +3,10 @@
  * tokens is not their concern.
  */
 
-export type Mechanism = "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER";
+export type Mechanism = "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER" | "GSSAPI";
 
 /** All that are spoken, in the order in which Apache's answer to a handshake names them. */
-export const mechanisms: readonly Mechanism[] = ["PLAIN", "SCRAM-SHA-512", "SCRAM-SHA-256", "OAUTHBEARER"];
+export const mechanisms: readonly Mechanism[] = ["PLAIN", "SCRAM-SHA-512", "GSSAPI", "SCRAM-SHA-256", "OAUTHBEARER"];
 
 /** What the server makes of one token of a client. */
 export type ServerStep =
@@ -21,7 +21,12 @@ export type ServerStep =
       readonly isByToken?: boolean;
     }
   /** `message` may go to the client; null where that could tell a stranger something: then general words do. */
-  | { readonly type: "refused"; readonly message: string | null };
+  | {
+      readonly type: "refused";
+      readonly message: string | null;
+      /** For the log only. */
+      readonly cause?: string;
+    };
 
 /** The server's side of one login: a step for each token of the client, until one is no challenge. */
 export type ServerExchange = (token: Uint8Array) => ServerStep | Promise<ServerStep>;

@@ -8,7 +8,7 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { type Mechanism, refused, type ServerExchange, type ServerStep } from "./sasl.ts";
 
-export type ScramName = Exclude<Mechanism, "PLAIN" | "OAUTHBEARER">;
+export type ScramName = Exclude<Mechanism, "PLAIN" | "OAUTHBEARER" | "GSSAPI">;
 
 export interface ScramFacts {
   /** As Kafka numbers them in its records. */

@@ -9,6 +9,7 @@ import { type AnyApi, api } from "../apis/api.ts";
 import type { Services } from "../apis/services.ts";
 import { tokenSecrets } from "../broker/access.ts";
 import { LiveConfig } from "../config/live.ts";
+import { nodeLogin } from "../config/sasl.ts";
 import { parseStatic } from "../config/static.ts";
 import { type DelegationToken, scramKey } from "../metadata/image.ts";
 import { Channel, ChannelError } from "../peer/channel.ts";
@@ -94,8 +95,17 @@ test("where the protocol is PLAINTEXT nobody logs in", () => {
 });
 
 const jaas = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
+const krb5 = "com.sun.security.auth.module.Krb5LoginModule required";
+const kerberos = (login: string): Given => ({
+  "sasl.enabled.mechanisms": "GSSAPI",
+  "listener.name.sasl_plaintext.gssapi.sasl.jaas.config": login,
+});
 test.each<[string, Given, string]>([
-  ["GSSAPI", { "sasl.enabled.mechanisms": "GSSAPI" }, "is GSSAPI (Kerberos), the default"],
+  ["GSSAPI without its login", { "sasl.enabled.mechanisms": "GSSAPI" }, "gssapi.sasl.jaas.config is missing"],
+  ["GSSAPI with another module", kerberos(`${plain};`), "must name com.sun.security.auth.module.Krb5LoginModule"],
+  ["GSSAPI without a keytab", kerberos(`${krb5} principal=kafka;`), "there is no password prompt"],
+  ["GSSAPI without a principal", kerberos(`${krb5} useKeyTab=true;`), "has useKeyTab=true but no principal"],
+  ["GSSAPI with a ticket cache", kerberos(`${krb5} useTicketCache=true;`), "needs useKeyTab=true"],
   ["DIGEST-MD5", { "sasl.enabled.mechanisms": "DIGEST-MD5" }, "names DIGEST-MD5, which is not supported"],
   ["no mechanism", { "sasl.enabled.mechanisms": "" }, "is empty: no client could authenticate"],
   [
@@ -106,6 +116,19 @@ test.each<[string, Given, string]>([
   ["half a login", { [jaas]: `${plain} user_alice="hush"` }, "JAAS config entry not terminated by semi-colon"],
 ])("a start with %s is refused", (_, changed, message) => {
   expect(() => configWith(changed)).toThrow(message);
+});
+
+test("a node's Kerberos login takes its service from sasl.kerberos.service.name or the JAAS entry", () => {
+  const login = (option: string, more: Given) => {
+    const entry = kerberos(`${krb5} useKeyTab=true keyTab="node.keytab" principal=node ${option};`);
+    const config = configWith({ ...entry, "sasl.mechanism.inter.broker.protocol": "GSSAPI", ...more });
+    return nodeLogin(config.static, "SASL_PLAINTEXT", "sasl.mechanism.inter.broker.protocol");
+  };
+  const named = { "sasl.kerberos.service.name": "kafka" };
+  expect(login("", named)).toMatchObject({ service: "kafka", identity: { principal: "node", path: "/node.keytab" } });
+  expect(login("serviceName=other", {})).toMatchObject({ service: "other" });
+  expect(() => login("serviceName=other", named)).toThrow("set only one of them");
+  expect(() => login("", {})).toThrow("GSSAPI needs sasl.kerberos.service.name");
 });
 
 test("a start without the sasl.jaas.config of a mechanism is refused", () => {

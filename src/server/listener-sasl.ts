@@ -13,8 +13,9 @@ import { bearerOf } from "../security/jwt.ts";
 import { randomNonce } from "../security/nonce.ts";
 import { oauthBearerServer, type TokenCheck } from "../security/oauthbearer.ts";
 import { plainServer } from "../security/plain.ts";
-import { type Mechanism, mechanisms, type ServerExchange } from "../security/sasl.ts";
+import { type Mechanism, mechanisms, refused, type ServerExchange } from "../security/sasl.ts";
 import { type ScramName, scramFacts, scramServer } from "../security/scram.ts";
+import { kerberosExchanges } from "./listener-kerberos.ts";
 import type { LoginRules } from "./login.ts";
 
 type SaslPorts = Pick<Ports, "clock" | "disk" | "logger" | "net" | "random">;
@@ -32,8 +33,10 @@ export function loginRules(
     const enabled = enabledMechanisms(given, listener);
     const passwords = enabled.includes("PLAIN") ? plainPasswords(loginOf(given, listener, "PLAIN")) : new Map();
     const check = enabled.includes("OAUTHBEARER") ? tokenCheck(given, listener, ports) : async () => null;
+    const kerberos = enabled.includes("GSSAPI") ? kerberosExchanges(given, listener, ports.net) : null;
     const begin = (mechanism: Mechanism): ServerExchange => {
       if (mechanism === "PLAIN") return plainServer(passwords);
+      if (mechanism === "GSSAPI") return kerberos?.() ?? (() => refused());
       return mechanism === "OAUTHBEARER" ? oauthBearerServer(check) : scram(mechanism, services, ports.random);
     };
     return {

@@ -62,6 +62,8 @@ type State =
 const RENEWAL_INTERVAL_MS = 1_000;
 const REPLY_BYTES = 512;
 const TEXT_MAX = 60;
+/** A cause may quote what the client sent. */
+const CAUSE_MAX = 500;
 
 export class Login {
   readonly #options: LoginOptions;
@@ -164,7 +166,7 @@ export class Login {
     return this.#next(frame, (step) => {
       if (step.type !== "refused") return sized(step.token);
       // Where Apache has no words for the client it has no patience either.
-      if (step.message === null) throw new BadRequest(this.#generalWords());
+      if (step.message === null) throw new BadRequest(withCause(this.#generalWords(), step.cause));
       return this.#refused(null, step.message);
     });
   }
@@ -185,7 +187,7 @@ export class Login {
         const errorMessage = step.message ?? this.#generalWords();
         const errorCode = code("SASL_AUTHENTICATION_FAILED");
         const response = { errorCode, errorMessage, authBytes: noToken, sessionLifetimeMs };
-        return this.#refused(written(SaslAuthenticate, response, header), errorMessage);
+        return this.#refused(written(SaslAuthenticate, response, header), withCause(errorMessage, step.cause));
       }
       const response = { errorCode: 0, errorMessage: "", authBytes: step.token, sessionLifetimeMs };
       return written(SaslAuthenticate, response, header);
@@ -245,6 +247,10 @@ export class Login {
       forget = connection.onClose(cancel); // at once where it has closed meanwhile
     });
   }
+}
+
+function withCause(message: string, cause: string | undefined): string {
+  return cause === undefined ? message : `${message} (${cause.slice(0, CAUSE_MAX).replace(/\p{Cc}/gu, "?")})`;
 }
 
 /** ApiVersions always answers with its error code behind size and correlation id (KIP-511). */

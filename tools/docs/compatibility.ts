@@ -29,7 +29,7 @@ const supported = [
   "Idempotent producers, transactions, compaction, quotas, follower fetching and multiple log directories.",
   "Classic groups, `group.protocol=consumer` (KIP-848) with online migration, share groups and `group.protocol=streams` (KIP-1071).",
   "Kafka Streams, Connect in distributed mode and MirrorMaker 2, all 4.3.1; Streams and Connect also with exactly-once.",
-  "TLS, SASL (PLAIN, SCRAM, OAUTHBEARER), delegation tokens and StandardAuthorizer ACLs: see [Security](security.md).",
+  "TLS, SASL (Kerberos, PLAIN, SCRAM, OAUTHBEARER), delegation tokens and StandardAuthorizer ACLs: see [Security](security.md).",
   "JAAS files, and Kafka's File, Directory and EnvVar config providers.",
   "Static and dynamic KRaft quorums. Apache Kafka 4.3.1 nodes can take any role in the same cluster: see [Migration](migration.md).",
 ];
@@ -37,7 +37,7 @@ const supported = [
 const unsupported = [
   "ZooKeeper mode, tiered storage and [JMX](monitoring.md).",
   "Java plugins, such as custom authorizers, policies, login modules and metric reporters.",
-  "GSSAPI (Kerberos), and OAUTHBEARER with unsigned tokens or assertions (`sasl.oauthbearer.assertion.*`).",
+  "OAUTHBEARER with unsigned tokens or assertions (`sasl.oauthbearer.assertion.*`).",
   "TLS keys of type RSA-PSS, DSA or Ed448, which Bun's TLS library cannot use. RSA-PSS signatures on certificates work.",
   "PKCS11 and BCFKS key stores, and stores protected with scrypt or PBMAC1.",
 ];

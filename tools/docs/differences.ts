@@ -84,7 +84,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "TLS 1.3 always offers its three cipher suites, whatever `ssl.cipher.suites` says. DHE suites and CBC suites with SHA-384 are not supported.",
     "A TLS listener without a certificate, or a listener with an unsupported SASL mechanism, fails startup.",
     "If a key store has several private keys, the first is used.",
-    "`ssl.principal.mapping.rules` cannot use look-around.",
+    "`ssl.principal.mapping.rules` and `sasl.kerberos.principal.to.local.rules` cannot use look-around.",
     "An unknown SCRAM user fails at the same step as a wrong password, which prevents user enumeration. Mismatched channel binding is rejected, as RFC 5802 requires.",
   ],
 };

@@ -1,6 +1,7 @@
 /** The JAAS file of the JVM, `-Djava.security.auth.login.config=FILE`, as a source of `sasl.jaas.config` settings. */
 import { ConfigError } from "../error.ts";
 import { formatJaas, type JaasEntry, parseJaasFile } from "../jaas.ts";
+import { KRB5_CONF_PROPERTY } from "../kerberos.ts";
 import { listenerConfig } from "../listener-config.ts";
 import { asksForLogin, jaasName, loginModules } from "../sasl.ts";
 import type { StaticConfig } from "../static-config.ts";
@@ -29,6 +30,10 @@ export function systemProperties(environment: Environment): ReadonlyMap<string, 
   return new Map([...matches].map(([, name = "", double, single, plain]) => [name, double ?? single ?? plain ?? ""]));
 }
 
+export function krb5ConfOf(environment: Environment): string | null {
+  return systemProperties(environment).get(KRB5_CONF_PROPERTY) || null;
+}
+
 type Listeners = Pick<StaticConfig, "originals" | "listeners" | "controllerListenerNames" | "securityProtocols">;
 
 /**
@@ -38,23 +43,47 @@ type Listeners = Pick<StaticConfig, "originals" | "listeners" | "controllerListe
  */
 export function loginsFromJaasFile(
   config: Listeners,
-  { environment, readFile }: ExternalSources,
+  sources: ExternalSources,
   workingDirectory: string,
 ): [name: string, value: string][] {
   const missing = missingLogins(config);
-  const properties = systemProperties(environment);
-  const location = properties.get(JAAS_PROPERTY)?.replace(/^=?(file:(\/\/)?)?/, "") ?? "";
-  if (missing.length === 0 || location === "") return [];
-  const path = absolutePath(location, workingDirectory);
-  try {
-    const sections = parseJaasFile(decodeText(readFile(path)));
-    return missing.flatMap(({ listener, mechanism, isServed }) => {
+  if (missing.length === 0) return [];
+  return fromJaasFile(sources, workingDirectory, (sections, properties) =>
+    missing.flatMap(({ listener, mechanism, isServed }) => {
       const own = `${listener.toLowerCase()}.KafkaServer`;
       const section = sections.get(own) ?? sections.get("KafkaServer");
       if (section === undefined && !isServed) return [];
       if (section === undefined) throw new ConfigError(`Could not find a 'KafkaServer' or '${own}' entry.`);
       return [[jaasName(listener, mechanism), formatJaas(entryFor(mechanism, section, properties))]];
-    });
+    }),
+  );
+}
+
+/** A client's `sasl.jaas.config` from the section `KafkaClient`; nothing without a JAAS file. @throws ConfigError */
+export function clientLoginFromJaasFile(
+  mechanism: string,
+  sources: ExternalSources,
+  workingDirectory: string,
+): [name: string, value: string][] {
+  if (!loginModules.has(mechanism)) return [];
+  return fromJaasFile(sources, workingDirectory, (sections, properties) => {
+    const section = sections.get("KafkaClient");
+    if (section === undefined) throw new ConfigError("Could not find a 'KafkaClient' entry.");
+    return [["sasl.jaas.config", formatJaas(entryFor(mechanism, section, properties))]];
+  });
+}
+
+function fromJaasFile(
+  { environment, readFile }: ExternalSources,
+  workingDirectory: string,
+  select: (sections: ReturnType<typeof parseJaasFile>, properties: ReadonlyMap<string, string>) => [string, string][],
+): [name: string, value: string][] {
+  const properties = systemProperties(environment);
+  const location = properties.get(JAAS_PROPERTY)?.replace(/^=?(file:(\/\/)?)?/, "") ?? "";
+  if (location === "") return [];
+  const path = absolutePath(location, workingDirectory);
+  try {
+    return select(parseJaasFile(decodeText(readFile(path))), properties);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     throw new ConfigError(`JAAS file ${path} (${JAAS_PROPERTY}): ${error.message}`);

@@ -34,7 +34,7 @@ export function isRemovedKey(name: string): boolean {
 /** The prefixes that may follow `listener.name.NAME.`: none, or a SASL mechanism. */
 export const mechanismPrefixes: readonly string[] = [
   "",
-  ...[...loginModules.keys(), "GSSAPI"].map((mechanism) => `${mechanism.toLowerCase()}.`),
+  ...[...loginModules.keys()].map((mechanism) => `${mechanism.toLowerCase()}.`),
 ];
 
 /** The row of `listener.name.NAME.[MECHANISM.]SETTING`; undefined for any other key. */

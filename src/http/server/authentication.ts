@@ -83,7 +83,7 @@ export class Authenticator {
     const [, user, password] = /^([^:\0]+):([^\0]+)$/.exec(Buffer.from(encoded, "base64").toString()) ?? [];
     if (user === undefined || password === undefined) return null;
     for (const mechanism of rules.mechanisms) {
-      if (mechanism === "OAUTHBEARER") continue;
+      if (mechanism === "OAUTHBEARER" || mechanism === "GSSAPI") continue;
       const nonce = randomNonce(this.#parts.services.random);
       const client =
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });

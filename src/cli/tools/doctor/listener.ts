@@ -123,7 +123,7 @@ async function diagnoseSasl(probes: Probes, address: Address, failure: ChannelEr
     const fix = `Set security.protocol=SASL_${transport}, sasl.mechanism and sasl.jaas.config ${PROPERTIES}.`;
     return problem("sasl-required", `${where} requires SASL authentication with one of: ${enabled}.`, fix);
   }
-  const mechanism = properties.string("sasl.mechanism")?.toUpperCase() ?? "";
+  const mechanism = properties.string("sasl.mechanism")?.toUpperCase() ?? "GSSAPI";
   if (!handshake.mechanisms.includes(mechanism)) {
     return problem(
       "sasl-mechanism",

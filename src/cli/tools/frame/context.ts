@@ -146,10 +146,12 @@ export class ToolContext {
   }
 
   async connect(options: ConnectionValues, layers: PropertyLayers = {}): Promise<Client> {
+    const readFile = (path: string): Buffer => this.readFile(path);
     const client = await Client.create({
       ports: this.io.ports,
       properties: this.clientProperties(options, layers),
-      readFile: (path) => this.readFile(path),
+      readFile,
+      surroundings: { environment: this.io.env, workingDirectory: this.io.workingDirectory, readFile },
       ...(this.isScript ? {} : { bootstrapTimeoutMs: BOOTSTRAP_TIMEOUT_MS }),
       onRetry: (reason, isBootstrap) => this.#retrying(reason, isBootstrap),
     });

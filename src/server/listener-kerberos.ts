@@ -1,0 +1,38 @@
+/** Kerberos on a listener: the check of its keytab at startup, and the server's side of an authentication. */
+import type { Net, Ports } from "../../base/ports.ts";
+import { ConfigError } from "../config/error.ts";
+import { describeIdentity } from "../config/kerberos.ts";
+import { listenerConfig } from "../config/listener-config.ts";
+import { acceptorIdentity, asksForLogin, enabledMechanisms } from "../config/sasl.ts";
+import type { StaticConfig } from "../config/static-config.ts";
+import { gssapiOf, gssapiServer } from "../security/gssapi.ts";
+import { type ShortNamer, shortNamer } from "../security/kerberos-principal.ts";
+import type { ServerExchange } from "../security/sasl.ts";
+
+/** Does not contact the KDC, so a node starts during its outage. @throws ConfigError */
+export async function checkKerberos(
+  given: StaticConfig,
+  { net, logger }: Pick<Ports, "logger" | "net">,
+): Promise<void> {
+  for (const { name } of given.listeners) {
+    if (!asksForLogin(given, name) || !enabledMechanisms(given, name).includes("GSSAPI")) continue;
+    namerOf(given, name);
+    const identity = acceptorIdentity(given, name);
+    const subject = `Kerberos as ${describeIdentity(identity)}`;
+    const { defaultRealm } = await gssapiOf(net)({ type: "check", identity }).catch(({ message }: Error) => {
+      throw new ConfigError(`Listener ${name} cannot accept ${subject}: ${message}.`);
+    });
+    logger.info(`Listener ${name} accepts ${subject}; default realm: ${defaultRealm || "none"}`);
+  }
+}
+
+export function kerberosExchanges(given: StaticConfig, listener: string, net: Net): () => ServerExchange {
+  const identity = acceptorIdentity(given, listener);
+  const namer = namerOf(given, listener);
+  return () => gssapiServer(gssapiOf(net), identity, namer);
+}
+
+function namerOf({ originals }: StaticConfig, listener: string): ShortNamer {
+  const get = listenerConfig(originals, listener);
+  return shortNamer(get("sasl.kerberos.principal.to.local.rules"));
+}
