@@ -15,6 +15,8 @@ const snappy = (): typeof import("snappy") => require("snappy");
 const hasZstd = (): boolean => "zstdCompressSync" in zlib();
 const fzstd = (): typeof import("fzstd") => require("fzstd");
 
+const { Bun: bun } = globalThis as { Bun?: { hash: { xxHash32: typeof portableXxHash32 } } };
+
 /** By their ids in a batch's attributes. */
 export const codecs = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type Codec = (typeof codecs)[number];
@@ -63,9 +65,11 @@ export function inflate(codec: Codec, bytes: Uint8Array, maxBytes: number = INFL
       case "lz4":
         return inflateLz4(bytes, maxBytes, magic);
       case "zstd": {
-        const expectedBytes = zstdBytesMax(bytes);
-        if (expectedBytes === null) throw unreadable("the zstd stream does not end at a frame boundary");
+        const bytesMax = zstdBytesMax(bytes);
+        if (bytesMax === null) throw unreadable("the zstd stream does not end at a frame boundary");
         if (!hasZstd()) return inflateZstdInJavaScript(bytes, maxBytes);
+        const expectedBytes =
+          bytesMax < WHOLE_BYTES_MIN ? Math.min(bytesMax, ZSTD_RATIO_USUAL * bytes.length) : bytesMax;
         return zlib().zstdDecompressSync(bytes, outputOf(expectedBytes, maxBytes));
       }
     }
@@ -77,25 +81,29 @@ export function inflate(codec: Codec, bytes: Uint8Array, maxBytes: number = INFL
 }
 
 /**
- * Frees what `inflate` has made of a large batch, of which no view may be used any more. Left to the collector, a
- * gigabyte of such buffers comes together. Those of the other codecs may be the input's own.
+ * Frees a buffer that was decompressed from `input`; no view of it may be used afterwards. Freed at once, its memory is
+ * still in the processor's cache for the next batch. Left to the collector, a gigabyte of such buffers accumulates.
  */
-export function release(codec: Codec, inflated: Uint8Array): void {
-  const buffer: ArrayBufferLike & { transfer?(length: number): void } = inflated.buffer; // Node 20 has no transfer
-  const isOwn = codec === "gzip" || codec === "zstd";
-  if (isOwn && buffer.byteLength >= WHOLE_BYTES_MIN) buffer.transfer?.(0);
+export function release(inflated: Uint8Array, input: Uint8Array): void {
+  const { buffer } = inflated;
+  // On Node, the buffer may be a pool that others share.
+  if (bun === undefined || buffer === input.buffer || buffer.byteLength < ZLIB_CHUNK_BYTES) return;
+  (buffer as { transfer?(length: number): void }).transfer?.(0);
 }
 
-/** Less comes in pieces of the platform's choice, which are joined. */
-const WHOLE_BYTES_MIN = 1 << 20;
+/** The size of node:zlib's output buffers by default. */
+const ZLIB_CHUNK_BYTES = 16 << 10;
 /** Gzip cannot do better. */
 const GZIP_RATIO_MAX = 1032;
+/** Few batches compress better. Those that do are decompressed in several pieces. */
+const ZSTD_RATIO_USUAL = 16;
+/** From this size on, the pieces and their joined copy together would take too much memory. */
+const WHOLE_BYTES_MIN = 1 << 20;
 
-/** A large output gets its buffer at once: pieces of it and all of them joined would be there together. */
-function outputOf(expectedBytes: number, maxBytes: number): { maxOutputLength: number; chunkSize?: number } {
-  const bytes = Math.min(expectedBytes, maxBytes);
-  if (bytes < WHOLE_BYTES_MIN) return { maxOutputLength: maxBytes };
-  return { maxOutputLength: maxBytes, chunkSize: bytes + 1 }; // where one is full, another is made
+/** Asks for one output buffer, so that no pieces have to be joined. */
+function outputOf(expectedBytes: number, maxBytes: number): { maxOutputLength: number; chunkSize: number } {
+  const bytes = Math.min(expectedBytes, maxBytes) + 1; // when a buffer is full, another is allocated
+  return { maxOutputLength: maxBytes, chunkSize: Math.max(bytes, ZLIB_CHUNK_BYTES) };
 }
 
 /** Its last four bytes say what the last member inflates to: a hint, which may be a lie. */
@@ -126,13 +134,15 @@ class Pieces {
     this.pieces.push(piece);
     this.size += piece.length;
   }
-  joined(): Uint8Array {
+  /** With `input`, the pieces were decompressed from it, and are freed. */
+  joined(input?: Uint8Array): Uint8Array {
     if (this.pieces.length === 1) return this.pieces[0] as Uint8Array;
     const all = new Uint8Array(this.size);
     let at = 0;
     for (const piece of this.pieces) {
       all.set(piece, at);
       at += piece.length;
+      if (input !== undefined) release(piece, input);
     }
     return all;
   }
@@ -196,7 +206,7 @@ function inflateSnappy(bytes: Uint8Array, maxBytes: number): Uint8Array {
     pieces.add(inflateRawSnappy(bytes.subarray(at, at + length), pieces.room));
     at += length;
   }
-  return pieces.joined();
+  return pieces.joined(bytes);
 }
 
 /** Raw snappy announces its size, which is checked before anything is allocated for it. */
@@ -226,8 +236,7 @@ const LZ4_FLAGS_INDEPENDENT = 0b0110_0000;
 const LZ4_DESCRIPTOR_64_KIB = 4 << 4;
 
 /** Bun's is about five times as fast on a block. */
-const xxHash32 =
-  (globalThis as { Bun?: { hash: { xxHash32: typeof portableXxHash32 } } }).Bun?.hash.xxHash32 ?? portableXxHash32;
+const xxHash32 = bun?.hash.xxHash32 ?? portableXxHash32;
 
 function lz4Frame(bytes: Uint8Array): Uint8Array {
   const header = Uint8Array.of(4, 0x22, 0x4d, 0x18, LZ4_FLAGS_INDEPENDENT, LZ4_DESCRIPTOR_64_KIB, 0);
@@ -273,7 +282,7 @@ function inflateLz4(bytes: Uint8Array, maxBytes: number, magic: number): Uint8Ar
   }
   const end = at + (contentChecksum ? 4 : 0);
   if (end > bytes.length) throw unreadable("the lz4 stream ends prematurely");
-  return pieces.joined();
+  return pieces.joined(bytes);
 }
 
 interface Lz4Header {
@@ -316,7 +325,9 @@ function inflateLz4Block(block: Uint8Array, maxBytes: number): Uint8Array {
   const sized = Buffer.allocUnsafe(block.length + 4);
   sized.writeUInt32LE(Math.min(maxBytes, LZ4_RATIO_MAX * block.length + LZ4_SPARE_BYTES), 0);
   sized.set(block, 4);
-  return lz4().uncompressSync(sized);
+  const plain = lz4().uncompressSync(sized);
+  release(sized, block);
+  return plain;
 }
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

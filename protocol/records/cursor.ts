@@ -2,9 +2,11 @@
  * Walks the records of one batch without an object per record: `next` moves the cursor, whose fields then describe the
  * record. One cursor serves any number of batches. What a record may look like is Apache's DefaultRecord.readFrom.
  */
+import type { RecordScan } from "../../base/batch-scanner.ts";
 import { KafkaError } from "../errors.ts";
 import * as batch from "./batch.ts";
 import { codecOf, INFLATED_BYTES_MAX, inflate } from "./codecs.ts";
+import { scanOrdinary } from "./ordinary.ts";
 
 const invalid = (message: string): KafkaError => new KafkaError("INVALID_RECORD", message);
 
@@ -68,6 +70,11 @@ export class RecordCursor {
   rewind(): void {
     this.at = this.firstAt;
     this.left = this.count;
+  }
+
+  /** Scans all records of the open batch on the fast path, without moving. Null unless all are ordinary. */
+  scanOrdinary(): RecordScan | null {
+    return scanOrdinary(this.bytes, this.firstAt, this.end, this.count, this.baseTimestamp);
   }
 
   /** Gives up the inflated bytes. */

@@ -4,7 +4,7 @@ import { Prng } from "../../base/prng.ts";
 import * as batch from "./batch.ts";
 import { buildBatch, type NewRecord } from "./builder.ts";
 import { RecordCursor } from "./cursor.ts";
-import { OrdinaryRecords } from "./ordinary.ts";
+import { scanOrdinary } from "./ordinary.ts";
 
 const NOW = 1_700_000_000_000;
 const LONGEST = 2 ** 13 - 1; // what a varint of two bytes holds
@@ -16,8 +16,8 @@ const record = (timestamp: number, keyBytes: number, valueBytes: number): NewRec
 });
 
 const look = (bytes: Uint8Array) => {
-  const ordinary = new OrdinaryRecords();
-  return ordinary.are(bytes) ? [ordinary.timestampDeltaMin, ordinary.timestampDeltaMax] : null;
+  const scan = scanOrdinary(bytes, batch.HEADER_SIZE, batch.sizeBytes(bytes, 0), batch.count(bytes, 0), 0);
+  return scan && [scan.timestampMin, scan.timestampMax];
 };
 
 test("records of one- and two-byte fields are ordinary", () => {
@@ -27,6 +27,14 @@ test("records of one- and two-byte fields are ordinary", () => {
   ]);
   const many = Array.from({ length: 300 }, (_, i) => record(NOW + i, 3, 50));
   expect(look(buildBatch(many))).toEqual([0, 299]);
+});
+
+test("offset deltas of three bytes are ordinary, and each of their bytes counts", () => {
+  const bytes = buildBatch(new Array(20_000).fill(record(NOW, -1, -1)));
+  expect(look(bytes)).toEqual([0, 0]);
+  for (const at of [-6, -5, -4]) {
+    for (const bit of [0x02, 0x80]) expect(look(bytes.with(at, (bytes.at(at) as number) ^ bit))).toBeNull();
+  }
 });
 
 test.each<[string, NewRecord[]]>([

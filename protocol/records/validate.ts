@@ -5,12 +5,12 @@
  * the topic has a compression of its own or an old client numbered compressed records wrongly. Produce v3+ carries
  * exactly one magic 2 batch, so no other magic gets here.
  */
+import type { RecordScan } from "../../base/batch-scanner.ts";
 import { KafkaError } from "../errors.ts";
 import * as batch from "./batch.ts";
 import { RecordBatchBuilder } from "./builder.ts";
 import { type Codec, codecOf, INFLATED_BYTES_MAX, release } from "./codecs.ts";
 import { RecordCursor } from "./cursor.ts";
-import { OrdinaryRecords } from "./ordinary.ts";
 
 /** The topic's settings that records must obey, read anew for each append. */
 export interface RecordRules {
@@ -110,11 +110,11 @@ const requestsOf = (version: number): string => `Produce requests with version $
 /** Checks one batch at the start of `bytes` and places it. One validator serves all partitions of a node. */
 export class RecordValidator {
   private readonly cursor = new RecordCursor();
-  private readonly ordinary = new OrdinaryRecords();
   /** Inflated or written anew since the start: what takes its time, however small the batches were. */
   reworkedBytes = 0;
 
-  validate(bytes: Uint8Array, rules: RecordRules, place: Placement): ValidatedRecords {
+  /** `scan` is what a worker thread found in these bytes. */
+  validate(bytes: Uint8Array, rules: RecordRules, place: Placement, scan: RecordScan | null = null): ValidatedRecords {
     checkBatch(bytes, rules, place);
     const source = codecOf(batch.compressionId(bytes, 0));
     if (source === null) {
@@ -125,34 +125,19 @@ export class RecordValidator {
     if (source !== "none") checkDensity(bytes, place);
     // Control records keep whatever form their coordinator gave them.
     const target = rules.codec === null || batch.isControl(bytes, 0) ? source : rules.codec;
+    const scanned = source === target ? acceptedWalk(scan, bytes, rules, place) : null;
+    if (scanned !== null) return placed(bytes, rules, place, scanned.maxTimestamp);
     try {
-      const walk = (source === "none" ? this.look(bytes, rules, place) : null) ?? this.walk(bytes, rules, place);
+      this.open(bytes, rules);
+      const walk = acceptedWalk(this.cursor.scanOrdinary(), bytes, rules, place) ?? this.walk(bytes, rules, place);
       const inPlace = source === target && (source === "none" || walk.offsetsInSequence);
       return inPlace
         ? placed(bytes, rules, place, walk.maxTimestamp)
         : this.rebuilt(bytes, rules, place, target, walk.uncompressedBytes);
     } finally {
-      const inflated = this.cursor.bytes;
+      release(this.cursor.bytes, bytes);
       this.cursor.close();
-      if (inflated !== bytes) release(source, inflated);
     }
-  }
-
-  /** What the walk would say of uncompressed records, where nothing about any of them is special; else null. */
-  private look(bytes: Uint8Array, rules: RecordRules, { nowMs }: Placement): Walk | null {
-    const { ordinary } = this;
-    if (rules.compacted || batch.isLogAppendTime(bytes, 0) || !ordinary.are(bytes)) return null;
-    const base = batch.baseTimestamp(bytes, 0);
-    const newest = base + ordinary.timestampDeltaMax;
-    const isInRange =
-      base + ordinary.timestampDeltaMin >= nowMs - rules.timestampBeforeMaxMs &&
-      newest <= nowMs + rules.timestampAfterMaxMs;
-    if (rules.timestampType === "CreateTime" && !isInRange) return null;
-    return {
-      maxTimestamp: Math.max(batch.NO_TIMESTAMP, newest),
-      offsetsInSequence: true,
-      uncompressedBytes: batch.sizeBytes(bytes, 0),
-    };
   }
 
   private open(bytes: Uint8Array, rules: RecordRules): void {
@@ -175,7 +160,6 @@ export class RecordValidator {
     let maxTimestamp = batch.NO_TIMESTAMP;
     let offsetsInSequence = true;
     let uncompressedBytes = batch.HEADER_SIZE;
-    this.open(bytes, rules);
     for (let index = 0; cursor.next(); index++) {
       const { timestamp } = cursor;
       if (timestamp > maxTimestamp) maxTimestamp = timestamp;
@@ -221,8 +205,7 @@ export class RecordValidator {
       uncompressedBytes + 16, // timestamps relative to the first record may need a little more
     );
     const { cursor } = this;
-    if (codecOf(batch.compressionId(bytes, 0)) === "none") cursor.open(bytes, 0);
-    else cursor.rewind(); // the walk has inflated it
+    cursor.rewind();
     this.reworkedBytes += uncompressedBytes;
     for (let index = 0; cursor.next(); index++) {
       builder.appendContent(index, cursor.timestamp, cursor.bytes, cursor.contentAt, cursor.endAt);
@@ -242,6 +225,20 @@ interface Walk {
   readonly maxTimestamp: number;
   readonly offsetsInSequence: boolean;
   readonly uncompressedBytes: number;
+}
+
+/** The result of the full validation, if the scan shows that it would reject no record; otherwise null. */
+function acceptedWalk(scan: RecordScan | null, bytes: Uint8Array, rules: RecordRules, place: Placement): Walk | null {
+  if (scan === null || batch.isLogAppendTime(bytes, 0) || (scan.hasNullKey && rules.compacted)) return null;
+  const { timestampMin, timestampMax, recordsBytes } = scan;
+  const isInRange =
+    timestampMin >= place.nowMs - rules.timestampBeforeMaxMs && timestampMax <= place.nowMs + rules.timestampAfterMaxMs;
+  if (rules.timestampType === "CreateTime" && !isInRange) return null;
+  return {
+    maxTimestamp: Math.max(batch.NO_TIMESTAMP, timestampMax),
+    offsetsInSequence: true,
+    uncompressedBytes: batch.HEADER_SIZE + recordsBytes,
+  };
 }
 
 /** What a client is told of one by one: a few kilobytes can hold millions of records. */
