@@ -1,6 +1,7 @@
 /** Decides when a replica's log is fsynced, one fsync at a time, and counts the bytes that wait for it. */
 import { type Cancel, DiskError } from "../../base/ports.ts";
 import type { Log } from "../../storage/log/log.ts";
+import { FsyncLinger } from "./fsync-linger.ts";
 import type { ReplicaShared } from "./replica-shared.ts";
 
 /** Records that no request waits for are fsynced after this time, so that later consumers need not wait. */
@@ -18,6 +19,7 @@ export interface FsyncTarget {
 export class FsyncScheduler {
   private readonly target: FsyncTarget;
   private readonly shared: ReplicaShared;
+  private readonly linger = new FsyncLinger();
   private unsyncedBytes = 0;
   private running = false;
   private runAgain = false;
@@ -35,6 +37,7 @@ export class FsyncScheduler {
 
   appended(sizeBytes: number): void {
     this.unsyncedBytes += sizeBytes;
+    this.linger.appended();
     this.shared.pressure.appended(sizeBytes);
   }
 
@@ -42,13 +45,20 @@ export class FsyncScheduler {
     this.cancelTimer ??= this.shared.clock.after(IDLE_SYNC_DELAY_MS, () => this.start());
   }
 
-  /** Starts an fsync now, or right after the running one. */
+  /** Starts an fsync now, or after the running one; it may first wait briefly for more appends (fsync-linger.ts). */
   start(): void {
     this.clearTimer();
     if (this.running) {
       this.runAgain = true;
       return;
     }
+    const nowMs = this.shared.clock.ticksMs();
+    const waitMs = this.isOverLimit ? 0 : this.linger.waitMs(nowMs);
+    if (waitMs > 0) {
+      this.cancelTimer = this.shared.clock.after(waitMs, () => this.start());
+      return;
+    }
+    this.linger.fsyncStarted(nowMs);
     this.running = true;
     const bytes = this.unsyncedBytes;
     this.unsyncedBytes = 0;
@@ -75,6 +85,7 @@ export class FsyncScheduler {
   private finished(): void {
     this.running = false;
     if (this.stopped) return;
+    this.linger.fsyncEnded(this.shared.clock.ticksMs());
     this.target.synced();
     if (!this.runAgain) return;
     this.runAgain = false;

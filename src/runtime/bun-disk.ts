@@ -6,12 +6,11 @@ import * as fs from "node:fs";
 import { assert } from "../../base/assert.ts";
 import type { DirectoryEntry, Disk, FileId, FileView, OpenOptions, PathInfo } from "../../base/ports.ts";
 import { DiskError } from "../../base/ports.ts";
+import { Fsyncs } from "./fsyncs.ts";
 import { Limiter } from "./limiter.ts";
 import { MappedFiles } from "./mapped-files.ts";
 import type { SystemCalls } from "./system-calls.ts";
 
-/** More in parallel only queue in the device. */
-const SYNCS_MAX = 16;
 const LOADS_MAX = 4;
 const LOAD_CHUNK_BYTES = 1 << 20;
 /** The most buffers that one writev takes (IOV_MAX). */
@@ -45,7 +44,7 @@ interface OpenFile {
 
 export class BunDisk implements Disk {
   readonly #files = new Map<FileId, OpenFile>();
-  readonly #syncs = new Limiter(SYNCS_MAX);
+  readonly #fsyncs = new Fsyncs(() => this.#system?.parallelFsyncs?.() ?? null);
   readonly #loads = new Limiter(LOADS_MAX);
   readonly #system: SystemCalls | null;
   readonly #maps: MappedFiles | null;
@@ -136,7 +135,7 @@ export class BunDisk implements Disk {
       // After a failed sync the kernel may have dropped the pages and call them clean: a later success would be a lie.
       if (open.syncFailure !== null) throw open.syncFailure;
       try {
-        await this.#syncs.run(() => settle((done) => fs.fdatasync(file, done)));
+        await this.#fsyncs.run(file);
         if (this.#system?.flushDrive) await this.#system.flushDrive(file);
       } catch (cause) {
         open.syncFailure ??= diskError("fdatasync", open.path, cause);
@@ -237,7 +236,7 @@ export class BunDisk implements Disk {
   async syncDirectory(path: string): Promise<void> {
     const directory = attempt("open", path, () => fs.openSync(path, fs.constants.O_RDONLY));
     try {
-      await this.#syncs.run(() => settle((done) => fs.fsync(directory, done)));
+      await this.#fsyncs.pool.run(() => settle((done) => fs.fsync(directory, done)));
       if (this.#system?.flushDrive) await this.#system.flushDrive(directory);
     } catch (cause) {
       throw diskError("fsync", path, cause);

@@ -1,9 +1,10 @@
 /**
  * The system calls that neither Bun nor node:fs offers: mmap, munmap, mincore, lockf, posix_fadvise and macOS's
- * F_FULLFSYNC. Bun marks `bun:ffi` as experimental, so nothing else uses it, and every caller works without it.
+ * F_FULLFSYNC. Bun marks `bun:ffi` as experimental, so every caller works without it.
  */
 import { dlopen, type Pointer, read, toArrayBuffer } from "bun:ffi";
 import { DriveCache } from "./drive-cache.ts";
+import { openKernelFsyncs } from "./kernel-fsyncs.ts";
 import { errnoFunction, errnoName, systemError } from "./libc.ts";
 import type { SystemCalls } from "./system-calls.ts";
 
@@ -31,7 +32,7 @@ export function loadSystemCalls(): SystemCalls | null {
   for (const library of libraries) {
     try {
       const calls = wrap(dlopen(library, signatures).symbols, loadErrno(library), loadForget(library));
-      if (process.platform !== "darwin") return calls;
+      if (process.platform !== "darwin") return { ...calls, parallelFsyncs: () => openKernelFsyncs(library) };
       const cache = new DriveCache(library, F_FULLFSYNC);
       return { ...calls, flushDrive: (fd) => cache.flush(fd) };
     } catch {

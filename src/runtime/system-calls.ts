@@ -18,4 +18,11 @@ export interface SystemCalls {
   forget(fd: number): void;
   /** Flushes the drive's write cache after an fsync of the file. Present only where fsync does not do so (macOS). */
   readonly flushDrive?: (fd: number) => Promise<void>;
+  /** Sets up fsyncs that need no thread; null where the system cannot. */
+  readonly parallelFsyncs?: () => ParallelFsyncs | null;
+}
+
+export interface ParallelFsyncs {
+  /** Starts an fdatasync and calls `done` in a later turn. False: it was not started, and needs another way. */
+  start(fd: number, done: (failure: Error | null) => void): boolean;
 }
