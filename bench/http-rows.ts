@@ -1,10 +1,9 @@
 /** Producing over HTTP beside kafkajs over the wire, on one node and with the same records. */
-import { startOdradek } from "../compat-tests/lib/brokers.ts";
+import { type Broker, startOdradek } from "../compat-tests/lib/brokers.ts";
 import { reservePort } from "../compat-tests/lib/ports.ts";
-import { bundle } from "../tools/bundle.ts";
 import { createTopic, deleteTopic } from "./admin.ts";
 import { atLeast, type OwnRow } from "./row.ts";
-import { generate } from "./subject.ts";
+import { bundledProgram, generate } from "./subject.ts";
 
 export interface BatchesJob {
   readonly bootstrap: string;
@@ -17,6 +16,19 @@ export interface BatchesJob {
 /** In this order, so that a drift of the machine's speed cancels out. */
 const phases = ["kafkajs", "http", "http", "kafkajs"] as const;
 const PHASE_SECONDS = 3;
+
+/** Replaces the row's node with one that has an HTTP listener. */
+export async function replaceWithGateway(
+  given: Broker,
+  keep: (started: Broker) => void,
+): Promise<{ bootstrap: string; origin: string }> {
+  await given.dispose();
+  const address = `localhost:${await reservePort()}`;
+  const settings = { "odradek.flush.before.ack": "false", "odradek.http.listener": address };
+  const broker = await startOdradek({ program: bundledProgram(), settings });
+  keep(broker);
+  return { bootstrap: broker.bootstrap, origin: `http://${address}` };
+}
 
 export const httpRows: readonly OwnRow[] = [
   {
@@ -31,17 +43,12 @@ export const httpRows: readonly OwnRow[] = [
     ],
     measureOwn: async (given, keep) => {
       if (given.kind === "apache") return {};
-      await given.dispose(); // it has no HTTP listener
-      const address = `localhost:${await reservePort()}`;
-      const settings = { "odradek.flush.before.ack": "false", "odradek.http.listener": address };
-      const broker = await startOdradek({ program: bundle(), settings });
-      keep(broker);
-      const { bootstrap } = broker;
+      const { bootstrap, origin } = await replaceWithGateway(given, keep);
       const rates = { http: 0, kafkajs: 0 };
       for (const [index, client] of phases.entries()) {
         const topic = `phase-${index}`;
         await createTopic(bootstrap, topic, 6);
-        const httpUrl = client === "http" ? `http://${address}` : null;
+        const httpUrl = client === "http" ? origin : null;
         const job: BatchesJob = { bootstrap, httpUrl, topic, seconds: PHASE_SECONDS };
         rates[client] += (await generate<number>("../compat-tests/kafkajs/batches.ts", job)) / (phases.length / 2);
         await deleteTopic(bootstrap, topic);
