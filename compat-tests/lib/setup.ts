@@ -3,7 +3,7 @@
  * into an environment of their own, kcat, Chromium and MIT Kerberos from the system's packages. A step that was
  * done before is skipped. The package managers run at the same time.
  */
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClassArchive } from "./class-archive.ts";
 import { RELEASE } from "./java.ts";
@@ -39,12 +39,22 @@ const sets: Readonly<Record<string, readonly string[]>> = {
   "3.9.1": ["org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-simple:1.7.36"],
   "2.6.0": ["org.apache.kafka:kafka_2.13:2.6.0"],
   "1.0.0": ["org.apache.kafka:kafka_2.11:1.0.0"],
+  // The server, zkCli and Curator.
+  "zookeeper-3.9.6": [
+    "org.apache.zookeeper:zookeeper:3.9.6",
+    "commons-cli:commons-cli:1.5.0",
+    "io.dropwizard.metrics:metrics-core:4.1.12.1",
+    "org.xerial.snappy:snappy-java:1.1.10.5",
+    "org.apache.curator:curator-recipes:5.9.0",
+  ],
+  "zookeeper-3.4.10": ["org.apache.zookeeper:zookeeper:3.4.10"],
 };
 
 const python = [
   "confluent-kafka==2.11.0",
   "aiokafka==0.12.0",
   "kafka-python==2.2.15",
+  "kazoo==2.10.0",
   "lz4",
   "python-snappy",
   "zstandard",
@@ -102,13 +112,16 @@ async function fetchJarsAndArchive(): Promise<boolean> {
 
 async function fetchPython(): Promise<boolean> {
   const target = join(cache, "python");
-  if (existsSync(join(target, ".complete"))) return true;
+  // It lists the installed packages, so that an existing environment follows a change of the list.
+  const marker = join(target, ".complete");
+  const exists = existsSync(marker);
+  if (exists && readFileSync(marker, "utf8") === python.join("\n")) return true;
   if (!has("python3")) return false;
-  rmSync(target, { recursive: true, force: true });
+  if (!exists) rmSync(target, { recursive: true, force: true });
   const done =
-    (await run(["python3", "-m", "venv", target])) &&
+    (exists || (await run(["python3", "-m", "venv", target]))) &&
     (await run([join(target, "bin/pip"), "install", "--quiet", "--no-compile", ...python]));
-  if (done) writeFileSync(join(target, ".complete"), "");
+  if (done) writeFileSync(marker, python.join("\n"));
   return done;
 }
 
