@@ -28,6 +28,9 @@ export interface Member extends Address {
   readonly id: number;
 }
 
+/** Raft knows a member by a name: its own line may have an address, such as 0.0.0.0, that no other can use. */
+export const raftAddressOf = ({ id, port }: Member): Address => ({ host: `server.${id}`, port });
+
 interface Handler {
   readonly message: Message<unknown, unknown>;
   respond(request: unknown): unknown;
@@ -79,8 +82,8 @@ export class Peers implements RaftNetwork {
     message: Message<Request, Response>,
     request: RequestOf<Request>,
   ): Promise<Response> {
-    const member = this.others.find(({ host, port }) => host === to.host && port === to.port);
-    if (member === undefined) throw new Error(`${to.host}:${to.port} is not in the server list`);
+    const member = this.others.find((other) => raftAddressOf(other).host === to.host);
+    if (member === undefined) throw new Error(`${to.host} is not in the server list`);
     if (this.isClosed || !this.handlers.has(message.key)) throw new Error(`${message.name} is not sent`);
     const subject = `No connection to ZooKeeper server ${member.id} at ${member.host}:${member.port}`;
     try {

@@ -13,7 +13,7 @@ import { defaultRaftSettings, RaftDriver, type RaftSettings } from "../../raft/d
 import type { Voter } from "../../raft/state.ts";
 import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { Forward, type ForwardRequest } from "./peer-protocol.ts";
-import { type Member, Peers } from "./peers.ts";
+import { type Member, Peers, raftAddressOf } from "./peers.ts";
 import { Proposals } from "./proposals.ts";
 
 /** A snapshot is also due after so many bytes of log, or the size of the last snapshot if that is more. */
@@ -32,7 +32,7 @@ export interface StateMachine<Result> {
 }
 
 export interface LogOptions {
-  readonly ports: Pick<Ports, "clock" | "random" | "net" | "disk" | "logger">;
+  readonly ports: Pick<Ports, "clock" | "random" | "net" | "disk" | "logger"> & Partial<Pick<Ports, "descriptorsMax">>;
   /** An absolute path for the znode log alone. It is created if it is missing. */
   readonly directory: string;
   /** `myid` */
@@ -166,7 +166,7 @@ export class ReplicatedLog<Result> implements RaftListener {
     const request = { epoch, records, activeSessions };
     if (this.isLeader) return this.accept(request);
     const leader = this.options.members.find(({ id }) => id === leaderId);
-    return leader === undefined ? null : this.peers.ask(leader, Forward, request).catch(() => false);
+    return leader === undefined ? null : this.peers.ask(raftAddressOf(leader), Forward, request).catch(() => false);
   }
 
   private accept({ epoch, records, activeSessions }: ForwardRequest): boolean {
@@ -208,8 +208,9 @@ export class ReplicatedLog<Result> implements RaftListener {
 
 const idsOf = (members: readonly Member[]): number[] => members.map(({ id }) => id);
 
-function voterOf({ id, host, port }: Member): Voter {
-  return { id, directoryId: ZERO_UUID, endpoints: [{ name: "QUORUM", host, port }], kraftVersions: [0, 0] };
+function voterOf(member: Member): Voter {
+  const endpoints = [{ name: "QUORUM", ...raftAddressOf(member) }];
+  return { id: member.id, directoryId: ZERO_UUID, endpoints, kraftVersions: [0, 0] };
 }
 
 /** The driver's lines speak of the metadata log, which the same process also has. */

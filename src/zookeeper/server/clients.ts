@@ -30,6 +30,8 @@ export class Clients implements SessionEvents {
   pendingHandshakes = 0;
   private readonly bySession = new Map<number, Connection>();
   private readonly countByHost = new Map<string, number>();
+  /** Sessions whose last requests the leader has not been told of yet. */
+  private readonly activeAndClosed: number[] = [];
   private readonly heartbeatMs: number;
   /** When the last heartbeat that the leader accepted was sent; null without a quorum. */
   private leaderSeenMs: number | null = null;
@@ -74,12 +76,17 @@ export class Clients implements SessionEvents {
 
   accept(link: Link): LinkEvents {
     const { host } = link.remote;
-    const { maxClientConnections, maxConnections } = this.settings;
+    const { maxClientConnections } = this.settings;
+    // The logs must always be able to open a file.
+    const maxConnections = Math.min(
+      this.settings.maxConnections || Infinity,
+      (this.ports.descriptorsMax ?? Infinity) / 2,
+    );
     const fromHost = this.countByHost.get(host) ?? 0;
     let refusal: string | null = null;
     if (maxClientConnections > 0 && fromHost >= maxClientConnections) {
       refusal = `too many connections from this address (maxClientCnxns is ${maxClientConnections})`;
-    } else if (maxConnections > 0 && this.connections.size >= maxConnections) {
+    } else if (this.connections.size >= maxConnections) {
       refusal = `too many connections (maxCnxns is ${maxConnections})`;
     }
     if (refusal !== null) {
@@ -102,13 +109,14 @@ export class Clients implements SessionEvents {
   }
 
   closed(connection: Connection): void {
+    this.replica.watches.removeAll(connection);
     if (!this.connections.delete(connection)) return;
     const { remote, session } = connection;
     const left = (this.countByHost.get(remote.host) as number) - 1;
     if (left === 0) this.countByHost.delete(remote.host);
     else this.countByHost.set(remote.host, left);
+    if (session !== null && connection.isActive) this.activeAndClosed.push(session.id);
     if (session !== null && this.bySession.get(session.id) === connection) this.bySession.delete(session.id);
-    this.replica.watches.removeAll(connection);
   }
 
   detached(sessionId: number, isEnded: boolean): void {
@@ -141,7 +149,8 @@ export class Clients implements SessionEvents {
       else if (connection.isActive && session !== null) active.push([connection, session]);
       connection.isActive = false;
     }
-    void this.replica.log.heartbeat(active.map(([, { id }]) => id)).then((isAccepted) => {
+    const ids = [...active.map(([, { id }]) => id), ...this.activeAndClosed.splice(0)];
+    void this.replica.log.heartbeat(ids).then((isAccepted) => {
       if (isAccepted) this.leaderSeenMs = nowMs;
       for (const [connection, { timeoutMs }] of active) {
         if (isAccepted) connection.leaseMs = nowMs + timeoutMs;

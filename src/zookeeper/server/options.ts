@@ -13,7 +13,7 @@ export interface ZooKeeperSettings {
   readonly maxSessionTimeoutMs: number;
   /** `maxClientCnxns`: connections from one address; 0 for no limit. */
   readonly maxClientConnections: number;
-  /** `maxCnxns`: connections to this server; 0 for no limit. */
+  /** `maxCnxns`: connections to this server. At most, and with 0, half of the process's file descriptors. */
   readonly maxConnections: number;
   /** `jute.maxbuffer`: the size of a request. At most 4 MiB. */
   readonly maxFrameBytes: number;

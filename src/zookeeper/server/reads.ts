@@ -78,8 +78,8 @@ export class Reads {
     }
     for (const path of request.child) {
       const node = view.node(path);
-      const isComputed = view.isComputed(path) || (node !== undefined && view.computedChildren(path).length > 0);
-      restore("child", path, isComputed || (node?.pzxid ?? 0) > request.relativeZxid, eventTypes.NodeChildrenChanged);
+      const isChanged = node === undefined || node.pzxid > request.relativeZxid || view.hasComputedListing(path);
+      restore("child", path, isChanged, eventTypes.NodeChildrenChanged);
     }
   }
 }

@@ -1,6 +1,6 @@
 /** The znodes as clients see them: the stored tree, and over it the computed znodes of the mount. */
 import { distinct } from "../../../base/name-map.ts";
-import { isValidPath } from "../protocol/paths.ts";
+import { childOf, isValidPath } from "../protocol/paths.ts";
 import type { State } from "../tree/state.ts";
 import { EMPTY_ZNODE, type Znode } from "../tree/tree.ts";
 import type { Mount } from "./mount.ts";
@@ -15,6 +15,11 @@ export class View {
 
   isComputed(path: string): boolean {
     return this.mount !== null && isValidPath(path) && this.mount.owns(path);
+  }
+
+  /** Whether the mount can change the children of a path that exists. */
+  hasComputedListing(path: string): boolean {
+    return this.isComputed(path) || this.isComputed(childOf(path, "0")) || this.computedChildren(path).length > 0;
   }
 
   /** For a path that exists. */
