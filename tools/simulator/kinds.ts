@@ -1,7 +1,8 @@
-/** What can be simulated: a node, a cluster, a quorum. Code is loaded lazily, after a mutant is applied. */
+/** What can be simulated: a node, a cluster, a quorum, an ensemble. Code is loaded after a mutant is applied. */
 import { clusterMutants } from "../../src/sim/cluster/mutants.ts";
 import { type Mutant, mutants } from "../../src/sim/mutants.ts";
 import { raftMutants } from "../../src/sim/raft/mutants.ts";
+import { ensembleMutants } from "../../src/sim/zookeeper/mutants.ts";
 
 export interface RunResult {
   readonly seed: number;
@@ -55,6 +56,14 @@ export const raft: Kind = {
   mutants: raftMutants,
   run: async (options) => (await import("../../src/sim/raft/raft-simulation.ts")).runRaftSeed(options),
   faultsOf: async (seed) => [...(await import("../../src/sim/raft/plan.ts")).drawRaftPlan(seed).faults.keys()],
+};
+
+export const zookeeper: Kind = {
+  name: "zookeeper",
+  flags: ["--zookeeper"],
+  mutants: ensembleMutants,
+  run: async (options) => (await import("../../src/sim/zookeeper/simulation.ts")).runEnsembleSeed(options),
+  faultsOf: async (seed) => [...(await import("../../src/sim/zookeeper/plan.ts")).drawEnsemblePlan(seed).faults.keys()],
 };
 
 /** What a promise that nobody watches rejects with fails the seed, as it would end the process. */

@@ -1,13 +1,14 @@
 /** The command line of the simulator. */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { cluster, type Kind, node, raft } from "./kinds.ts";
+import { cluster, type Kind, node, raft, zookeeper } from "./kinds.ts";
 
 export const root = join(import.meta.dir, "../..");
 
-export const USAGE = `Usage: npm run sim -- [--cluster | --raft] [OPTIONS]
+export const USAGE = `Usage: npm run sim -- [--cluster | --raft | --zookeeper] [OPTIONS]
 
-Simulates one node (default), a cluster (--cluster) or a Raft quorum (--raft) under faults.
+Simulates one node (default), a cluster (--cluster), a Raft quorum (--raft) or a ZooKeeper ensemble (--zookeeper)
+under faults.
 
   --seeds N [--from 1] [--jobs 1]   run N consecutive seeds, split over the given number of processes
   --seed S[,T...] [--trace]         replay these seeds; --trace prints every event
@@ -42,7 +43,7 @@ export function parseOptions(args: string[]): Options {
   const values = valuesOf(args);
   const { trace, mutants, mutant = null, write, help } = values;
   return {
-    kind: values.cluster ? cluster : values.raft ? raft : node,
+    kind: values.cluster ? cluster : values.raft ? raft : values.zookeeper ? zookeeper : node,
     single: list(values.seed).map((seed) => whole("seed", seed, 0)),
     from: whole("from", values.from ?? "1", 0),
     seeds: values.seeds === undefined ? null : whole("seeds", values.seeds, 1),
@@ -58,7 +59,7 @@ function valuesOf(args: string[]) {
   const flag = { type: "boolean", default: false } as const;
   const text = { type: "string" } as const;
   const options = {
-    ...{ cluster: flag, raft: flag, trace: flag, mutants: flag, write: flag, help: flag },
+    ...{ cluster: flag, raft: flag, zookeeper: flag, trace: flag, mutants: flag, write: flag, help: flag },
     ...{ seed: text, seeds: text, from: text, jobs: text, job: text, with: text, without: text, mutant: text },
   };
   try {
