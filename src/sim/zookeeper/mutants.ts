@@ -59,6 +59,7 @@ export const ensembleMutants: readonly Mutant[] = [
     file: "src/zookeeper/quorum/proposals.ts",
     find: "if (this.open.size > this.unsent.length) this.failAll();",
     replace: "",
+    needs: ["isolate"],
   },
   {
     name: "a read does not wait for the writes before it",

@@ -82,8 +82,9 @@ class Ensemble {
     world.run(world.nowMs + plan.faultsMs);
     world.note("the faults end");
     faults.heal();
-    const { writes } = model.counts;
-    this.await("clients write again", () => model.counts.writes > writes + 10);
+    const served = (): number => model.counts.writes + model.counts.reads;
+    const before = served();
+    this.await("clients are served again", () => served() > before + 30);
     for (const client of clients) client.isStopped = true;
     this.await("the clients leave", () => running === 0);
     this.synchronize();

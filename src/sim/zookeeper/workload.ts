@@ -59,6 +59,8 @@ class Session {
   private readonly dice: Dice;
   private readonly record: SessionRecord;
   private readonly path: string;
+  /** It sends nothing through the log, so only its lease tells it of an isolated server. */
+  private readonly isReader: boolean;
   private hasEphemeral = false;
   private hasAppended = false;
   private writes = 0;
@@ -71,6 +73,7 @@ class Session {
     this.world = world;
     this.model = model;
     this.dice = dice;
+    this.isReader = dice.chance(0.25);
     const name = `s${model.counts.sessions++}`;
     this.record = { name, startedMs: world.nowMs, isGivenUp: false, isClosing: false, endedMs: Infinity, follows: [] };
     this.path = `${SESSIONS}/${name}`;
@@ -106,7 +109,9 @@ class Session {
       });
       return;
     }
-    const steps = [this.append, this.append, this.writeOwn, this.readOwn, this.writeShared, this.readShared];
+    const steps = this.isReader
+      ? [this.readOwn]
+      : [this.append, this.append, this.writeOwn, this.readOwn, this.writeShared, this.readShared];
     for (let left = this.dice.between(1, 5); left > 0; left--) this.dice.pick(steps).call(this, client);
   }
 
