@@ -106,7 +106,7 @@ test.each([
   ["topics --create --topic --if-not-exists", "--topic needs a value"],
   ["topics --alter --topic orders --config retention.ms=1", "--add-config retention.ms=1"],
   ["topics --lst", "Did you mean --list?"],
-  ["topics --list --zookeeper localhost:2181", "use --bootstrap-server"],
+  ["get-offsets --zookeeper localhost:2181", "use --bootstrap-server"],
   ["topics --list stray", "Unexpected argument 'stray'"],
   ["topics --list --topic", "argument missing"],
   ["topics --delete --topic a --topic b", "more than once"],

@@ -13,12 +13,14 @@ import {
   type OptionValues,
   ToolError,
   tool,
+  zooKeeperOption,
 } from "./frame/tool.ts";
 
 const short = { conflicts: ["entity-type", "entity-name", "entity-default"] } as const;
 
 const specs = {
   ...connectionOptions,
+  ...zooKeeperOption,
   ...controllerOption,
   describe: { help: "Show the dynamic configs of entities." },
   alter: { onlyWith: ["add-config", "add-config-file", "delete-config"], help: "Change the configs of an entity." },

@@ -3,11 +3,12 @@ import { Consumer } from "../../client/consumer/consumer.ts";
 import { warnings } from "./console-io/common.ts";
 import { consumerProperties, loadFormatter, printOptions, printRecords } from "./console-io/print-records.ts";
 import { subscriptionOf } from "./console-io/subscription.ts";
-import { connectionOptions, ToolError, tool } from "./frame/tool.ts";
+import { connectionOptions, ToolError, tool, zooKeeperOption } from "./frame/tool.ts";
 
 export const command = tool({
   options: {
     ...connectionOptions,
+    ...zooKeeperOption,
     "command-config": { ...connectionOptions["command-config"], aliases: ["consumer.config"] },
     topic: { value: "topic", help: "The topic to consume." },
     include: { value: "regex", aliases: ["whitelist"], help: "Consume the topics whose whole names match." },
@@ -40,7 +41,8 @@ export const command = tool({
     const topics = subscriptionOf(options);
     const start = startOf(offset ?? (fromBeginning ? "earliest" : "latest"));
     const properties = consumerProperties(options, context);
-    if (!properties.has("group.id")) {
+    const hasGroup = properties.has("group.id");
+    if (!hasGroup) {
       properties.set("group.id", `console-consumer-${context.io.ports.random.below(100_000)}`);
       properties.getOrInsert("enable.auto.commit", "false");
     } else if (partition !== undefined) throw new ToolError("Give either a group or --partition, not both.");
@@ -57,6 +59,8 @@ export const command = tool({
     );
     const consumer = new Consumer(client, { warn: warnings(context) });
     if (topic !== undefined && partition !== undefined) consumer.assign({ topic, partition }, start);
+    // The consumer that had --zookeeper needed no group coordinator, which may be on a broker that is down.
+    else if (options.zookeeper !== undefined && !hasGroup) consumer.assignAll(topics);
     else consumer.subscribe(topics);
     return printRecords(consumer, format, { ...options, skipsErrors: options["skip-message-on-error"] }, context);
   },

@@ -6,7 +6,15 @@ import { describeGroups } from "./consumer-groups/describe.ts";
 import { consumerGroupIds, printGroupList } from "./consumer-groups/list.ts";
 import { resetOffsets } from "./consumer-groups/reset.ts";
 import type { ToolContext } from "./frame/context.ts";
-import { connectionOptions, jsonOption, type OptionSpecs, type OptionValues, ToolError, tool } from "./frame/tool.ts";
+import {
+  connectionOptions,
+  jsonOption,
+  type OptionSpecs,
+  type OptionValues,
+  ToolError,
+  tool,
+  zooKeeperOption,
+} from "./frame/tool.ts";
 
 const resetModes = [
   "to-earliest",
@@ -24,6 +32,7 @@ const view = { conflicts: ["offsets", "members", "state"] } as const;
 
 const specs = {
   ...connectionOptions,
+  ...zooKeeperOption,
   list: { conflicts: ["group", "topic"], help: "List the consumer groups." },
   describe: { ...ofGroups, conflicts: ["topic"], help: "Show the offsets and lag of groups." },
   delete: { ...ofGroups, conflicts: ["topic"], help: "Delete empty groups with their offsets." },

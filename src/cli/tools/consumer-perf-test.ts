@@ -3,7 +3,7 @@ import type { Clock } from "../../../base/ports.ts";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { givenEntries, noteDeprecated, parseEntries, propertyOption, warnings } from "./console-io/common.ts";
 import { subscriptionOf } from "./console-io/subscription.ts";
-import { connectionOptions, ToolError, tool } from "./frame/tool.ts";
+import { connectionOptions, ToolError, tool, zooKeeperOption } from "./frame/tool.ts";
 import { dateFormatter, MIB, metricsTable } from "./perf/report.ts";
 
 const COLUMNS =
@@ -21,6 +21,7 @@ interface Progress {
 export const command = tool({
   options: {
     ...connectionOptions,
+    ...zooKeeperOption,
     "command-config": { ...connectionOptions["command-config"], aliases: ["consumer.config"] },
     "command-property": propertyOption("consumer", []),
     topic: { value: "topic", help: "The topic to consume." },

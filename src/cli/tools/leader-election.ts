@@ -9,7 +9,7 @@ import { exceptionText, inPartitionOrder } from "./common/java.ts";
 import { readJsonList } from "./common/json-file.ts";
 import { duplicatesOf } from "./common/text.ts";
 import type { ToolContext } from "./frame/context.ts";
-import { CommandFailed, connectionOptions, tool } from "./frame/tool.ts";
+import { CommandFailed, connectionOptions, tool, zooKeeperOption } from "./frame/tool.ts";
 
 interface Election extends TopicPartition {
   readonly failure: KafkaError | null;
@@ -21,6 +21,7 @@ const electionTypes = ["preferred", "unclean"] as const;
 export const command = tool({
   options: {
     ...connectionOptions,
+    ...zooKeeperOption,
     "command-config": { ...connectionOptions["command-config"], aliases: ["admin.config"] },
     "election-type": {
       value: "type",

@@ -11,6 +11,7 @@ import {
   type OptionSpecs,
   type OptionValues,
   tool,
+  zooKeeperOption,
 } from "./frame/tool.ts";
 import { cancel, execute, StoppedReassignment } from "./reassign-partitions/execute.ts";
 import { generate } from "./reassign-partitions/generate.ts";
@@ -23,6 +24,7 @@ const forGenerate = { onlyWith: ["generate"] } as const;
 
 const specs = {
   ...connectionOptionsWithoutAlias,
+  ...zooKeeperOption,
   "bootstrap-controller": { ...controllerOption["bootstrap-controller"], onlyWith: ["list", "cancel"] },
   generate: { needs: ["topics-to-move-json-file", "broker-list"], help: "Propose a plan." },
   execute: { ...withPlan, help: "Start the moves of a plan." },

@@ -56,6 +56,16 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     load: () => import("./consumer-perf-test.ts"),
   },
   "dump-log": { summary: "Print log segments, indexes and snapshots.", load: () => import("./dump-log.ts") },
+  "zk-cli": {
+    summary: "Read and write znodes, as zkCli.sh.",
+    script: "zkCli",
+    load: async () => ({ command: (await import("./zk-cli/command.ts")).zkCli }),
+  },
+  "zookeeper-shell": {
+    summary: "The same, with the server as the first argument.",
+    script: "zookeeper-shell",
+    load: async () => ({ command: (await import("./zk-cli/command.ts")).zooKeeperShell }),
+  },
   doctor: { summary: "Find out why a client cannot use a cluster.", own: true, load: () => import("./doctor.ts") },
   "install-scripts": {
     summary: "Put the kafka-NAME scripts on the PATH.",

@@ -1,6 +1,7 @@
 /** kafka-topics: creates, lists, describes, grows and deletes topics. */
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { alterConfigs } from "../../client/admin/configs.ts";
 import {
   createPartitions,
   createTopic,
@@ -20,12 +21,14 @@ import {
   type OptionValues,
   ToolError,
   tool,
+  zooKeeperOption,
 } from "./frame/tool.ts";
 
 const partitionFilter = { onlyWith: ["describe"], conflicts: ["topics-with-overrides"] } as const;
 
 const specs = {
   ...connectionOptions,
+  ...zooKeeperOption,
   list: { help: "List the topics." },
   describe: { help: "Show the partitions and configs of the topics." },
   create: { help: "Create a topic.", needs: ["topic"] },
@@ -40,9 +43,13 @@ const specs = {
     value: "name=value",
     repeatable: true,
     onlyWith: ["create", "alter"],
-    help: "A config of the new topic; --alter rejects it.",
+    help: "A config of the new topic; --alter takes it only with --zookeeper.",
   },
-  "delete-config": { value: "name", repeatable: true, help: "Has no effect, as in Kafka 4; use the configs command." },
+  "delete-config": {
+    value: "name",
+    repeatable: true,
+    help: "Has no effect without --zookeeper; use the configs command.",
+  },
   "if-exists": { onlyWith: ["alter", "delete", "describe"], help: "Succeed if the topic does not exist." },
   "if-not-exists": { onlyWith: ["create"], help: "Succeed if the topic already exists." },
   "exclude-internal": { onlyWith: ["list", "describe"], help: "Leave out internal topics." },
@@ -72,11 +79,33 @@ export const command = tool({
     if (options.list) return options.json ? context.printJson(names) : context.print(names.join("\n"));
     if (options.describe) return (await import("./topics/describe.ts")).describe(client, names, options, context);
     if (topics.length === 0) return;
-    return options.delete ? deleteTopics(client, names) : grow(client, topics, options);
+    if (options.delete) await deleteTopics(client, names);
+    else if (options.partitions !== undefined) await grow(client, topics, options);
+    if (options.zookeeper !== undefined) await finishAsWithZooKeeper(client, names, options, context);
   },
 });
 
+/** With `--zookeeper`, `--alter` also changed configs, and each change was confirmed. */
+async function finishAsWithZooKeeper(
+  client: Client,
+  names: readonly string[],
+  options: TopicsOptions,
+  context: ToolContext,
+): Promise<void> {
+  const changes = [...options.config.map(parseConfig), ...options["delete-config"].map((key) => [key, null] as const)];
+  for (const name of names) {
+    if (options.delete) context.print(`Topic ${name} is marked for deletion.`);
+    else if (changes.length > 0) {
+      await alterConfigs(client, "topic", name, changes);
+      context.print(`Updated config for topic ${name}.`);
+    }
+    if (options.partitions !== undefined) context.print("Adding partitions succeeded!");
+  }
+}
+
 function checkUsage(options: TopicsOptions, context: ToolContext): void {
+  if (options.alter && options.zookeeper !== undefined && options.config.length + options["delete-config"].length > 0)
+    return;
   if (options.alter && options.config.length > 0) {
     const flags = `--alter --topic ${options.topic} --add-config ${options.config.join(",")}`;
     throw new ToolError(`--config cannot be used with --alter; run the configs command with ${flags}.`);

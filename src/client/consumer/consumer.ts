@@ -1,5 +1,5 @@
 /**
- * A consumer of one partition, or a member of a consumer group.
+ * A consumer of assigned partitions, or a member of a consumer group.
  *
  * Records count as processed when `poll` or `close` is called again. Only processed records are committed, and a
  * rebalance waits until the records of the last poll are processed: delivery is at least once.
@@ -19,6 +19,9 @@ import { Outages } from "./outages.ts";
 import { Poller } from "./poller.ts";
 import { CLOSE_TIMEOUT_MS, type FetchSettings, fetchSettings, type GroupSettings, groupSettings } from "./settings.ts";
 import { Subscription, type Topics } from "./subscription.ts";
+
+const MISSING_TOPIC_REFRESH_MS = 200;
+const PARTITIONS_REFRESH_MS = 5_000;
 
 export interface ConsumerEvents {
   /** A problem that the consumer keeps retrying. The same message may come many times. */
@@ -65,6 +68,27 @@ export class Consumer {
       this.#fetcher.add(partition, typeof from === "number" ? { offset: from, leaderEpoch: -1 } : from);
     };
     this.#poller.watch(start());
+  }
+
+  /** Reads every partition of the topics without a group, also those that appear later. */
+  assignAll(topics: Topics): void {
+    const subscription = new Subscription(this.#client, this.#metadata, topics, this.#events.warn);
+    const added = new Set<string>();
+    const follow = async (): Promise<void> => {
+      // What appears after the first refresh is new, and is read from its beginning.
+      for (let from = this.#fetcher.defaultReset; !this.#isClosed && !this.#client.isClosed; from = "earliest") {
+        await subscription.refresh();
+        for (const topic of subscription.names) {
+          for (const partition of this.#metadata.topics.get(topic)?.partitions.keys() ?? []) {
+            if (added.has(partitionName({ topic, partition }))) continue;
+            added.add(partitionName({ topic, partition }));
+            this.#fetcher.add({ topic, partition }, from);
+          }
+        }
+        await this.#client.sleep(subscription.hasMissingTopics ? MISSING_TOPIC_REFRESH_MS : PARTITIONS_REFRESH_MS);
+      }
+    };
+    this.#poller.watch(follow());
   }
 
   /** Joins the group that `group.id` names. */

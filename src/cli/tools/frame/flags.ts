@@ -1,7 +1,7 @@
 /** Rewrites the spellings that Apache's parsers accept (`-topic`, old names, prefixes) to `--name` and `--name=value`. */
 import { type OptionSpec, type OptionSpecs, type Tool, ToolError } from "./tool.ts";
 
-type Syntax = Pick<Tool, "options" | "leftOut" | "parser">;
+type Syntax = Pick<Tool, "options" | "leftOut" | "parser" | "stopsAtOperand">;
 
 export interface Words {
   readonly flags: string[];
@@ -18,7 +18,7 @@ export const standardOptions: OptionSpecs = {
 
 const TYPOGRAPHIC_DASH = /^-?[\u2010-\u2015\u2212\ufe58\ufe63\uff0d][-\u2010-\u2015]*/;
 export const leftOutEverywhere: Readonly<Record<string, string>> = {
-  zookeeper: "Kafka 4 has no ZooKeeper; use --bootstrap-server with the address of a broker.",
+  zookeeper: "Only the commands that list it have this flag; use --bootstrap-server with the address of a broker.",
 };
 
 /** An unknown flag is passed on, for the parser to reject with a suggestion. @throws ToolError */
@@ -27,6 +27,10 @@ export function canonicalWords(args: readonly string[], syntax: Syntax): Words {
   const options = { ...standardOptions, ...syntax.options };
   for (let index = 0; index < args.length; index++) {
     const word = args[index] as string;
+    if (syntax.stopsAtOperand && words.operands.length > 0) {
+      words.operands.push({ word, index });
+      continue;
+    }
     if (TYPOGRAPHIC_DASH.test(word)) {
       const plain = word.split("=", 1)[0]?.replace(TYPOGRAPHIC_DASH, "--");
       throw new ToolError(

@@ -10,6 +10,8 @@ export interface ToolIo {
   readonly isTerminal: { readonly stdin: boolean; readonly stdout: boolean; readonly stderr: boolean };
   /** Read on demand, so a slow reader holds back the writer. */
   stdin(): AsyncIterable<Uint8Array>;
+  /** Standard input for a line editor, which can put the terminal into raw mode. */
+  terminalInput?(): NodeJS.ReadableStream;
   /** Queues the chunk, which must not change until `flush` resolves. */
   write(chunk: string | Uint8Array): void;
   /** Resolves once all output is written: await it to keep memory flat. Rejects with OutputClosed. */

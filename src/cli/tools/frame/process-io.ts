@@ -23,6 +23,7 @@ export function processIo(version: string, workingDirectory: string): ToolIo {
     ports: { clock: new BunClock(), random: new BunRandom(), net: new BunNet(), disk: new BunDisk(null) },
     isTerminal: { stdin: isatty(0), stdout: isatty(1), stderr: isatty(2) },
     stdin: () => Bun.stdin.stream(),
+    terminalInput: () => process.stdin,
     write: (chunk) => {
       if (failure === null) attempt(() => stdout.write(chunk), onFailure);
     },

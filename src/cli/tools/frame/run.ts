@@ -83,7 +83,7 @@ async function dispatch(declared: Tool | ToolGroup, invocation: Invocation, io: 
   }
   const context = new ToolContext(io, tools, isScript, words);
   try {
-    return (await declared.run(options, context)) ?? 0;
+    return (await declared.run(await withBrokers(options, context), context)) ?? 0;
   } catch (cause) {
     const failure = context.explain(cause);
     if (!isScript || declared.scriptFailure === undefined || !isExpected(failure) || failure instanceof ToolError) {
@@ -95,6 +95,21 @@ async function dispatch(declared: Tool | ToolGroup, invocation: Invocation, io: 
   } finally {
     context.close();
   }
+}
+
+/** Replaces `--zookeeper` with the brokers that are registered there. */
+async function withBrokers<Options extends Readonly<Record<string, unknown>>>(
+  options: Options,
+  context: ToolContext,
+): Promise<Options> {
+  const { zookeeper, "command-config": file } = options;
+  if (typeof zookeeper !== "string") return options;
+  const protocol = typeof file === "string" ? context.readProperties(file).get("security.protocol") : undefined;
+  const { brokersAt } = await import("../common/zookeeper.ts");
+  return {
+    ...options,
+    "bootstrap-server": await brokersAt(context, zookeeper, protocol?.toUpperCase() ?? "PLAINTEXT"),
+  };
 }
 
 /** Anything else is a bug. */

@@ -65,6 +65,8 @@ export interface Tool<Specs extends OptionSpecs = OptionSpecs> extends Declarati
   readonly summary?: string;
   /** Names the arguments that are not options, for the help: "server.properties". Without it they are rejected. */
   readonly operands?: string;
+  /** The first operand and all words after it are operands, whatever they look like. */
+  readonly stopsAtOperand?: true;
   /** Exactly one of these flags must be given. */
   readonly actions?: readonly (keyof Specs & string)[];
   /** For a script that reports failures, other than ToolError, on standard output as Apache's does. */
@@ -106,6 +108,16 @@ export const connectionOptions = {
 export const connectionOptionsWithoutAlias = {
   ...connectionOptions,
   "bootstrap-server": { value: "host:port,...", help: connectionOptions["bootstrap-server"].help },
+} as const satisfies OptionSpecs;
+
+/** For the commands that had it before Kafka 4. `runTool` turns it into `--bootstrap-server`. */
+export const zooKeeperOption = {
+  zookeeper: {
+    value: "host:port,...",
+    conflicts: ["bootstrap-server"],
+    extra: true,
+    help: "Find the brokers at this ZooKeeper endpoint, as before Kafka 4.",
+  },
 } as const satisfies OptionSpecs;
 
 export const controllerOption = {
