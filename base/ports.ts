@@ -111,6 +111,8 @@ export interface Link {
    * When this returns, the bytes that were taken may be changed or released.
    */
   write(bytes: Uint8Array): number;
+  /** The receiver has no view of these received bytes any more, so their memory can be freed now. */
+  discard?(received: Uint8Array): void;
   pause(): void;
   resume(): void;
   /** Closes after what was taken has been sent; further writes take 0. `closed` follows. */

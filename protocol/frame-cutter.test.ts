@@ -101,3 +101,9 @@ describe("buffers of large frames", () => {
     expect(() => buffers.giveBack(frame)).toThrow("given back once");
   });
 });
+
+test("push says whether a frame lies within the chunk", () => {
+  const cutter = new FrameCutter();
+  const chunks = [stream.subarray(0, 2), stream.subarray(2, 7), stream.subarray(7, 20), stream.subarray(20), stream];
+  expect(chunks.map((chunk) => cutter.push(chunk, MAX, []))).toEqual([false, true, true, false, true]);
+});

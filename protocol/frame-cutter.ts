@@ -72,16 +72,21 @@ export class FrameCutter {
     return this.#size >= 0 || this.#sizeByteCount > 0;
   }
 
-  /** Appends every frame that is now whole to `frames`. @throws FrameError */
-  push(chunk: Uint8Array, sizeMax: number, frames: Uint8Array[]): void {
+  /**
+   * Appends every frame that is now whole to `frames`. Returns false if none of them can be a view of the chunk.
+   * @throws FrameError
+   */
+  push(chunk: Uint8Array, sizeMax: number, frames: Uint8Array[]): boolean {
+    let hasViews = false;
     let at = 0;
     while (at < chunk.length) {
       if (this.#size < 0) at = this.#readSize(chunk, at, sizeMax);
-      if (this.#size < 0) return;
+      if (this.#size < 0) break;
       const missing = this.#size - this.#filled;
       const end = Math.min(at + missing, chunk.length);
       if (this.#filled === 0 && end - at === missing) {
         frames.push(partOf(chunk, at, end));
+        hasViews = true;
         this.#begin();
       } else if (end > at) {
         this.#keep(chunk, at, end);
@@ -92,6 +97,7 @@ export class FrameCutter {
       }
       at = end;
     }
+    return hasViews;
   }
 
   #begin(): void {

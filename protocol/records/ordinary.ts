@@ -50,7 +50,8 @@ export function scanOrdinary(
     let value = bytes[at++]!;
     if (value >= 0x80) value = joined(value, bytes[at++]!);
     if ((value & 1) === 0) at += value >>> 1;
-    if (at + 1 !== bodyEnd || bytes[at++] !== 0) return null; // the record ends here, without headers
+    if (at + 1 !== bodyEnd || bytes[at] !== 0) return null; // the record ends here, without headers
+    at = bodyEnd; // so the next record waits for one load, the size, and not for the key and value lengths
   }
   if (count <= 0 || at !== end) return null;
   return {

@@ -470,7 +470,8 @@ test("what inflates to megabytes is shared out over turns, in the order of the r
       isHeld = false;
     };
   };
-  const context = { ...plane.context(produce, 9), holdNext };
+  const releasedAt: unknown[] = [];
+  const context = { ...plane.context(produce, 9), holdNext, releaseRecords: () => void releasedAt.push(appended()) };
   const answer = produce.handle(plane.services, request(null, { topicData }), context);
   const appended = () => partitionData.map(({ index }) => plane.replicas.get("orders", index)?.logEndOffset);
   const turns = [[...appended(), isHeld]];
@@ -485,4 +486,5 @@ test("what inflates to megabytes is shared out over turns, in the order of the r
   ]);
   const { responses } = (await answer) as ProduceResponse;
   expect(responses[0]?.partitionResponses.map(({ errorCode }) => errorCode)).toEqual([0, 0, 0, 0, 0]);
+  expect(releasedAt).toEqual([[1, 1, 1, 1, 1]]);
 });

@@ -239,6 +239,7 @@ class ProduceRun {
   }
 
   answer(): Answer<ProduceResponse> | Promise<Answer<ProduceResponse>> {
+    this.context.releaseRecords?.();
     if (this.flushes.length === 0) return this.acknowledged();
     return Promise.all(this.flushes).then(() => this.acknowledged());
   }

@@ -56,6 +56,8 @@ export interface RequestContext {
   disconnect(): void;
   /** For a Produce that waits before it appends: later requests of its connection start once the result is called. */
   holdNext(): () => void;
+  /** A Produce has appended all its records: their buffer can take another request while this one waits. */
+  releaseRecords?(): void;
   /** Runs when the connection closes; returns the cancel. */
   onClose(run: () => void): () => void;
 }

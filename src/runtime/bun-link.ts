@@ -3,6 +3,8 @@ import type { Address, Link, LinkEvents } from "../../base/ports.ts";
 
 export type Socket = Bun.Socket<BunLink | undefined>;
 
+const DISCARDED_BYTES_MIN = 32 << 10;
+
 /** The events of every socket; `open` differs between the ways to get one. */
 export const handlers = {
   binaryType: "uint8array",
@@ -55,6 +57,11 @@ export class BunLink implements Link {
   write(bytes: Uint8Array): number {
     if (this.#socket === null || this.#closed) return 0;
     return Math.max(0, this.#socket.write(bytes)); // -1: the peer is gone, `closed` is on its way
+  }
+
+  /** Left to the collector, each large chunk would take fresh pages, whose faults cost more than the copy. */
+  discard({ buffer, length }: Uint8Array): void {
+    if (length >= DISCARDED_BYTES_MIN && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
   }
 
   pause(): void {

@@ -157,7 +157,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
     const before = this.#frames.length;
     try {
       const bytesMax = this.#login?.requestBytesMax ?? this.#world.settings.requestBytesMax();
-      this.#cutter.push(bytes, bytesMax, this.#frames);
+      if (!this.#cutter.push(bytes, bytesMax, this.#frames)) this.#link.discard?.(bytes);
     } catch (failure) {
       if (!(failure instanceof FrameError)) throw failure;
       this.#ending = true; // what came before is still answered
@@ -190,6 +190,10 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
   }
 
   answered(slot: ReplySlot): void {
+    this.releaseFrame(slot);
+  }
+
+  releaseFrame(slot: ReplySlot): void {
     if (slot.frame !== null) this.#world.frameBuffers.giveBack(slot.frame);
     slot.frame = null;
   }

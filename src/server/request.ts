@@ -21,6 +21,7 @@ export interface ConnectionFacts {
   /** Nothing starts after the request of this slot until the result is called. */
   hold(slot: ReplySlot): () => void;
   onClose(run: () => void): () => void;
+  releaseFrame(slot: ReplySlot): void;
 }
 
 export class Request implements Call {
@@ -82,6 +83,10 @@ export class Request implements Call {
 
   disconnect(): void {
     this.#connection.disconnect();
+  }
+
+  releaseRecords(): void {
+    this.#connection.releaseFrame(this.meter);
   }
 
   holdNext(): () => void {

@@ -268,3 +268,26 @@ test("the same server speaks through a network in memory", async () => {
   await client.until(16);
   expect(client.replies().map(({ number }) => number)).toEqual([1]);
 });
+
+test("waiting requests keep their bytes until they release them; then the buffer takes another request", async () => {
+  const sizes = [900_000, 100, 40_000, 900_000, 900_000, 900_000, 900_000, 70_000];
+  const released = [3, 4, 5];
+  const requests: Toy[] = [];
+  const all = Promise.withResolvers<void>();
+  const { address } = await serve(
+    toyApis(async (request, context) => {
+      if (released.includes(request.number)) context.releaseRecords?.();
+      if (requests.push(request) === sizes.length) all.resolve();
+      await all.promise;
+      return { number: request.number, bytes: new Uint8Array(0) };
+    }),
+  );
+  const client = new ToyClient(new BunNet(), address);
+  const sent = sizes.map((size, n) => new Uint8Array(size).fill(n + 1));
+  for (const [n, bytes] of sent.entries()) await client.write(frameOf(overlapping, n, bytes));
+  await all.promise;
+  const changed = requests.filter(({ number, bytes }) => Buffer.compare(bytes, sent[number] as Uint8Array) !== 0);
+  expect(changed).not.toEqual([]);
+  expect(released).toEqual(expect.arrayContaining(changed.map(({ number }) => number)));
+  client.link.destroy();
+});
