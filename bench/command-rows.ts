@@ -1,6 +1,8 @@
 /** How long a user waits for a command: each system's own scripts against its own broker. */
+
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { RELEASE } from "../compat-tests/lib/java.ts";
 import { jars, temporary } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
 import { classes, type Script } from "../compat-tests/lib/tools.ts";
@@ -31,7 +33,7 @@ function scriptsOf(kind: Subject["kind"], directory: string): (script: Script) =
   return (script) => {
     if (bin !== null) return [join(bin, `${script}.sh`)];
     const heap = script.startsWith("kafka-console") ? "-Xmx512M" : "-Xmx256M";
-    return ["java", heap, ...apacheFlags, "-cp", `${jars("4.3.1")}/*`, classes[script]];
+    return ["java", heap, ...apacheFlags, "-cp", `${jars(RELEASE)}/*`, classes[script]];
   };
 }
 

@@ -5,8 +5,10 @@
  * only that, from what was kept. `--gate` instead holds the hot paths to their budget of allocations, `--profile` says
  * where their time goes.
  */
+
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
+import { RELEASE } from "../compat-tests/lib/java.ts";
 import { jars } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
 import { backlogRows } from "./backlog-rows.ts";
@@ -77,13 +79,13 @@ async function about(): Promise<Omit<Run, "load">> {
     command: ["npm run bench", ...(args.length === 0 ? [] : ["--", ...args])].join(" "),
     commit: commit.trim(),
     machine: `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`,
-    versions: `Apache Kafka 4.3.1 on Java ${java}, Odradek on Bun ${Bun.version}`,
+    versions: `Apache Kafka ${RELEASE} on Java ${java}, Odradek on Bun ${Bun.version}`,
     date: new Date().toISOString().slice(0, 10),
   };
 }
 
 async function main(): Promise<void> {
-  if (jars("4.3.1") === null) throw new Error("Apache Kafka 4.3.1 is not here: npm run compat:setup");
+  if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
   const { rows: wanted, isHeadline } = chosen();
   const minutes = Number(options.minutes ?? (isHeadline ? HEADLINE_MINUTES : Number.POSITIVE_INFINITY));
   const facts = await about();

@@ -51,7 +51,7 @@ export function plot(all: readonly Measured[]): string {
     const label = `<text x="${at}" y="36" text-anchor="middle">${value}×</text>`;
     return `<line x1="${at}" x2="${at}" y1="40" y2="${height}" stroke="#ddd"/>${label}`;
   });
-  const heading = "Times better than Apache Kafka 4.3.1 (or the limit named); red misses its aim";
+  const heading = "Times better than Apache Kafka (or the limit named); red misses its aim";
   const title = `<text x="8" y="18" font-weight="bold">${heading}</text>`;
   const size = `width="${WIDTH}" height="${height}" font-family="sans-serif" font-size="12"`;
   const background = `<rect width="100%" height="100%" fill="#fff"/>`;

@@ -1,4 +1,5 @@
 /** Rows with the clients that users have: Apache's performance tools from the released jars, and kafkajs. */
+import { RELEASE } from "../compat-tests/lib/java.ts";
 import { jars } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
 import { createTopic, deleteTopic } from "./admin.ts";
@@ -25,7 +26,7 @@ export interface KafkajsResult {
 /** As `kafka-run-class` starts the tools. */
 async function tool(name: string, args: readonly string[]): Promise<string> {
   const flags = ["-Xmx512M", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"];
-  const command = ["java", ...flags, "-cp", `${jars("4.3.1")}/*`, `org.apache.kafka.tools.${name}`, ...args];
+  const command = ["java", ...flags, "-cp", `${jars(RELEASE)}/*`, `org.apache.kafka.tools.${name}`, ...args];
   const { exitCode, stdout, stderr } = await run(command, { timeoutMs: 300_000 });
   if (exitCode !== 0) throw new Error(`${name} failed: ${stderr}${stdout}`);
   return stdout;

@@ -2,6 +2,7 @@
  * The `kafka-NAME.sh` launchers, in a copy of the checkout: `kafka-server-stop.sh` stops the servers of its installation,
  * and other tests run theirs from the checkout itself. The PATH has neither Java nor Node.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import {
   cpSync,
@@ -17,6 +18,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RELEASE } from "../compat-tests/lib/java.ts";
 import { scriptNames } from "../src/cli/tools/common/script-names.ts";
 import { tools as registry } from "../src/cli/tools/registry.ts";
 import { parsePs, serversAmong } from "../src/cli/tools/server-stop/processes.ts";
@@ -80,7 +82,7 @@ test("install-scripts links both spellings, and neither replaces nor hides anoth
   expect(installed.stderr).toMatch(/Skipped kafka-configs.sh.*\nSkipped kafka-acls:/);
   expect(readFileSync(join(links, "kafka-acls"), "utf8")).toBe("another Kafka's");
   expect(existsSync(join(links, "kafka-configs.sh"))).toBe(false);
-  expect(run(["kafka-topics", "--version"]).stdout).toBe("4.3.1\n");
+  expect(run(["kafka-topics", "--version"]).stdout).toBe(`${RELEASE}\n`);
   expect(run([...odradek, "install-scripts"])).toEqual(installed);
 });
 

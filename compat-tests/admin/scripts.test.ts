@@ -1,17 +1,19 @@
 /**
- * Apache's administration scripts against a cluster of Apache Kafka 4.3.1 and one of Odradek: every line that they
+ * Apache's administration scripts against a cluster of Apache Kafka and one of Odradek: every line that they
  * print is the same after the same normalisation. Known differences stand in `known.json` with their reason; that list
  * may only shrink.
  *
  * Odradek's own scripts must give the same exit code and standard output: every step against a second Odradek cluster,
  * and the steps that change nothing against the same Apache cluster. A long run gives them one of their own.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isLong } from "../../base/testing/long.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { replicationRow, rules } from "../oracle/normalise.ts";
 import { changesNothing, contractOf, type Host, ownScripts } from "../oracle/own-scripts.ts";
@@ -20,7 +22,7 @@ import known from "./known.json";
 import { recordKinds } from "./metadata-files.ts";
 import { type Happening, type Run, type Step, steps } from "./steps.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const UNTIL_MS = 30_000;
 const LEARNS_MS = 10_000;
 const POLL_MS = 50;
@@ -34,7 +36,13 @@ interface Side {
 async function startSide(kind: Cluster["kind"], host: Host): Promise<Side> {
   // After five minutes the controller would elect preferred leaders, at a different step in each cluster.
   const settings = { "auto.leader.rebalance.enable": "false" };
-  const cluster = await startCluster({ kind, nodes: { controllers: 1, brokers: 3 }, logDirs: 2, settings });
+  const cluster = await startCluster({
+    kind,
+    features: RELEASE,
+    nodes: { controllers: 1, brokers: 3 },
+    logDirs: 2,
+    settings,
+  });
   return { cluster, host, files: temporary(`${kind}-files`) };
 }
 

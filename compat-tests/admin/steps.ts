@@ -260,6 +260,7 @@ const controllers: readonly Step[] = [
   configs("--alter --entity-type brokers --entity-default --delete-config min.insync.replicas"),
   run("kafka-cluster", ["cluster-id"], atController),
   run("kafka-cluster", ["list-endpoints"], atController),
+  run("kafka-cluster", ["api-versions"], atController),
   run("kafka-cluster", ["list-endpoints", "--include-fenced-brokers"], atController),
   run("kafka-cluster", ["list-endpoints", "--include-fenced-brokers"]),
   run("kafka-metadata-quorum", ["describe", "--status"], atController),

@@ -8,11 +8,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { newClusterId } from "../lib/brokers.ts";
 import { freePorts, type Launched, launch, storageTool } from "../lib/launch.ts";
-import { available, folder, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, folder, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const kind = process.env.COMPAT_AGAINST === "apache" ? "apache" : "odradek";
 const ids = [1, 2, 3] as const;
 

@@ -3,10 +3,12 @@
  * of three brokers comes back with an empty disk; how long acks=all takes meanwhile is compared with the time before
  * it came, for Odradek and Apache Kafka in turn.
  */
+
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import type { Producer } from "kafkajs";
 import { startCluster } from "../lib/cluster.ts";
+import { RELEASE } from "../lib/java.ts";
 import type { Kind } from "../lib/launch.ts";
 import { javaClass, script } from "../lib/tools.ts";
 import { clientOf } from "./kafkajs-load.ts";
@@ -43,7 +45,7 @@ async function fill(bootstrap: string, megabytes: number): Promise<void> {
   const args = ["--topic", topic, "--num-records", String(megabytes * 1_000), "--record-size", "1000"];
   const tool = ["--throughput", "-1", "--bootstrap-server", bootstrap, "--command-property", "acks=all"];
   const name = "org.apache.kafka.tools.ProducerPerformance";
-  const { exitCode, stdout, stderr } = await javaClass("4.3.1", name, [...args, ...tool], { timeoutMs: 600_000 });
+  const { exitCode, stdout, stderr } = await javaClass(RELEASE, name, [...args, ...tool], { timeoutMs: 600_000 });
   if (exitCode !== 0) throw new Error(stdout + stderr);
 }
 

@@ -5,14 +5,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Admin } from "kafkajs";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { judge } from "./history.ts";
 import { clientOf, KafkajsConsumer, KafkajsProducer } from "./kafkajs-load.ts";
 import { LoadTool, type Target } from "./load.ts";
 import { isrFull, leaderOf } from "./partitions.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const kind = process.env.COMPAT_AGAINST === "apache" ? "apache" : "odradek";
 
 describe.skipIf(!have)("three combined nodes", () => {

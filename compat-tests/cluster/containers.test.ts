@@ -7,10 +7,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { newClusterId } from "../lib/brokers.ts";
 import { freePorts } from "../lib/launch.ts";
-import { available, folder, jars, root, temporary } from "../lib/place.ts";
+import { apacheAvailable, folder, root, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const dockerfile = readFileSync(join(root, "Dockerfile"), "utf8").replaceAll("\\\n", "");
 const [, ...argv] = JSON.parse(/^CMD (.*)$/m.exec(dockerfile)?.[1] ?? "[]") as string[];
 

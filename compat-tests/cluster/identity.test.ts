@@ -10,7 +10,7 @@ import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/
 import { BrokerRegistration, type BrokerRegistrationResponse } from "../../protocol/generated/broker-registration.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { freePorts, startCommand, storageTool } from "../lib/launch.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 import { type AnyMessage, Wire } from "../oracle/raw/wire.ts";
@@ -18,7 +18,7 @@ import { clientOf } from "./kafkajs-load.ts";
 
 const isApache = process.env.COMPAT_AGAINST === "apache";
 const kind = isApache ? "apache" : "odradek";
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 describe.skipIf(!have)("a controller and a broker", () => {
   let cluster: Cluster;

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Admin } from "kafkajs";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { clientOf, KafkajsProducer } from "./kafkajs-load.ts";
 import { leaderOf } from "./partitions.ts";
 
 const isApache = process.env.COMPAT_AGAINST === "apache";
-const have = available("Java with Apache Kafka 4.3.1", !isApache || jars("4.3.1") !== null);
+const have = !isApache || apacheAvailable();
 
 describe.skipIf(!have)("one controller and two brokers", () => {
   let cluster: Cluster;

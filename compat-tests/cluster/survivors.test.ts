@@ -7,13 +7,13 @@ import { afterEach, describe, expect, test } from "bun:test";
 import type { Admin, Kafka } from "kafkajs";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { clientOf } from "./kafkajs-load.ts";
 import type { Target } from "./load.ts";
 import { leaderOf, partitionsOf } from "./partitions.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const kind = process.env.COMPAT_AGAINST === "apache" ? "apache" : "odradek";
 
 let cluster: Cluster;

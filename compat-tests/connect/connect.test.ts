@@ -1,17 +1,19 @@
 /**
- * Kafka Connect 4.3.1 in distributed mode on three nodes: lines of a file go through a topic, each once, into another
+ * Kafka Connect in distributed mode on three nodes: lines of a file go through a topic, each once, into another
  * file, while a worker and then all brokers are killed. COMPAT_AGAINST=apache runs it on Apache's nodes.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { freePorts } from "../lib/launch.ts";
 import { available, jars, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { Program, until } from "./program.ts";
 
-const ready = available("Kafka Connect 4.3.1", jars("connect-4.3.1") !== null && jars("4.3.1") !== null);
+const ready = available("Kafka Connect", jars(`connect-${PREVIOUS_RELEASE}`) !== null && jars(RELEASE) !== null);
 
 const text = "org.apache.kafka.connect.storage.StringConverter";
 const settings = {

@@ -1,16 +1,18 @@
 /**
- * MirrorMaker 2 of 4.3.1 between a node of Apache and one of ours, in both directions, which is how many migrate:
+ * MirrorMaker 2 between a node of Apache and one of ours, in both directions, which is how many migrate:
  * records, settings of topics, and offsets of groups, which go on in the copy where they stopped.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { available, jars, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import type { Script } from "../lib/tools.ts";
 import { Program, until } from "./program.ts";
 
-const ready = available("MirrorMaker 4.3.1", jars("connect-4.3.1") !== null && jars("4.3.1") !== null);
+const ready = available("MirrorMaker", jars(`connect-${PREVIOUS_RELEASE}`) !== null && jars(RELEASE) !== null);
 
 const ofOneNode = ["", "checkpoints.topic.", "heartbeats.topic.", "offset-syncs.topic."].concat(
   ["offset", "status", "config"].map((name) => `${name}.storage.`),

@@ -1,7 +1,7 @@
-/** A program of Kafka Connect 4.3.1 as a process, on settings of its own. */
+/** A program of Kafka Connect as a process, on settings of its own. */
 
 import { writeFileSync } from "node:fs";
-import { java } from "../lib/java.ts";
+import { java, PREVIOUS_RELEASE } from "../lib/java.ts";
 
 export type Settings = Readonly<Record<string, string | number | boolean>>;
 
@@ -13,7 +13,7 @@ export class Program {
   constructor(name: string, file: string, settings: Settings) {
     const lines = Object.entries({ "plugin.discovery": "service_load", ...settings });
     writeFileSync(file, lines.map(([key, value]) => `${key}=${value}\n`).join(""));
-    const command = [...java(name, { set: "connect-4.3.1", flags: ["-Dlog4j2.level=WARN"] }), file];
+    const command = [...java(name, { set: `connect-${PREVIOUS_RELEASE}`, flags: ["-Dlog4j2.level=WARN"] }), file];
     this.child = Bun.spawn(command, { stdin: "ignore", stdout: "pipe", stderr: "inherit" });
     void this.collect(this.child.stdout);
   }

@@ -2,13 +2,15 @@
  * The first thing that people try, with Apache's own console tools: a topic's life, a large text file there and back
  * through a group, and a kill -9 in the middle of an acks=all run.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { type Broker, startSubject } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { words } from "../lib/text.ts";
 import { javaClass, script } from "../lib/tools.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 /** Producer settings that wait for every acknowledgement; with idempotence a retry cannot duplicate. */
 const reliable = ["acks=all", "enable.idempotence=true", "delivery.timeout.ms=60000", "linger.ms=5"];
@@ -21,7 +23,7 @@ async function consume(broker: Broker, topic: string, group: string, lines: numb
   return stdout;
 }
 
-describe.skipIf(!have)("Apache's 4.3.1 console tools", () => {
+describe.skipIf(!have)("Apache's console tools", () => {
   let broker: Broker;
   beforeAll(async () => {
     broker = await startSubject();
@@ -54,7 +56,7 @@ describe.skipIf(!have)("Apache's 4.3.1 console tools", () => {
   test("kill -9 in the middle of an acks=all run: nothing acknowledged is missing, the group goes on", async () => {
     const verifiable = ["--bootstrap-server", broker.bootstrap, "--topic", "killed", "--max-messages", "60000"];
     const settings = ["--throughput", "20000", "--acks", "-1"];
-    const run = javaClass("4.3.1", "org.apache.kafka.tools.VerifiableProducer", [...verifiable, ...settings], {
+    const run = javaClass(RELEASE, "org.apache.kafka.tools.VerifiableProducer", [...verifiable, ...settings], {
       timeoutMs: 90_000,
     });
     const early = await consume(broker, "killed", "survivor", 1000);

@@ -7,13 +7,13 @@ import { buildBatch } from "../../protocol/records/builder.ts";
 import { runCommand } from "../../src/cli/tools/testing/run.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { words } from "../lib/text.ts";
 import type { Script } from "../lib/tools.ts";
 import { argv, Commands, linesOf, numbered, until } from "./support.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const SERIALIZATION = "org.apache.kafka.common.serialization";
 const FORMATTERS = "org.apache.kafka.tools.consumer";
 const GROUP_RESOURCE = 32;

@@ -13,10 +13,10 @@ import { isrFull, leaderOf } from "../cluster/partitions.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { electPreferred } from "../mixed/views.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "orders";
 let cluster: Cluster | undefined;
 afterAll(() => cluster?.dispose());

@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { Kafka, KafkaJSProtocolError, logLevel } from "kafkajs";
 import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topics = ["one", "two", "three", "four"];
 
 const kafkaOf = ({ bootstrap }: Broker, retries = 5) =>

@@ -9,14 +9,15 @@ import { join } from "node:path";
 import { CompressionCodecs, CompressionTypes, Kafka, logLevel } from "kafkajs";
 import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { installKafkajsCodecs } from "../lib/kafkajs-codecs.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars, root } from "../lib/place.ts";
+import { apacheAvailable, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 
 installKafkajsCodecs(CompressionCodecs, CompressionTypes);
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const codecs = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 const per = 60;
 
@@ -155,6 +156,39 @@ describe.skipIf(!have)("a directory that both brokers use in turn", () => {
     await broker.stop();
     await expectSound(broker.directory);
   });
+});
+
+describe.skipIf(!have)("the previous release", () => {
+  test.each([
+    ["Odradek", () => startOdradek(), [PREVIOUS_RELEASE, RELEASE, "odradek"]],
+    ["the previous release", () => startApache({ release: PREVIOUS_RELEASE }), ["odradek", PREVIOUS_RELEASE]],
+  ])(
+    "takes its turn on a directory that %s has formatted",
+    async (_, start, successors) => {
+      let broker = await start();
+      try {
+        const topics = [...Object.keys(codecs).map((codec) => `codec-${codec}`), "compacted"];
+        await withAdmin(kafkaOf(broker), (admin) =>
+          createTopics(
+            admin,
+            topics.map((topic) => ({ topic })),
+          ),
+        );
+        for (const next of successors) {
+          await write(broker, `before-${next}`);
+          await broker.stop();
+          broker = await (next === "odradek" ? broker.succeededBy("odradek") : broker.succeededBy("apache", next));
+          // The group goes on from the offset that it committed with the predecessor.
+          expect(await readAll(broker, "codec-zstd", "carried", per)).toEqual(expected([`before-${next}`], "zstd"));
+        }
+        const rounds = successors.map((next) => `before-${next}`);
+        expect(await readAll(broker, "codec-lz4", "all", rounds.length * per)).toEqual(expected(rounds, "lz4"));
+      } finally {
+        await broker.dispose();
+      }
+    },
+    240_000,
+  );
 });
 
 describe.skipIf(!have)("a directory that is in use", () => {

@@ -10,12 +10,11 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Broker, startApache } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 
-const libs = jars("4.3.1");
-const have = available("Java with Apache Kafka 4.3.1", libs !== null);
+const have = apacheAvailable();
 const authorizer = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users": "User:ANONYMOUS",

@@ -10,12 +10,12 @@ import { Kafka, logLevel } from "kafkajs";
 import { COPY_MARK_FILE } from "../../storage/files.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "moved";
 const records = 400;
 

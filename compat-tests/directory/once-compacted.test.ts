@@ -11,10 +11,10 @@ import { clientOf } from "../cluster/kafkajs-load.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars, root } from "../lib/place.ts";
+import { apacheAvailable, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "orders";
 const small = { "internal.segment.bytes": "600", "min.cleanable.dirty.ratio": "0.01" };
 

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "orders";
 let broker: Broker | undefined;
 afterEach(() => broker?.dispose());

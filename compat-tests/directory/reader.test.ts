@@ -4,11 +4,10 @@ import { CompressionTypes, Kafka, logLevel } from "kafkajs";
 import { openDataDirectory } from "../../src/lib/storage.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable, available } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-const have =
-  available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null) && available("kcat", !!Bun.which("kcat"));
+const have = apacheAvailable() && available("kcat", !!Bun.which("kcat"));
 const topic = "orders";
 let apache: Broker | undefined;
 afterAll(() => apache?.dispose());

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join as pathOf } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { loaded, ready } from "../oracle/cases/groups.ts";
 import { alter, beat, begin, coordinated, described, forget, initialized, join } from "../oracle/cases/share-groups.ts";
@@ -18,7 +18,7 @@ import { loadDefinitions } from "../oracle/raw/fill.ts";
 import { differencesOf } from "../oracle/raw/judge.ts";
 import { runCase } from "../oracle/raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 /** The slower of the two may take a while to start: members must not be lost with the other one meanwhile. */
 const settings = { "group.share.max.session.timeout.ms": "600000", "group.share.session.timeout.ms": "600000" };

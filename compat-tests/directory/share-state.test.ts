@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { coordinated } from "../oracle/cases/share-groups.ts";
 import { ofShare } from "../oracle/cases/share-state.ts";
@@ -16,7 +16,7 @@ import { loadDefinitions } from "../oracle/raw/fill.ts";
 import { differencesOf } from "../oracle/raw/judge.ts";
 import { runCase } from "../oracle/raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 /** Few updates between two snapshots, so that there are both. */
 const settings = { "share.coordinator.snapshot.update.records.per.snapshot": "3" };

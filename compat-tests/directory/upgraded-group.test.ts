@@ -12,12 +12,12 @@ import { OffsetCommit } from "../../protocol/generated/offset-commit.ts";
 import { OffsetFetch } from "../../protocol/generated/offset-fetch.ts";
 import type { Message } from "../../protocol/message.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { Wire } from "../oracle/raw/wire.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const groupId = "upgraded";
 const topic = "payments";
 

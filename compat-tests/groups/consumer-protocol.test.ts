@@ -10,13 +10,13 @@ import {
   type ConsumerGroupDescribeResponse,
 } from "../../protocol/generated/consumer-group-describe.ts";
 import { type Broker, startSubject } from "../lib/brokers.ts";
-import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { java, RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { linesOf } from "../lib/script-host.ts";
 import { javaClass, script } from "../lib/tools.ts";
 import { type AnyMessage, Wire } from "../oracle/raw/wire.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "shared";
 const groupId = "modern";
 const partitions = 12;
@@ -101,7 +101,7 @@ describe.skipIf(!have)("Java consumers of the newer protocol", () => {
     const fixed = join("--group-instance-id", "fixed");
     expect((await stable(3)).map((member) => ownedBy(member).length)).toEqual([4, 4, 4]);
     const produce = ["--bootstrap-server", broker.bootstrap, "--topic", topic, "--max-messages", "3000"];
-    await javaClass("4.3.1", "org.apache.kafka.tools.VerifiableProducer", produce, { timeoutMs: 60_000 });
+    await javaClass(RELEASE, "org.apache.kafka.tools.VerifiableProducer", produce, { timeoutMs: 60_000 });
     const read = () => consumers.flatMap(({ values }) => values);
     for (let tries = 0; read().length < 3000 && tries < 300; tries++) await Bun.sleep(50);
     expect(read().sort()).toEqual(Array.from({ length: 3000 }, (_, value) => String(value)).sort());

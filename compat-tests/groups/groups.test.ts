@@ -19,9 +19,9 @@ import {
 import { type Broker, startSubject } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const topic = "owned";
 const groupId = "mixed";
 const partitions = 12;

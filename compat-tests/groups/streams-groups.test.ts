@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { join } from "node:path";
 import { absoluteInt32, javaHash } from "../../base/java-hash.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { loaded, ready } from "../oracle/cases/groups.ts";
 import { createTopic } from "../oracle/cases/steps.ts";
@@ -19,7 +19,7 @@ import { runCase } from "../oracle/raw/run.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 const group = "kept";
 const all = { 0: [0, 1, 2, 3], 1: [0, 1, 2, 3] };
 const half = { 0: [0, 1], 1: [0, 1] };

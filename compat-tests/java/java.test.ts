@@ -1,9 +1,9 @@
-/** Java clients of this release and of the next: one program, in which nobody can tell what serves it. */
+/** Java clients of this release and of the previous: one program, in which nobody can tell what serves it. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { type Broker, startSubject } from "../lib/brokers.ts";
-import { java } from "../lib/java.ts";
+import { java, PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { available, jars } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
@@ -22,10 +22,7 @@ committed {java-0=250, java-1=250}
 left []
 `;
 
-describe.each([
-  ["4.3.1", "4.3.1"],
-  ["4.4.0", "clients-4.4.0"],
-])("the Java clients of %s", (version, set) => {
+describe.each([PREVIOUS_RELEASE, RELEASE])("the Java clients of %s", (set) => {
   const libs = jars(set);
   let broker: Broker;
   beforeAll(async () => {
@@ -38,7 +35,7 @@ describe.each([
     async () => {
       const command = [...java(join(import.meta.dir, "Client.java"), { set }), broker.bootstrap];
       const { exitCode, stdout, stderr } = await run(command, { timeoutMs: 90_000 });
-      expect([stdout, exitCode], stderr).toEqual([expected(version), 0]);
+      expect([stdout, exitCode], stderr).toEqual([expected(set), 0]);
     },
     100_000,
   );

@@ -1,7 +1,9 @@
 /** Starts Odradek and Apache Kafka on ports of their own in directories of their own, and stops them again. */
+
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { RELEASE } from "./java.ts";
 import { freePorts, type Kind, type Launched, type LaunchSpec, launch, storageTool } from "./launch.ts";
 import { temporary } from "./place.ts";
 import { run } from "./process.ts";
@@ -22,7 +24,7 @@ export interface Broker {
   /** Starts again on the same directory and ports. */
   restart(): Promise<Broker>;
   /** Starts the other kind of broker, with the same properties, on the same directory and ports. */
-  succeededBy(kind: Broker["kind"]): Promise<Broker>;
+  succeededBy(kind: Broker["kind"], release?: string): Promise<Broker>;
   /** The same on ports of its own, while this one runs: to see it refused. */
   rivalledBy(kind: Broker["kind"]): Promise<Broker>;
   /** Kills it where it still runs, and deletes its directory. */
@@ -35,8 +37,10 @@ export interface StartOptions {
   readonly asInProduction?: boolean;
   /** Of Odradek, where it is not the checkout's sources. */
   readonly program?: string;
-  /** Of Apache Kafka, where it is not the default one. */
+  /** Of Apache Kafka; RELEASE where it is not given. */
   readonly release?: string;
+  /** For `--release-version`. Without it Apache Kafka has its own release's features, and Odradek the previous one's. */
+  readonly features?: string;
 }
 
 interface Place {
@@ -93,10 +97,10 @@ const propertiesFile = (at: Place) => at.file ?? join(at.directory, "server.prop
 
 /** Apache Kafka from the jars, formatted by its own tool. Ready when it says so. */
 export async function startApache(options: StartOptions = {}): Promise<Broker> {
-  const { asInProduction = false, release } = options;
-  const at = { ...(await place("apache")), asInProduction, ...(release && { release }) };
+  const { asInProduction = false, release = RELEASE } = options;
+  const at = { ...(await place("apache")), asInProduction, release };
   writeFileSync(propertiesFile(at), properties(at, options.settings ?? {}));
-  await formatBy("apache", at);
+  await formatBy("apache", at, options.features);
   return launchOn("apache", at);
 }
 
@@ -104,6 +108,7 @@ export async function startApache(options: StartOptions = {}): Promise<Broker> {
 export async function startOdradek(options: StartOptions = {}): Promise<Broker> {
   const at = { ...(await place("odradek")), ...(options.program === undefined ? {} : { program: options.program }) };
   writeFileSync(propertiesFile(at), properties(at, options.settings ?? {}));
+  if (options.features !== undefined) await formatBy("odradek", at, options.features);
   return launchOn("odradek", at);
 }
 
@@ -115,22 +120,16 @@ export async function startFormattedBy(tool: Broker["kind"], kind: Broker["kind"
   return launchOn(kind, at);
 }
 
-async function formatBy(tool: Broker["kind"], at: Place): Promise<void> {
+async function formatBy(tool: Broker["kind"], at: Place, features?: string): Promise<void> {
   const args = ["format", "--standalone", "-t", newClusterId(), "-c", propertiesFile(at)];
+  if (features !== undefined) args.push("--release-version", features);
   const formatted = await run([...storageTool(tool, at.release), ...args]);
   if (formatted.exitCode !== 0) throw new Error(`format failed: ${formatted.stderr}${formatted.stdout}`);
 }
 
 async function launchOn(kind: Broker["kind"], at: Place): Promise<Broker> {
-  const { directory, asInProduction = false, program, release } = at;
-  const spec = {
-    kind,
-    file: propertiesFile(at),
-    directory,
-    asInProduction,
-    ...(program && { program }),
-    ...(release && { release }),
-  };
+  const { directory, asInProduction = false, program, release = RELEASE } = at;
+  const spec = { kind, file: propertiesFile(at), directory, asInProduction, release, ...(program && { program }) };
   return handle(spec, at, await launch(spec));
 }
 
@@ -148,7 +147,7 @@ function handle(spec: LaunchSpec, at: Place, launched: Launched): Broker {
       await launched.end("SIGKILL");
     },
     restart: async () => handle(spec, at, await launch(spec)),
-    succeededBy: (other) => launchOn(other, at),
+    succeededBy: (other, release = RELEASE) => launchOn(other, { ...at, release }),
     rivalledBy: async (other) => {
       const ports = await freePorts(2);
       const text = readFileSync(propertiesFile(at), "utf8");

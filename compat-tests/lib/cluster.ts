@@ -12,7 +12,7 @@ export interface ClusterOptions {
   readonly kind: Kind;
   /** By index, where not all are of one kind. */
   readonly kinds?: readonly Kind[];
-  /** Of Apache's nodes, by index; 4.3.1 where it is not given. */
+  /** Of Apache's nodes, by index; RELEASE where it is not given. */
   readonly releases?: readonly (string | undefined)[];
   /** Of whose features the cluster is formatted, as `--release-version` says; those of the first node otherwise. */
   readonly features?: string;
@@ -121,11 +121,11 @@ export class ClusterNode {
    * Resolves when it says that it is ready: a controller needs a majority of them for that. A node of the other kind
    * takes over the directory and the settings.
    */
-  async start(kind: Kind = this.kind): Promise<void> {
+  async start(kind: Kind = this.kind, program = this.plan.spec.program): Promise<void> {
     this.before = this.output;
     this.launched = null;
     this.present = kind;
-    this.launched = await launch({ ...this.plan.spec, kind });
+    this.launched = await launch({ ...this.plan.spec, kind, ...(program && { program }) });
   }
   async stop(): Promise<number | null> {
     return (await this.launched?.end("SIGTERM")) ?? null;
@@ -316,7 +316,7 @@ async function formatApart(plans: readonly Plan[], more: readonly string[]): Pro
 
 async function formatOne({ spec }: Plan, clusterId: string, more: readonly string[]): Promise<void> {
   const args = ["format", "-t", clusterId, "-c", spec.file, ...more];
-  const formatted = await run([...storageTool(spec.kind, spec.release), ...args]);
+  const formatted = await run([...storageTool(spec.kind, spec.release, spec.program), ...args]);
   if (formatted.exitCode !== 0) throw new Error(`format failed: ${formatted.stderr}${formatted.stdout}`);
 }
 

@@ -1,10 +1,14 @@
 /** Command lines for the JVMs that tests start. They are short-lived, so everything here favours startup time. */
+
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import { cache, folder, jars } from "./place.ts";
 
 /** The Apache Kafka release that tests run against by default. */
-export const RELEASE = process.env.COMPAT_RELEASE ?? "4.3.1";
+export const RELEASE = KAFKA_RELEASE;
+/** Its directories and nodes are tested too, and Connect and MirrorMaker come from it. */
+export const PREVIOUS_RELEASE = "4.3.1";
 
 /** The C1 compiler alone, the serial collector, and no bytecode verification of released jars. */
 export const FAST_STARTUP = [

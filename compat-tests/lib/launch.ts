@@ -6,7 +6,7 @@ import { root } from "./place.ts";
 import { reservePort } from "./ports.ts";
 
 /** `npm test` bundles the program once; a test file that is run by itself starts the sources. */
-const odradekProgram = process.env.ODRADEK_TEST_PROGRAM ?? join(root, "src/main.ts");
+export const odradekProgram = process.env.ODRADEK_TEST_PROGRAM ?? join(root, "src/main.ts");
 
 export type Kind = "apache" | "odradek";
 
@@ -44,8 +44,8 @@ const javaInProduction = [
 ];
 
 /** `kafka-storage` of that kind. */
-export function storageTool(kind: Kind, release: string = RELEASE): string[] {
-  if (kind === "odradek") return [process.execPath, odradekProgram, "storage"];
+export function storageTool(kind: Kind, release: string = RELEASE, program: string = odradekProgram): string[] {
+  if (kind === "odradek") return [process.execPath, program, "storage"];
   return java("kafka.tools.StorageTool", { set: release, flags: nodeFlags });
 }
 

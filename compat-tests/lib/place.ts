@@ -1,7 +1,9 @@
 /** What this machine has for the compatibility tests: Java and the jars, Python clients, kcat. */
+
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
 
 export const root = resolve(import.meta.dir, "../..");
 export const cache = join(root, ".cache");
@@ -30,6 +32,10 @@ export function available(what: string, holds: boolean): boolean {
   console.log(`NOT RUN: ${what} is not here (npm run compat:setup installs it)`);
   return false;
 }
+
+/** As `available`, for Java and the jars of the reference release. */
+export const apacheAvailable = (): boolean =>
+  available(`Java with Apache Kafka ${KAFKA_RELEASE}`, jars(KAFKA_RELEASE) !== null);
 
 export function folder(...parts: string[]): string {
   const path = join(...parts);

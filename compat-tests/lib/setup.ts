@@ -6,35 +6,23 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClassArchive } from "./class-archive.ts";
-import { RELEASE } from "./java.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "./java.ts";
 import { cache, folder, has, jars, root } from "./place.ts";
+
+const artifacts = (release: string, ...names: string[]): string[] => [
+  ...names.map((name) => `org.apache.kafka:${name}:${release}`),
+  "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
+];
 
 /** Each set is a class path of its own: Maven coordinates. */
 const sets: Readonly<Record<string, readonly string[]>> = {
-  "4.4.0": [
-    "org.apache.kafka:kafka_2.13:4.4.0",
-    "org.apache.kafka:kafka-tools:4.4.0",
-    "org.apache.kafka:kafka-shell:4.4.0",
-    "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
-  ],
-  "streams-4.4.0": ["org.apache.kafka:kafka-streams:4.4.0", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
-  "4.3.1": [
-    "org.apache.kafka:kafka_2.13:4.3.1",
-    "org.apache.kafka:kafka-tools:4.3.1",
-    "org.apache.kafka:kafka-shell:4.3.1",
-    "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
-  ],
-  "streams-4.3.1": ["org.apache.kafka:kafka-streams:4.3.1", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
-  "connect-4.3.1": [
-    "org.apache.kafka:connect-runtime:4.3.1",
-    "org.apache.kafka:connect-file:4.3.1",
-    "org.apache.kafka:connect-mirror:4.3.1",
-    "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3",
-  ],
-  "clients-4.4.0": ["org.apache.kafka:kafka-clients:4.4.0"],
+  [RELEASE]: artifacts(RELEASE, "kafka_2.13", "kafka-tools", "kafka-shell"),
+  [`streams-${RELEASE}`]: artifacts(RELEASE, "kafka-streams"),
+  [PREVIOUS_RELEASE]: artifacts(PREVIOUS_RELEASE, "kafka_2.13", "kafka-tools", "kafka-shell"),
+  [`connect-${PREVIOUS_RELEASE}`]: artifacts(PREVIOUS_RELEASE, "connect-runtime", "connect-file", "connect-mirror"),
   // Earlier releases, as peers in a cluster.
-  "4.0.1": ["org.apache.kafka:kafka_2.13:4.0.1", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
-  "4.2.0": ["org.apache.kafka:kafka_2.13:4.2.0", "org.apache.logging.log4j:log4j-slf4j-impl:2.24.3"],
+  "4.0.1": artifacts("4.0.1", "kafka_2.13"),
+  "4.2.0": artifacts("4.2.0", "kafka_2.13"),
   // The last release with the API versions that 4.0 removed.
   "3.9.1": ["org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-simple:1.7.36"],
   "2.6.0": ["org.apache.kafka:kafka_2.13:2.6.0"],

@@ -2,10 +2,10 @@
 import { java, RELEASE } from "./java.ts";
 import { type Finished, type RunOptions, run } from "./process.ts";
 
-/** Script name → class, for 4.3.1. */
+/** Script name → class. */
 export const classes = {
   "kafka-topics": "org.apache.kafka.tools.TopicCommand",
-  "kafka-configs": "kafka.admin.ConfigCommand",
+  "kafka-configs": "org.apache.kafka.tools.ConfigCommand",
   "kafka-acls": "org.apache.kafka.tools.AclCommand",
   "kafka-delegation-tokens": "org.apache.kafka.tools.DelegationTokenCommand",
   "kafka-console-producer": "org.apache.kafka.tools.ConsoleProducer",

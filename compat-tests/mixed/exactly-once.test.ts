@@ -10,14 +10,13 @@ import { clientOf } from "../cluster/kafkajs-load.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 
 setDefaultTimeout(120_000);
 
-const libs = jars("4.3.1");
-const have = available("Java with Apache Kafka 4.3.1", libs !== null);
+const have = apacheAvailable();
 const [LEADER, COORDINATOR] = [2, 3] as const;
 
 describe.skipIf(!have).each([

@@ -11,13 +11,13 @@ import {
 } from "../../protocol/generated/consumer-group-heartbeat.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { Wire } from "../oracle/raw/wire.ts";
 import { ask, leadBy } from "./moves.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const [ODRADEK, APACHE] = [2, 3] as const;
 const [topic, groupId] = ["orders", "readers"];
 

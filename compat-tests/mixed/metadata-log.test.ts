@@ -10,13 +10,13 @@ import { join } from "node:path";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { quorumLeader } from "./views.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const RETENTION_BYTES = 20_000;
 const SEGMENT_BYTES = 4_000;

@@ -7,10 +7,10 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { LoadTool } from "../cluster/load.ts";
 import type { ClusterOptions } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { Scenario } from "./scenario.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 describe.skipIf(!have)("a cluster of both kinds", () => {
   const tool = new LoadTool();

@@ -2,29 +2,22 @@
  * Apache Kafka of earlier releases as peers, each at the features that it knows: as brokers of our controller, and as
  * controllers of our brokers. Every record that we write into the metadata log is one that they can read.
  */
+
 import { afterEach, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/api-versions.ts";
+import { DEFAULT_METADATA_VERSION, LATEST_METADATA_VERSION } from "../../src/metadata/features.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { LoadTool } from "../cluster/load.ts";
 import { heardOf } from "../lib/admin.ts";
 import type { ClusterNode } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
+import { apacheAvailable, available, jars } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
-import { type AnyMessage, Wire } from "../oracle/raw/wire.ts";
 import { Scenario } from "./scenario.ts";
+import { metadataVersionOn } from "./views.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.0.1, 4.2.0 and 4.3.1", ["4.0.1", "4.2.0", "4.3.1"].every(jars));
-
-async function metadataVersionOn({ bootstrap }: ClusterNode): Promise<number | undefined> {
-  const wire = await Wire.open(bootstrap);
-  const request = { clientSoftwareName: "test", clientSoftwareVersion: "1" };
-  const answer = await wire.exchange(ApiVersions as AnyMessage, 3, request).finally(() => wire.close());
-  if (!("response" in answer)) throw new Error("ApiVersions was not answered");
-  const { finalizedFeatures } = answer.response as ApiVersionsResponse;
-  return finalizedFeatures.find(({ name }) => name === "metadata.version")?.maxVersionLevel;
-}
+const have = apacheAvailable() && available("earlier releases", ["4.0.1", "4.2.0", PREVIOUS_RELEASE].every(jars));
 
 describe.skipIf(!have)("earlier releases", () => {
   const tool = new LoadTool();
@@ -86,6 +79,27 @@ describe.skipIf(!have)("earlier releases", () => {
     expect(exitCode).toBe(1);
     expect(await on.verdict()).toEqual([]);
   });
+
+  test("the previous release, this one and Odradek are one cluster, which upgrades once the first is replaced", async () => {
+    const releases = [undefined, PREVIOUS_RELEASE, RELEASE];
+    const on = await started(["odradek", "apache", "apache"], 3, { releases });
+    const [previous, current] = [on.cluster.node(2), on.cluster.node(3)];
+    await used(on, 1);
+    const upgrade = () =>
+      script("kafka-features", ["--bootstrap-server", on.cluster.bootstrap, "upgrade", "--release-version", RELEASE]);
+    const refused = await upgrade();
+    expect(refused.stdout + refused.stderr).toMatch(/ 2 only supports versions/);
+    expect(await metadataVersionOn(current)).toBe(DEFAULT_METADATA_VERSION);
+    await previous.stop();
+    await previous.start("odradek");
+    await on.inSync();
+    expect((await upgrade()).exitCode).toBe(0);
+    for (const node of on.cluster.nodes) {
+      while ((await metadataVersionOn(node)) !== LATEST_METADATA_VERSION) await on.progress();
+      expect(complaints(node)).toEqual([]);
+    }
+    expect(await on.verdict()).toEqual([]);
+  }, 300_000);
 
   test.each([
     ["4.0.1", "4.0", 25],

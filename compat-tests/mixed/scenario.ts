@@ -38,7 +38,7 @@ export class Scenario {
     tool: LoadTool,
     kinds: readonly Kind[],
     nodes: ClusterOptions["nodes"],
-    more: Pick<ClusterOptions, "releases" | "features" | "dynamicQuorum"> = {},
+    more: Pick<ClusterOptions, "releases" | "features" | "dynamicQuorum" | "program" | "own"> = {},
     perSecond = isLong ? FULL_RATE : 60,
   ): Promise<Scenario> {
     const cluster = await startCluster({

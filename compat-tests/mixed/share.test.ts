@@ -7,14 +7,14 @@ import type { Admin, Producer } from "kafkajs";
 import { IncrementalAlterConfigs } from "../../protocol/generated/incremental-alter-configs.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { Wire } from "../oracle/raw/wire.ts";
 import { Workers } from "../share/workers.ts";
 import { ask, leadBy } from "./moves.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const [LEADER, KEEPER] = [2, 3] as const;
 const GROUP = 32;
 const STATES = "__share_group_state";

@@ -1,6 +1,8 @@
 /** What nodes say of the quorum, and what lies in their directories. */
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/api-versions.ts";
 import { DescribeQuorum, type DescribeQuorumResponse } from "../../protocol/generated/describe-quorum.ts";
 import { ElectLeaders } from "../../protocol/generated/elect-leaders.ts";
 import * as batch from "../../protocol/records/batch.ts";
@@ -101,4 +103,13 @@ export function differenceOf(nodes: readonly Pick<ClusterNode, "directory">[], t
     if (`${epochs}` !== `${first.epochs}`) return `epochs ${first.epochs} and ${epochs}`;
   }
   return first.records.length > 0 ? null : "no records";
+}
+
+export async function metadataVersionOn({ bootstrap }: { bootstrap: string }): Promise<number | undefined> {
+  const wire = await Wire.open(bootstrap);
+  const request = { clientSoftwareName: "test", clientSoftwareVersion: "1" };
+  const answer = await wire.exchange(ApiVersions as AnyMessage, 3, request).finally(() => wire.close());
+  if (!("response" in answer)) throw new Error("ApiVersions was not answered");
+  const { finalizedFeatures } = answer.response as ApiVersionsResponse;
+  return finalizedFeatures.find(({ name }) => name === "metadata.version")?.maxVersionLevel;
 }

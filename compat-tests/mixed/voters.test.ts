@@ -4,13 +4,13 @@
  */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { LoadTool } from "../cluster/load.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { becomesDynamic, changedUnderLoad, joinsByItself } from "./voters.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 describe.skipIf(!have)("voters of both kinds that change", () => {
   const tool = new LoadTool();

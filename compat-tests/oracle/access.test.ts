@@ -1,24 +1,27 @@
 /**
- * ACLs: the same rules and the same requests to Apache Kafka 4.3.1 with its StandardAuthorizer and to Odradek, every
+ * ACLs: the same rules and the same requests to Apache Kafka with its StandardAuthorizer and to Odradek, every
  * API, with nothing allowed, with all but one permission, and with exactly what is needed; the answers are equal field
  * by field. Everybody is User:ANONYMOUS here: clients are told apart by the address that they come from.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../protocol/acls.ts";
 import { apis } from "../../src/apis/registry.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { questions } from "./cases/access.ts";
 import type { Question, Rule } from "./cases/access-steps.ts";
 import { sorts } from "./masks.ts";
 import type { Ask, Own } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
+import { allHaveLearned } from "./raw/learned.ts";
 import { runCase } from "./raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const authorizer = { "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer" };
 const superUsers = "super.users";
@@ -69,7 +72,7 @@ const everything: readonly Rule[] = [
 
 /** With the rules of all questions; from its second start on nobody is a super user. */
 async function prepared(start: typeof startApache): Promise<Broker> {
-  const broker = await start({ settings: { ...authorizer, [superUsers]: "User:ANONYMOUS" } });
+  const broker = await start({ features: RELEASE, settings: { ...authorizer, [superUsers]: "User:ANONYMOUS" } });
   const creations = [
     ...[ADMIN, "0:0:0:0:0:0:0:1"].flatMap((host) => everything.map((rule) => acl(host, rule))),
     ...questions.flatMap((question, n) => clientsOf(question, n).flatMap(({ acls }) => acls)),
@@ -116,6 +119,38 @@ describe.skipIf(!have)("access", () => {
       }
       expect(found).toEqual([]);
     });
+  });
+
+  test("a host may be a network in CIDR notation", async () => {
+    const describes: Rule = ["TOPIC", "networks", "DESCRIBE"];
+    const odd = [
+      ...["", "/", "10.0.0/8", "10.0.0.256/8", "10.0.0.0/33", "10.0.0.0/008", "010.0.0.0/8", "10.0.0.0/8/8"],
+      ...["::/0", "[::1]/128", "2001:db8::/129", "2001:db8::/x", "2001:db8:::/32", "::ffff:10.0.0.0/104"],
+    ];
+    const creations = [
+      acl("127.2.0.77/23", describes),
+      acl("127.2.1.128/25", describes, "DENY"),
+      ...odd.map((host) => acl(host, describes)),
+    ];
+    const topics = [{ name: "networks" }];
+    const answers = [apache, odradek].map(async (broker) => {
+      const created = await runCase(
+        broker,
+        { title: "create", steps: [{ api: "CreateAcls", request: { creations } }] },
+        [],
+      );
+      await allHaveLearned(broker, [broker]);
+      const steps = ["127.2.0.1", "127.2.1.127", "127.2.1.128", "127.2.2.0"].map((from) => {
+        return { api: "Metadata", from, request: { topics, allowAutoTopicCreation: false } };
+      });
+      return [...created, ...(await runCase(broker, { title: "ask", steps }, []))];
+    });
+    const [theirs = [], ours = []] = await Promise.all(answers);
+    expect(differencesOf(theirs, ours)).toEqual([]);
+    const codes = ours
+      .slice(1)
+      .map(({ leaves }) => [...leaves].find(([path]) => path.endsWith("topics[0].errorCode"))?.[1]);
+    expect(codes).toEqual(["3", "3", "29", "29"]);
   });
 });
 

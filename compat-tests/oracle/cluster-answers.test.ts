@@ -1,12 +1,14 @@
 /**
  * A new leader that does not know yet how far its records are committed (KIP-207), and brokers without a controller:
- * raw answers of Apache Kafka 4.3.1 and of Odradek, compared field by field. Most of what a broker passes on to the
+ * raw answers of Apache Kafka and of Odradek, compared field by field. Most of what a broker passes on to the
  * controller is answered after a minute; COMPAT_PATIENCE_MS=75000 waits for that.
  */
+
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { code } from "../../protocol/errors.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import {
   append,
   certain,
@@ -28,12 +30,13 @@ import { runCase } from "./raw/run.ts";
 
 setDefaultTimeout(240_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const patienceMs = Number(process.env.COMPAT_PATIENCE_MS ?? 3_000);
 const start = (kind: Cluster["kind"]) =>
   startCluster({
     kind,
+    features: RELEASE,
     nodes: { controllers: 1, brokers: 3 },
     // Who is stopped stays a member, and in sync.
     settings: { "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000" },

@@ -11,13 +11,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { code } from "../../protocol/errors.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { batch, fetch, produce } from "./cases/steps.ts";
 import type { Ask } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const TOPIC = "table";
 const ORPHAN = "never committed";

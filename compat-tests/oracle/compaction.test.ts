@@ -12,11 +12,11 @@ import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Broker, startApache } from "../lib/brokers.ts";
 import { installKafkajsCodecs } from "../lib/kafkajs-codecs.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
 installKafkajsCodecs(CompressionCodecs, CompressionTypes);
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const topics = {
   values: {},

@@ -7,11 +7,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { type Broker, startApache } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
-import { available, jars, root } from "../lib/place.ts";
+import { apacheAvailable, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-const libs = jars("4.3.1");
-const have = available("Java with Apache Kafka 4.3.1", libs !== null);
+const have = apacheAvailable();
 const facts = join(root, "src/config/testdata/answers.json");
 
 /** Beside what every broker of these tests is given. */

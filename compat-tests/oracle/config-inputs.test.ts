@@ -10,10 +10,10 @@ import { parseJaasFile } from "../../src/config/jaas.ts";
 import { formatProperties, parsePropertiesText, parsePropertyValue } from "../../src/config/properties.ts";
 import { machinePorts } from "../../src/runtime/ports.ts";
 import { java } from "../lib/java.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const provider = "org.apache.kafka.common.config.provider";
 const declared = `config.providers=f,d,e

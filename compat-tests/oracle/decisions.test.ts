@@ -16,11 +16,10 @@ import type { AclImage } from "../../src/metadata/image.ts";
 import { AccessLog } from "../../src/security/access-log.ts";
 import { Authorizer } from "../../src/security/authorizer.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-const libs = jars("4.3.1");
-const have = available("Java with Apache Kafka 4.3.1", libs !== null);
+const have = apacheAvailable();
 
 const WORLDS = 400;
 const QUESTIONS = 60;

@@ -10,11 +10,12 @@ import { join } from "node:path";
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
+import { RELEASE } from "../lib/java.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 /** What the tool prints where a file is not as it should be. */
 const complaints = /mismatch|corrupt|invalid|isvalid: false|out of order|non-consecutive|not valid|exception|error/i;
@@ -71,7 +72,7 @@ describe.skipIf(!have)("what Apache's kafka-dump-log reads", () => {
   let live: string[];
 
   beforeAll(async () => {
-    [apache, odradek] = await Promise.all([startApache(), startOdradek()]);
+    [apache, odradek] = await Promise.all([startApache(), startOdradek({ features: RELEASE })]);
     host = new ScriptHost();
     await Promise.all([fill(apache), fill(odradek)]);
     live = [await dumpIndexes(odradek), await dumpIndexes(apache)];

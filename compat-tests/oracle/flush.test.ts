@@ -1,5 +1,5 @@
 /**
- * `flush.messages` of Apache Kafka 4.3.1 and of Odradek: which produces with acks=1 are answered only after their log
+ * `flush.messages` of Apache Kafka and of Odradek: which produces with acks=1 are answered only after their log
  * has been synced, seen from outside. strace(1) tells each sync of the log's file and lets it last longer, so that an
  * answer that does not wait for it comes before its end.
  */
@@ -9,14 +9,14 @@ import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, has, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, has, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
 setDefaultTimeout(120_000);
 
 const mayTrace = has("strace") && (await mayAttach());
 if (!mayTrace) console.log("NOT RUN: flush.messages beside Apache needs strace, and the right to trace");
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null) && mayTrace;
+const have = apacheAvailable() && mayTrace;
 
 /** To a process that is not strace's own child: a container may forbid that. */
 async function mayAttach(): Promise<boolean> {

@@ -1,5 +1,5 @@
 /**
- * Follower reads (KIP-392) and fetch sessions on two nodes of Apache Kafka 4.3.1 and on two of Odradek, in two racks,
+ * Follower reads (KIP-392) and fetch sessions on two nodes of Apache Kafka and on two of Odradek, in two racks,
  * with the selector that knows racks: raw answers of leader and follower are compared field by field, and Java's
  * consumer goes where its rack is.
  */
@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { join } from "node:path";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import {
   addition,
@@ -29,7 +29,7 @@ import { runCase } from "./raw/run.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const start = (kind: Cluster["kind"]) =>
   startCluster({

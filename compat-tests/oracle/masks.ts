@@ -43,7 +43,8 @@ export const masks: readonly Mask[] = [
 export const sorts: readonly Unordered[] = [
   // Apache shuffles them.
   { api: /^DeleteTopics$/, path: "responses", by: "name" },
-  // Ordered by the hashes of random ids, or of enum constants, which differ between two runs of Apache.
+  // Ordered by the hashes of random ids, objects or enum constants, which differ between two runs of Apache.
+  { api: /^DescribeLogDirs$/, path: "results[].topics[].partitions", by: "partitionIndex" },
   { api: /^DescribeGroups$/, path: "groups[].members", by: "clientId" },
   { api: /^(Consumer|Share)GroupDescribe$/, path: "groups[].members[].assignment.topicPartitions", by: "topicName" },
   { api: /^ConsumerGroupDescribe$/, path: "groups[].members[].targetAssignment.topicPartitions", by: "topicName" },

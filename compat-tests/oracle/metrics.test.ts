@@ -1,5 +1,5 @@
 /**
- * What Odradek shows to Prometheus under Kafka's names is what a broker of Apache Kafka 4.3.1 has among its MBeans,
+ * What Odradek shows to Prometheus under Kafka's names is what a broker of Apache Kafka has among its MBeans,
  * with the same labels and values, as the JMX exporter's example for Kafka names them.
  */
 
@@ -9,14 +9,14 @@ import { Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { batch, produce, fetch as read } from "./cases/steps.ts";
 import type { Case } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 /**
  * The metadata log, times and rates, groups, which Apache counts once a minute; how often somebody looks for what he

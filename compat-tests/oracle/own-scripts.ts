@@ -18,7 +18,7 @@ export const hasOwnScript = (script: string) => findTool(script) !== undefined;
 
 const readers = new Set(["kafka-get-offsets", "kafka-broker-api-versions"]);
 const readingFlags =
-  /^(--describe|--list|--generate|--dry-run|describe|list-endpoints|cluster-id|version-mapping|feature-dependencies)$/;
+  /^(--describe|--list|--generate|--dry-run|describe|list-endpoints|api-versions|cluster-id|version-mapping|feature-dependencies)$/;
 
 /** Such a step can run again on the same broker. */
 export function changesNothing({ script, args }: { script: string; args: readonly string[] }): boolean {

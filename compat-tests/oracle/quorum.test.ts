@@ -3,12 +3,14 @@
  * controllers come with --no-initial-controllers, are made voters and taken out again. Once with Apache's nodes and
  * once with ours: every printed line is compared. The nodes of ours are formatted by our own tool.
  */
+
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { newClusterId } from "../lib/brokers.ts";
+import { RELEASE } from "../lib/java.ts";
 import { freePorts, type Kind, type Launched, launch, storageTool } from "../lib/launch.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { type Script, script } from "../lib/tools.ts";
@@ -17,7 +19,7 @@ import { highWatermark } from "./raw/learned.ts";
 
 setDefaultTimeout(180_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const kinds = ["apache", "odradek"] as const;
 
 interface Node {
@@ -209,7 +211,7 @@ const quorum = "kafka-metadata-quorum" as const;
 describe.skipIf(!have)("a quorum that changes", () => {
   let sides: Quorum[];
   beforeAll(async () => {
-    sides = await both(3, (id) => (id === 1 ? ["--standalone"] : ["--no-initial-controllers"]));
+    sides = await both(3, (id) => [id === 1 ? "--standalone" : "--no-initial-controllers", "-r", RELEASE]);
     await Promise.all(sides.flatMap((side) => [side.start(2), side.start(3)]));
   });
   // These nodes write snapshots all the time.
@@ -254,7 +256,9 @@ describe.skipIf(!have)("a quorum that changes", () => {
 
   test("remove-controller takes them out again", async () => {
     expect(await alike(sides, quorum, removal(3, 2))).toContain("Cannot remove voter");
-    expect(await alike(sides, quorum, removal(3, 3))).toContain("exit 0");
+    expect(await alike(sides, quorum, [...removal(3, 2), "--unregister"])).toContain("unregister-controller --id 3");
+    // It still runs, so it registers again.
+    expect(await alike(sides, quorum, [...removal(3, 3), "--unregister"])).toContain("Unregistered KRaft controller 3");
     expect(await alike(sides, quorum, ["describe", "--status"], observers([3]))).toMatch(observers([3]));
   });
 
@@ -360,5 +364,10 @@ describe.skipIf(!have)("static voters", () => {
     }
     const text = await alike(sides, "kafka-features", ["describe"]);
     expect(text).toMatch(/kraft\.version.*FinalizedVersionLevel: 1/);
+    const unregister = ["unregister-controller", "--id", "7"];
+    expect(await alike(sides, "kafka-cluster", unregister)).toContain("does not support");
+    expect(await alike(sides, "kafka-features", ["upgrade", "--release-version", "4.4"])).toContain("exit 0");
+    expect(await alike(sides, "kafka-cluster", unregister)).toContain("not currently registered");
+    await alike(sides, "kafka-features", ["downgrade", "--release-version", "4.3"]);
   });
 });

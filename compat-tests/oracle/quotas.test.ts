@@ -1,15 +1,17 @@
 /**
- * Client quotas of Apache Kafka 4.3.1 and of Odradek: the same quotas and the same requests on both, and how long each
+ * Client quotas of Apache Kafka and of Odradek: the same quotas and the same requests on both, and how long each
  * reply tells its client to wait. What was used is measured over whole windows, a minute here, and the part of the last
  * that has passed: two runs differ by less than one window, however slow the machine is.
  */
+
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { type ErrorName, errorName } from "../../protocol/errors.ts";
 import { requestFrame } from "../../protocol/frame.ts";
 import { allMessages } from "../../protocol/generated/all-messages.ts";
 import type { FetchResponse } from "../../protocol/generated/fetch.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import type { Finished } from "../lib/process.ts";
 import { javaClass, script } from "../lib/tools.ts";
 import { batch, createTopic, fetch, produce } from "./cases/steps.ts";
@@ -20,7 +22,7 @@ import { type AnyMessage, decode, Wire } from "./raw/wire.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 const WINDOW_MS = 1_000;
 const WHOLE_WINDOWS = 60;
 /** Of a minute's worth one request takes more than half. */
@@ -297,7 +299,7 @@ describe.skipIf(!have)("client quotas", () => {
       // With what is around them a little more than a minute's worth: only the end has to wait.
       const records = ["--topic", TOPIC, "--num-records", "620", "--record-size", "1000", "--throughput", "-1"];
       const properties = ["--command-property", "client.id=perf", "--print-metrics"];
-      const printed = await done(javaClass("4.3.1", PERFORMANCE, [...to, ...records, ...properties]));
+      const printed = await done(javaClass(RELEASE, PERFORMANCE, [...to, ...records, ...properties]));
       return Number(/produce-throttle-time-max:.*?: ([\d.]+)/.exec(printed)?.[1]);
     });
     for (const waitMs of throttled) expect(waitMs, `${throttled}`).toBeGreaterThan(0);

@@ -1,12 +1,14 @@
 /**
- * The same raw requests to Apache Kafka 4.3.1 and to Odradek, answers equal field by field apart from the masks, each
+ * The same raw requests to Apache Kafka and to Odradek, answers equal field by field apart from the masks, each
  * of which has a reason. Every case is also compared with a mutated answer, which must be noticed. Known differences
  * stand in `raw.known.json` with their reason; that list may only shrink.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/api-versions.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { cases } from "./cases/all.ts";
 import { masks, sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
@@ -16,14 +18,14 @@ import { type Answered, runCase } from "./raw/run.ts";
 import { type AnyMessage, Wire } from "./raw/wire.ts";
 import known from "./raw.known.json";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 const reasons = new Map(Object.entries(known as Record<string, string>));
 
 describe.skipIf(!have)("raw requests", () => {
   let apache: Broker;
   let odradek: Broker;
   beforeAll(async () => {
-    [apache, odradek] = await Promise.all([startApache(), startOdradek()]);
+    [apache, odradek] = await Promise.all([startApache(), startOdradek({ features: RELEASE })]);
     console.log(`${cases.length} cases, ${masks.length} masks`);
   });
   afterAll(async () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { adminCases } from "./cases/admin.ts";
 import { brokerCases } from "./cases/brokers.ts";
@@ -17,7 +17,7 @@ import { sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const cases = [...topicCases, ...decisionCases, ...adminCases, ...moreDecisionCases, ...brokerCases].filter(
   ({ otherwise }) => otherwise === undefined,

@@ -1,15 +1,17 @@
 /**
- * Every line that Apache's scripts print, against Apache Kafka 4.3.1 and against Odradek, equal after the same
+ * Every line that Apache's scripts print, against Apache Kafka and against Odradek, equal after the same
  * normalisation. Differences that are known stand in `scripts.known.json` with their reason; that list may only shrink.
  *
  * Odradek's own scripts must give the same exit code and standard output: every step against a second Odradek, and the
  * steps that change nothing against the same Apache broker. A long run gives them an Apache broker of their own.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { isLong } from "../../base/testing/long.ts";
 import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
 import { startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { commandSteps } from "./command-steps.ts";
 import { changesNothing, contractOf, hasOwnScript, ownScripts } from "./own-scripts.ts";
@@ -18,7 +20,7 @@ import { allHaveLearned } from "./raw/learned.ts";
 import known from "./scripts.known.json";
 import { steps as brokerSteps } from "./scripts.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const steps = [...brokerSteps, ...commandSteps];
 const settings = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -30,7 +32,7 @@ describe.skipIf(!have)("what Apache's scripts print", () => {
   let sides: Side[] = [];
   beforeAll(async () => {
     const starts = [startApache, startOdradek, startOdradek, ...(isLong ? [startApache] : [])];
-    const brokers = await Promise.all(starts.map((start) => start({ settings })));
+    const brokers = await Promise.all(starts.map((start) => start({ features: RELEASE, settings })));
     sides = brokers.map((broker, index) => ({ broker, host: index < 2 ? new ScriptHost() : ownScripts }));
   });
   afterAll(async () => {

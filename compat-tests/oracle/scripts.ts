@@ -153,6 +153,8 @@ export const steps: readonly Step[] = [
   { script: "kafka-cluster", args: ["cluster-id"] },
   { script: "kafka-cluster", args: ["list-endpoints"] },
   { script: "kafka-cluster", args: ["unregister", "--id", "7"] },
+  { script: "kafka-cluster", args: ["unregister-controller", "--id", "7"] },
+  { script: "kafka-cluster", args: ["api-versions"] },
   { script: "kafka-features", args: ["describe"] },
   { script: "kafka-features", args: ["upgrade", "--feature", "metadata.version=99"] },
   { script: "kafka-features", args: ["downgrade", "--feature", "transaction.version=1", "--dry-run"] },

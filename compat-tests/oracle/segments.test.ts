@@ -1,5 +1,5 @@
 /**
- * When a segment is closed and when it is deleted, beside Apache Kafka 4.3.1: the same records with the same timestamps
+ * When a segment is closed and when it is deleted, beside Apache Kafka: the same records with the same timestamps
  * and the same changes of settings leave the same files and the same log start.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { type Admin, ConfigResourceTypes, Kafka, logLevel, type Producer } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const settings = {
   "log.retention.check.interval.ms": "300",

@@ -16,7 +16,7 @@ import type { StaticConfig } from "../../src/config/static-config.ts";
 import { brokerConfigs } from "../../src/config/table.ts";
 import { type ConfigRules, configRules } from "../../src/metadata/controller/config-rules.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { combinations, ofResources, type Question, singleValues } from "./settings-questions.ts";
 
@@ -27,8 +27,7 @@ type Answer =
   | { readonly refused: string }
   | { readonly values?: Texts; readonly topic?: Texts; readonly resolved?: Texts };
 
-const libs = jars("4.3.1");
-const have = available("Java with Apache Kafka 4.3.1", libs !== null);
+const have = apacheAvailable();
 
 async function askApache(questions: readonly Question[]): Promise<Answer[]> {
   const lines = questions.map(({ kind, settings }) => {

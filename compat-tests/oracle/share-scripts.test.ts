@@ -1,11 +1,13 @@
 /**
- * What `kafka-share-groups` prints of the same groups, against Apache Kafka 4.3.1 and against Odradek: one with a member
+ * What `kafka-share-groups` prints of the same groups, against Apache Kafka and against Odradek: one with a member
  * that only heartbeats, and one that a console consumer has been in.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { runCommand } from "../../src/cli/tools/testing/run.ts";
 import { startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { RELEASE } from "../lib/java.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { begin, initialized, join } from "./cases/share-groups.ts";
 import { batch, produce } from "./cases/steps.ts";
@@ -15,7 +17,7 @@ import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
 import type { Step } from "./scripts.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null && loadDefinitions());
+const have = apacheAvailable() && loadDefinitions();
 
 const groups = (...args: string[]): Step => ({ script: "kafka-share-groups", args });
 const reset = (...args: string[]): Step => groups("--reset-offsets", "--group", "idle", "--topic", ...args);
@@ -78,7 +80,7 @@ describe.skipIf(!have)("what kafka-share-groups prints", () => {
     Promise.all(sides.map(({ broker, own }) => runCase(broker, { title: "", steps: asks }, [], [], { own })));
 
   beforeAll(async () => {
-    const brokers = await Promise.all([startApache(), startOdradek()]);
+    const brokers = await Promise.all([startApache(), startOdradek({ features: RELEASE })]);
     for (const broker of brokers) sides.push({ broker, host: new ScriptHost(), own: new Map() });
     const records = batch(["a", "b", "c", "d", "e"]);
     await both([...begin("busy", 2), ...begin("idle", 1), produce("busy", records), produce("idle", records)]);

@@ -1,13 +1,13 @@
-/** What a node says and leaves when it is asked to end, of Apache Kafka 4.3.1 and of Odradek. */
+/** What a node says and leaves when it is asked to end, of Apache Kafka and of Odradek. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 test.skipIf(!have).each([
   ["true", true],

@@ -1,25 +1,31 @@
 /**
  * `odradek storage` beside Apache's `kafka-storage`: the same arguments to both, and what they print, their exit codes
- * and every byte of the directories compared. Random ids and times are taken over from Apache's files first.
+ * and what the directories hold compared. Two things are the previous release's, so that it opens them too: the default
+ * features, and the file of the bootstrap records (files.test.ts compares its bytes).
  */
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { uuidToBytes } from "../../base/uuid.ts";
-import * as batch from "../../protocol/records/batch.ts";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { storage } from "../../src/cli/storage.ts";
+import { METADATA_LOG, readBootstrap } from "../../src/identity/format.ts";
+import { DEFAULT_METADATA_VERSION, LATEST_METADATA_VERSION } from "../../src/metadata/features.ts";
+import { writeRecord } from "../../src/metadata/records/serde.ts";
+import { bootstrapSnapshotId, decodeSnapshot, snapshotFileName } from "../../src/raft/driver/snapshot.ts";
 import { machinePorts } from "../../src/runtime/ports.ts";
 import { startFormattedBy } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { PREVIOUS_RELEASE } from "../lib/java.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import type { Finished } from "../lib/process.ts";
 import { ScriptHost } from "../lib/script-host.ts";
+import { metadataVersionOn } from "../mixed/views.ts";
 import { cases, files, nodeProperties } from "./storage-cases.ts";
 
 setDefaultTimeout(60_000);
 
-const have = available("kafka-storage of Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const place = temporary("storage");
 const folders = { apache: join(place.path, "apache"), odradek: join(place.path, "odradek") };
+const { disk, clock, random } = machinePorts(() => ({ debug() {}, info() {}, warn() {}, error() {} }));
 const host = have ? new ScriptHost() : null;
 
 afterAll(async () => {
@@ -40,6 +46,11 @@ function wordsFor(side: Side, words: readonly string[], index: number): string[]
     if (!existsSync(path)) writeFileSync(path, content.replaceAll("{dir}", folder));
     return path;
   });
+}
+
+function withOurDefault(words: string[]): string[] {
+  const namesRelease = words.some((word) => /^(-r|--rel)|metadata\.version=/.test(word));
+  return words[0] === "format" && !namesRelease ? ["format", "-r", PREVIOUS_RELEASE, ...words.slice(1)] : words;
 }
 
 /**
@@ -73,7 +84,6 @@ function once(text: string): string {
 /** In this process: the start of another takes longer than what is compared. */
 async function ours(argv: readonly string[]): Promise<Finished> {
   const [stdout, stderr]: [string[], string[]] = [[], []];
-  const { disk, clock, random } = machinePorts(() => ({ debug() {}, info() {}, warn() {}, error() {} }));
   const terminal = {
     workingDirectory: folders.odradek,
     print: (text: string) => void stdout.push(text),
@@ -94,18 +104,23 @@ describe.skipIf(!have)("odradek storage", () => {
   mkdirSync(folders.odradek);
 
   test.each(cases.map((words, index) => [words.join(" "), words, index] as const))("%s", async (_, words, index) => {
-    const theirs = await (host as ScriptHost).run("kafka-storage", wordsFor("apache", words, index));
+    const theirs = await (host as ScriptHost).run("kafka-storage", withOurDefault(wordsFor("apache", words, index)));
     expect(said("odradek", await ours(wordsFor("odradek", words, index)))).toEqual(said("apache", theirs));
   });
 
-  test("the directories that both have formatted hold the same files with the same bytes", () => {
-    const paths = tree(folders.apache);
-    expect(tree(folders.odradek)).toEqual(paths);
-    expect(paths.length).toBeGreaterThan(60);
-    for (const path of paths) {
-      const [our, their] = [folders.odradek, folders.apache].map((folder) => content(folder, path));
-      expect(`${path} ${our}`).toBe(`${path} ${their}`);
+  test("the directories that both have formatted hold the same identity, voters and bootstrap records", () => {
+    const directories = formatted(folders.apache);
+    expect(formatted(folders.odradek)).toEqual(directories);
+    expect(directories.length).toBeGreaterThan(25);
+    let withRecords = 0;
+    for (const directory of directories) {
+      const [our, their] = [folders.odradek, folders.apache].map((folder) => content(join(folder, directory)));
+      // Apache writes the records only where a controller reads them.
+      const bootstrap = their?.bootstrap && our?.bootstrap;
+      if (bootstrap) withRecords++;
+      expect({ directory, ...our, bootstrap }).toEqual({ directory, ...their });
     }
+    expect(withRecords).toBeGreaterThan(20);
   });
 });
 
@@ -113,6 +128,7 @@ describe.skipIf(!have)("a directory", () => {
   test("formatted by odradek storage is one that Apache Kafka starts on, and Odradek after it", async () => {
     const apache = await startFormattedBy("odradek", "apache");
     try {
+      expect(await metadataVersionOn(apache)).toBe(DEFAULT_METADATA_VERSION);
       await apache.stop();
       const odradek = await apache.succeededBy("odradek");
       expect(await odradek.stop()).toBe(0);
@@ -125,6 +141,7 @@ describe.skipIf(!have)("a directory", () => {
     const odradek = await startFormattedBy("apache", "odradek");
     try {
       expect(odradek.output()).not.toContain("Formatted");
+      expect(await metadataVersionOn(odradek)).toBe(LATEST_METADATA_VERSION);
       expect(await odradek.stop()).toBe(0);
     } finally {
       await odradek.dispose();
@@ -132,57 +149,24 @@ describe.skipIf(!have)("a directory", () => {
   });
 });
 
-/** What the tools have written, without the settings that they were given. */
-function tree(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.parentPath !== folder)
-    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
-    .sort();
+function formatted(folder: string): string[] {
+  return [...new Bun.Glob("**/meta.properties").scanSync(folder)].map(dirname).sort();
 }
 
 const GIVEN_ID = "JEXY6aqzQY-32P5TStzaFg";
 
 /** Without comments, times and drawn ids. */
-function content(folder: string, path: string): string {
-  const bytes = new Uint8Array(readFileSync(join(folder, path)));
-  if (!path.endsWith("meta.properties")) return withoutTimes(bytes, drawnId(folder, path));
-  return Buffer.from(bytes)
-    .toString()
-    .split("\n")
-    .filter((line) => !line.startsWith("#"))
-    .map((line) => (line.startsWith("directory.id=") && !line.endsWith(GIVEN_ID) ? "directory.id={id}" : line))
-    .join("\n");
-}
-
-/** Of the directory that the file lies in; null where the id was given. */
-function drawnId(folder: string, path: string): Uint8Array | null {
-  const [home] = path.split(/\/(?:__cluster_metadata-0|bootstrap)/);
-  const properties = readFileSync(join(folder, home as string, "meta.properties"), "utf8");
+function content(directory: string) {
+  const properties = readFileSync(join(directory, "meta.properties"), "utf8").replace(/^#.*\n/gm, "");
   const id = /^directory\.id=(.*)$/m.exec(properties)?.[1] as string;
-  const bytes = new Uint8Array(16);
-  return id !== GIVEN_ID && uuidToBytes(id, bytes) ? bytes : null;
-}
-
-const CRC_AT = 17;
-const TIMES_AT = 27;
-const TIMES_BYTES = 16;
-
-/** Times, the checksums over them, and drawn ids become zeros. */
-function withoutTimes(bytes: Uint8Array, id: Uint8Array | null): string {
-  const view = new DataView(bytes.buffer);
-  for (let at = 0; at < bytes.length; at += batch.sizeBytes(bytes, at)) {
-    expect(batch.isValid(bytes, at)).toBe(true);
-    const time = view.getBigInt64(at + TIMES_AT);
-    bytes.fill(0, at + CRC_AT, at + CRC_AT + 4);
-    bytes.fill(0, at + TIMES_AT, at + TIMES_AT + TIMES_BYTES);
-    // The first record of a snapshot says how old its content is: in that of offset 0, the time of the format.
-    for (let found = at; found + 8 <= at + batch.sizeBytes(bytes, at); found++) {
-      const value = view.getBigInt64(found);
-      if (value > time - 60_000n && value <= time) bytes.fill(0, found, found + 8);
-    }
-  }
-  const where = id === null ? -1 : Buffer.from(bytes).indexOf(id);
-  if (where >= 0) bytes.fill(0, where, where + 16);
-  if (Buffer.from(bytes).includes("drawn-salt")) return "keys that no two runs have in common";
-  return Buffer.from(bytes).toString("base64");
+  const masked = (text: string) => (id === GIVEN_ID ? text : text.replaceAll(id, "{id}"));
+  const path = join(directory, METADATA_LOG, snapshotFileName(bootstrapSnapshotId));
+  const snapshot = existsSync(path) ? decodeSnapshot(readFileSync(path), path) : null;
+  const records = readBootstrap(disk, directory)?.map((each) => Buffer.from(writeRecord(each)));
+  return {
+    properties: masked(properties),
+    kraftVersion: snapshot?.kraftVersion ?? 0,
+    voters: masked(JSON.stringify(snapshot?.voters ?? null)),
+    bootstrap: records?.map((bytes) => (bytes.includes("drawn-salt") ? "random keys" : bytes.toHex())),
+  };
 }

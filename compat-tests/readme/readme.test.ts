@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, startSubject } from "../lib/brokers.ts";
-import { available, has, jars, root } from "../lib/place.ts";
+import { apacheAvailable, available, has, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import type { Script } from "../lib/tools.ts";
@@ -45,7 +45,7 @@ describe("the README's quickstarts", () => {
     expect([done.exitCode, done.stdout]).toEqual([0, "Created topic bundled.\nhello, world\n"]);
   }, 60_000);
 
-  test.skipIf(!available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null))(
+  test.skipIf(!apacheAvailable())(
     "Apache's scripts",
     async () => {
       const host = new ScriptHost();

@@ -10,12 +10,12 @@ import { createTopics } from "../lib/admin.ts";
 import { type Broker, startApache, startSubject } from "../lib/brokers.ts";
 import { startCluster } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { type Script, script } from "../lib/tools.ts";
 import { clusterSettings, clusterUsers, saslSettings, secrets } from "./settings.ts";
 
-const haveJava = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const haveJava = apacheAvailable();
 
 const authorizer = { "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer" };
 const place = temporary("access");

@@ -9,12 +9,12 @@ import { join } from "node:path";
 import { Kafka, logLevel, type SASLOptions } from "kafkajs";
 import { type Broker, startApache, startSubject } from "../lib/brokers.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
-import { available, has, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, available, has, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { type Script, script } from "../lib/tools.ts";
 import { saslSettings, secrets } from "./settings.ts";
 
-const haveJava = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const haveJava = apacheAvailable();
 const haveKcat = available("kcat", has("kcat"));
 
 const mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;

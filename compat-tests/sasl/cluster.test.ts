@@ -11,10 +11,10 @@ import { createTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
 import type { Kind } from "../lib/launch.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { clusterSettings, clusterUsers } from "./settings.ts";
 
-const haveJava = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const haveJava = apacheAvailable();
 
 const settings = { ...clusterSettings, "connections.max.reauth.ms": "2000" };
 const formatArguments = clusterUsers("node");

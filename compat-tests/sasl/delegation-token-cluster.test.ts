@@ -7,11 +7,11 @@ import { CreateDelegationToken } from "../../protocol/generated/create-delegatio
 import { ExpireDelegationToken } from "../../protocol/generated/expire-delegation-token.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { clusterSettings, clusterUsers } from "./settings.ts";
 import { Client, TOKEN_KEY } from "./token-client.ts";
 
-const haveJava = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const haveJava = apacheAvailable();
 
 const settings = { ...clusterSettings, "delegation.token.secret.key": TOKEN_KEY };
 const formatArguments = clusterUsers("node", "alice");

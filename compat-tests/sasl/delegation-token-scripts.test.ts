@@ -7,13 +7,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DescribeDelegationToken } from "../../protocol/generated/describe-delegation-token.ts";
 import { type Broker, startApache, startSubject } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import type { Script } from "../lib/tools.ts";
 import { saslSettings, secrets } from "./settings.ts";
 import { Client, TOKEN_KEY } from "./token-client.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const settings = { ...saslSettings, "delegation.token.secret.key": TOKEN_KEY };
 const place = temporary("tokens");

@@ -1,5 +1,5 @@
 /**
- * Delegation tokens of Apache Kafka 4.3.1 and of Odradek, with logins, a secret and an authorizer: the same questions
+ * Delegation tokens of Apache Kafka and of Odradek, with logins, a secret and an authorizer: the same questions
  * by the same users in the same order have the same answers, errors among them, and leave the same records.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -13,12 +13,12 @@ import { ExpireDelegationToken } from "../../protocol/generated/expire-delegatio
 import { RenewDelegationToken } from "../../protocol/generated/renew-delegation-token.ts";
 import { type Broker, startApache, startSubject } from "../lib/brokers.ts";
 import { startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { saslSettings, secrets } from "./settings.ts";
 import { Client, sameOf, TOKEN_KEY, when } from "./token-client.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const settings = {
   ...saslSettings,

@@ -6,10 +6,10 @@ import { afterAll, expect, test } from "bun:test";
 import { Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { clientSecret, IdentityProvider, issuer } from "./identity-provider.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const ours = "org.apache.kafka.common.security.oauthbearer";
 const TOKEN_SECONDS = 10;
 const provider = new IdentityProvider(TOKEN_SECONDS);

@@ -1,5 +1,5 @@
 /**
- * OAUTHBEARER: clients whose tokens come from an identity provider log in to Apache Kafka 4.3.1 and to Odradek with the
+ * OAUTHBEARER: clients whose tokens come from an identity provider log in to Apache Kafka and to Odradek with the
  * same settings. The same bytes get the same answers, whatever is wrong with the token.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -7,12 +7,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars, temporary } from "../lib/place.ts";
+import { apacheAvailable, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { type Conversation, handshake, hold, metadata, type Reply, token } from "./conversations.ts";
 import { clientSecret, IdentityProvider, issuer } from "./identity-provider.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const ours = "org.apache.kafka.common.security.oauthbearer";
 const CLOSED_WITHIN_MS = 700;
 

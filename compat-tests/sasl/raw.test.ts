@@ -1,14 +1,14 @@
 /**
- * The same bytes before and right after a login to Apache Kafka 4.3.1 and to Odradek: the same answers, and the
+ * The same bytes before and right after a login to Apache Kafka and to Odradek: the same answers, and the
  * connection ends where Apache ends it.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { conversations, hold, type Reply } from "./conversations.ts";
 import { saslSettings } from "./settings.ts";
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 /** Sessions last an hour: their time is in the answers, and they may be renewed. */
 const settings = { ...saslSettings, "connections.max.reauth.ms": "3600000" };

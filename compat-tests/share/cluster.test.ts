@@ -3,12 +3,12 @@ import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { leaderOf } from "../cluster/partitions.ts";
 import { startCluster } from "../lib/cluster.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { readsFromStart, Workers } from "./workers.ts";
 
 setDefaultTimeout(300_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 const target = { topic: "jobs" };
 
 describe.skipIf(!have)("share groups in a cluster", () => {

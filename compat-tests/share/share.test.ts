@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { Kafka, logLevel, type Producer } from "kafkajs";
 import { type Broker, startSubject } from "../lib/brokers.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { type Manner, readsFromStart, Workers } from "./workers.ts";
 
 setDefaultTimeout(300_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 
 const named = (name: string, count: number): string[] => Array.from({ length: count }, (_, n) => `${name}-${n}`);
 

@@ -1,7 +1,7 @@
 /** The application of Orders.java as a process that is told what to do. */
 
 import { join } from "node:path";
-import { java } from "../lib/java.ts";
+import { java, RELEASE } from "../lib/java.ts";
 import { linesOf } from "../lib/script-host.ts";
 
 /** Orders first to last, but without it: what the application should have of them, by key. */
@@ -27,7 +27,7 @@ export class Shop {
 
   constructor(bootstrap: string, directory: string) {
     const program = java(join(import.meta.dir, "Orders.java"), {
-      set: "streams-4.3.1",
+      set: `streams-${RELEASE}`,
       flags: ["-Dlog4j2.level=WARN"],
     });
     const command = [...program, bootstrap, directory];

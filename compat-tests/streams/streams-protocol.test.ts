@@ -2,13 +2,15 @@
  * The same application in a group of its own kind (KIP-1071): the broker shares out its tasks and makes its topics. Two
  * instances with transactions, of which one is killed and comes back. COMPAT_AGAINST=apache runs it on Apache's node.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { type Broker, startSubject } from "../lib/brokers.ts";
+import { RELEASE } from "../lib/java.ts";
 import { available, jars, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { byRegion, Shop } from "./shop.ts";
 
-const ready = available("Kafka Streams 4.3.1", jars("streams-4.3.1") !== null && jars("4.3.1") !== null);
+const ready = available("Kafka Streams", jars(`streams-${RELEASE}`) !== null && jars(RELEASE) !== null);
 
 /** An instance that is killed is missed soon. */
 const settings = {

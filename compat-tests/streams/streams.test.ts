@@ -1,15 +1,17 @@
 /**
- * An application of Kafka Streams 4.3.1 on three nodes, in two instances: joined with a global table, repartitioned,
+ * An application of Kafka Streams on three nodes, in two instances: joined with a global table, repartitioned,
  * aggregated, by minute and suppressed, its state in RocksDB and in changelogs. COMPAT_AGAINST=apache runs it on
  * Apache's nodes, to see that it asks the right thing.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
+import { RELEASE } from "../lib/java.ts";
 import { available, jars, temporary } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
 import { byMinute, byRegion, Shop } from "./shop.ts";
 
-const ready = available("Kafka Streams 4.3.1", jars("streams-4.3.1") !== null && jars("4.3.1") !== null);
+const ready = available("Kafka Streams", jars(`streams-${RELEASE}`) !== null && jars(RELEASE) !== null);
 
 /** As the same application makes them on Apache's. */
 const internalTopics = [

@@ -1,10 +1,12 @@
 /** Keys and certificates as users make them: openssl signs, keytool writes the stores. */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { RELEASE } from "../lib/java.ts";
 import { has, jars, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-export const haveTools = has("openssl") && jars("4.3.1") !== null;
+export const haveTools = has("openssl") && jars(RELEASE) !== null;
 export const PASSWORD = "store-secret";
 
 async function done(command: readonly string[]): Promise<void> {

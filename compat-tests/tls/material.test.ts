@@ -14,7 +14,7 @@ import { available, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { haveTools } from "./certificates.ts";
 
-const have = available("openssl and Java with Apache Kafka 4.3.1", haveTools);
+const have = available("openssl and Java with Apache Kafka", haveTools);
 const folder = temporary("tls-material");
 const path = (name: string) => join(folder.path, name);
 afterAll(() => folder.remove());

@@ -10,7 +10,7 @@ import { available } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { Certificates, haveTools } from "./certificates.ts";
 
-const have = available("openssl and Java with Apache Kafka 4.3.1", haveTools);
+const have = available("openssl and Java with Apache Kafka", haveTools);
 
 /** As openssl takes them: a "+" joins what stands on one level. */
 const subjects = [

@@ -9,11 +9,11 @@ import { leaderOf } from "../cluster/partitions.ts";
 import { startCluster } from "../lib/cluster.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
 import type { Kind } from "../lib/launch.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 
 setDefaultTimeout(120_000);
 
-const have = available("Java with Apache Kafka 4.3.1", jars("4.3.1") !== null);
+const have = apacheAvailable();
 /** Of the data's partition, and of the coordinator and its successor. */
 const [LEADER, FIRST, SECOND] = [2, 3, 4] as const;
 

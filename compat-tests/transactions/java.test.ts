@@ -5,13 +5,11 @@ import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { type Broker, startSubject } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 
-const libs = jars("4.3.1");
-
-describe.skipIf(!available("Java with Apache Kafka 4.3.1", libs !== null))("Java's transactions", () => {
+describe.skipIf(!apacheAvailable())("Java's transactions", () => {
   let broker: Broker;
   beforeAll(async () => {
     broker = await startSubject();

@@ -7,14 +7,13 @@ import { clientOf } from "../cluster/kafkajs-load.ts";
 import { isrFull } from "../cluster/partitions.ts";
 import { startCluster } from "../lib/cluster.ts";
 import { java } from "../lib/java.ts";
-import { available, jars } from "../lib/place.ts";
+import { apacheAvailable } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { evidenceOf } from "./evidence.ts";
 
-const libs = jars("4.3.1");
 const rounds = 2;
 
-test.skipIf(!available("Java with Apache Kafka 4.3.1", libs !== null))(
+test.skipIf(!apacheAvailable())(
   "transactions are whole, whichever node is killed",
   async () => {
     const cluster = await startCluster({ kind: "odradek", nodes: 3 });

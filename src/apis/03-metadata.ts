@@ -7,9 +7,9 @@
  * topic: UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION (also of a topic being created), INVALID_TOPIC_EXCEPTION; per
  * partition (KRaftMetadataCache): LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND (from v6), REPLICA_NOT_AVAILABLE (v0 only).
  */
-import { javaHash } from "../../base/java-hash.ts";
+import { hashMapOrder, hashOrder, javaHash } from "../../base/java-hash.ts";
 import { distinct } from "../../base/name-map.ts";
-import { hashTrieOrder, mutableHashOrder, scalaSetOrder } from "../../base/scala-order.ts";
+import { mutableHashOrder, scalaSetOrder } from "../../base/scala-order.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { code, KafkaError } from "../../protocol/errors.ts";
@@ -119,8 +119,9 @@ function topicsOf(
     else if (topic === undefined) missing.push(name);
     else found.push(describe(topic));
   }
-  // Apache's set of missing topics is a trie of its own if the requested ones were.
-  if (found.length + missing.length > 4) missing = hashTrieOrder(missing, javaHash);
+  // Apache copies the requested names into a HashSet, sized for all of them, and removes those that exist.
+  const capacity = Math.max(16, Math.floor((found.length + missing.length) / 0.75) + 1);
+  missing = hashOrder(missing, javaHash, 2 ** Math.ceil(Math.log2(capacity)));
   if (!allowAutoTopicCreation || !services.config.get("auto.create.topics.enable") || missing.length === 0) {
     return [...found, ...missing.map(unknownTopic), ...refused];
   }
@@ -134,12 +135,7 @@ function topicsOf(
   autoCreate(services, created, context);
   const invalid = created.filter((name) => topicNameProblem(name) !== null);
   const valid = created.filter((name) => topicNameProblem(name) === null);
-  return [
-    ...found,
-    ...[...invalid, ...mutableHashOrder(valid, javaHash)].map(unknownTopic),
-    ...uncreatable,
-    ...refused,
-  ];
+  return [...found, ...[...invalid, ...hashMapOrder(valid)].map(unknownTopic), ...uncreatable, ...refused];
 }
 
 function givenName({ name }: MetadataRequestTopic): string {

@@ -1,8 +1,9 @@
 /**
- * ApiVersions (key 18), v0-4: what this node speaks, and the features that it supports and that the cluster finalized.
- * v3 the client's software (KIP-511), flexible, features (KIP-584); v4 features whose range begins at 0 (KAFKA-17011).
+ * ApiVersions (key 18), v0-5: what this node speaks, and the features that it supports and that the cluster finalized.
+ * v3 the client's software (KIP-511), flexible, features (KIP-584); v4 features whose range begins at 0 (KAFKA-17011);
+ * v5 the cluster and node that the client expects (KIP-1242).
  * Errors, as Kafka's KafkaApis.handleApiVersionsRequest: UNSUPPORTED_VERSION (at version 0, with our own range),
- * INVALID_REQUEST.
+ * INVALID_REQUEST, REBOOTSTRAP_REQUIRED.
  */
 
 import { code } from "../../protocol/errors.ts";
@@ -21,9 +22,10 @@ import { byNameHash } from "./response-order.ts";
 import type { Services } from "./services.ts";
 
 const PRODUCE_KEY = 0;
+const NO_NODE = -1;
 const softwarePattern = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-const ownRange: ApiVersion = { apiKey: ApiVersions.key, minVersion: 0, maxVersion: 4 };
+const ownRange: ApiVersion = { apiKey: ApiVersions.key, minVersion: 0, maxVersion: 5 };
 
 const nothing: ApiVersionsResponse = {
   errorCode: 0,
@@ -45,8 +47,15 @@ export const apiVersions = api<ApiVersionsRequest, ApiVersionsResponse>({
     errorCode,
     apiKeys: errorCode === code("UNSUPPORTED_VERSION") ? [ownRange] : [],
   }),
-  handle({ apis, legacyApis, image, kraftVersion }, request, { apiVersion, listenerKind }) {
+  handle({ apis, legacyApis, image, kraftVersion, clusterId, nodeId }, request, { apiVersion, listenerKind }) {
     if (apiVersion >= 3 && !isNamed(request)) return { ...nothing, errorCode: code("INVALID_REQUEST") };
+    if (apiVersion >= 5) {
+      const hasIds = request.clusterId !== null;
+      if (hasIds === (request.nodeId === NO_NODE)) return { ...nothing, errorCode: code("INVALID_REQUEST") };
+      if (hasIds && listenerKind === "broker" && (request.clusterId !== clusterId || request.nodeId !== nodeId)) {
+        return { ...nothing, errorCode: code("REBOOTSTRAP_REQUIRED") };
+      }
+    }
     const { features, provenance } = image();
     return {
       ...nothing,

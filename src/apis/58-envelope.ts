@@ -21,7 +21,7 @@ const forwardable: ReadonlySet<string> = new Set([
   ...["AlterConfigs", "IncrementalAlterConfigs", "AlterClientQuotas", "AlterUserScramCredentials"],
   ...["AlterPartitionReassignments", "ListPartitionReassignments", "DescribeQuorum", "AddRaftVoter", "RemoveRaftVoter"],
   ...["CreateAcls", "DeleteAcls", "CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken"],
-  "AllocateProducerIds",
+  ...["AllocateProducerIds", "UnregisterController"],
 ]);
 
 export const envelope = api({

@@ -86,6 +86,7 @@ import { streamsGroupDescribe } from "./89-streams-group-describe.ts";
 import { describeShareGroupOffsets } from "./90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsets } from "./91-alter-share-group-offsets.ts";
 import { deleteShareGroupOffsets } from "./92-delete-share-group-offsets.ts";
+import { unregisterController } from "./94-unregister-controller.ts";
 import type { AnyApi } from "./api.ts";
 
 export const apis: readonly AnyApi[] = [
@@ -176,6 +177,7 @@ export const apis: readonly AnyApi[] = [
   describeShareGroupOffsets,
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
+  unregisterController,
 ];
 
 export const apiByKey: ReadonlyMap<number, AnyApi> = new Map(apis.map((api) => [api.message.key, api]));

@@ -31,6 +31,7 @@ export interface TokenSettings {
   readonly rules: {
     readonly issuer: string | null;
     readonly audiences: readonly string[];
+    readonly allowsAnyAudience: boolean;
     readonly clockSkewSeconds: number;
     readonly subjectClaim: string;
     readonly scopeClaim: string;
@@ -64,6 +65,7 @@ export function tokenSettings(given: Given, listener: string): TokenSettings {
     rules: {
       issuer: blankAsNull(get("sasl.oauthbearer.expected.issuer")),
       audiences: get("sasl.oauthbearer.expected.audience"),
+      allowsAnyAudience: get("sasl.oauthbearer.allow.unverified.audience"),
       clockSkewSeconds: get("sasl.oauthbearer.clock.skew.seconds"),
       subjectClaim: get("sasl.oauthbearer.sub.claim.name").trim(),
       scopeClaim: get("sasl.oauthbearer.scope.claim.name").trim(),

@@ -7,7 +7,7 @@ import { replaceFile } from "../../storage/checkpoint.ts";
 import { KRAFT_VERSION } from "../metadata/features.ts";
 import type { MetadataRecord } from "../metadata/records/record.ts";
 import { readRecord, writeRecord } from "../metadata/records/serde.ts";
-import { bootstrapSnapshotId, decodeSnapshot, encodeSnapshot } from "../raft/driver/snapshot.ts";
+import { bootstrapSnapshotId, decodeSnapshot, encodeSnapshot, snapshotFileName } from "../raft/driver/snapshot.ts";
 import { writeSnapshot } from "../raft/driver/snapshots.ts";
 import { METADATA_TOPIC } from "../raft/driver.ts";
 import type { VoterSet } from "../raft/state.ts";
@@ -82,9 +82,15 @@ function isNotKraftVersion({ type, value }: MetadataRecord): boolean {
   return type !== "FeatureLevelRecord" || value.name !== KRAFT_VERSION;
 }
 
-/** Null where the directory has none. */
+/** Null where the directory has none. From 4.4 on, Apache's tool writes them into the snapshot of offset 0 instead. */
 export function readBootstrap(disk: Disk, directory: string): MetadataRecord[] | null {
-  const path = `${directory}/${BOOTSTRAP_FILE}`;
+  const records =
+    readRecords(disk, `${directory}/${BOOTSTRAP_FILE}`) ??
+    readRecords(disk, `${directory}/${METADATA_LOG}/${snapshotFileName(bootstrapSnapshotId)}`);
+  return records?.length ? records : null;
+}
+
+function readRecords(disk: Disk, path: string): MetadataRecord[] | null {
   if (disk.info(path) === null) return null;
   const file = disk.open(path, { readOnly: true });
   try {

@@ -132,9 +132,9 @@ test("a copied directory is refused", async () => {
 test("a feature of a later release is refused by name", async () => {
   const disk = new MemoryDisk();
   await openCluster(node({}, disk));
-  const later = record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 31 });
+  const later = record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 99 });
   disk.plant("/a/bootstrap.checkpoint", bootstrapFile([later], 0));
-  await expect(openCluster(node({}, disk))).rejects.toThrow("metadata.version finalized at level 31");
+  await expect(openCluster(node({}, disk))).rejects.toThrow("metadata.version finalized at level 99");
 });
 
 test("a directory in use is refused", async () => {

@@ -78,7 +78,7 @@ export interface Identity {
   readonly metadataDirectory: { readonly path: string; readonly id: string };
   /** Log directories whose disk failed, by path. They are offline from startup, and their ids are unknown. */
   readonly failed: ReadonlyMap<string, DiskError>;
-  /** The records of bootstrap.checkpoint. */
+  /** The bootstrap records that the directory was formatted with. */
   readonly bootstrap: readonly MetadataRecord[];
   /** The directories were empty and have been formatted now. */
   readonly formatted: boolean;

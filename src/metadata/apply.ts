@@ -10,6 +10,7 @@ import {
   registerController,
   unfenceBroker,
   unregisterBroker,
+  unregisterController,
 } from "./records/cluster.ts";
 import { applyConfig } from "./records/configs.ts";
 import { applyFeatureLevel, applyZkMigrationState } from "./records/features.ts";
@@ -55,6 +56,7 @@ const appliers: { readonly [Type in RecordType]: Applier<Type> } = {
   AbortTransactionRecord: () => {},
   RemoveDelegationTokenRecord: removeDelegationToken,
   RegisterControllerRecord: registerController,
+  UnregisterControllerRecord: unregisterController,
   ClearElrRecord: clearElr,
 };
 

@@ -17,18 +17,18 @@
  */
 import { configResourceTypes } from "../../protocol/config-resources.ts";
 import {
+  DEFAULT_METADATA_VERSION,
   defaultFeatureLevel,
   ELR_VERSION,
   features,
   KRAFT_VERSION,
-  LATEST_METADATA_VERSION,
   METADATA_VERSION,
   supports,
 } from "./features.ts";
 import { type MetadataRecord, record } from "./records/record.ts";
 
 /** The features that a new cluster finalizes, by name; kraft.version goes into raft's own records. */
-export function bootstrapFeatures(metadataVersion: number = LATEST_METADATA_VERSION): ReadonlyMap<string, number> {
+export function bootstrapFeatures(metadataVersion: number = DEFAULT_METADATA_VERSION): ReadonlyMap<string, number> {
   const levels = new Map([[METADATA_VERSION, metadataVersion]]);
   for (const name of features.keys()) {
     if (name !== KRAFT_VERSION) levels.set(name, defaultFeatureLevel(name, metadataVersion));
@@ -38,7 +38,7 @@ export function bootstrapFeatures(metadataVersion: number = LATEST_METADATA_VERS
 
 /** The records of bootstrap.checkpoint: metadata.version first, then the others by name; level 0 is not written. */
 export function bootstrapRecords(levels: ReadonlyMap<string, number> = bootstrapFeatures()): MetadataRecord[] {
-  const metadataVersion = levels.get(METADATA_VERSION) ?? LATEST_METADATA_VERSION;
+  const metadataVersion = levels.get(METADATA_VERSION) ?? DEFAULT_METADATA_VERSION;
   const others = [...levels].filter(
     ([name, level]) => name !== METADATA_VERSION && name !== KRAFT_VERSION && level > 0,
   );

@@ -41,9 +41,17 @@ export class Draft {
   }
 
   setController(controller: ControllerRegistration): void {
+    this.ownControllers().set(controller.id, controller);
+  }
+
+  removeController(id: number): void {
+    this.ownControllers().delete(id);
+  }
+
+  private ownControllers(): Map<number, ControllerRegistration> {
     this.controllers ??= new Map(this.next.controllers);
     this.next.controllers = this.controllers;
-    this.controllers.set(controller.id, controller);
+    return this.controllers;
   }
 
   topic(id: string): TopicImage | undefined {

@@ -1,6 +1,6 @@
 /**
  * The features that a cluster finalizes, their levels, and what a level decides: above all the version of each metadata
- * record that we write. As Kafka 4.3's MetadataVersion, Feature and the enums beside them.
+ * record that we write. As Kafka's MetadataVersion, Feature and the enums beside them.
  */
 import type { VersionRange } from "./image.ts";
 
@@ -49,20 +49,25 @@ const metadataVersions: readonly MetadataVersion[] = [
   row(28, "4.2-IV0"),
   row(29, "4.2-IV1"),
   row(30, "4.3-IV0", true), // cordoned log directories (KIP-1066)
+  row(31, "4.4-IV0"),
+  row(32, "4.4-IV1", true), // CIDR hosts in ACLs
+  row(33, "4.4-IV2", true), // controller unregistration
 ];
 
 export const MIN_METADATA_VERSION = 7;
-export const LATEST_METADATA_VERSION = 30;
+export const LATEST_METADATA_VERSION = 33;
+/** Of a new cluster: a release behind, so that the previous release of Apache Kafka opens its directories too. */
+export const DEFAULT_METADATA_VERSION = 30;
 
-/** 4.3 knows this level, but does not offer it. */
-export const UNSTABLE_METADATA_VERSION = { level: 31, name: "4.4-IV0" } as const;
+/** Apache Kafka knows this level, but does not offer it. */
+export const UNSTABLE_METADATA_VERSION = { level: 34, name: "4.5-IV0" } as const;
 
 /** Of the levels that are offered, lowest first. */
 export function metadataVersionNames(): string[] {
   return metadataVersions.map(({ name }) => name);
 }
 
-/** The name of a level, such as "4.3-IV0"; null where 4.3 knows no such level. */
+/** The name of a level, such as "4.3-IV0"; null where no such level is offered. */
 export function metadataVersionName(level: number): string | null {
   return metadataVersions.find((version) => version.level === level)?.name ?? null;
 }
@@ -91,7 +96,7 @@ interface FeatureLevel {
 
 const levelZero: FeatureLevel = { level: 0, bootstrapVersion: MIN_METADATA_VERSION, needs: {} };
 
-/** Every level below is production level in 4.3. */
+/** Every level below is production level. */
 export const features: ReadonlyMap<string, readonly FeatureLevel[]> = new Map([
   [KRAFT_VERSION, [levelZero, { level: 1, bootstrapVersion: 21, needs: {} }]],
   [
@@ -100,7 +105,10 @@ export const features: ReadonlyMap<string, readonly FeatureLevel[]> = new Map([
   ],
   [GROUP_VERSION, [levelZero, { level: 1, bootstrapVersion: 22, needs: {} }]],
   [ELR_VERSION, [levelZero, { level: 1, bootstrapVersion: 26, needs: { [METADATA_VERSION]: 23 } }]],
-  [SHARE_VERSION, [levelZero, { level: 1, bootstrapVersion: 28, needs: {} }]],
+  [
+    SHARE_VERSION,
+    [levelZero, { level: 1, bootstrapVersion: 28, needs: {} }, { level: 2, bootstrapVersion: 31, needs: {} }],
+  ],
   [STREAMS_VERSION, [levelZero, { level: 1, bootstrapVersion: 29, needs: {} }]],
 ]);
 
@@ -150,4 +158,6 @@ export const supports = {
   directoryAssignment: (metadataVersion: number): boolean => metadataVersion >= 17,
   elr: (metadataVersion: number): boolean => metadataVersion >= 23,
   cordonedDirectories: (metadataVersion: number): boolean => metadataVersion >= 30,
+  cidrAcls: (metadataVersion: number): boolean => metadataVersion >= 32,
+  controllerUnregistration: (metadataVersion: number): boolean => metadataVersion >= 33,
 } as const;

@@ -3,10 +3,10 @@
  * As Kafka's Formatter; the sentences are those it prints, because scripts read them.
  */
 import {
+  DEFAULT_METADATA_VERSION,
   defaultFeatureLevel,
   features,
   KRAFT_VERSION,
-  LATEST_METADATA_VERSION,
   METADATA_VERSION,
   metadataVersionLevel,
   metadataVersionName,
@@ -44,7 +44,7 @@ export function initialFeatures(wishes: FormatWishes): ReadonlyMap<string, numbe
 
 function releaseLevel({ release, levels }: FormatWishes): number {
   const given = levels.get(METADATA_VERSION);
-  if (given === undefined) return release === null ? LATEST_METADATA_VERSION : knownRelease(release);
+  if (given === undefined) return release === null ? DEFAULT_METADATA_VERSION : knownRelease(release);
   if (release !== null) {
     throw new Error(`Use --release-version instead of --feature ${METADATA_VERSION}=X to avoid ambiguity.`);
   }

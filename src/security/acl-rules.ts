@@ -3,6 +3,7 @@
  * permission; a permission to read, write, delete or alter is one to describe, and one to alter configs is one to
  * describe them; a denial speaks of nothing but its own operation.
  */
+import { Network } from "../../base/cidr.ts";
 import { nameIn, operations, patternTypes, permissionTypes, resourceTypes, WILDCARD } from "../../protocol/acls.ts";
 import type { AclImage } from "../metadata/image.ts";
 import type { AclIndex, Names, Rules } from "./acl-index.ts";
@@ -61,8 +62,24 @@ const impliesDescribe: ReadonlySet<number> = new Set([
 ]);
 const impliesDescribeConfigs: ReadonlySet<number> = new Set([operations.DESCRIBE_CONFIGS, operations.ALTER_CONFIGS]);
 
+/** Null for a host that is no valid network: releases before 4.4 stored any text. */
+const networks = new WeakMap<AclImage, Network | null>();
+
+function networkOf({ host }: AclImage): Network | null {
+  try {
+    return new Network(host);
+  } catch {
+    return null;
+  }
+}
+
+function coversHost(acl: AclImage, clientHost: string): boolean {
+  if (acl.host === WILDCARD || acl.host === clientHost) return true;
+  return acl.host.includes("/") && (networks.getOrInsertComputed(acl, networkOf)?.contains(clientHost) ?? false);
+}
+
 function speaksOf(acl: AclImage, { clientHost, operation }: Question): boolean {
-  if (acl.host !== WILDCARD && acl.host !== clientHost) return false;
+  if (!coversHost(acl, clientHost)) return false;
   if (acl.operation === operations.ALL || acl.operation === operation) return true;
   if (acl.permissionType !== permissionTypes.ALLOW) return false;
   if (operation === operations.DESCRIBE) return impliesDescribe.has(acl.operation);
@@ -77,8 +94,7 @@ export function isAllowedSomewhere(index: AclIndex, question: Omit<Question, "re
   const names = index.of(question.resourceType);
   if (names === undefined) return false;
   const counts = (acl: AclImage): boolean =>
-    (acl.host === WILDCARD || acl.host === question.clientHost) &&
-    (acl.operation === operations.ALL || acl.operation === question.operation);
+    coversHost(acl, question.clientHost) && (acl.operation === operations.ALL || acl.operation === question.operation);
   const says = (rules: Rules | undefined, permissionType: number): boolean =>
     rules !== undefined &&
     [question.principal, EVERY_USER].some((principal) =>

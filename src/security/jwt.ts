@@ -12,6 +12,8 @@ export interface JwtRules {
   readonly issuer: string | null;
   /** Empty: only tokens that name no audience. */
   readonly audiences: readonly string[];
+  /** Whether a token may have an aud claim although `audiences` is empty. */
+  readonly allowsAnyAudience?: boolean;
   readonly clockSkewSeconds: number;
   readonly subjectClaim: string;
   readonly scopeClaim: string;
@@ -62,9 +64,9 @@ async function claimsOf(token: string, keys: JWTVerifyGetKey, rules: JwtRules, n
 }
 
 /** What Apache asks beyond the standard. */
-function checkClaims(claims: JWTPayload, { audiences, subjectClaim, scopeClaim }: JwtRules): Bearer {
+function checkClaims(claims: JWTPayload, { audiences, allowsAnyAudience, subjectClaim, scopeClaim }: JwtRules): Bearer {
   const { exp = 0, iat = 0, nbf = 0, aud } = claims;
-  if (aud !== undefined && audiences.length === 0) {
+  if (aud !== undefined && audiences.length === 0 && !allowsAnyAudience) {
     throw new Error("the token has an aud claim, but sasl.oauthbearer.expected.audience is not set");
   }
   if (iat < 0 || exp < iat || exp < nbf)

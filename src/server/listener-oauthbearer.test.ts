@@ -86,6 +86,7 @@ test.each<[string, Given, Claims, string]>([
     "refused",
   ],
   ["one for an audience where none is expected", {}, { aud: "kafka" }, "refused"],
+  ["one for any audience", { "sasl.oauthbearer.allow.unverified.audience": "true" }, { aud: "kafka" }, "alice"],
   ["one for the audience", { "sasl.oauthbearer.expected.audience": "a,kafka" }, { aud: ["b", "kafka"] }, "alice"],
   ["one for another audience", { "sasl.oauthbearer.expected.audience": "kafka" }, { aud: "b" }, "refused"],
   ["one of the issuer", { "sasl.oauthbearer.expected.issuer": "us" }, { iss: "us" }, "alice"],

@@ -1,5 +1,7 @@
 /** docs/generated/apis.md: every API of Kafka's protocol, and what of it this node speaks. */
+
 import { allMessages } from "../../protocol/generated/all-messages.ts";
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import type { AnyApi } from "../../src/apis/api.ts";
 import { apiByKey } from "../../src/apis/registry.ts";
 import { page, table } from "./markdown.ts";
@@ -31,7 +33,7 @@ export function apisDocument(): string {
   const supported = rows.filter((row) => row[3] !== "no").length;
   return page(
     "# APIs",
-    `Apache Kafka 4.3.1 defines ${rows.length} APIs, of which Odradek supports ${supported}. The others are not ` +
+    `Apache Kafka ${KAFKA_RELEASE} defines ${rows.length} APIs, of which Odradek supports ${supported}. The others are not ` +
       "advertised to clients. A request needs only those of the listed ACLs that apply to what it does: see " +
       "[Security](../security.md).",
     table(["Key", "API", "Versions in Kafka", "Supported", "Listeners", "ACLs"], rows),

@@ -1,6 +1,8 @@
 /** docs/compatibility.md, from the API registry, the settings table and the lists of differences. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import type { AnyRow } from "../../src/config/row.ts";
 import { groupLevelRows } from "../../src/config/rows/group-level.ts";
 import { topicRows } from "../../src/config/rows/topic.ts";
@@ -28,10 +30,10 @@ const supported = [
   "Clients: Java (from 1.0), librdkafka, kafka-python, kafkajs and @platformatic/kafka, and Apache's scripts.",
   "Idempotent producers, transactions, compaction, quotas, follower fetching and multiple log directories.",
   "Classic groups, `group.protocol=consumer` (KIP-848) with online migration, share groups and `group.protocol=streams` (KIP-1071).",
-  "Kafka Streams, Connect in distributed mode and MirrorMaker 2, all 4.3.1; Streams and Connect also with exactly-once.",
+  `Kafka Streams ${KAFKA_RELEASE}, and Connect in distributed mode and MirrorMaker 2 of 4.3.1; Streams and Connect also with exactly-once.`,
   "TLS, SASL (Kerberos, PLAIN, SCRAM, OAUTHBEARER), delegation tokens and StandardAuthorizer ACLs: see [Security](security.md).",
   "JAAS files, and Kafka's File, Directory and EnvVar config providers.",
-  "Static and dynamic KRaft quorums. Apache Kafka 4.3.1 nodes can take any role in the same cluster: see [Migration](migration.md).",
+  `Static and dynamic KRaft quorums. Apache Kafka ${KAFKA_RELEASE} and 4.3.1 nodes can take any role in the same cluster: see [Migration](migration.md).`,
 ];
 
 const unsupported = [
@@ -47,7 +49,8 @@ export function compatibilityDocument(): string {
   const missingApis = apiRows().flatMap(([, name, , status]) => (status === "no" ? [name] : []));
   return page(
     "# Compatibility",
-    "The reference is Apache Kafka 4.3.1. The tests in `compat-tests/` send the same requests and commands to both brokers and compare responses, output and files.",
+    `The reference is Apache Kafka ${KAFKA_RELEASE}. ` +
+      "The tests in `compat-tests/` send the same requests and commands to both brokers and compare responses, output and files.",
     "## Supported",
     list(...supported),
     "## Not supported",

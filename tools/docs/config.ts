@@ -1,4 +1,5 @@
 /** docs/generated/config.md: every setting, by level and name. */
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import type { AnyRow } from "../../src/config/row.ts";
 import { clientMetricsRows } from "../../src/config/rows/client-metrics.ts";
 import { groupLevelRows } from "../../src/config/rows/group-level.ts";
@@ -35,7 +36,7 @@ function section(title: string, text: string, rows: readonly AnyRow[], dynamic: 
 export function configDocument(): string {
   return page(
     "# Settings",
-    "Names, types, defaults and bounds are those of Apache Kafka 4.3.1.",
+    `Names, types, defaults and bounds are those of Apache Kafka ${KAFKA_RELEASE}.`,
     "*Status*: **works** is implemented and tested; **accepted** is stored and shown, but has no effect; **refused** " +
       "rejects any value but the default.",
     "*Update mode*: **read-only** needs a restart; **per-broker** can be changed at run time for one broker, and " +

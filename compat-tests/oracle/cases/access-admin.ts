@@ -133,6 +133,7 @@ export const adminQuestions: readonly Question[] = [
         featureUpdates: [{ feature: "group.version", maxVersionLevel: 9, upgradeType: 1 }],
       }),
       ...both("UnregisterBroker", { brokerId: 77 }),
+      ...both("UnregisterController", { controllerId: 77 }),
       ...both("AddRaftVoter", (own) => ({ clusterId: own.get("cluster"), voterId: -1, timeoutMs: 100 })),
       ...both("RemoveRaftVoter", (own) => ({ clusterId: own.get("cluster"), voterId: -1 })),
       ask("AlterReplicaLogDirs", { dirs: [{ path: "/no/such", topics: [{ name: "alter", partitions: [0] }] }] }),

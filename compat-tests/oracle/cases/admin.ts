@@ -214,6 +214,7 @@ export const adminCases: readonly Case[] = [
           validateOnly: false,
         },
       },
+      ...[Number.NaN, Infinity, -Infinity].map((rate) => quota({ user: "x" }, [["request_percentage", rate]])),
       { api: "AlterClientQuotas", request: { entries: [], validateOnly: false } },
       quotas(["user", 2, null]),
       quotas(["", 0, "x"]),

@@ -1,5 +1,5 @@
 /** ApiVersions, Metadata, DescribeCluster, features and quorum: what a client asks first. */
-import type { Case } from "../raw/case.ts";
+import type { Ask, Case } from "../raw/case.ts";
 import { createTopic, topicId } from "./steps.ts";
 
 export const clusterCases: readonly Case[] = [
@@ -15,6 +15,28 @@ export const clusterCases: readonly Case[] = [
       { api: "ApiVersions", versions: [3, 4], request: { clientSoftwareName: "", clientSoftwareVersion: "1.0" } },
       { api: "ApiVersions", versions: [3], request: { clientSoftwareName: "or acle", clientSoftwareVersion: "1.0" } },
       { api: "ApiVersions", versions: [3], request: { clientSoftwareName: "oracle-", clientSoftwareVersion: "1" } },
+    ],
+  },
+  {
+    title: "ApiVersions with the cluster and the node that the client expects",
+    steps: [
+      { api: "DescribeCluster", request: {}, quiet: true, save: ({ clusterId }, own) => own.set("cluster", clusterId) },
+      ...[false, true].flatMap((controller) =>
+        (["own", "other", null] as const).flatMap((cluster) =>
+          [1, 2, -1].map(
+            (nodeId): Ask => ({
+              api: "ApiVersions",
+              controller,
+              request: (own) => ({
+                clientSoftwareName: "oracle",
+                clientSoftwareVersion: "1.0",
+                clusterId: cluster === "own" ? own.get("cluster") : cluster,
+                nodeId,
+              }),
+            }),
+          ),
+        ),
+      ),
     ],
   },
   {
@@ -236,5 +258,11 @@ export const clusterCases: readonly Case[] = [
   {
     title: "UnregisterBroker",
     steps: [{ api: "UnregisterBroker", request: { brokerId: 7 } }],
+  },
+  {
+    title: "UnregisterController",
+    steps: [false, true].flatMap((controller) =>
+      [1, 7, -1].map((controllerId) => ({ api: "UnregisterController", controller, request: { controllerId } })),
+    ),
   },
 ];

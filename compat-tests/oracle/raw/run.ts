@@ -2,7 +2,6 @@
 
 import { allMessages } from "../../../protocol/generated/all-messages.ts";
 import type { Broker } from "../../lib/brokers.ts";
-import { RELEASE } from "../../lib/java.ts";
 import { masks } from "../masks.ts";
 import type { Ask, Case, Own, Send } from "./case.ts";
 import { differences, type Leaves, leavesOf, type Unordered } from "./compare.ts";
@@ -25,9 +24,7 @@ function messageOf(api: string): AnyMessage {
 }
 
 /** The newest version that is stable: brokers do not advertise the unstable one. */
-const newest = ({ key, versions, latestVersionUnstable }: AnyMessage) =>
-  versions[1] - (latestVersionUnstable || (RELEASE === "4.3.1" && raisedIn44.has(key)) ? 1 : 0);
-const raisedIn44 = new Set([18, 28, 42, 88, 89]);
+const newest = ({ versions, latestVersionUnstable }: AnyMessage) => versions[1] - (latestVersionUnstable ? 1 : 0);
 
 function versionsOf(ask: Ask): number[] {
   const message = messageOf(ask.api);

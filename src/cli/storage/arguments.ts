@@ -39,7 +39,7 @@ const formatOptions: readonly Option[] = [
     long: "--release-version",
     short: "-r",
     takes: "value",
-    help: "The release whose features the cluster begins with.",
+    help: "The release whose features the cluster begins with; by default the one before the latest.",
   },
   { long: "--feature", short: "-f", takes: "list", help: "The level of one feature: kraft.version=1" },
   { long: "--standalone", short: "-s", takes: "nothing", group: "quorum", help: "This controller is the first voter." },
@@ -66,7 +66,7 @@ const commands: Readonly<Record<StorageCommand, CommandSpec>> = {
   "version-mapping": {
     help: "The feature levels of a release; of the latest where none is given.",
     usage: "[-h]\n                     [--release-version RELEASE_VERSION]",
-    options: [{ long: "--release-version", short: "-r", takes: "value", help: "3.3-IV3 to 4.3-IV0." }],
+    options: [{ long: "--release-version", short: "-r", takes: "value", help: "3.3-IV3 or later, such as 4.4." }],
   },
   "feature-dependencies": {
     help: "What a level of a feature needs of others.",

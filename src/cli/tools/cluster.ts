@@ -1,8 +1,11 @@
-/** kafka-cluster: the cluster id, the endpoints of its nodes, and unregistering a broker. */
+/** kafka-cluster: the cluster id, the endpoints and API versions of its nodes, and unregistering a node. */
+import { code } from "../../../protocol/errors.ts";
 import { UnregisterBroker } from "../../../protocol/generated/unregister-broker.ts";
+import { UnregisterController } from "../../../protocol/generated/unregister-controller.ts";
 import { askAny, type ClusterDescription, describeCluster } from "../../client/admin/cluster.ts";
 import type { Client } from "../../client/client.ts";
 import { check } from "../../client/errors.ts";
+import { printApiVersions } from "./common/api-versions.ts";
 import { type Column, formatTable } from "./common/text.ts";
 import type { ConnectionValues, ToolContext } from "./frame/context.ts";
 import {
@@ -44,6 +47,25 @@ const unregister = tool({
     check(await askAny(await connect(options, context), UnregisterBroker, { brokerId: options.id }));
     context.print(`Broker ${options.id} is no longer registered.`);
   },
+});
+
+const unregisterController = tool({
+  summary: "Remove the registration of a controller that is gone for good.",
+  options: { ...common, id: { value: "id", short: "i", type: "int", required: true, help: "The controller id." } },
+  async run(options, context) {
+    const response = await askAny(await connect(options, context), UnregisterController, { controllerId: options.id });
+    if (context.isScript && response.errorCode === code("UNSUPPORTED_VERSION")) {
+      return context.print("The target cluster does not support the controller unregistration API.");
+    }
+    check(response);
+    context.print(`Controller ${options.id} is no longer registered.`);
+  },
+});
+
+const apiVersions = tool({
+  summary: "Show the API versions of each broker, or with --bootstrap-controller of each controller.",
+  options: { ...common, ...jsonOption() },
+  run: async (options, context) => printApiVersions(await connect(options, context), options.json, context),
 });
 
 const listEndpoints = tool({
@@ -91,5 +113,11 @@ const listEndpoints = tool({
 export const command: ToolGroup = {
   parser: "argparse4j",
   options: common,
-  subcommands: { "cluster-id": clusterId, unregister, "list-endpoints": listEndpoints },
+  subcommands: {
+    "cluster-id": clusterId,
+    unregister,
+    "unregister-controller": unregisterController,
+    "list-endpoints": listEndpoints,
+    "api-versions": apiVersions,
+  },
 };

@@ -1,7 +1,10 @@
 /** kafka-metadata-quorum: describes the KRaft quorum, and adds and removes voters. */
+
 import { uuidToBytes } from "../../../base/uuid.ts";
+import { errorName } from "../../../protocol/errors.ts";
 import { AddRaftVoter } from "../../../protocol/generated/add-raft-voter.ts";
 import { RemoveRaftVoter } from "../../../protocol/generated/remove-raft-voter.ts";
+import { UnregisterController } from "../../../protocol/generated/unregister-controller.ts";
 import { askAny } from "../../client/admin/cluster.ts";
 import { check, formatAddress } from "../../client/errors.ts";
 import { connectionOptions, controllerOption, jsonOption, ToolError, type ToolGroup, tool } from "./frame/tool.ts";
@@ -51,6 +54,10 @@ const addController = tool({
   },
 });
 
+function reasonOf({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): string {
+  return (errorMessage || errorName(errorCode)).replace(/\.$/, "");
+}
+
 const removeController = tool({
   summary: "Remove a voter.",
   options: {
@@ -62,6 +69,7 @@ const removeController = tool({
       required: true,
       help: "Its directory id, as describe shows it.",
     },
+    unregister: { help: "Then also remove its registration." },
     ...dryRun,
   },
   async run(options, context) {
@@ -73,10 +81,25 @@ const removeController = tool({
       );
     }
     const client = await context.connect(options);
-    if (!options["dry-run"])
-      check(await askAny(client, RemoveRaftVoter, { clusterId: null, voterId, voterDirectoryId }));
-    const verb = options["dry-run"] ? "DRY RUN of removing" : "Removed";
-    context.print(`${verb}  KRaft controller ${voterId} with directory id ${voterDirectoryId}`);
+    const { "dry-run": isDryRun, unregister } = options;
+    const hint = `To unregister the controller from the cluster, run \`kafka-cluster.sh unregister-controller --id ${voterId}\`.`;
+    if (!isDryRun) {
+      const response = await askAny(client, RemoveRaftVoter, { clusterId: null, voterId, voterDirectoryId });
+      if (unregister && ["UNSUPPORTED_VERSION", "VOTER_NOT_FOUND"].includes(errorName(response.errorCode))) {
+        throw new ToolError(`Failed to remove KRaft voter ${voterId}: ${reasonOf(response)}. ${hint}`);
+      }
+      check(response);
+    }
+    const removed = isDryRun ? "DRY RUN of removing" : "Removed";
+    context.print(`${removed} KRaft controller ${voterId} with directory id ${voterDirectoryId}`);
+    if (!unregister) return;
+    if (!isDryRun) {
+      const response = await askAny(client, UnregisterController, { controllerId: voterId });
+      if (response.errorCode !== 0) {
+        throw new ToolError(`Failed to unregister controller ${voterId}: ${reasonOf(response)}. ${hint}`);
+      }
+    }
+    context.print(`${isDryRun ? "DRY RUN of unregistering" : "Unregistered"} KRaft controller ${voterId}`);
   },
 });
 

@@ -1,4 +1,5 @@
 /** `kafka-producer-perf-test`: sends records at a given rate, and reports throughput and latency. */
+import { Prng } from "../../../base/prng.ts";
 import { randomUuid } from "../../../base/uuid.ts";
 import type { Client } from "../../client/client.ts";
 import { Producer } from "../../client/producer/producer.ts";
@@ -20,6 +21,14 @@ const specs = {
   "payload-file": { value: "file", help: "Send payloads picked at random from this UTF-8 file." },
   "payload-delimiter": { value: "regex", default: "\\n", help: "What separates the payloads in the file." },
   "payload-monotonic": { help: "Send the numbers from 0 upwards." },
+  "key-distribution": {
+    value: "kind",
+    choices: ["none", "range", "random"],
+    default: "none",
+    help: "Send no keys, keys in turn, or random keys.",
+  },
+  "record-key-range": { value: "count", type: "int", help: "The keys are the numbers from 0 to below this." },
+  "random-seed": { value: "seed", type: "long", default: 0n, help: "The seed of random keys and payloads." },
   "transactional-id": { value: "id", help: "Send in transactions with this id." },
   "transaction-duration-ms": { value: "ms", type: "long", help: "Send in transactions of this age. Default: 3000." },
   "warmup-records": { value: "count", type: "long", default: 0n, help: "Also report on the records after these." },
@@ -38,7 +47,13 @@ export const command = tool({
   options: specs,
   actions: ["record-size", "payload-file", "payload-monotonic"],
   async run(options, context) {
-    for (const name of ["num-records", "record-size", "transaction-duration-ms", "reporting-interval"] as const) {
+    for (const name of [
+      "num-records",
+      "record-size",
+      "transaction-duration-ms",
+      "reporting-interval",
+      "record-key-range",
+    ] as const) {
       if ((options[name] ?? 1) <= 0) throw new ToolError(`--${name} should be greater than zero.`);
     }
     if (options["warmup-records"] >= options["num-records"]) {
@@ -46,7 +61,8 @@ export const command = tool({
     }
     const malformed = options["command-property"].find((text) => !text.includes("="));
     if (malformed !== undefined) throw new ToolError(`Invalid property ${malformed}: expected name=value.`);
-    const payloadOf = payloads(options, context);
+    const random = new Prng(Number(BigInt.asUintN(32, options["random-seed"])));
+    const records = { keyOf: keys(options, random), payloadOf: payloads(options, random, context) };
     noteDeprecated(
       context,
       { "producer-props": "command-property", "producer.config": "command-config" },
@@ -65,17 +81,33 @@ export const command = tool({
     const servers = options["bootstrap-server"] ?? properties.get("bootstrap.servers");
     return measure(
       await context.connect({ "bootstrap-server": servers }, { overrides: properties }),
-      payloadOf,
+      records,
       options,
       context,
     );
   },
 });
 
-/** Returns the value of the record with an index. */
-function payloads(options: Options, context: ToolContext): (index: number) => Uint8Array {
+/** The key and value of the record with an index. */
+interface Records {
+  readonly keyOf: (index: number) => Uint8Array | null;
+  readonly payloadOf: (index: number) => Uint8Array;
+}
+
+function keys(options: Options, random: Prng): Records["keyOf"] {
+  const { "key-distribution": distribution, "record-key-range": range } = options;
+  if (distribution === "none") {
+    if (range === undefined) return () => null;
+    throw new ToolError("--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
+  }
+  if (range === undefined) {
+    throw new ToolError("--record-key-range is required when --key-distribution is 'range' or 'random'.");
+  }
+  return (index) => Buffer.from(String(distribution === "range" ? index % range : random.below(range)));
+}
+
+function payloads(options: Options, random: Prng, context: ToolContext): Records["payloadOf"] {
   const { "record-size": size, "payload-file": file } = options;
-  const { random } = context.io.ports;
   if (size !== undefined) {
     // Consecutive slices of a pool that is larger than a batch compress as fresh random letters do.
     const count = Math.min(Math.ceil(LETTER_POOL_BYTES / size), Number(options["num-records"]));
@@ -95,7 +127,7 @@ function payloads(options: Options, context: ToolContext): (index: number) => Ui
 
 async function measure(
   client: Client,
-  payloadOf: (index: number) => Uint8Array,
+  { keyOf, payloadOf }: Records,
   options: Options,
   context: ToolContext,
 ): Promise<number> {
@@ -136,7 +168,7 @@ async function measure(
     const sentMs = clock.ticksMs();
     if (index === warmup && warmup > 0) steady = new SendStatistics(count - warmup, sentMs);
     const own = steady;
-    const hasSpace = producer.send(topic, { timestamp: clock.nowMs(), key: null, value }, (error) =>
+    const hasSpace = producer.send(topic, { timestamp: clock.nowMs(), key: keyOf(index), value }, (error) =>
       error === null ? acknowledged(sentMs, length, own) : failures.callback(error),
     );
     if (!hasSpace) await producer.waitForSpace();

@@ -1,4 +1,4 @@
-/** Settings of one group. Facts: Apache Kafka 4.3.1; descriptions: ours. */
+/** Settings of one group. Facts: Apache Kafka; descriptions: ours. */
 import type { GroupRow } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

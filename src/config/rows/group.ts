@@ -1,4 +1,4 @@
-/** Settings of group coordinator: classic, consumer and streams groups. Facts: Apache Kafka 4.3.1; text: ours. */
+/** Settings of group coordinator: classic, consumer and streams groups. Facts: Apache Kafka; text: ours. */
 import type { BrokerRow } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

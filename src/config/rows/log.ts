@@ -1,4 +1,4 @@
-/** Settings of logs: segments, retention, compaction, flushing. Facts: Apache Kafka 4.3.1; descriptions: ours. */
+/** Settings of logs: segments, retention, compaction, flushing. Facts: Apache Kafka; descriptions: ours. */
 import { type BrokerRow, LONG_MAX } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next
@@ -25,6 +25,9 @@ export const logRows = [
   { name: "message.max.bytes", type: "int", default: 1_048_588, min: 0, importance: "high", dynamic: "cluster-wide",
     status: "works",
     doc: "The maximum size of a record batch, after compression." },
+  { name: "max.decompressed.message.bytes", type: "int", default: 2_147_483_639, min: 1, max: 2_147_483_639,
+    importance: "medium", dynamic: "cluster-wide", status: "works",
+    doc: "The maximum size of one produced record in a compressed batch, after decompression." },
   { name: "compression.type", type: "string", default: "producer",
     oneOf: ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], importance: "high", dynamic: "cluster-wide",
     status: "works",
@@ -147,6 +150,12 @@ export const logRows = [
   { name: "log.initial.task.delay.ms", type: "long", default: 30_000, min: 0, importance: "low", dynamic: "read-only",
     internal: true, status: "works",
     doc: "The delay after startup before retention and checkpointing first run, in milliseconds." },
+  { name: "log.remote.copy.lag.bytes", type: "long", default: -1, min: -1, importance: "medium",
+    dynamic: "cluster-wide", status: "accepted",
+    doc: "A closed segment is copied to tiered storage once this many bytes follow it; -1 follows the local retention." },
+  { name: "log.remote.copy.lag.ms", type: "long", default: 0, min: -1, importance: "medium", dynamic: "cluster-wide",
+    status: "accepted",
+    doc: "A closed segment is copied to tiered storage once it is this old; -1 follows the local retention." },
   { name: "log.local.retention.ms", type: "long", default: -2, min: -2, importance: "medium", dynamic: "cluster-wide",
     status: "accepted",
     doc: "How long segments that were copied to tiered storage stay on the local disk, in milliseconds; -2 follows " +

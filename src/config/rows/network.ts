@@ -1,4 +1,4 @@
-/** Settings of listeners, connections and requests. Facts: Apache Kafka 4.3.1; descriptions: ours. */
+/** Settings of listeners, connections and requests. Facts: Apache Kafka; descriptions: ours. */
 import type { BrokerRow } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

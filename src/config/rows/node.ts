@@ -1,4 +1,4 @@
-/** Settings of the node itself: identity, roles, metrics. Facts: Apache Kafka 4.3.1; descriptions: ours. */
+/** Settings of the node itself: identity, roles, metrics. Facts: Apache Kafka; descriptions: ours. */
 import { type BrokerRow, LONG_MAX } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

@@ -1,4 +1,4 @@
-/** Settings of TLS, SASL, principals and delegation tokens. Facts: Apache Kafka 4.3.1; sentences: ours. */
+/** Settings of TLS, SASL, principals and delegation tokens. Facts: Apache Kafka; sentences: ours. */
 import type { BrokerRow } from "../row.ts";
 
 const oauth = "org.apache.kafka.common.security.oauthbearer";
@@ -125,6 +125,12 @@ export const securityRows = [
   { name: "sasl.oauthbearer.clock.skew.seconds", type: "int", default: 30, importance: "low", dynamic: "read-only",
     status: "works",
     doc: "The tolerated clock skew between the broker and the identity provider, in seconds." },
+  { name: "sasl.oauthbearer.allow.unverified.audience", type: "boolean", default: false, importance: "medium",
+    dynamic: "read-only", status: "works",
+    doc: "Whether tokens with any aud claim are accepted while sasl.oauthbearer.expected.audience is empty." },
+  { name: "sasl.oauthbearer.allow.unverified.issuer", type: "boolean", default: false, importance: "medium",
+    dynamic: "read-only", status: "accepted",
+    doc: "Whether Apache Kafka starts without sasl.oauthbearer.expected.issuer. Odradek always does." },
   { name: "sasl.oauthbearer.expected.audience", type: "list", default: "", distinct: true, importance: "high",
     dynamic: "read-only", status: "works",
     doc: "The accepted values of a token's aud claim. If empty, only tokens without that claim are accepted." },

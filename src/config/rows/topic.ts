@@ -1,4 +1,4 @@
-/** Settings of one topic. Facts: Apache Kafka 4.3.1; descriptions: ours. */
+/** Settings of one topic. Facts: Apache Kafka; descriptions: ours. */
 import { LONG_MAX, type TopicRow } from "../row.ts";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next
@@ -54,6 +54,9 @@ export const topicRows = [
   { name: "max.compaction.lag.ms", type: "long", broker: "log.cleaner.max.compaction.lag.ms", default: LONG_MAX,
     min: 1, importance: "medium", status: "works",
     doc: "The maximum time a record stays uncompacted, in milliseconds." },
+  { name: "max.decompressed.message.bytes", type: "int", broker: "max.decompressed.message.bytes",
+    default: 2_147_483_639, min: 1, max: 2_147_483_639, importance: "medium", status: "works",
+    doc: "The maximum size of one produced record in a compressed batch, after decompression." },
   { name: "max.message.bytes", type: "int", broker: "message.max.bytes", default: 1_048_588, min: 0,
     importance: "medium", status: "works",
     doc: "The maximum size of a record batch, after compression." },
@@ -78,6 +81,12 @@ export const topicRows = [
   { name: "preallocate", type: "boolean", broker: "log.preallocate", default: false, importance: "medium",
     status: "works",
     doc: "Whether a new segment file is preallocated to its full size." },
+  { name: "remote.copy.lag.bytes", type: "long", broker: "log.remote.copy.lag.bytes", default: -1, min: -1,
+    importance: "medium", status: "accepted",
+    doc: "A closed segment is copied to tiered storage once this many bytes follow it; -1 follows the local retention." },
+  { name: "remote.copy.lag.ms", type: "long", broker: "log.remote.copy.lag.ms", default: 0, min: -1,
+    importance: "medium", status: "accepted",
+    doc: "A closed segment is copied to tiered storage once it is this old; -1 follows the local retention." },
   { name: "remote.log.copy.disable", type: "boolean", default: false, importance: "medium", status: "accepted",
     doc: "Stops copying segments to tiered storage; those already copied remain readable." },
   { name: "remote.log.delete.on.disable", type: "boolean", default: false, importance: "medium", status: "accepted",

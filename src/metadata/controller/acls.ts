@@ -1,4 +1,5 @@
 /** CreateAcls (30) and DeleteAcls (31) on the controller. As Kafka's AclApis and AclControlManager. */
+import { Network } from "../../../base/cidr.ts";
 import { NameSet } from "../../../base/name-map.ts";
 import { randomUuid } from "../../../base/uuid.ts";
 import {
@@ -18,6 +19,7 @@ import type {
   DeleteAclsResponse,
 } from "../../../protocol/generated/delete-acls.ts";
 import { type AclFilter, matches } from "../acl-filter.ts";
+import { supports } from "../features.ts";
 import type { AclImage } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import { type ItemError, itemError, noError } from "./item-error.ts";
@@ -41,6 +43,8 @@ export function createAcls(
   const results = creations.map((creation) => {
     const problem = problemOf(creation);
     if (problem !== null) return itemError("INVALID_REQUEST", problem);
+    const hostError = checkHost(creation.host, image.features.metadataVersion ?? 0);
+    if (hostError !== null) return hostError;
     const key = keyOf(creation.resourcePatternType, creation);
     if (existing.has(key)) return created;
     existing.add(key);
@@ -93,6 +97,20 @@ function problemOf(creation: AclCreation): string | null {
   if (isVague(nameIn(operations, operation))) return `Invalid operation ${nameIn(operations, operation)}`;
   const permission = nameIn(permissionTypes, permissionType);
   return isVague(permission) ? `Invalid permissionType ${permission}` : null;
+}
+
+function checkHost(host: string, metadataVersion: number): ItemError | null {
+  if (host === "") return itemError("INVALID_REQUEST", "Host pattern cannot be null or empty");
+  if (!host.includes("/")) return null;
+  if (!supports.cidrAcls(metadataVersion)) {
+    return itemError("UNSUPPORTED_VERSION", "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.");
+  }
+  try {
+    new Network(host);
+    return null;
+  } catch (error) {
+    return itemError("INVALID_REQUEST", `Invalid CIDR notation '${host}': ${(error as Error).message}`);
+  }
 }
 
 const isVague = (name: string): boolean => name === "UNKNOWN" || name === "ANY";

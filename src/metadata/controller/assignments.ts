@@ -1,9 +1,10 @@
 /** New partitions: their replicas, chosen by hand or by placement, and the record each begins with. */
+
 import { KafkaError } from "../../../protocol/errors.ts";
 import { supports } from "../features.ts";
 import { type MetadataImage, RECOVERED } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
-import { defaultDirectory, isActive, versionsOf } from "./state.ts";
+import { defaultDirectory, hasUncordonedDirectory, isActive, versionsOf } from "./state.ts";
 
 /** Replicas in order of preference. */
 export type Replicas = readonly number[];
@@ -16,8 +17,12 @@ export function validateAssignment(image: MetadataImage, replicas: Replicas, rep
   if (replicas.length === 0) refuse("The manual partition assignment includes an empty replica list.");
   let previous: number | null = null;
   for (const broker of replicas.toSorted((a, b) => a - b)) {
-    if (!image.brokers.has(broker)) {
+    const registration = image.brokers.get(broker);
+    if (registration === undefined) {
       refuse(`The manual partition assignment includes broker ${broker}, but no such broker is registered.`);
+    }
+    if (!hasUncordonedDirectory(registration)) {
+      refuse(`The manual partition assignment includes broker ${broker}, but all its log directories are cordoned.`);
     }
     if (broker === previous) {
       refuse(`The manual partition assignment includes the broker ${broker} more than once.`);

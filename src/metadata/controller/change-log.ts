@@ -57,6 +57,8 @@ function ofRecord(record: MetadataRecord, before: MetadataImage, after: Metadata
     }
     case "UnregisterBrokerRecord":
       return `Unregistered broker ${record.value.brokerId}`;
+    case "UnregisterControllerRecord":
+      return `Unregistered controller ${record.value.controllerId}`;
     case "BrokerRegistrationChangeRecord":
       return ofRegistration(record);
     case "DelegationTokenRecord": {

@@ -109,6 +109,7 @@ function isAddress(text: string): boolean {
 
 function valueProblem(type: QuotaType | undefined, key: string, value: number): ItemError | null {
   if (type === undefined) return invalid(`Invalid configuration key ${key}`);
+  if (!Number.isFinite(value)) return invalid(`Quota ${key} must be a finite number`);
   if (value <= 0) return invalid(`Quota ${key} must be greater than 0`);
   if (type === "DOUBLE") return null;
   if (value > largest[type]) {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { code, errorName } from "../../../protocol/errors.ts";
+import { errorName } from "../../../protocol/errors.ts";
 import { applyRecords } from "../apply.ts";
 import { record } from "../records/record.ts";
 import { after, call, clusterImage, controllerState, topic } from "../testing/controller-fixture.ts";
@@ -50,9 +50,7 @@ function grow(name: string, count: number, assignments: number[][] | null = null
 }
 
 test("a count of two billion is refused before anything is placed", () => {
-  const { records, reply } = grow("single", 2 ** 31 - 1);
-  expect(reply.results).toEqual([{ name: "single", errorCode: code("UNKNOWN_SERVER_ERROR"), errorMessage: null }]);
-  expect(records).toEqual([]);
+  expect(() => grow("single", 2 ** 31 - 1)).toThrow("Excessively large number of additional partitions per request.");
 });
 
 test("partitions are added behind the existing ones", () => {
@@ -183,7 +181,7 @@ test.each<[string, Parameters<typeof update>, string]>([
   [
     "too high",
     ["metadata.version", 99],
-    "Invalid update version 99 for feature metadata.version. Local controller 1 only supports versions 7-30",
+    "Invalid update version 99 for feature metadata.version. Local controller 1 only supports versions 7-33",
   ],
   [
     "down without saying so",

@@ -1,4 +1,5 @@
 /** What the active controller does for each API, by key. */
+
 import { AllocateProducerIds } from "../../../protocol/generated/allocate-producer-ids.ts";
 import { AlterClientQuotas } from "../../../protocol/generated/alter-client-quotas.ts";
 import { AlterPartition } from "../../../protocol/generated/alter-partition.ts";
@@ -15,6 +16,7 @@ import { DeleteTopics } from "../../../protocol/generated/delete-topics.ts";
 import { ElectLeaders } from "../../../protocol/generated/elect-leaders.ts";
 import { ListPartitionReassignments } from "../../../protocol/generated/list-partition-reassignments.ts";
 import { UnregisterBroker } from "../../../protocol/generated/unregister-broker.ts";
+import { UnregisterController } from "../../../protocol/generated/unregister-controller.ts";
 import { UpdateFeatures } from "../../../protocol/generated/update-features.ts";
 import { createAcls, deleteAcls } from "./acls.ts";
 import { alterPartition } from "./alter-partition.ts";
@@ -31,6 +33,7 @@ import { alterReassignments, listReassignments } from "./reassignments.ts";
 import { deleteTopics } from "./topic-deletion.ts";
 import { createTopics } from "./topics.ts";
 import { unregisterBroker } from "./unregister-broker.ts";
+import { unregisterController } from "./unregister-controller.ts";
 import { updateFeatures } from "./update-features.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: each operation has the request and response type of its API.
@@ -52,6 +55,7 @@ export function metadataOperations(): Operations {
     [BrokerRegistration.key, registerBroker],
     [BrokerHeartbeat.key, heartbeat],
     [UnregisterBroker.key, unregisterBroker],
+    [UnregisterController.key, unregisterController],
     [AllocateProducerIds.key, allocateProducerIds],
     [ControllerRegistration.key, registerController],
     [AssignReplicasToDirs.key, assignReplicasToDirs],

@@ -1,4 +1,5 @@
 /** CreatePartitions on the controller. As ControllerApis.createPartitions and ReplicationControlManager. */
+
 import { NameMap } from "../../../base/name-map.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type {
@@ -15,7 +16,8 @@ import { placeReplicas, usableBrokers } from "./placement.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
 import { replicationFactorAfter } from "./replica-move.ts";
 import { atomicResult, type ControllerResult } from "./result.ts";
-import { type ControllerState, RECORDS_PER_OPERATION_MAX } from "./state.ts";
+import type { ControllerState } from "./state.ts";
+import { PARTITIONS_PER_REQUEST_MAX } from "./topics.ts";
 
 const QUOTA_REFUSED_FROM = 3;
 
@@ -28,24 +30,33 @@ export function createPartitions(
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const twice = [...counts].filter(([, count]) => count > 1).map(([name]) => name);
   const results = twice.map((name) => ({ name, ...itemError("INVALID_REQUEST", "Duplicate topic name.") }));
+  const allowed = new Set(
+    request.topics.filter(({ name }) => counts.get(name) === 1 && access.allows("ALTER", "TOPIC", name)),
+  );
+  refuseTooManyPartitions(state, allowed);
   const quota = mutations(QUOTA_REFUSED_FROM);
   const records: MetadataRecord[] = [];
   for (const topic of request.topics) {
     if (counts.get(topic.name) !== 1) continue;
     try {
-      if (!access.allows("ALTER", "TOPIC", topic.name)) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
-      const added = addPartitions(state, topic, random, quota);
-      if (records.length + added.length > RECORDS_PER_OPERATION_MAX) {
-        // Kafka fails here in the middle of the topic; unlike it we add none of the topic's partitions.
-        throw new KafkaError("UNKNOWN_SERVER_ERROR");
-      }
-      records.push(...added);
+      if (!allowed.has(topic)) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
+      records.push(...addPartitions(state, topic, random, quota));
       results.push({ name: topic.name, ...noError });
     } catch (error) {
       results.push({ name: topic.name, ...thrownError(error) });
     }
   }
   return atomicResult(request.validateOnly ? [] : records, { throttleTimeMs: quota.throttleTimeMs, results });
+}
+
+function refuseTooManyPartitions({ image }: ControllerState, topics: Iterable<CreatePartitionsTopic>): void {
+  let total = 0;
+  for (const { name, count } of topics) {
+    total += Math.max(0, count - (image.topicsByName.get(name)?.partitions.size ?? count));
+  }
+  if (total > PARTITIONS_PER_REQUEST_MAX) {
+    throw new KafkaError("POLICY_VIOLATION", "Excessively large number of additional partitions per request.");
+  }
 }
 
 function addPartitions(
@@ -101,9 +112,7 @@ function newReplicas(
   const first = topic.partitions.get(0);
   const replicationFactor = first === undefined ? 0 : replicationFactorAfter(first);
   if (assignments === null) {
-    // More than one operation can hold is refused anyway: a count of two billion must not be placed first.
-    const placed = Math.min(count - existing, RECORDS_PER_OPERATION_MAX + 1);
-    return placeReplicas(usableBrokers(state), placed, replicationFactor, random);
+    return placeReplicas(usableBrokers(state), count - existing, replicationFactor, random);
   }
   return assignments.map(({ brokerIds }, index) => {
     validateAssignment(state.image, brokerIds, replicationFactor);

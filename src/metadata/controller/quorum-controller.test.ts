@@ -388,8 +388,8 @@ test("a snapshot is written after so many bytes, and says the same as the image"
 test("a feature of a later release ends the node with one sentence", () => {
   const { log, fatal, publisher } = node();
   log.lead(1, 1);
-  log.append(1, [writeRecord(record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 31 }))]);
-  expect(() => log.commit()).toThrow("metadata.version finalized at level 31");
+  log.append(1, [writeRecord(record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 99 }))]);
+  expect(() => log.commit()).toThrow("metadata.version finalized at level 99");
   expect(fatal).toEqual([]);
   expect(publisher.image.features.metadataVersion).toBeNull();
 });

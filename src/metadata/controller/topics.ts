@@ -28,7 +28,7 @@ import { atomicResult, type ControllerResult } from "./result.ts";
 import { type ControllerState, withinOneOperation } from "./state.ts";
 
 /** A request may ask for this many partitions in all. */
-const PARTITIONS_PER_REQUEST_MAX = 10_000;
+export const PARTITIONS_PER_REQUEST_MAX = 10_000;
 const QUOTA_REFUSED_FROM = 6;
 
 export function createTopics(

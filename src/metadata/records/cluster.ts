@@ -1,4 +1,5 @@
 /** Registrations of brokers and controllers: as Kafka's ClusterDelta. */
+
 import { assert } from "../../../base/assert.ts";
 import { compareUuids } from "../../../base/uuid.ts";
 import type { BrokerRegistrationChangeRecord } from "../../../protocol/generated/records/metadata/broker-registration-change-record.ts";
@@ -11,6 +12,7 @@ import type {
 import type { RegisterControllerRecord } from "../../../protocol/generated/records/metadata/register-controller-record.ts";
 import type { UnfenceBrokerRecord } from "../../../protocol/generated/records/metadata/unfence-broker-record.ts";
 import type { UnregisterBrokerRecord } from "../../../protocol/generated/records/metadata/unregister-broker-record.ts";
+import type { UnregisterControllerRecord } from "../../../protocol/generated/records/metadata/unregister-controller-record.ts";
 import type { Draft } from "../draft.ts";
 import type { BrokerRegistration, Endpoint, VersionRange } from "../image.ts";
 
@@ -66,6 +68,14 @@ export function registerController(draft: Draft, value: RegisterControllerRecord
     endpoints: endpointsByName(value.endPoints),
     features: rangesByName(value.features),
   });
+}
+
+export function unregisterController(draft: Draft, { controllerId }: UnregisterControllerRecord): void {
+  assert(
+    draft.next.controllers.has(controllerId),
+    `controller ${controllerId} is registered before it is unregistered`,
+  );
+  draft.removeController(controllerId);
 }
 
 function brokerAt(draft: Draft, id: number, epoch: number): BrokerRegistration {

@@ -1,4 +1,5 @@
 /** The value of each of the 26 metadata record types. */
+
 import type { AbortTransactionRecord } from "../../../protocol/generated/records/metadata/abort-transaction-record.ts";
 import type { AccessControlEntryRecord } from "../../../protocol/generated/records/metadata/access-control-entry-record.ts";
 import type { BeginTransactionRecord } from "../../../protocol/generated/records/metadata/begin-transaction-record.ts";
@@ -23,6 +24,7 @@ import type { RemoveUserScramCredentialRecord } from "../../../protocol/generate
 import type { TopicRecord } from "../../../protocol/generated/records/metadata/topic-record.ts";
 import type { UnfenceBrokerRecord } from "../../../protocol/generated/records/metadata/unfence-broker-record.ts";
 import type { UnregisterBrokerRecord } from "../../../protocol/generated/records/metadata/unregister-broker-record.ts";
+import type { UnregisterControllerRecord } from "../../../protocol/generated/records/metadata/unregister-controller-record.ts";
 import type { UserScramCredentialRecord } from "../../../protocol/generated/records/metadata/user-scram-credential-record.ts";
 import type { ZkMigrationStateRecord } from "../../../protocol/generated/records/metadata/zk-migration-state-record.ts";
 
@@ -53,4 +55,5 @@ export interface RecordValues {
   RemoveDelegationTokenRecord: RemoveDelegationTokenRecord;
   RegisterControllerRecord: RegisterControllerRecord;
   ClearElrRecord: ClearElrRecord;
+  UnregisterControllerRecord: UnregisterControllerRecord;
 }

@@ -18,7 +18,7 @@ export function locate(log: Log, snapshots: Snapshots, { offset, epoch }: Offset
   const start = log.logStartOffset;
   const { earliestId, latestId } = snapshots;
   const isEmpty = offset === 0;
-  // An empty log is filled faster from a snapshot than from the records; the one of offset 0 holds none.
+  // An empty log is filled faster from a snapshot than from the records; the one of offset 0 holds nothing committed.
   if (isEmpty && latestId !== null && latestId.offset > 0) return { kind: "snapshot", id: latestId };
   if (isEmpty && start === 0) return { kind: "valid" };
   if (earliestId !== null && latestId !== null) {

@@ -16,7 +16,6 @@ import { cachedSources } from "../../../protocol/generate/main.ts";
 import { readSources } from "../../../protocol/generate/plan.ts";
 import { formIn, type Shape } from "../../../protocol/generate/wire.ts";
 import { allMessages } from "../../../protocol/generated/all-messages.ts";
-import { KAFKA_RELEASE } from "../../../protocol/release.ts";
 import { available } from "../available.ts";
 import { encode } from "./fields.ts";
 import type { Subject } from "./subjects.ts";
@@ -84,7 +83,7 @@ function ask(lines: readonly string[]): string[] {
   const path = join(directory, "cases");
   writeFileSync(path, lines.map((each) => `${each}\n`).join(""));
   const oracle = join(import.meta.dirname, "Oracle.java");
-  const run = Bun.spawnSync([...java(oracle, { set: KAFKA_RELEASE, flags: ["-Xmx512m"] }), path], {
+  const run = Bun.spawnSync([...java(oracle, { flags: ["-Xmx512m"] }), path], {
     stdout: "pipe",
     stderr: "pipe",
   });

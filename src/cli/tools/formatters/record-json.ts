@@ -1,10 +1,12 @@
 /** The records of Kafka's internal logs as the JSON that Kafka's generated converters write. */
+
 import { isDeepStrictEqual } from "node:util";
 import { DecodeError } from "../../../../protocol/bytes/decode-error.ts";
 import { Reader } from "../../../../protocol/bytes/reader.ts";
 import { recordLayouts } from "../../../../protocol/generated/record-layouts.ts";
 import type { FieldLayout, KeyValueSchema, RecordSchema } from "../../../../protocol/message.ts";
 import { javaDouble } from "../../../config/value.ts";
+import { transactionStatuses } from "../../../txn/transaction.ts";
 
 /** Returns the JSON to print in place of a field's bytes, or undefined for base64. */
 export type BytesJson = (fieldName: string, bytes: Uint8Array) => string | undefined;
@@ -24,6 +26,7 @@ export function recordJson(
   };
   const json = (field: FieldLayout, item: unknown): string => {
     if (item === null) return "null";
+    if (field.name === "transactionStatus") return `"${transactionStatuses[item as number] ?? item}"`;
     if (Array.isArray(item)) return `[${item.map((each) => json(field, each)).join(",")}]`;
     if (item instanceof Uint8Array) return bytesJson?.(field.name, item) ?? `"${item.toBase64()}"`;
     if (field.fields !== undefined) return struct(field.fields, item as Record<string, unknown>);

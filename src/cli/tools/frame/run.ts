@@ -1,6 +1,8 @@
 /** Runs one command: parses its arguments, prints help, and turns a failure into one sentence and an exit code. */
+
 import { DiskError } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
+import { KAFKA_RELEASE } from "../../../../protocol/release.ts";
 import { ClientError } from "../../../client/errors.ts";
 import { ConfigError } from "../../../config/error.ts";
 import { findTool, isScriptName, type ToolEntry, tools } from "../registry.ts";
@@ -9,9 +11,6 @@ import { canonicalWords } from "./flags.ts";
 import { OutputClosed, type ToolIo } from "./io.ts";
 import { checkCombination, flagNames, helpText, parseFlags } from "./parse.ts";
 import { CommandFailed, type Tool, ToolError, type ToolGroup } from "./tool.ts";
-
-/** The release whose tools these commands match. */
-export const KAFKA_VERSION = "4.3.1";
 
 interface Invocation {
   /** As the user typed it: "odradek topics", "kafka-cluster.sh cluster-id". */
@@ -68,7 +67,7 @@ async function dispatch(declared: Tool | ToolGroup, invocation: Invocation, io: 
     return isFailure ? 1 : 0;
   }
   if (flags.includes("--version") && !("version" in declared.options)) {
-    io.write(isScript ? `${KAFKA_VERSION}\n` : `${io.version}\n`);
+    io.write(isScript ? `${KAFKA_RELEASE}\n` : `${io.version}\n`);
     return 0;
   }
   if ("subcommands" in declared) {
