@@ -37,6 +37,11 @@ export function hashMapOrder(keys: readonly string[]): string[] {
 export function hashOrder<Key>(keys: readonly Key[], hashOf: (key: Key) => number, bucketsMin = 16): Key[] {
   let buckets = bucketsMin;
   while (keys.length > buckets * 0.75) buckets *= 2;
+  return bucketOrder(keys, hashOf, buckets);
+}
+
+/** The same in a table of exactly so many buckets. */
+export function bucketOrder<Key>(keys: readonly Key[], hashOf: (key: Key) => number, buckets: number): Key[] {
   const placed = keys.map((key) => {
     const hash = hashOf(key);
     return { key, bucket: (hash ^ (hash >>> 16)) & (buckets - 1) };

@@ -1,15 +1,15 @@
 /**
- * TxnOffsetCommit (key 28), v0-5: how far a group has come, in a transaction: it counts once that is committed. v2
+ * TxnOffsetCommit (key 28), v0-6: how far a group has come, in a transaction: it counts once that is committed. v2
  * leader epochs, v3 the member that consumed (KIP-447), v4 TRANSACTION_ABORTABLE, v5 adds the group to the transaction
- * (KIP-890).
+ * (KIP-890), v6 topic ids instead of names, and the errors of OffsetCommit for a missing group and a stale epoch
+ * (KIP-1319).
  * Errors in the order checked (KafkaApis.handleTxnOffsetCommitRequest, GroupCoordinatorService.
  * commitTransactionalOffsets, OffsetMetadataManager.commitTransactionalOffset), per partition:
- * UNKNOWN_TOPIC_OR_PARTITION, INVALID_GROUP_ID, NOT_COORDINATOR, what the coordinator of the transaction refuses,
- * COORDINATOR_LOAD_IN_PROGRESS, ILLEGAL_GENERATION (no such group), UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID,
- * ILLEGAL_GENERATION, OFFSET_METADATA_TOO_LARGE.
+ * UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, INVALID_GROUP_ID, NOT_COORDINATOR, the transaction coordinator's error,
+ * COORDINATOR_LOAD_IN_PROGRESS, GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID,
+ * STALE_MEMBER_EPOCH or ILLEGAL_GENERATION, OFFSET_METADATA_TOO_LARGE.
  */
-import { ZERO_UUID } from "../../base/uuid.ts";
-import { code, type ErrorName } from "../../protocol/errors.ts";
+import { code } from "../../protocol/errors.ts";
 import type { OffsetCommitRequest, OffsetCommitResponse } from "../../protocol/generated/offset-commit.ts";
 import {
   TxnOffsetCommit,
@@ -28,29 +28,29 @@ import { TransactionCheck } from "./transaction-check.ts";
 const LOADING_VERSION = 2;
 const ABORTABLE_VERSION = 4;
 const ADDING_VERSION = 5;
+const TOPIC_IDS_VERSION = 6;
 const NO_SEQUENCE = -1;
 
 export const txnOffsetCommit = api({
   message: TxnOffsetCommit,
-  versions: [0, 5],
+  versions: [0, 6],
   listeners: ["broker"],
   access: [onTransaction("WRITE"), onGroup("READ"), asked("TOPIC", "READ")],
   refused: ({ topics }, errorCode) => ({
     throttleTimeMs: 0,
-    topics: topics.map(({ name, partitions }) => ({
+    topics: topics.map(({ name, topicId, partitions }) => ({
       name,
-      topicId: ZERO_UUID,
+      topicId,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
     })),
   }),
   async handle(services, request, context) {
     const { apiVersion } = context;
     const mayRead = (topic: string) => allows(services, context, "READ", "TOPIC", topic);
-    const reply = new CommitReply(false);
-    const named = request.topics.map((topic) => ({ ...topic, topicId: ZERO_UUID }));
-    const known = knownTopics(services.image(), named, reply, false, mayRead);
-    if (known.length === 0) return answered(reply.response, apiVersion);
-    const topics = known.map((topic) => ({ ...topic, topicId: ZERO_UUID }));
+    const byId = apiVersion >= TOPIC_IDS_VERSION;
+    const reply = new CommitReply(byId);
+    const topics = knownTopics(services.image(), request.topics, reply, byId, mayRead);
+    if (topics.length === 0) return answered(reply.response, apiVersion);
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
     const member = { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch };
     const committed = await commit(services, request, { ...member, retentionTimeMs: -1, topics }, apiVersion);
@@ -76,21 +76,29 @@ async function commit(
   const refusal = check.refusalOf(place.topic, place.partition);
   if (refusal !== null) return commitRefusal(request, coordinatorError(refusal));
   const { verified } = check.factsOf(place.topic, place.partition);
-  return services.groups.commitOffsetsInTransaction(request, { producerId, producerEpoch, verified });
+  return services.groups.commitOffsetsInTransaction(request, { producerId, producerEpoch, verified }, apiVersion);
 }
 
-/** Producers before 2.3 fail on COORDINATOR_LOAD_IN_PROGRESS. */
+/** Older producers fail on errors that they do not know. */
+function errorFor(errorCode: number, apiVersion: number): number {
+  if (errorCode === code("COORDINATOR_LOAD_IN_PROGRESS") && apiVersion < LOADING_VERSION) {
+    return code("COORDINATOR_NOT_AVAILABLE");
+  }
+  return errorCode === code("STALE_MEMBER_EPOCH") && apiVersion < TOPIC_IDS_VERSION
+    ? code("ILLEGAL_GENERATION")
+    : errorCode;
+}
+
 function answered({ topics }: OffsetCommitResponse, apiVersion: number): TxnOffsetCommitResponse {
-  const loading: ErrorName =
-    apiVersion < LOADING_VERSION ? "COORDINATOR_NOT_AVAILABLE" : "COORDINATOR_LOAD_IN_PROGRESS";
-  const codeOf = (errorCode: number): number =>
-    errorCode === code("COORDINATOR_LOAD_IN_PROGRESS") ? code(loading) : errorCode;
   return {
     throttleTimeMs: 0,
-    topics: topics.map(({ name, partitions }) => ({
+    topics: topics.map(({ name, topicId, partitions }) => ({
       name,
-      topicId: ZERO_UUID,
-      partitions: partitions.map(({ partitionIndex, errorCode }) => ({ partitionIndex, errorCode: codeOf(errorCode) })),
+      topicId,
+      partitions: partitions.map(({ partitionIndex, errorCode }) => ({
+        partitionIndex,
+        errorCode: errorFor(errorCode, apiVersion),
+      })),
     })),
   };
 }

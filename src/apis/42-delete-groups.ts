@@ -1,5 +1,6 @@
 /**
- * DeleteGroups (key 42), v0-2: empty groups go, with what they committed. v2 flexible.
+ * DeleteGroups (key 42), v0-3: empty groups go, with what they committed. v2 flexible, v3 an error message
+ * for each group, which Apache fills only for its topology description plugin.
  * Errors of a group: COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, GROUP_ID_NOT_FOUND,
  * NON_EMPTY_GROUP.
  */
@@ -13,17 +14,21 @@ import { inCoordinatorOrder } from "./response-order.ts";
 
 export const deleteGroups = api({
   message: DeleteGroups,
-  versions: [0, 2],
+  versions: [0, 3],
   listeners: ["broker"],
   access: [asked("GROUP", "DELETE")],
   refused: (request, errorCode) => ({
     throttleTimeMs: 0,
-    results: request.groupsNames.map((groupId) => ({ groupId, errorCode })),
+    results: request.groupsNames.map((groupId) => ({ groupId, errorCode, errorMessage: null })),
   }),
   handle(services, request, context) {
     const names = distinct(request.groupsNames);
     const denied = forbidden(services, context, "DELETE", "GROUP", names, itself);
-    const refused = [...denied].map((groupId) => ({ groupId, errorCode: code("GROUP_AUTHORIZATION_FAILED") }));
+    const refused = [...denied].map((groupId) => ({
+      groupId,
+      errorCode: code("GROUP_AUTHORIZATION_FAILED"),
+      errorMessage: null,
+    }));
     const reply = (results: DeletableGroupResult[]) => ({ throttleTimeMs: 0, results: [...results, ...refused] });
     const deleted = services.groups.deleteGroups(
       inCoordinatorOrder(services, without(names, denied, itself), hashMapOrder),

@@ -1,10 +1,11 @@
 /**
- * StreamsGroupHeartbeat (key 88), v0: an instance of a Kafka Streams application joins its group, stays, gets its
+ * StreamsGroupHeartbeat (key 88), v0-1: an instance of a Kafka Streams application joins its group, stays, gets its
  * tasks, leaves (KIP-1071). The broker creates the application's internal topics, where the client may.
+ * v1 the acceptable recovery lag as int64, and the status MISSING_CLIENT_TAGS.
  * Errors in the order checked: UNSUPPORTED_VERSION, GROUP_AUTHORIZATION_FAILED, STREAMS_INVALID_TOPOLOGY for names of
  * topics, TOPIC_AUTHORIZATION_FAILED, COORDINATOR_NOT_AVAILABLE, INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY,
  * NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID,
- * FENCED_MEMBER_EPOCH.
+ * UNRELEASED_INSTANCE_ID, FENCED_INSTANCE_ID, FENCED_MEMBER_EPOCH.
  */
 import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { code } from "../../protocol/errors.ts";
@@ -24,7 +25,7 @@ import { servesStreamsGroups, topicsOf } from "./streams-groups.ts";
 
 export const streamsGroupHeartbeat = api({
   message: StreamsGroupHeartbeat,
-  versions: [0, 0],
+  versions: [0, 1],
   listeners: ["broker"],
   access: [asked("GROUP", "READ"), asked("TOPIC", "DESCRIBE"), asked("CLUSTER", "CREATE"), asked("TOPIC", "CREATE")],
   refused: (_, errorCode) => ({ ...heartbeatReply, errorCode }),

@@ -1,5 +1,6 @@
 /**
- * StreamsGroupDescribe (key 89), v0: state, topology, members and tasks of streams groups (KIP-1071).
+ * StreamsGroupDescribe (key 89), v0-1: state, topology, members and tasks of streams groups (KIP-1071).
+ * v1 the assignor's name (KIP-1357) and the topology description (KIP-1331), which is never stored: see key 93.
  * Errors of a group: UNSUPPORTED_VERSION, GROUP_AUTHORIZATION_FAILED, COORDINATOR_NOT_AVAILABLE, INVALID_GROUP_ID,
  * NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, GROUP_ID_NOT_FOUND, TOPIC_AUTHORIZATION_FAILED.
  */
@@ -21,7 +22,7 @@ import { servesStreamsGroups, topicsOf } from "./streams-groups.ts";
 
 export const streamsGroupDescribe = api({
   message: StreamsGroupDescribe,
-  versions: [0, 0],
+  versions: [0, 1],
   listeners: ["broker"],
   access: [asked("GROUP", "DESCRIBE"), asked("TOPIC", "DESCRIBE")],
   refused: (request, errorCode) => refused(request, errorName(errorCode)),
@@ -42,7 +43,10 @@ export const streamsGroupDescribe = api({
       if (!request.includeAuthorizedOperations) return group;
       return { ...group, authorizedOperations: operationsOn(services, context, "GROUP", group.groupId) };
     };
-    const described = services.groups.streams.describe(inCoordinatorOrder(services, without(groupIds, denied, itself)));
+    const described = services.groups.streams.describe(
+      inCoordinatorOrder(services, without(groupIds, denied, itself)),
+      request.includeTopologyDescription,
+    );
     return { throttleTimeMs: 0, groups: [...forbiddenGroups, ...described.map(shown)] };
   },
 });

@@ -323,7 +323,7 @@ describe("administration", () => {
 
   test("DeleteGroups answers a name given twice once", async () => {
     const answer = await ask(deleteGroups, { groupsNames: ["a", "a"] }, 2);
-    expect(answer.results).toEqual([{ groupId: "a", errorCode: 69 }]);
+    expect(answer.results).toEqual([{ groupId: "a", errorCode: 69, errorMessage: null }]);
   });
 
   test("OffsetDelete refuses partitions that are not there beside those it deletes", async () => {

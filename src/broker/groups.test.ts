@@ -71,16 +71,25 @@ function streamsGroupWith(own: [string, string][], ...overrides: [string, string
   return groupSettings(live).streamsGroup("g");
 }
 
-test.each<[string, string, string, keyof StreamsGroupSettings, number]>([
+test.each<[string, string, string, keyof StreamsGroupSettings, number | string[]]>([
   ["streams.session.timeout.ms", "group.streams.session.timeout.ms", "50000", "sessionTimeoutMs", 50_000],
   ["streams.heartbeat.interval.ms", "group.streams.heartbeat.interval.ms", "6000", "heartbeatIntervalMs", 6000],
   ["streams.assignment.interval.ms", "group.streams.assignment.interval.ms", "2000", "assignmentIntervalMs", 2000],
   ["streams.initial.rebalance.delay.ms", "group.streams.initial.rebalance.delay.ms", "100", "initialDelayMs", 100],
   ["streams.num.standby.replicas", "group.streams.num.standby.replicas", "2", "standbyReplicas", 2],
+  ["streams.task.offset.interval.ms", "group.streams.task.offset.interval.ms", "20000", "taskOffsetIntervalMs", 20_000],
+  ["streams.acceptable.recovery.lag", "group.streams.acceptable.recovery.lag", "7", "acceptableRecoveryLag", 7],
+  [
+    "streams.rack.aware.assignment.tags",
+    "group.streams.rack.aware.assignment.tags",
+    "a,b",
+    "rackAwareTags",
+    ["a", "b"],
+  ],
 ])("%s and %s=%s reach a streams group", (name, nodes, value, setting, expected) => {
-  expect(streamsGroupWith([])[setting]).not.toBe(expected);
-  expect(streamsGroupWith([[name, value]])[setting]).toBe(expected);
-  expect(streamsGroupWith([], [nodes, value])[setting]).toBe(expected);
+  expect(streamsGroupWith([])[setting]).not.toEqual(expected);
+  expect(streamsGroupWith([[name, value]])[setting]).toEqual(expected);
+  expect(streamsGroupWith([], [nodes, value])[setting]).toEqual(expected);
 });
 
 test.each<[string, string, string, string, keyof StreamsGroupSettings, number]>([
@@ -117,6 +126,14 @@ test.each<[string, string, string, string, keyof StreamsGroupSettings, number]>(
     "9000",
     "assignmentIntervalMs",
     1500,
+  ],
+  [
+    "group.streams.min.task.offset.interval.ms",
+    "20000",
+    "streams.task.offset.interval.ms",
+    "1",
+    "taskOffsetIntervalMs",
+    20_000,
   ],
   ["group.streams.max.standby.replicas", "1", "streams.num.standby.replicas", "2", "standbyReplicas", 1],
 ])("%s=%s bounds %s=%s, which is older", (bound, limit, name, value, setting, expected) => {

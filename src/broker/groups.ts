@@ -115,6 +115,12 @@ function streamsGroupSettings(config: LiveConfig, groupId: string): StreamsGroup
       0,
       config.get("group.streams.max.standby.replicas"),
     ),
+    rackAwareTags: group.get("streams.rack.aware.assignment.tags"),
+    taskOffsetIntervalMs: Math.max(
+      group.get("streams.task.offset.interval.ms"),
+      config.get("group.streams.min.task.offset.interval.ms"),
+    ),
+    acceptableRecoveryLag: group.get("streams.acceptable.recovery.lag"),
   };
 }
 

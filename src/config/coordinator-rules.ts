@@ -21,12 +21,14 @@ const bounded: readonly (readonly [kind: string, rest: string])[] = [
 /** A name, and the one whose value it must not exceed. */
 const ordered: readonly (readonly [name: string, limit: string])[] = [
   ["group.streams.num.standby.replicas", "group.streams.max.standby.replicas"],
+  ["group.streams.num.warmup.replicas", "group.streams.max.warmup.replicas"],
   ["group.share.max.size", "group.share.max.share.sessions"],
 ];
 
-const assignors: Readonly<Record<"consumer" | "share", readonly string[]>> = {
+const assignors: Readonly<Record<(typeof kinds)[number], readonly string[]>> = {
   consumer: ["uniform", "range", classOf("UniformAssignor"), classOf("RangeAssignor")],
   share: ["simple", classOf("SimpleAssignor")],
+  streams: ["sticky", "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor"],
 };
 
 function classOf(name: string): string {
@@ -52,6 +54,13 @@ export function checkCoordinators(get: StaticGetter): void {
     const [heartbeat, session] = [`group.${kind}.heartbeat.interval.ms`, `group.${kind}.session.timeout.ms`];
     if (number(heartbeat) >= number(session)) throw new ConfigError(`${heartbeat} must be less than ${session}`);
   }
+  const [interval, intervalMin] = [
+    "group.streams.task.offset.interval.ms",
+    "group.streams.min.task.offset.interval.ms",
+  ];
+  if (number(interval) < number(intervalMin)) {
+    throw new ConfigError(`${interval} must be greater than or equal to ${intervalMin}`);
+  }
   checkAssignors(get);
   for (const name of ["offsets.topic.compression.codec", "share.coordinator.state.topic.compression.codec"] as const) {
     const codec = get(name);
@@ -60,7 +69,7 @@ export function checkCoordinators(get: StaticGetter): void {
 }
 
 function checkAssignors(get: StaticGetter): void {
-  for (const kind of ["consumer", "share"] as const) {
+  for (const kind of kinds) {
     const name = `group.${kind}.assignors` as const;
     const unknown = get(name).find((assignor) => !assignors[kind].includes(assignor));
     if (unknown === undefined) continue;

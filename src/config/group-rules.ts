@@ -19,13 +19,19 @@ const bounded: readonly (readonly [name: string, prefix: string, rest: string])[
   ["streams.session.timeout.ms", "group.streams", "session.timeout.ms"],
   ["streams.num.standby.replicas", "group.streams", "standby.replicas"],
   ["streams.assignment.interval.ms", "group.streams", "assignment.interval.ms"],
+  ["streams.task.offset.interval.ms", "group.streams", "task.offset.interval.ms"],
+  ["streams.num.warmup.replicas", "group.streams", "warmup.replicas"],
 ];
+
+const TAGS = "streams.rack.aware.assignment.tags";
+const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
 /** @throws ConfigError, which the APIs answer as INVALID_CONFIG */
 export function validateGroupConfigs(after: ReadonlyMap<string, string>, broker: ReadonlyMap<string, Parsed>): void {
   for (const name of after.keys()) {
     if (!groupConfigs.has(name)) throw new ConfigError(`Unknown group config name: ${name}`);
   }
+  requireDistinctTags(after.get(TAGS) ?? "");
   const values = new Map(groupDefaults(broker));
   for (const row of groupConfigs.values()) {
     const text = after.get(row.name);
@@ -33,20 +39,35 @@ export function validateGroupConfigs(after: ReadonlyMap<string, string>, broker:
   }
   const number = (name: string): number => values.get(name)?.value as number;
   for (const [name, prefix, rest] of bounded) {
-    // The broker's own interval may lie outside its bounds; it is clamped there, not refused here.
-    if (name.endsWith("assignment.interval.ms") && !after.has(name)) continue;
-    const minName = `${prefix}.min.${rest}`;
-    const maxName = `${prefix}.max.${rest}`;
-    const min = broker.get(minName)?.value as number | undefined;
-    const max = broker.get(maxName)?.value as number;
-    if (min !== undefined && number(name) < min) {
-      throw new ConfigError(`${name} must be greater than or equal to ${minName}`);
+    if (!after.has(name)) continue;
+    const [min, max] = ["min", "max"].map((end) => broker.get(`${prefix}.${end}.${rest}`)?.value as number | undefined);
+    if (number(name) < (min ?? -Infinity) || number(name) > (max ?? Infinity)) {
+      throw new ConfigError(`${name} must be ${rangeOf(min, max)}`);
     }
-    if (number(name) > max) throw new ConfigError(`${name} must be less than or equal to ${maxName}`);
+  }
+  const assignor = values.get("streams.assignor.name")?.text;
+  if (after.has("streams.assignor.name") && assignor !== "sticky") {
+    throw new ConfigError(
+      `streams.assignor.name '${assignor}' is not a registered task assignor. Registered assignors are: [sticky].`,
+    );
   }
   for (const kind of ["consumer", "share", "streams"]) {
     const session = `${kind}.session.timeout.ms`;
     const heartbeat = `${kind}.heartbeat.interval.ms`;
     if (number(session) <= number(heartbeat)) throw new ConfigError(`${session} must be greater than ${heartbeat}`);
   }
+  if (values.get(DEAD_LETTER_TOPIC)?.text?.startsWith("__") === true) {
+    throw new ConfigError(`${DEAD_LETTER_TOPIC}: DLQ topic name must not start with '__'`);
+  }
+}
+
+function rangeOf(min: number | undefined, max: number | undefined): string {
+  if (min === undefined) return `less than or equal to ${max}`;
+  return max === undefined ? `greater than or equal to ${min}` : `in the range ${min} to ${max} inclusive.`;
+}
+
+/** Other lists drop their duplicates. */
+function requireDistinctTags(text: string): void {
+  const tags = text.split(",").map((tag) => tag.trim());
+  if (new Set(tags).size < tags.length) throw new ConfigError(`${TAGS} must not contain duplicate tag keys.`);
 }

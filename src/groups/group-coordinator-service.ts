@@ -244,12 +244,13 @@ export class GroupCoordinatorService implements GroupCoordinator {
   commitOffsetsInTransaction(
     request: OffsetCommitRequest,
     by: TransactionalWriter,
+    apiVersion: number,
   ): MaybePromise<OffsetCommitResponse> {
     if (this.shards.isClosed) return commitRefusal(request, "COORDINATOR_NOT_AVAILABLE");
     return this.shards.answer(
       () =>
         this.runtime.writeInTransaction(this.partitionFor(request.groupId), by, (shard, nowMs) =>
-          shard.run(nowMs, (turn, state) => commitOffsetsInTransaction(turn, state, request)),
+          shard.run(nowMs, (turn, state) => commitOffsetsInTransaction(turn, state, request, apiVersion)),
         ),
       (error) => commitRefusal(request, error),
     );

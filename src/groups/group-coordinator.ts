@@ -43,7 +43,11 @@ export interface GroupRequests {
   leaveGroup(request: LeaveGroupRequest, caller: Caller): MaybePromise<LeaveGroupResponse>;
   commitOffsets(request: OffsetCommitRequest, caller: Caller): MaybePromise<OffsetCommitResponse>;
   /** They count once the producer's transaction is committed. */
-  commitOffsetsInTransaction(request: OffsetCommitRequest, by: TransactionalWriter): MaybePromise<OffsetCommitResponse>;
+  commitOffsetsInTransaction(
+    request: OffsetCommitRequest,
+    by: TransactionalWriter,
+    apiVersion: number,
+  ): MaybePromise<OffsetCommitResponse>;
   fetchOffsets(
     group: OffsetFetchRequestGroup,
     requireStable: boolean,

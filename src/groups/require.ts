@@ -26,3 +26,19 @@ export function requireMember<Member>(
   if (member !== undefined) return member;
   throw new KafkaError("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${group.groupId}.`);
 }
+
+export const unknownInstance = (instanceId: string): KafkaError =>
+  new KafkaError("UNKNOWN_MEMBER_ID", `Instance id ${instanceId} is unknown.`);
+
+export const fencedInstance = (instanceId: string, memberId: string, ownerId: string): KafkaError =>
+  new KafkaError(
+    "FENCED_INSTANCE_ID",
+    `Static member ${memberId} with instance id ${instanceId} was fenced by member ${ownerId}.`,
+  );
+
+export const unreleasedInstance = (instanceId: string | null, memberId: string, ownerId: string): KafkaError =>
+  new KafkaError(
+    "UNRELEASED_INSTANCE_ID",
+    `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is ` +
+      `owned by ${ownerId} member.`,
+  );

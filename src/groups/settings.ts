@@ -55,6 +55,12 @@ export interface StreamsGroupSettings {
   readonly initialDelayMs: number;
   /** streams.num.standby.replicas */
   readonly standbyReplicas: number;
+  /** streams.rack.aware.assignment.tags */
+  readonly rackAwareTags: readonly string[];
+  /** streams.task.offset.interval.ms */
+  readonly taskOffsetIntervalMs: number;
+  /** streams.acceptable.recovery.lag */
+  readonly acceptableRecoveryLag: number;
 }
 
 export interface ConsumerGroupSettings {

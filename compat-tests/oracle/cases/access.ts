@@ -284,6 +284,12 @@ const groupQuestions: readonly Question[] = [
     asks: [ask("StreamsGroupDescribe", { groupIds: ["sd", "no-sd"], includeAuthorizedOperations: true })],
   },
   {
+    title: "StreamsGroupTopologyDescriptionUpdate",
+    prepare: [],
+    rules: [group("st", "READ")],
+    asks: [ask("StreamsGroupTopologyDescriptionUpdate", { groupId: "st", memberId: "m1" })],
+  },
+  {
     title: "DescribeGroups, ListGroups",
     prepare: [...createTopic("dg"), ready("dg"), commit("dg", "dg"), ready("other-dg"), commit("other-dg", "dg")],
     rules: [group("dg", "DESCRIBE")],

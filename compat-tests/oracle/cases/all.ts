@@ -24,8 +24,10 @@ import { shareFetchCases } from "./share-fetches.ts";
 import { shareGroupCases } from "./share-groups.ts";
 import { shareStateCases } from "./share-state.ts";
 import { streamsGroupCases } from "./streams-groups.ts";
+import { streamsMemberCases } from "./streams-members.ts";
 import { topicCases } from "./topics.ts";
 import { transactionEndCases } from "./transaction-ends.ts";
+import { transactionalOffsetCases } from "./transactional-offsets.ts";
 import { transactionalWriteCases } from "./transactional-writes.ts";
 import { transactionCases } from "./transactions.ts";
 import { voterCases } from "./voters.ts";
@@ -39,6 +41,7 @@ export const cases: readonly Case[] = [
   ...transactionEndCases,
   ...transactionCases,
   ...transactionalWriteCases,
+  ...transactionalOffsetCases,
   ...listingCases,
   ...groupCases,
   ...consumerGroupCases,
@@ -48,6 +51,7 @@ export const cases: readonly Case[] = [
   ...acknowledgedCases,
   ...shareStateCases,
   ...streamsGroupCases,
+  ...streamsMemberCases,
   ...groupKindCases,
   ...orderCases,
   ...configCases,

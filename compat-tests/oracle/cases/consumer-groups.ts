@@ -52,14 +52,20 @@ const commit = (groupId: string, topic: string, partitionIndex: number, memberId
 
 export const commitInTransaction = (group: string, memberId: string, generationId: number): Ask => ({
   api: "TxnOffsetCommit",
-  request: (own) => ({
+  versions: [5, 6],
+  request: (own, version) => ({
     transactionalId: group,
     groupId: group,
     producerId: own.get("producer"),
     producerEpoch: 0,
     generationIdOrMemberEpoch: generationId,
     memberId,
-    topics: [{ name: group, partitions: [{ partitionIndex: 0, committedOffset: 3 }] }],
+    topics: [
+      {
+        ...(version >= 6 ? { topicId: own.get(`id of ${group}`) } : { name: group }),
+        partitions: [{ partitionIndex: 0, committedOffset: 3 }],
+      },
+    ],
   }),
 });
 

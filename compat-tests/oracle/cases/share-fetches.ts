@@ -222,23 +222,6 @@ export const shareFetchCases: readonly Case[] = [
         more: { topics: [{ topicId: "AAAAAAAAAAAAAAAAAAAACQ", partitions: [{ partitionIndex: 0 }] }] },
       }),
     ],
-    // Apache's own code fails on it, and answers UNKNOWN_SERVER_ERROR for all partitions together.
-    otherwise: [
-      "7 ShareFetch v2 | ShareFetch errorCode: Apache -1, Odradek 0",
-      "7 ShareFetch v2 | ShareFetch acquisitionLockTimeoutMs: Apache 0, Odradek 30000",
-      "7 ShareFetch v2 | ShareFetch responses.length: Apache 0, Odradek 1",
-      '7 ShareFetch v2 | ShareFetch responses[0].topicId: Apache (absent), Odradek "AAAAAAAAAAAAAAAAAAAACQ"',
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions.length: Apache (absent), Odradek 1",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].partitionIndex: Apache (absent), Odradek 0",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].errorCode: Apache (absent), Odradek 100",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].errorMessage: Apache (absent), Odradek null",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].acknowledgeErrorCode: Apache (absent), Odradek 0",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].acknowledgeErrorMessage: Apache (absent), Odradek null",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].currentLeader.leaderId: Apache (absent), Odradek 0",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].currentLeader.leaderEpoch: Apache (absent), Odradek 0",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].records: Apache (absent), Odradek ",
-      "7 ShareFetch v2 | ShareFetch responses[0].partitions[0].acquiredRecords.length: Apache (absent), Odradek 0",
-    ],
   },
   {
     // Records of transactions differ in their producer ids: what was acquired shows in what can be acknowledged.

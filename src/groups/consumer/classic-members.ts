@@ -34,7 +34,7 @@ export function joinClassicMember(turn: Turn, group: ConsumerGroup, asked: Omit<
   const { upgrades, downgrades } = turn.settings.migrationPolicy;
   if (!upgrades && !downgrades) throw new KafkaError("INCONSISTENT_GROUP_PROTOCOL");
   const memberId = request.memberId === "" ? freshMemberId : request.memberId;
-  requireRoom(turn, group, memberId);
+  requireRoom(turn, group, memberId, request.groupInstanceId);
   const supportedProtocols = ownProtocols(request.protocols);
   const embedded = supportedProtocols[0] && readSubscription(supportedProtocols[0].metadata);
   if (request.protocolType !== "consumer" || !embedded || commonProtocol(group, supportedProtocols) === null) {

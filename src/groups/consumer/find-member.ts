@@ -1,5 +1,6 @@
 /** Members by what their requests say of them, or Kafka's words for there being none. */
 import { KafkaError } from "../../../protocol/errors.ts";
+import { fencedInstance, unknownInstance } from "../require.ts";
 import type { Turn } from "../turn.ts";
 import { type ConsumerGroup, staticMember } from "./group.ts";
 import type { ConsumerMember } from "./member.ts";
@@ -7,16 +8,19 @@ import type { ConsumerMember } from "./member.ts";
 /** The static member, whoever it is where no member id is given. */
 export function requireInstance(group: ConsumerGroup, instanceId: string, memberId: string | null): ConsumerMember {
   const member = staticMember(group, instanceId);
-  if (member === undefined) throw new KafkaError("UNKNOWN_MEMBER_ID", `Instance id ${instanceId} is unknown.`);
+  if (member === undefined) throw unknownInstance(instanceId);
   if (memberId === null || member.memberId === memberId) return member;
-  throw new KafkaError(
-    "FENCED_INSTANCE_ID",
-    `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`,
-  );
+  throw fencedInstance(instanceId, memberId, member.memberId);
 }
 
-/** Who is in the group already needs no room. */
-export function requireRoom({ settings }: Turn, group: ConsumerGroup, memberId: string): void {
+/** A member that rejoins, or replaces a static member, does not make the group larger. */
+export function requireRoom(
+  { settings }: Turn,
+  group: ConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): void {
+  if (instanceId !== null && group.instances.has(instanceId)) return;
   const { consumerMembersMax } = settings;
   if (group.members.size < consumerMembersMax || group.members.has(memberId)) return;
   throw new KafkaError(

@@ -9,7 +9,7 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from "../../../protocol/generated/consumer-group-heartbeat.ts";
 import type { Caller } from "../group-coordinator.ts";
-import { requireMember } from "../require.ts";
+import { requireMember, unreleasedInstance } from "../require.ts";
 import type { Turn } from "../turn.ts";
 import type { TopicPartitions } from "./assignors/assignor.ts";
 import { GroupChange } from "./change.ts";
@@ -41,7 +41,7 @@ export interface Heartbeat {
  */
 export function consumerHeartbeat(turn: Turn, group: ConsumerGroup, asked: Heartbeat): ConsumerGroupHeartbeatResponse {
   const { request, caller } = asked;
-  requireRoom(turn, group, request.memberId);
+  requireRoom(turn, group, request.memberId, request.instanceId);
   const change = new GroupChange(turn, group);
   const claimed = claimedBy(request);
   const found = findMember(change, request, claimed);
@@ -101,11 +101,7 @@ function requireEpoch(member: ConsumerMember, epoch: number, claimed: TopicParti
 function requireReleased(member: ConsumerMember, memberId: string): void {
   const { instanceId, classicMemberMetadata } = member.subscription;
   if (isAway(member) || classicMemberMetadata !== null) return;
-  throw new KafkaError(
-    "UNRELEASED_INSTANCE_ID",
-    `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is ` +
-      `owned by ${member.memberId} member.`,
-  );
+  throw unreleasedInstance(instanceId, memberId, member.memberId);
 }
 
 /** What the request leaves out has not changed. */

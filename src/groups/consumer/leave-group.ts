@@ -32,7 +32,7 @@ export function leaveGroup(turn: Turn, group: ConsumerGroup, request: LeaveGroup
   });
   if (change.group !== group) {
     if (isClassicAgain(turn, change.group)) downgrade(turn, change.group, false);
-    else change.beginEpoch();
+    else change.beginEpochAfterRemoval();
   }
   return { throttleTimeMs: 0, errorCode: 0, members };
 }

@@ -45,7 +45,7 @@ export function removeMember(turn: Turn, group: ConsumerGroup, member: ConsumerM
   change.remove(memberId, outcome);
   forgetPattern(change, subscription.subscribedTopicRegex);
   if (isClassicAgain(turn, change.group)) downgrade(turn, change.group, false);
-  else change.beginEpoch();
+  else change.beginEpochAfterRemoval();
   cancelTimers(turn, group.groupId, memberId);
 }
 

@@ -37,14 +37,15 @@ function staleEpoch({ classicMemberMetadata }: Subscription): KafkaError {
 }
 
 /**
- * Whoever says which member it is must be one of the epoch, which its producer knows as a generation.
+ * A request that names a member must have that member's epoch.
  *
- * @throws KafkaError UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION.
+ * @throws KafkaError UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH, ILLEGAL_GENERATION.
  */
 export function requireTransactionalMember({ topics }: Turn, group: ConsumerGroup, request: OffsetCommitRequest): void {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request;
   if (epoch < 0 && (group.members.size === 0 || (memberId === "" && groupInstanceId === null))) return;
-  if (!isInEpoch(topics, requireMember(group, memberId), request)) throw new KafkaError("ILLEGAL_GENERATION");
+  const member = requireMember(group, memberId);
+  if (!isInEpoch(topics, member, request)) throw staleEpoch(member.subscription);
 }
 
 /** An earlier epoch is good for partitions that the member has had since then (KIP-1251). */

@@ -5,7 +5,7 @@
 import { NameSet, type Names } from "../../../base/name-map.ts";
 import { sameProtocols } from "../classic/member.ts";
 import { consumerRebalanceKey } from "../event.ts";
-import { assignWhereDue } from "./assign.ts";
+import { assignorName, assignWhereDue } from "./assign.ts";
 import type { TopicPartitions } from "./assignors/assignor.ts";
 import type { GroupChange } from "./change.ts";
 import { type ConsumerGroup, noPartitions, partitionKey, topicsOf } from "./group.ts";
@@ -28,7 +28,14 @@ export function progress(
   if (pattern && isOther) requirePattern(group, pattern);
   const member = sameSubscription(before, subscription) ? found : change.subscribe(found, subscription);
   if (isOther) forgetPattern(change, before.subscribedTopicRegex);
-  if (hasNewTopics(group, before, subscription) || turn.topics.haveChangedFor(group)) change.beginEpoch();
+  const { consumerAssignors } = turn.settings;
+  const hasNewAssignor =
+    subscription.serverAssignor !== before.serverAssignor &&
+    subscription.classicMemberMetadata === null &&
+    assignorName(group, consumerAssignors) !== assignorName(change.group, consumerAssignors);
+  if (hasNewAssignor || hasNewTopics(group, before, subscription) || turn.topics.haveChangedFor(group)) {
+    change.beginEpoch();
+  }
   assignWhereDue(change);
   return reconcile(change, member, claimed);
 }

@@ -43,6 +43,7 @@ export function commitOffsetsInTransaction(
   turn: Turn,
   state: GroupState,
   request: OffsetCommitRequest,
+  apiVersion: number,
 ): OffsetCommitResponse {
   const { groupId } = request;
   refuseShareGroup(state, groupId);
@@ -52,7 +53,9 @@ export function commitOffsetsInTransaction(
   if (consumerGroup !== undefined) requireTransactionalMember(turn, consumerGroup, request);
   else if (streamsGroup !== undefined) requireTransactionalStreamsMember(streamsGroup, request);
   else if (classicGroup !== undefined) requireTransactionalCommitter(classicGroup, request);
-  else if (request.generationIdOrMemberEpoch >= 0) throw new KafkaError("ILLEGAL_GENERATION");
+  else if (request.generationIdOrMemberEpoch >= 0) {
+    throw new KafkaError(apiVersion >= 6 ? "GROUP_ID_NOT_FOUND" : "ILLEGAL_GENERATION");
+  }
   return commitAll(turn, request);
 }
 

@@ -70,9 +70,15 @@ export class ShareChange {
   }
 
   /** The targets are those of the group's epoch now. */
-  endAssignment(): void {
-    this.current = { ...this.current, assignmentEpoch: this.current.epoch, assignedMs: this.turn.nowMs };
+  endAssignment(assignedMs = this.turn.nowMs): void {
+    this.current = { ...this.current, assignmentEpoch: this.current.epoch, assignedMs };
     this.turn.draft.write(assignmentRecord(this.current));
+  }
+
+  /** An empty group needs no assignor, and its next member does not wait for the assignment interval. */
+  beginEpochAfterRemoval(): void {
+    this.beginEpoch();
+    if (this.current.members.size === 0) this.endAssignment(0);
   }
 
   keep(partitions: Omit<SharePartitions, "storedMs">): void {

@@ -159,5 +159,5 @@ function removeMember(turn: Turn, group: ShareGroup, { memberId }: ShareMember, 
   turn.log.info(`[GroupId ${group.groupId}] Member ${memberId} ${outcome}`);
   const change = new ShareChange(turn, group);
   change.remove(memberId, outcome);
-  change.beginEpoch();
+  change.beginEpochAfterRemoval();
 }

@@ -28,7 +28,9 @@ export function beginInitializing(change: ShareChange): InitializeShareGroupStat
   if (topics.size === 0) return null;
   noteInitializing(change, topics);
   const offsets = inOrder(topics).map(([topicId, { partitions }]) => {
-    return [topicId, partitions.map((partition) => [partition, BEGINNING_UNKNOWN] as const)] as const;
+    // A partition that is added to a topic which the group reads starts at 0, so that none of its records is skipped.
+    const startOffset = group.partitions?.initialized.has(topicId) === true ? 0 : BEGINNING_UNKNOWN;
+    return [topicId, partitions.map((partition) => [partition, startOffset] as const)] as const;
   });
   return initializeRequest(group, offsets);
 }

@@ -22,12 +22,10 @@ export function applyStreamsRecord(groups: StreamsGroups, record: StreamsRecord)
 function applied(group: StreamsGroup, record: StreamsRecord): StreamsGroup {
   switch (record.type) {
     case "epoch": {
-      const { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs } = record.value ?? {
-        ...group,
-        lastAssignmentConfigs: null,
-      };
+      if (record.value === null) return group;
+      const { lastAssignmentConfigs, ...epochs } = record.value;
       const assignmentSettings = new Map(lastAssignmentConfigs?.map(({ key, value }) => [key, value]));
-      return { ...group, epoch, metadataHash, validatedTopologyEpoch, assignmentSettings };
+      return { ...group, ...epochs, assignmentSettings };
     }
     case "assignment":
       return {

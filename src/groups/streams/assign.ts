@@ -11,11 +11,14 @@ import type { StreamsGroup } from "./group.ts";
 import { status } from "./problem.ts";
 import { noTasks, sameTargets, type TaskSets } from "./tasks.ts";
 
-/** Of the settings that an assignment is made with, the one that there is. */
 const standbysSetting = "num.standby.replicas";
 
-export const assignmentSettings = ({ settings }: Turn, groupId: string): ReadonlyMap<string, string> =>
-  new Map([[standbysSetting, String(settings.streamsGroup(groupId).standbyReplicas)]]);
+/** The settings that an assignment is made with: a change of them begins a new epoch. */
+export function assignmentSettings({ settings }: Turn, groupId: string): ReadonlyMap<string, string> {
+  const { standbyReplicas, rackAwareTags } = settings.streamsGroup(groupId);
+  const all = new Map([[standbysSetting, String(standbyReplicas)]]);
+  return rackAwareTags.length === 0 ? all : all.set("rack.aware.assignment.tags", rackAwareTags.join(","));
+}
 
 /** Makes the assignment that the group's epoch asks for. Says why that has to wait; null: there is nothing to say. */
 export function assignWhereDue(change: GroupChange, topology: ConfiguredTopology, isDelayed: boolean): Status | null {
@@ -47,10 +50,11 @@ function assign(change: GroupChange, topology: ConfiguredTopology): void {
 }
 
 function assignmentOf(group: StreamsGroup, { subtopologies }: ConfiguredTopology): Map<string, TaskSets> {
-  const members = Array.from(group.members.values(), ({ memberId, metadata: { processId } }) => ({
+  const members = Array.from(group.members.values(), ({ memberId, metadata: { processId }, owned }) => ({
     memberId,
     processId,
-    tasks: group.targets.get(memberId) ?? noTasks,
+    tasks: owned,
+    offsets: group.memory.taskOffsets.get(memberId)?.taskOffsets ?? [],
   }));
   const assignable = Array.from(subtopologies ?? [], ([subtopologyId, { tasks, changelogTopics }]) => ({
     subtopologyId,

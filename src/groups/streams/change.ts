@@ -57,6 +57,7 @@ export class GroupChange {
     this.cause = { cause: `member ${outcome}`, memberId };
     for (const record of memberTombstones(this.current.groupId, memberId)) this.turn.draft.write(record);
     this.current = withoutMember(this.current, memberId);
+    this.current.memory.taskOffsets.delete(memberId);
   }
 
   /** A new assignment is due. */
@@ -76,9 +77,15 @@ export class GroupChange {
   }
 
   /** The targets are those of the group's epoch now. */
-  endAssignment(): void {
-    this.current = { ...this.current, assignmentEpoch: this.current.epoch, assignedMs: this.turn.nowMs };
+  endAssignment(assignedMs = this.turn.nowMs): void {
+    this.current = { ...this.current, assignmentEpoch: this.current.epoch, assignedMs };
     this.turn.draft.write(assignmentRecord(this.current));
+  }
+
+  /** An empty group needs no assignor, and its next member does not wait for the assignment interval. */
+  beginEpochAfterRemoval(): void {
+    this.beginEpoch();
+    if (this.current.members.size === 0) this.endAssignment(0);
   }
 
   private endIfSettled(): void {

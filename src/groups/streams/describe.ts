@@ -11,10 +11,15 @@ import { operationsOmitted } from "../describe.ts";
 import { type StreamsGroup, stateOf } from "./group.ts";
 import type { StreamsMember } from "./member.ts";
 import { fitting } from "./problem.ts";
+import { noOffsets } from "./task-offsets.ts";
 import { listTasks, noTasks, type OwnedTasks, type TaskSets } from "./tasks.ts";
 import type { Subtopology, TopicInfo } from "./topology.ts";
 
-export function describeStreamsGroup(group: StreamsGroup): DescribedGroup {
+/** Of a topology description, which only a plugin can store. */
+const NOT_REQUESTED = 0;
+const NOT_STORED = 1;
+
+export function describeStreamsGroup(group: StreamsGroup, includeTopologyDescription: boolean): DescribedGroup {
   return {
     errorCode: 0,
     errorMessage: null,
@@ -26,8 +31,8 @@ export function describeStreamsGroup(group: StreamsGroup): DescribedGroup {
     members: Array.from(group.members.values(), (member) => describeMember(group, member)),
     authorizedOperations: operationsOmitted,
     topologyDescription: null,
-    topologyDescriptionStatus: 0,
-    assignorName: null,
+    topologyDescriptionStatus: includeTopologyDescription ? NOT_STORED : NOT_REQUESTED,
+    assignorName: "sticky",
   };
 }
 
@@ -43,7 +48,7 @@ export function describeStreamsError(groupId: string, error: ErrorName, errorMes
     members: [],
     authorizedOperations: operationsOmitted,
     topologyDescription: null,
-    topologyDescriptionStatus: 0,
+    topologyDescriptionStatus: NOT_REQUESTED,
     assignorName: null,
   };
 }
@@ -95,8 +100,7 @@ function describeMember(group: StreamsGroup, { memberId, epoch, metadata, owned 
     processId,
     userEndpoint,
     clientTags,
-    taskOffsets: [],
-    taskEndOffsets: [],
+    ...(group.memory.taskOffsets.get(memberId) ?? noOffsets),
     assignment: describeTasks(owned),
     targetAssignment: describeTasks(group.targets.get(memberId) ?? noTasks),
     isClassic: false,

@@ -1,5 +1,5 @@
 /** Which instance of an application can be asked for which part of its state (interactive queries, KIP-535). */
-import { distinct } from "../../../base/name-map.ts";
+import { distinct, NameMap } from "../../../base/name-map.ts";
 import type { EndpointToPartitions, TopicPartition } from "../../../protocol/generated/streams-group-heartbeat.ts";
 import type { GroupTopics } from "../topics.ts";
 import type { ConfiguredTopology } from "./configure.ts";
@@ -32,11 +32,17 @@ function placesOf({ memory: { configured } }: StreamsGroup, owned: OwnedTasks, t
   if (places === undefined) {
     places = {
       activePartitions: partitionsOf(configured, owned.active, topics),
-      standbyPartitions: partitionsOf(configured, owned.standby, topics),
+      standbyPartitions: partitionsOf(configured, copiesOf(owned), topics),
     };
     byOwned.set(owned, places);
   }
   return places;
+}
+
+function copiesOf({ standby, warmup }: OwnedTasks): Tasks {
+  const copies = new NameMap(standby);
+  for (const [id, partitions] of warmup) copies.set(id, partitions.union(standby.get(id) ?? new Set()));
+  return copies;
 }
 
 /**
@@ -52,9 +58,10 @@ function partitionsOf(
   for (const { subtopologyId, partitions } of listTasks(tasks)) {
     const configured = subtopologies?.get(subtopologyId);
     for (const topic of configured === undefined ? [] : distinct(inputsOf(configured.subtopology))) {
-      const count = topics.byName(topic)?.partitions.size;
+      const count = topics.byName(topic)?.partitions.size ?? 0;
       // A topic may have fewer partitions than there are tasks.
-      if (count !== undefined) found.push({ topic, partitions: partitions.slice(0, count) });
+      const existing = partitions.filter((partition) => partition < count);
+      if (existing.length > 0) found.push({ topic, partitions: existing });
     }
   }
   return found;

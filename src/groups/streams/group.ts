@@ -2,9 +2,11 @@
  * A streams group (KIP-1071): the instances of a Kafka Streams application, among which the coordinator shares out
  * tasks. What is in records is a value that never changes; the functions here make the next one.
  */
+import { NameMap } from "../../../base/name-map.ts";
 import { PersistentMap } from "../../../base/persistent-map.ts";
 import type { ConfiguredTopology } from "./configure.ts";
 import { isReconciled, type StreamsMember } from "./member.ts";
+import type { ReportedOffsets } from "./task-offsets.ts";
 import type { ActiveTasks, OwnedTasks, TaskSets, Tasks } from "./tasks.ts";
 import type { Topology } from "./topology.ts";
 
@@ -20,6 +22,8 @@ export interface Memory {
   shutdownBy: string | null;
   /** Rises when a member that can be asked for its state gets other tasks. */
   endpointsEpoch: number;
+  /** By member id: the changelog offsets that it last reported. */
+  readonly taskOffsets: Map<string, ReportedOffsets>;
 }
 
 export interface StreamsGroup {
@@ -32,6 +36,9 @@ export interface StreamsGroup {
   readonly metadataHash: bigint;
   /** Of the topology that has all its topics; -1: it has not. */
   readonly validatedTopologyEpoch: number;
+  /** Written by Apache brokers that have a topology description plugin; kept as loaded. -1: none. */
+  readonly storedDescriptionTopologyEpoch: number;
+  readonly failedDescriptionTopologyEpoch: number;
   /** By name: the settings that the last epoch began with. */
   readonly assignmentSettings: ReadonlyMap<string, string>;
   /** The group's epoch that the target assignment was made for. */
@@ -55,10 +62,12 @@ const FIRST_EPOCH = 1;
 export function newGroup(groupId: string): StreamsGroup {
   return {
     groupId,
-    memory: { configured: null, checkedWith: null, shutdownBy: null, endpointsEpoch: 0 },
+    memory: { configured: null, checkedWith: null, shutdownBy: null, endpointsEpoch: 0, taskOffsets: new NameMap() },
     epoch: FIRST_EPOCH,
     metadataHash: 0n,
-    validatedTopologyEpoch: 0,
+    validatedTopologyEpoch: -1,
+    storedDescriptionTopologyEpoch: -1,
+    failedDescriptionTopologyEpoch: -1,
     assignmentSettings: new Map(),
     assignmentEpoch: FIRST_EPOCH,
     assignedMs: 0,

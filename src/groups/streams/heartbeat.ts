@@ -15,18 +15,23 @@ import { type ConfiguredTopology, configured } from "./configure.ts";
 import { endpointsOf } from "./endpoints.ts";
 import type { StreamsGroup } from "./group.ts";
 import { leave } from "./leave.ts";
-import { type Metadata, newMember, type StreamsMember, sameMetadata } from "./member.ts";
+import { type Metadata, newMember, type StreamsMember, sameEndpoint, sameMetadata } from "./member.ts";
 import { status } from "./problem.ts";
 import { reconciled } from "./reconcile.ts";
 import { type HeartbeatAnswer, heartbeatReply } from "./replies.ts";
 import { requireStreamsGroup, requireTasks, streamsGroupToJoin } from "./require.ts";
+import { affectsAssignment, replaceStatic, requireInstance, staticMember } from "./static-members.ts";
+import { reportOffsets } from "./task-offsets.ts";
 import { hasAll, listsOwned, listTasks, noTasks, sameOwned, type TaskSets, tasksFrom } from "./tasks.ts";
 import { delayAssignment, keepSession, limitRevocation } from "./timers.ts";
 import { malformed, requireUnique, sameTopology, type Topology, topologyFrom } from "./topology.ts";
 
+/** Earlier clients do not know the status MISSING_CLIENT_TAGS. */
+const CLIENT_TAGS_VERSION = 1;
+
 /**
  * @throws KafkaError in Kafka's order: GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID,
- * FENCED_MEMBER_EPOCH, INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY.
+ * UNRELEASED_INSTANCE_ID, FENCED_INSTANCE_ID, FENCED_MEMBER_EPOCH, INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY.
  */
 export function streamsHeartbeat(
   turn: Turn,
@@ -39,7 +44,7 @@ export function streamsHeartbeat(
     return { response: leave(turn, requireStreamsGroup(state, groupId), request), missingTopics: [] };
   }
   const group =
-    memberEpoch === 0 ? streamsGroupToJoin(turn, state, groupId) : requireStreamsGroup(state, groupId, "Streams group");
+    memberEpoch === 0 ? streamsGroupToJoin(turn, state, request) : requireStreamsGroup(state, groupId, "Streams group");
   return heartbeat(turn, group, request, caller);
 }
 
@@ -52,12 +57,15 @@ function heartbeat(
   const { groupId, memory } = group;
   if (group.members.size === 0) memory.shutdownBy = null;
   const change = new GroupChange(turn, group);
-  const found = findMember(turn, group, request);
+  const found = findMember(change, request);
   const metadata = updated(found.metadata, request, caller);
   const member = sameMetadata(found.metadata, metadata) ? found : change.describe(found, metadata);
   const topology = agreedTopology(change, request);
-  const topics = renewTopics(change, topology, member !== found, request);
-  const startsDelay = group.members.size === 0 && turn.settings.streamsGroup(groupId).initialDelayMs > 0;
+  const isOtherMember = request.instanceId === null ? member !== found : affectsAssignment(found.metadata, metadata);
+  const topics = renewTopics(change, topology, isOtherMember, request);
+  reportOffsets(memory.taskOffsets, request);
+  const settings = turn.settings.streamsGroup(groupId);
+  const startsDelay = group.members.size === 0 && settings.initialDelayMs > 0;
   const isDelayed = startsDelay || turn.delayedGroups.has(groupId);
   const delay = assignWhereDue(change, topics, isDelayed);
   const claimed = claimedBy(request);
@@ -66,15 +74,21 @@ function heartbeat(
   if (startsDelay) delayAssignment(turn, groupId);
   if (request.shutdownApplication) memory.shutdownBy ??= next.memberId;
   const statuses = [staleness(group, next), delay, topics.problem, shutdown(group)];
-  const isNew = request.memberEpoch === 0 || !sameOwned(found.owned, next.owned);
-  if (isNew && metadata.userEndpoint !== null) memory.endpointsEpoch++;
+  if (caller.apiVersion >= CLIENT_TAGS_VERSION) statuses.push(missingTags(settings.rackAwareTags, metadata));
+  const hasOtherTasks = !sameOwned(found.owned, next.owned);
+  const isNew = request.memberEpoch === 0 || hasOtherTasks;
+  if (!sameEndpoint(found.metadata, metadata) || (hasOtherTasks && metadata.userEndpoint !== null)) {
+    memory.endpointsEpoch++;
+  }
   // The answer that told them may have been lost: a member lists what it has after every request that failed.
   const isTold = isNew || (claimed !== null && !listsOwned(claimed, next.owned));
   const response = {
     ...heartbeatReply,
     memberId: next.memberId,
     memberEpoch: next.epoch,
-    heartbeatIntervalMs: turn.settings.streamsGroup(groupId).heartbeatIntervalMs,
+    heartbeatIntervalMs: settings.heartbeatIntervalMs,
+    taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
+    acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: statuses.filter((each) => each !== null),
     activeTasks: isTold ? listTasks(next.owned.active) : null,
     standbyTasks: isTold ? listTasks(next.owned.standby) : null,
@@ -82,18 +96,21 @@ function heartbeat(
     // What a group that is just being made counts is forgotten.
     endpointInformationEpoch: group.topology === null ? 0 : memory.endpointsEpoch,
     partitionsByUserEndpoint:
-      memory.endpointsEpoch === request.endpointInformationEpoch ? null : endpointsOf(group, next, turn.topics),
+      memory.endpointsEpoch === request.endpointInformationEpoch ? null : endpointsOf(change.group, next, turn.topics),
   };
   return { response, missingTopics: topics.missingTopics };
 }
 
-function findMember(turn: Turn, group: StreamsGroup, request: StreamsGroupHeartbeatRequest): StreamsMember {
-  const { memberId, memberEpoch } = request;
+function findMember(change: GroupChange, request: StreamsGroupHeartbeatRequest): StreamsMember {
+  const { group, turn } = change;
+  const { memberId, memberEpoch, instanceId } = request;
   if (memberEpoch === 0) {
+    const before = staticMember(group, instanceId);
+    if (before !== undefined) return replaceStatic(change, before, memberId);
     turn.log.info(`[GroupId ${group.groupId}] Member ${memberId} joins the streams group`);
     return group.members.get(memberId) ?? newMember(memberId);
   }
-  const member = requireMember(group, memberId);
+  const member = instanceId === null ? requireMember(group, memberId) : requireInstance(group, instanceId, memberId);
   requireEpoch(member, request);
   return member;
 }
@@ -117,14 +134,14 @@ function updated(before: Metadata, request: StreamsGroupHeartbeatRequest, caller
   const { clientTags, rebalanceTimeoutMs } = request;
   requireUnique(clientTags?.map(({ key }) => key) ?? [], "a tag");
   return {
-    instanceId: before.instanceId,
+    instanceId: request.instanceId ?? before.instanceId,
     rackId: request.rackId ?? before.rackId,
     clientId: caller.clientId ?? "",
     clientHost: `/${caller.clientHost}`,
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? before.topologyEpoch,
     processId: request.processId ?? before.processId,
-    userEndpoint: request.userEndpoint ?? before.userEndpoint,
+    userEndpoint: request.userEndpoint ?? (request.memberEpoch === 0 ? null : before.userEndpoint),
     clientTags: clientTags?.toSorted((left, right) => (left.key < right.key ? -1 : 1)) ?? before.clientTags,
   };
 }
@@ -165,7 +182,8 @@ function renewTopics(
   }
   const topics = memory.configured;
   if (topics.problem === null) {
-    for (const tasks of [request.activeTasks, request.standbyTasks]) requireTasks(topics, tasks ?? []);
+    for (const tasks of [request.activeTasks, request.standbyTasks, request.warmupTasks])
+      requireTasks(topics, tasks ?? []);
   }
   const validatedTopologyEpoch = topics.problem === null ? topology.epoch : -1;
   const settings = assignmentSettings(turn, groupId);
@@ -219,5 +237,15 @@ function shutdown({ memory: { shutdownBy } }: StreamsGroup): Status | null {
   return status(
     "shutdownApplication",
     `Streams group member ${shutdownBy} encountered a fatal error and requested a shutdown for the entire application.`,
+  );
+}
+
+function missingTags(required: readonly string[], { clientTags }: Metadata): Status | null {
+  const missing = required.filter((tag) => !clientTags.some(({ key }) => key === tag));
+  if (missing.length === 0) return null;
+  return status(
+    "missingClientTags",
+    `Missing required client tags for rack-aware standby assignment: [${missing.join(", ")}]. ` +
+      "Configure them via 'client.tag.<tagKey>' in your Streams config.",
   );
 }

@@ -8,18 +8,25 @@ import { requireMember } from "../require.ts";
 import type { Turn } from "../turn.ts";
 import { GroupChange } from "./change.ts";
 import type { StreamsGroup } from "./group.ts";
+import { LEAVES_FOR_NOW } from "./member.ts";
 import { heartbeatReply } from "./replies.ts";
+import { away, requireInstance } from "./static-members.ts";
 import { cancelTimers } from "./timers.ts";
 
-/** @throws KafkaError UNKNOWN_MEMBER_ID. */
+/** @throws KafkaError UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
 export function leave(
   turn: Turn,
   group: StreamsGroup,
-  { memberId, memberEpoch, shutdownApplication }: StreamsGroupHeartbeatRequest,
+  { memberId, memberEpoch, instanceId, shutdownApplication }: StreamsGroupHeartbeatRequest,
 ): StreamsGroupHeartbeatResponse {
   if (shutdownApplication) group.memory.shutdownBy ??= memberId;
-  requireMember(group, memberId);
-  removeMember(turn, group, memberId, "left the streams group");
+  const member = instanceId === null ? requireMember(group, memberId) : requireInstance(group, instanceId, memberId);
+  if (memberEpoch === LEAVES_FOR_NOW) {
+    turn.log.info(`[GroupId ${group.groupId}] Static member ${memberId} temporarily left the streams group`);
+    new GroupChange(turn, group).advance(away(member));
+  } else {
+    removeMember(turn, group, memberId, "left the streams group");
+  }
   return { ...heartbeatReply, memberId, memberEpoch };
 }
 
@@ -42,6 +49,6 @@ function removeMember(turn: Turn, group: StreamsGroup, memberId: string, outcome
   turn.log.info(`[GroupId ${group.groupId}] Member ${memberId} ${outcome}`);
   const change = new GroupChange(turn, group);
   change.remove(memberId, outcome);
-  change.beginEpoch();
+  change.beginEpochAfterRemoval();
   cancelTimers(turn, group.groupId, memberId);
 }

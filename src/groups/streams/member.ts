@@ -2,7 +2,7 @@
 import type { StreamsGroupMemberMetadataValue } from "../../../protocol/generated/records/group/streams-group-member-metadata-value.ts";
 import { nothingOwned, type OwnedTasks } from "./tasks.ts";
 
-/** A member epoch in a request of a static member that would come back; Kafka 4.3 has none in streams groups. */
+/** A member epoch in a request of a static member that will come back, and of that member until then. */
 export const LEAVES_FOR_NOW = -2;
 
 /** The numbers are those of the records. */
@@ -64,8 +64,7 @@ export function sameMetadata(left: Metadata, right: Metadata): boolean {
     left.rebalanceTimeoutMs === right.rebalanceTimeoutMs &&
     left.topologyEpoch === right.topologyEpoch &&
     left.processId === right.processId &&
-    left.userEndpoint?.host === right.userEndpoint?.host &&
-    left.userEndpoint?.port === right.userEndpoint?.port &&
+    sameEndpoint(left, right) &&
     left.clientTags.length === right.clientTags.length &&
     left.clientTags.every(({ key, value }, at) => {
       const other = right.clientTags[at];
@@ -73,6 +72,9 @@ export function sameMetadata(left: Metadata, right: Metadata): boolean {
     })
   );
 }
+
+export const sameEndpoint = ({ userEndpoint: left }: Metadata, { userEndpoint: right }: Metadata): boolean =>
+  left?.host === right?.host && left?.port === right?.port;
 
 /** Whether it has nothing left to do for that assignment. */
 export const isReconciled = ({ state, epoch }: StreamsMember, assignmentEpoch: number): boolean =>

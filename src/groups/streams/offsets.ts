@@ -22,14 +22,14 @@ export function requireStreamsCommitter(group: StreamsGroup, request: OffsetComm
 }
 
 /**
- * Whoever says which member it is must be one of the epoch, which its producer knows as a generation.
+ * A request that names a member must have that member's epoch.
  *
- * @throws KafkaError UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION.
+ * @throws KafkaError UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH.
  */
 export function requireTransactionalStreamsMember(group: StreamsGroup, request: OffsetCommitRequest): void {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request;
   if (epoch < 0 && (group.members.size === 0 || (memberId === "" && groupInstanceId === null))) return;
-  if (!isInEpoch(group, requireMember(group, memberId), request)) throw new KafkaError("ILLEGAL_GENERATION");
+  if (!isInEpoch(group, requireMember(group, memberId), request)) throw new KafkaError("STALE_MEMBER_EPOCH");
 }
 
 /** An earlier epoch is good for the tasks that the member has had since then (KIP-1251). */

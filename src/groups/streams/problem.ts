@@ -8,6 +8,7 @@ export const statusCodes = {
   missingInternalTopics: 3,
   shutdownApplication: 4,
   assignmentDelayed: 5,
+  missingClientTags: 6,
 } as const;
 
 export const status = (kind: keyof typeof statusCodes, statusDetail: string): Status => ({

@@ -1,7 +1,8 @@
 /**
  * One step of a member towards its target assignment. What it has to give up comes first, and it stays in its epoch
  * until it says that it has; an active task that runs elsewhere is not given to it, and no task to a process that still
- * has it: the threads of a process share the state on its disk.
+ * has it: the threads of a process share the state on its disk. A member that has a task in one role changes to
+ * another role without closing it.
  */
 import { NameMap } from "../../../base/name-map.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
@@ -61,17 +62,11 @@ function nextStep(
   member: StreamsMember,
   epoch: number,
   target: Target,
-  { active, copies }: Places,
+  places: Places,
   claimed: TaskSets | null,
 ): StreamsMember {
   const { owned, metadata, epoch: previousEpoch } = member;
-  const hasCopy = (key: string): boolean => copies.get(key)?.has(metadata.processId) === true;
-  const isHere = (key: string): boolean => active.get(key) === metadata.processId || hasCopy(key);
-  const steps = {
-    active: stepOf(owned.active, target.tasks.active, (key) => active.has(key) || hasCopy(key)),
-    standby: stepOf(owned.standby, target.tasks.standby, isHere),
-    warmup: stepOf(owned.warmup, target.tasks.warmup, isHere),
-  };
+  const steps = stepsOf(owned, target.tasks, places, metadata.processId);
   const tasksOf = (part: "kept" | "revoking" | "next"): OwnedTasks => ({
     active: dated(steps.active[part], owned.active, target.epoch),
     standby: steps.standby[part],
@@ -87,31 +82,86 @@ function nextStep(
 }
 
 interface Step {
+  /** What the member has while it gives up `revoking`. */
   readonly kept: Tasks;
   readonly revoking: Tasks;
-  /** What is kept, and all of the target that can be had. */
+  /** What it has afterwards: all of the target that can be had. */
   readonly next: Tasks;
   /** False: others have to give up some of the target first. */
   readonly isComplete: boolean;
 }
 
-function stepOf(owned: Tasks | ActiveTasks, target: Tasks, isTaken: (key: string) => boolean): Step {
+/** When a member gets a task of its target: at once, after its own revocation, or after another member's. */
+type Grant = "now" | "next" | "later";
+/** For a task that is not in its target in that role. `promoted`: it becomes active after the member's revocation. */
+type Release = "revoked" | "converted" | "promoted" | "kept";
+type OfTask<Value> = (subtopologyId: string, partition: number) => Value;
+
+const among =
+  (tasks: Tasks | ActiveTasks): OfTask<boolean> =>
+  (subtopologyId, partition) =>
+    tasks.get(subtopologyId)?.has(partition) === true;
+
+function stepsOf(
+  owned: OwnedTasks,
+  target: TaskSets,
+  { active, copies }: Places,
+  processId: string,
+): Record<keyof TaskSets, Step> {
+  const hasCopy = (key: string): boolean => copies.get(key)?.has(processId) === true;
+  const [isActive, isStandby, isWarmup] = [among(owned.active), among(owned.standby), among(owned.warmup)];
+  const asActive: OfTask<Grant> = (...task) => {
+    const key = taskKey(...task);
+    return active.has(key) || (hasCopy(key) && !isStandby(...task) && !isWarmup(...task)) ? "later" : "next";
+  };
+  const asCopy =
+    (isOwn: OfTask<boolean>): OfTask<Grant> =>
+    (...task) => {
+      if (isOwn(...task)) return "now";
+      const key = taskKey(...task);
+      return active.get(key) === processId || hasCopy(key) ? "later" : "next";
+    };
+  const releaseCopy =
+    (otherRole: Tasks): OfTask<Release> =>
+    (...task) => {
+      if (among(target.active)(...task)) return asActive(...task) === "next" ? "promoted" : "kept";
+      return among(otherRole)(...task) ? "converted" : "revoked";
+    };
+  const asStandby = asCopy((...task) => isActive(...task) || isWarmup(...task));
+  return {
+    active: stepOf(owned.active, target.active, asActive, () => "revoked"),
+    standby: stepOf(owned.standby, target.standby, asStandby, releaseCopy(target.warmup)),
+    warmup: stepOf(owned.warmup, target.warmup, asCopy(isStandby), releaseCopy(target.standby)),
+  };
+}
+
+function stepOf(owned: Tasks | ActiveTasks, target: Tasks, grant: OfTask<Grant>, release: OfTask<Release>): Step {
   const kept = new NameMap<Set<number>>();
   const revoking = new NameMap<Set<number>>();
   const next = new NameMap<Set<number>>();
+  const places = {
+    revoked: [revoking],
+    converted: [],
+    promoted: [kept],
+    kept: [kept, next],
+    now: [kept, next],
+    next: [next],
+    later: [],
+  };
+  const [isOwned, isWanted] = [among(owned), among(target)];
   for (const [subtopologyId, partitions] of owned) {
-    const wanted = target.get(subtopologyId);
     for (const partition of partitions.keys()) {
-      if (wanted?.has(partition) !== true) put(revoking, subtopologyId, partition);
-      else for (const into of [kept, next]) put(into, subtopologyId, partition);
+      const fate = isWanted(subtopologyId, partition) ? "kept" : release(subtopologyId, partition);
+      for (const into of places[fate]) put(into, subtopologyId, partition);
     }
   }
   let isComplete = true;
   for (const [subtopologyId, partitions] of target) {
     for (const partition of partitions) {
-      if (kept.get(subtopologyId)?.has(partition) === true) continue;
-      if (isTaken(taskKey(subtopologyId, partition))) isComplete = false;
-      else put(next, subtopologyId, partition);
+      if (isOwned(subtopologyId, partition)) continue;
+      const when = grant(subtopologyId, partition);
+      if (when === "later") isComplete = false;
+      for (const into of places[when]) put(into, subtopologyId, partition);
     }
   }
   return { kept, revoking, next, isComplete };

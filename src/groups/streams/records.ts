@@ -118,16 +118,9 @@ const activeFrom = (listed: readonly OwnedTaskIds[], epoch: number): ActiveTasks
   );
 
 export function epochRecord(group: StreamsGroup): ShardRecord {
-  const { groupId, epoch, metadataHash, validatedTopologyEpoch, assignmentSettings } = group;
-  const lastAssignmentConfigs = Array.from(assignmentSettings, ([key, value]) => ({ key, value }));
-  const value: EpochValue = {
-    epoch,
-    metadataHash,
-    validatedTopologyEpoch,
-    lastAssignmentConfigs,
-    storedDescriptionTopologyEpoch: -1,
-    failedDescriptionTopologyEpoch: -1,
-  };
+  const lastAssignmentConfigs = Array.from(group.assignmentSettings, ([key, value]) => ({ key, value }));
+  const { groupId } = group;
+  const value: EpochValue = { ...group, lastAssignmentConfigs };
   return { key: framedKey(EpochKey, { groupId }), value: framedValue(EpochValue, value, 0) };
 }
 

@@ -29,12 +29,14 @@ export class StreamsGroupRequests {
     }, refusal);
   }
 
-  describe(groupIds: readonly string[]): DescribedGroup[] {
+  describe(groupIds: readonly string[], includeTopologyDescription = false): DescribedGroup[] {
     if (this.shards.isClosed) return groupIds.map((id) => describeStreamsError(id, "COORDINATOR_NOT_AVAILABLE", null));
     return groupIds.map((groupId) => {
       if (groupId === "") return describeStreamsError(groupId, "INVALID_GROUP_ID", null);
       try {
-        return this.shards.read(groupId, (state) => describeStreamsGroup(requireStreamsGroup(state, groupId)));
+        return this.shards.read(groupId, (state) =>
+          describeStreamsGroup(requireStreamsGroup(state, groupId), includeTopologyDescription),
+        );
       } catch (error) {
         const name = this.shards.refusalFor(error);
         return describeStreamsError(groupId, name, name === "GROUP_ID_NOT_FOUND" ? messageOf(error) : null);

@@ -1,11 +1,13 @@
 /** A streams group by its id, and the tasks that there are, or Kafka's words for there being none. */
 import { KafkaError } from "../../../protocol/errors.ts";
+import type { StreamsGroupHeartbeatRequest } from "../../../protocol/generated/streams-group-heartbeat.ts";
 import { groupTombstone } from "../records.ts";
 import { requireGroup } from "../require.ts";
 import { type GroupState, hasGroup } from "../state.ts";
 import type { Turn } from "../turn.ts";
 import type { ConfiguredTopology } from "./configure.ts";
 import { newGroup, type StreamsGroup } from "./group.ts";
+import { staticMember } from "./static-members.ts";
 import type { ListedTasks } from "./tasks.ts";
 
 /** @throws KafkaError GROUP_ID_NOT_FOUND; `what` is missing, in the words of the request. */
@@ -18,16 +20,19 @@ export function requireStreamsGroup(state: GroupState, groupId: string, what = "
  *
  * @throws KafkaError GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED.
  */
-export function streamsGroupToJoin(turn: Turn, state: GroupState, groupId: string): StreamsGroup {
+export function streamsGroupToJoin(
+  turn: Turn,
+  state: GroupState,
+  { groupId, memberId, instanceId }: StreamsGroupHeartbeatRequest,
+): StreamsGroup {
   const isFree = state.groups.get(groupId)?.isIn("Empty", "Dead") === true;
   if (isFree) turn.draft.write(groupTombstone(groupId));
   const isNew = isFree || !hasGroup(state, groupId);
   const group = isNew ? newGroup(groupId) : requireStreamsGroup(state, groupId);
-  requireRoom(turn, group);
+  if (!group.members.has(memberId) && staticMember(group, instanceId) === undefined) requireRoom(turn, group);
   return group;
 }
 
-/** Who is in the group already needs room to join again, as in Kafka. */
 function requireRoom({ settings }: Turn, group: StreamsGroup): void {
   const { streamsMembersMax } = settings;
   if (group.members.size < streamsMembersMax) return;

@@ -14,7 +14,7 @@ export type ActiveTasks = ReadonlyMap<string, ReadonlyMap<number, number>>;
 export interface TaskSets {
   readonly active: Tasks;
   readonly standby: Tasks;
-  /** Standbys that will be active once their state has caught up. No assignor of Kafka 4.3 gives any. */
+  /** Standbys that will be active once their state has caught up. Kafka's assignor gives none yet. */
   readonly warmup: Tasks;
 }
 

@@ -9,10 +9,10 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   const { memberEpoch, activeTasks, standbyTasks, warmupTasks } = request;
   requireText(request.memberId, "MemberId");
   requireText(request.groupId, "GroupId");
+  requireText(request.instanceId, "InstanceId");
   requireText(request.rackId, "RackId");
   if (memberEpoch === 0) requireJoin(request);
-  // A static member would say so; there are none.
-  else if (memberEpoch === LEAVES_FOR_NOW) throw invalid("InstanceId can't be null.");
+  else if (memberEpoch === LEAVES_FOR_NOW && request.instanceId === null) throw invalid("InstanceId can't be null.");
   else if (memberEpoch < LEAVES_FOR_NOW) {
     throw invalid(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
   }
@@ -25,24 +25,20 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   }
 }
 
-/** What the protocol has room for, and Kafka 4.3 does not do yet. */
+/** What the protocol has room for, and Kafka does not do yet. */
 function requireSupported(request: StreamsGroupHeartbeatRequest): void {
-  if (request.instanceId !== null) throw invalid("Static membership is not yet supported.");
-  if (request.taskOffsets !== null) throw invalid("TaskOffsets are not supported yet.");
-  if (request.taskEndOffsets !== null) throw invalid("TaskEndOffsets are not supported yet.");
-  if (hasSome(request.warmupTasks)) throw invalid("WarmupTasks are not supported yet.");
-  if (request.topology?.subtopologies.some(({ sourceTopicRegex }) => hasSome(sourceTopicRegex)) === true) {
+  if (request.topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0) === true) {
     throw invalid("Regular expressions for source topics are not supported yet.");
   }
 }
 
 function requireJoin(request: StreamsGroupHeartbeatRequest): void {
   if (request.rebalanceTimeoutMs === -1) throw invalid("RebalanceTimeoutMs must be provided in first request.");
-  const { activeTasks, standbyTasks, topology } = request;
-  for (const [name, tasks] of Object.entries({ ActiveTasks: activeTasks, StandbyTasks: standbyTasks })) {
+  const { activeTasks, standbyTasks, warmupTasks, topology } = request;
+  const lists = { ActiveTasks: activeTasks, StandbyTasks: standbyTasks, WarmupTasks: warmupTasks };
+  for (const [name, tasks] of Object.entries(lists)) {
     if (tasks === null || tasks.length > 0) throw invalid(`${name} must be empty when (re-)joining.`);
   }
-  if (request.warmupTasks === null) throw invalid("WarmupTasks must be empty when (re-)joining.");
   if (topology === null) throw invalid("Topology must be non-null when (re-)joining.");
   requireTopology(topology);
 }
@@ -58,8 +54,6 @@ function requireTopology({ subtopologies }: Topology): void {
     );
   }
 }
-
-const hasSome = (list: readonly unknown[] | null): boolean => list !== null && list.length > 0;
 
 function requireText(text: string | null, name: string): void {
   if (text !== null && text.trim() === "") throw invalid(`${name} can't be empty.`);

@@ -55,6 +55,9 @@ export const settings = (): Mutable<GroupSettings> => ({
     assignmentIntervalMs: 1000,
     initialDelayMs: 3000,
     standbyReplicas: 0,
+    rackAwareTags: [],
+    taskOffsetIntervalMs: 60_000,
+    acceptableRecoveryLag: 10_000,
   }),
 });
 

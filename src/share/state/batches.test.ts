@@ -20,7 +20,7 @@ test.each([
   ["delivered less often, and longer", "0-4 x2 s0", "0-9 x1 s4", "0-4 x2 s0, 5-9 x1 s4"],
   ["of a higher state", "0-9 x1 s0", "5-9 x1 s2", "0-4 x1 s0, 5-9 x1 s2"],
   ["over several", "0-2 x1 s0, 4-6 x1 s2, 8-9 x3 s0", "0-9 x2 s0", "0-7 x2 s0, 8-9 x3 s0"],
-  ["alike but found too late to be joined, as Kafka", "0-4 x1 s2, 5-6 x1 s0", "5-9 x1 s2", "0-4 x1 s2, 5-9 x1 s2"],
+  ["alike once what lay between them is replaced", "0-4 x1 s2, 5-6 x1 s0", "5-9 x1 s2", "0-9 x1 s2"],
 ])("%s", (_, before, added, combined) => {
   expect(combineBatches(batches(before), batches(added), NO_START_OFFSET)).toEqual(batches(combined));
 });

@@ -1,8 +1,8 @@
 /**
  * What is known of the records that a share partition has delivered: ranges of offsets with their state and how often
  * they were delivered. New ranges are laid over the old ones: where two meet, the one that was delivered more often
- * holds, then the one of the higher state. As Kafka's PersisterStateBatchCombiner, down to neighbours that it leaves
- * apart although they are alike, for records of the same requests are to have the same bytes.
+ * holds, then the one of the higher state. Adjacent ranges that are alike become one. As Kafka's
+ * PersisterStateBatchCombiner.
  */
 import type { StateBatch } from "../../../protocol/generated/records/share/share-snapshot-value.ts";
 
@@ -31,7 +31,7 @@ export function combineBatches(
   while (first !== undefined) {
     const second = left.take();
     if (second === undefined || !areJoined(first, second)) {
-      combined.push(first);
+      append(combined, first);
       first = second;
       continue;
     }
@@ -39,6 +39,12 @@ export function combineBatches(
     first = left.take();
   }
   return combined;
+}
+
+function append(combined: StateBatch[], batch: StateBatch): void {
+  const last = combined.at(-1);
+  if (last === undefined || !areJoined(last, batch)) combined.push(batch);
+  else combined[combined.length - 1] = { ...last, lastOffset: batch.lastOffset };
 }
 
 function from(startOffset: number, batch: StateBatch): StateBatch[] {

@@ -5,7 +5,7 @@ import { combineBatches, NO_START_OFFSET, type StateBatch } from "./batches.ts";
 import type { SharePartition } from "./records.ts";
 
 /** In updates and requests: as it is. */
-export const NO_EPOCH = -1;
+const NO_EPOCH = -1;
 
 export interface PartitionState {
   readonly key: SharePartition;

@@ -17,7 +17,7 @@ import {
   type TicketAnswer,
 } from "../../coordinator/outcome.ts";
 import { combineBatches, isRange, NO_START_OFFSET, type StateBatch } from "./batches.ts";
-import { NO_EPOCH, type PartitionState, withSnapshot, withUpdate } from "./partition-state.ts";
+import { type PartitionState, withSnapshot, withUpdate } from "./partition-state.ts";
 import {
   type AnsweredOf,
   type AnsweredPartition,
@@ -75,6 +75,7 @@ export class ShareStateShard implements Shard<ShareState, ShareStateEvent> {
   ): ShareOutcome<AnsweredOf<typeof initializeState>> {
     const before = this.stateOf(key);
     if (key.partition < 0) return refused(initializeState, key, NEGATIVE);
+    if (stateEpoch < 0) return refused(initializeState, key, NEGATIVE_STATE_EPOCH);
     if (isFenced(before?.stateEpochMax, stateEpoch)) return refused(initializeState, key, ["FENCED_STATE_EPOCH"]);
     if (!this.isThere(key)) return refused(initializeState, key, MISSING);
     // Asked twice, and late the second time: the group has begun to read since.
@@ -100,14 +101,14 @@ export class ShareStateShard implements Shard<ShareState, ShareStateEvent> {
   ): ShareOutcome<AnsweredOf<typeof writeState>> {
     const before = this.stateOf(key);
     if (key.partition < 0) return refused(writeState, key, NEGATIVE);
+    if (asked.leaderEpoch < 0) return refused(writeState, key, NEGATIVE_LEADER_EPOCH);
+    if (asked.stateEpoch < 0) return refused(writeState, key, NEGATIVE_STATE_EPOCH);
     if (before === undefined) return refused(writeState, key, uninitialized("Write"));
     if (isFenced(before.leaderEpochMax, asked.leaderEpoch)) return refused(writeState, key, ["FENCED_LEADER_EPOCH"]);
     if (isFenced(before.stateEpochMax, asked.stateEpoch)) return refused(writeState, key, ["FENCED_STATE_EPOCH"]);
     if (!this.isThere(key)) return refused(writeState, key, MISSING);
     if (!asked.stateBatches.every(isRange)) return refused(writeState, key, NO_RANGE);
-    // Who says less than was said is late: a leader's start never goes back.
-    const startOffset = asked.startOffset < before.startOffset ? NO_START_OFFSET : asked.startOffset;
-    const change = { ...asked, startOffset, leaderEpoch: before.leaderEpoch };
+    const change = { ...asked, ...laterProgress(before, asked), leaderEpoch: before.leaderEpoch };
     return writes(this.changeRecord(before, change, nowMs), done(key.partition));
   }
 
@@ -119,12 +120,13 @@ export class ShareStateShard implements Shard<ShareState, ShareStateEvent> {
   ): ShareOutcome<AnsweredOf<typeof readState>> {
     const state = this.stateOf(key);
     if (key.partition < 0) return refused(readState, key, NEGATIVE);
+    if (leaderEpoch < 0) return refused(readState, key, NEGATIVE_LEADER_EPOCH);
     if (state === undefined) return refused(readState, key, uninitialized("Read"));
     if (isFenced(state.leaderEpochMax, leaderEpoch)) return refused(readState, key, ["FENCED_LEADER_EPOCH"]);
     if (!this.isThere(key)) return refused(readState, key, MISSING);
     const { stateEpoch, startOffset, deliveryCompleteCount, stateBatches } = state;
     const answer = { ...done(key.partition), stateEpoch, startOffset, stateBatches: [...stateBatches] };
-    if (leaderEpoch === NO_EPOCH || leaderEpoch === state.leaderEpochMax) return replyOnly(answer);
+    if (leaderEpoch === state.leaderEpochMax) return replyOnly(answer);
     const change = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches: [] };
     return writes(this.changeRecord(state, change, nowMs), answer);
   }
@@ -224,15 +226,13 @@ export class ShareStateShard implements Shard<ShareState, ShareStateEvent> {
   }
 
   private changeRecord(state: PartitionState, change: Change, nowMs: number): ShardRecord {
-    const { leaderEpoch, deliveryCompleteCount, stateBatches } = change;
+    const { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } = change;
     if (state.updates < this.settings.updatesPerSnapshot) {
       const { snapshotEpoch } = state;
-      const { startOffset } = change;
       const batches = [...combineBatches([], stateBatches, startOffset)];
       const value = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches: batches };
       return updateRecord(state.key, value);
     }
-    const startOffset = change.startOffset === NO_START_OFFSET ? state.startOffset : change.startOffset;
     const next = {
       ...nextSnapshot(state, nowMs, nowMs),
       ...{ leaderEpoch, startOffset, deliveryCompleteCount },
@@ -255,9 +255,21 @@ const nothingYet = { stateEpoch: 0, leaderEpoch: 0, startOffset: NO_START_OFFSET
 const hasBegun = (state: PartitionState | undefined): boolean =>
   state !== undefined && state.startOffset !== NO_START_OFFSET;
 
+type Progress = Pick<Change, "startOffset" | "deliveryCompleteCount">;
+
+/** Writes may arrive out of order: neither the start offset nor the count that belongs to it goes back. */
+function laterProgress(stored: Progress, written: Progress): Progress {
+  const order =
+    written.startOffset - stored.startOffset || written.deliveryCompleteCount - stored.deliveryCompleteCount;
+  const { startOffset, deliveryCompleteCount } = order > 0 ? written : stored;
+  return { startOffset, deliveryCompleteCount };
+}
+
 type Refusal = readonly [error: ErrorName, message?: string];
 
 const NEGATIVE: Refusal = ["INVALID_REQUEST", "The partition id cannot be a negative number."];
+const NEGATIVE_LEADER_EPOCH: Refusal = ["INVALID_REQUEST", "The leader epoch cannot be a negative number."];
+const NEGATIVE_STATE_EPOCH: Refusal = ["INVALID_REQUEST", "The state epoch cannot be a negative number."];
 const MISSING: Refusal = ["UNKNOWN_TOPIC_OR_PARTITION"];
 /** Apache never comes to an end with them. */
 const NO_RANGE: Refusal = ["INVALID_REQUEST", "A state batch ends before it begins."];
@@ -275,7 +287,7 @@ function refused<Asked extends AskedPartition, Answered extends AnsweredPartitio
 }
 
 function isFenced(known: number | undefined, asked: number): boolean {
-  return asked !== NO_EPOCH && known !== undefined && known > asked;
+  return known !== undefined && known > asked;
 }
 
 function nextSnapshot(state: PartitionState, createTimestamp: number, writeTimestamp: number): ShareSnapshotValue {

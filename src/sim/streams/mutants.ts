@@ -5,8 +5,8 @@ export const streamsMutants: readonly Mutant[] = [
   {
     name: "a task runs before another member has given it up",
     file: "src/groups/streams/reconcile.ts",
-    find: "(key) => active.has(key) || hasCopy(key)",
-    replace: "hasCopy",
+    find: "return active.has(key) || (hasCopy(key)",
+    replace: "return (hasCopy(key)",
   },
   {
     name: "a task is taken for given up before its member says so",
@@ -21,8 +21,8 @@ export const streamsMutants: readonly Mutant[] = [
     replace: "count = instance.assignToLightest(task, false);",
     also: {
       file: "src/groups/streams/reconcile.ts",
-      find: "active.get(key) === metadata.processId || hasCopy(key);",
-      replace: "hasCopy(key);",
+      find: "active.get(key) === processId || hasCopy(key) ?",
+      replace: "hasCopy(key) ?",
     },
   },
   {
@@ -53,13 +53,13 @@ export const streamsMutants: readonly Mutant[] = [
   {
     name: "the tasks of a member that is gone go to nobody",
     file: "src/groups/streams/leave.ts",
-    find: "  change.beginEpoch();\n",
+    find: "  change.beginEpochAfterRemoval();\n",
     replace: "",
   },
   {
     name: "a transaction may have offsets of a member that is out of its epoch",
     file: "src/groups/streams/offsets.ts",
-    find: 'if (!isInEpoch(group, requireMember(group, memberId), request)) throw new KafkaError("ILLEGAL_GENERATION");',
+    find: 'if (!isInEpoch(group, requireMember(group, memberId), request)) throw new KafkaError("STALE_MEMBER_EPOCH");',
     replace: "",
   },
   {

@@ -11,10 +11,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.apache.kafka.coordinator.group.streams.assignor.AssignmentMemberSpec;
+import org.apache.kafka.coordinator.group.api.streams.assignor.TopologyDescriber;
+import org.apache.kafka.coordinator.group.streams.assignor.AssignmentConfigsImpl;
 import org.apache.kafka.coordinator.group.streams.assignor.GroupSpecImpl;
+import org.apache.kafka.coordinator.group.streams.assignor.MemberMetadataAndStateImpl;
 import org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor;
-import org.apache.kafka.coordinator.group.streams.assignor.TopologyDescriber;
 
 /** What Kafka's task assignor answers: each line is a group in JSON, each answer its members' tasks. */
 public class TaskAssignments {
@@ -28,13 +29,14 @@ public class TaskAssignments {
     }
 
     static Map<String, Object> answer(JsonNode group) {
-        Map<String, AssignmentMemberSpec> members = new HashMap<>();
+        Map<String, MemberMetadataAndStateImpl> members = new HashMap<>();
         for (JsonNode member : group.get("members")) {
-            members.put(member.get("memberId").asText(), new AssignmentMemberSpec(
-                Optional.empty(), Optional.empty(), tasks(member.get("active")), tasks(member.get("standby")),
-                Map.of(), member.get("processId").asText(), Map.of(), Map.of(), Map.of()));
+            members.put(member.get("memberId").asText(), new MemberMetadataAndStateImpl(
+                Optional.empty(), Optional.empty(), member.get("processId").asText(), Map.of(),
+                tasks(member.get("active")), tasks(member.get("standby")), Map.of(),
+                offsets(member.get("offsets")), Map.of()));
         }
-        Map<String, String> settings = Map.of("num.standby.replicas", group.get("standbyReplicas").asText());
+        var settings = AssignmentConfigsImpl.fromMap(Map.of("num.standby.replicas", group.get("standbyReplicas").asText()));
         Map<String, Object> answer = new TreeMap<>();
         new StickyTaskAssignor().assign(new GroupSpecImpl(members, settings), new Topology(group.get("subtopologies")))
             .members()
@@ -50,6 +52,15 @@ public class TaskAssignments {
             tasks.put(each.get("subtopologyId").asText(), partitions);
         }
         return tasks;
+    }
+
+    static Map<String, Map<Integer, Long>> offsets(JsonNode listed) {
+        Map<String, Map<Integer, Long>> offsets = new HashMap<>();
+        for (JsonNode each : listed) {
+            offsets.computeIfAbsent(each.get("subtopologyId").asText(), id -> new HashMap<>())
+                .put(each.get("partition").asInt(), each.get("offset").asLong());
+        }
+        return offsets;
     }
 
     static Map<String, Set<Integer>> sorted(Map<String, Set<Integer>> tasks) {

@@ -73,17 +73,27 @@ class Application {
     for (let count = 1 + this.random.below(2); count > 0; count--) changes[this.random.below(changes.length)]?.();
   }
 
+  /** Of some tasks, whether or not the member has them. */
+  private offsets() {
+    const all = this.subtopologies.flatMap(({ subtopologyId, tasks }) =>
+      Array.from({ length: tasks }, (_, partition) => ({ subtopologyId, partition, offset: this.random.below(4) })),
+    );
+    return all.filter(() => this.random.below(8) === 0);
+  }
+
   assign(): Question {
     const { subtopologies, standbyReplicas } = this;
     const members = Array.from(this.members, ([memberId, processId]) => ({
       memberId,
       processId,
       tasks: this.tasks.get(memberId) ?? noTasks,
+      offsets: this.offsets(),
     }));
     this.tasks = assignTasks(members, subtopologies, standbyReplicas);
-    const told = members.map(({ memberId, processId, tasks }) => ({
+    const told = members.map(({ memberId, processId, tasks, offsets }) => ({
       memberId,
       processId,
+      offsets,
       active: listTasks(tasks.active),
       standby: listTasks(tasks.standby),
     }));

@@ -1,11 +1,12 @@
 /**
- * The sticky task assignor, the only one of Kafka 4.3: tasks stay where they are, or go to where a copy of their state
+ * The sticky task assignor, Kafka's only one: tasks stay where they are, or go to where a copy of their state
  * is, as long as that keeps the members about even; the others go to the instance with the fewest tasks for each of its
  * members. Of equal ones it must choose as Kafka does, so this follows the order in which Java walks its maps.
  */
-import { hashOrder, javaHash } from "../../../../base/java-hash.ts";
-import { NameMap } from "../../../../base/name-map.ts";
-import { noTasks, type TaskSets, type Tasks } from "../tasks.ts";
+import { bucketOrder, hashOrder, javaHash } from "../../../../base/java-hash.ts";
+import { distinct, NameMap } from "../../../../base/name-map.ts";
+import type { TaskOffset } from "../../../../protocol/generated/streams-group-heartbeat.ts";
+import { type ActiveTasks, noTasks, type OwnedTasks, type TaskSets, type Tasks } from "../tasks.ts";
 import { Instance, type TaskIndex } from "./instance.ts";
 import { JavaQueue } from "./java-queue.ts";
 import { Quota } from "./quota.ts";
@@ -13,8 +14,10 @@ import { Quota } from "./quota.ts";
 export interface AssignedMember {
   readonly memberId: string;
   readonly processId: string;
-  /** What it was to have until now. */
-  readonly tasks: Pick<TaskSets, "active" | "standby">;
+  /** What it has now. */
+  readonly tasks: Pick<TaskSets | OwnedTasks, "active" | "standby">;
+  /** Of the state on its disk, also of tasks that it no longer has. */
+  readonly offsets: readonly TaskOffset[];
 }
 
 export interface AssignedSubtopology {
@@ -36,6 +39,16 @@ interface Owner {
   readonly memberId: string;
   readonly instance: Instance;
 }
+
+/** A member that has state of a task on its disk. */
+interface Candidate extends Owner {
+  readonly isStandby: boolean;
+  readonly offset: number;
+}
+
+/** Standbys first, then the member whose state is most recent. */
+const byState = (left: Candidate, right: Candidate): number =>
+  Number(right.isStandby) - Number(left.isStandby) || right.offset - left.offset;
 
 interface Round {
   readonly tasks: readonly Task[];
@@ -101,36 +114,52 @@ function newRound(
   });
   const instances = new NameMap<Instance>();
   const activeBefore = new Map<TaskIndex, Owner>();
-  const standbysBefore = new Map<TaskIndex, Owner[]>();
-  /** Those of `had` that there still are. */
-  const indicesOf = function* (had: Tasks): Generator<TaskIndex> {
-    for (const [subtopologyId, partitions] of had) {
-      const { start, count } = starts.get(subtopologyId) ?? { start: 0, count: 0 };
-      for (const partition of partitions) if (partition < count) yield start + partition;
-    }
+  const standbysBefore = new Map<TaskIndex, Candidate[]>();
+  /** Undefined where there is no such task any more. */
+  const indexOf = (subtopologyId: string, partition: number): TaskIndex | undefined => {
+    const { start, count } = starts.get(subtopologyId) ?? { start: 0, count: 0 };
+    return partition >= 0 && partition < count ? start + partition : undefined;
   };
-  for (const { memberId, processId, tasks: had } of hashOrder(members, (member) => javaHash(member.memberId))) {
+  const indicesOf = (had: Tasks | ActiveTasks): TaskIndex[] =>
+    [...had].flatMap(([id, partitions]) => [...partitions.keys()].flatMap((partition) => indexOf(id, partition) ?? []));
+  const ordered = hashOrder(members, ({ memberId }) => javaHash(memberId));
+  for (const { memberId, processId, tasks: had, offsets } of ordered) {
     const instance = instances.get(processId) ?? new Instance();
     instances.set(processId, instance);
     instance.join(memberId);
     const owner = { memberId, instance };
     for (const index of indicesOf(had.active)) activeBefore.set(index, owner);
-    for (const index of indicesOf(had.standby)) {
-      const owners = standbysBefore.get(index);
-      if (owners === undefined) standbysBefore.set(index, [owner]);
-      else owners.push(owner);
+    const standbys = new Set(indicesOf(had.standby));
+    const stored = new Map(Array.from(standbys, (index) => [index, 0]));
+    for (const { subtopologyId, partition, offset } of offsets) {
+      const index = indexOf(subtopologyId, partition);
+      if (index !== undefined) stored.set(index, offset);
+    }
+    for (const [index, offset] of stored) {
+      standbysBefore.getOrInsertComputed(index, () => []).push({ ...owner, isStandby: standbys.has(index), offset });
     }
   }
-  const bucketsMin = 2 ** Math.ceil(Math.log2(Math.max(1, members.length)));
+  for (const candidates of standbysBefore.values()) candidates.sort(byState);
   return {
     tasks,
     standbyReplicas,
-    instances: hashOrder([...instances], ([processId]) => javaHash(processId), bucketsMin).map(([, each]) => each),
+    instances: processOrder(ordered).map((processId) => instances.get(processId) as Instance),
     activeBefore,
     standbysBefore,
     activeQuota: new Quota(tasks.length, members.length),
     quota: new Quota(tasks.length + copies, members.length),
   };
+}
+
+/**
+ * As Java walks a HashMap that was sized for the members and filled by computeIfAbsent, once for each member. That
+ * method puts a key first in its bucket, and grows the table only on its next call.
+ */
+function processOrder(members: readonly AssignedMember[]): string[] {
+  const processIds = members.map(({ processId }) => processId);
+  const buckets = 2 ** Math.ceil(Math.log2(Math.max(1, members.length)));
+  const hasGrown = distinct(processIds.slice(0, -1)).length > buckets * 0.75;
+  return bucketOrder(distinct(processIds).reverse(), javaHash, hasGrown ? 2 * buckets : buckets);
 }
 
 const byPartition = (left: Task, right: Task): number => left.partition - right.partition || left.rank - right.rank;
@@ -165,23 +194,19 @@ function countActive({ activeQuota, quota }: Round, tasks: number): void {
 
 const countOf = ({ memberId, instance }: Owner): number => instance.counts.get(memberId) ?? 0;
 
-/**
- * Of those that had a copy, the one with the fewest tasks; not one whose instance has the `task` by now. Kafka asks that
- * of the first of them alone, in the end.
- */
+/** Of those that had a copy, the one with the fewest tasks; not one whose instance has the `task` by now. */
 function lightestBefore(owners: readonly Owner[] | undefined, task: TaskIndex | null): Owner | undefined {
-  const first = owners?.[0];
-  if (owners === undefined || first === undefined) return undefined;
-  let lightest = first;
-  let load = first.instance.load;
-  for (const owner of owners.slice(1)) {
-    const isFree = task === null || !owner.instance.has(task);
-    if (owner.instance.load < load && isFree && countOf(owner) < countOf(lightest)) {
+  let lightest: Owner | undefined;
+  for (const owner of owners ?? []) {
+    if (task !== null && owner.instance.has(task)) continue;
+    if (
+      lightest === undefined ||
+      (owner.instance.load < lightest.instance.load && countOf(owner) < countOf(lightest))
+    ) {
       lightest = owner;
-      load = owner.instance.load;
     }
   }
-  return task !== null && first.instance.has(task) ? undefined : lightest;
+  return lightest;
 }
 
 function assignStandbys(round: Round): void {

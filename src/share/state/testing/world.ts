@@ -27,6 +27,9 @@ export class ShareStateWorld extends CoordinatorWorld {
   /** What was to be deleted: the offsets before which nothing is needed. */
   readonly deletions: number[] = [];
   coordinator = this.start();
+  /** The highest that were used: requests that name none have these. */
+  private stateEpoch = 0;
+  private leaderEpoch = 0;
 
   protected override get led() {
     return this.coordinator;
@@ -49,15 +52,18 @@ export class ShareStateWorld extends CoordinatorWorld {
   // Requests of the group "g" for one partition
 
   initialize(stateEpoch = 0, startOffset = 0, partition = 0) {
+    this.stateEpoch = Math.max(this.stateEpoch, stateEpoch);
     return this.only(this.coordinator.initialize(asked({ partition, stateEpoch, startOffset })));
   }
 
   write(changes: Partial<PartitionData> = {}) {
-    const unchanged = { partition: 0, stateEpoch: -1, leaderEpoch: -1, startOffset: -1, deliveryCompleteCount: 0 };
+    const { stateEpoch, leaderEpoch } = this;
+    const unchanged = { partition: 0, stateEpoch, leaderEpoch, startOffset: -1, deliveryCompleteCount: 0 };
     return this.only(this.coordinator.write(asked({ ...unchanged, stateBatches: [], ...changes })));
   }
 
-  read(leaderEpoch = -1, partition = 0) {
+  read(leaderEpoch = this.leaderEpoch, partition = 0) {
+    this.leaderEpoch = Math.max(this.leaderEpoch, leaderEpoch);
     return this.only(this.coordinator.read(asked({ partition, leaderEpoch })));
   }
 
