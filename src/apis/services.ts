@@ -19,6 +19,7 @@ import type { ClientQuotas } from "../quota/client-quotas.ts";
 import type { ConnectionRates } from "../quota/connection-rates.ts";
 import type { Authorizer } from "../security/authorizer.ts";
 import type { DelegationTokenSecrets } from "../security/delegation-tokens.ts";
+import type { DeadLetterTopics } from "../share/dead-letter-topics.ts";
 import type { LedPartitions } from "../share/partition/led-partitions.ts";
 import type { SharePersister } from "../share/persister.ts";
 import type { ShareSessions } from "../share/sessions.ts";
@@ -105,6 +106,7 @@ export interface Services {
   /** What share groups have read of the partitions that this node leads, and who reads. */
   readonly sharePartitions: LedPartitions;
   readonly shareSessions: ShareSessions;
+  readonly deadLetterTopics: DeadLetterTopics;
   readonly producerIds: ProducerIds;
   readonly verifier: TransactionVerifier;
   readonly groups: GroupCoordinator;

@@ -116,7 +116,10 @@ function createCoordinators(foundation: Foundation, { replicas, lifecycle }: Par
     onImage: (run) => publisher.subscribe(({ after }) => run(after)),
     partitionFor: (transactionalId) => transactions.coordinator.partitionFor(transactionalId),
   });
-  const shareStates = createShareStates({ ...partsOf("share"), services: { image, replicas, autoTopics } });
+  const shareStates = createShareStates({
+    ...partsOf("share"),
+    services: { image, replicas, autoTopics, controller: metadata.channel },
+  });
   const groups = createGroups({ ...partsOf("groups"), persister: shareStates.persister });
   return { producerIds, autoTopics, verifier, transactions, shareStates, groups };
 }

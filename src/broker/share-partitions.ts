@@ -2,9 +2,11 @@
 import type { Clock, Logger } from "../../base/ports.ts";
 import type { LiveConfig } from "../config/live.ts";
 import { offsetResetAgoMs } from "../config/special.ts";
+import { SHARE_VERSION } from "../metadata/features.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { UNKNOWN_PARTITIONS_MAX } from "../partition/fetch-sessions.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
+import type { DeadLetterTopics } from "../share/dead-letter-topics.ts";
 import { LedPartitions } from "../share/partition/led-partitions.ts";
 import type { ShareRules } from "../share/partition/rules.ts";
 import type { SharePersister } from "../share/persister.ts";
@@ -13,6 +15,7 @@ import { ShareSessions } from "../share/sessions.ts";
 export interface SharePartitionParts {
   readonly sharePartitions: LedPartitions;
   readonly shareSessions: ShareSessions;
+  readonly deadLetterTopics: DeadLetterTopics;
 }
 
 export function sharePartitionParts(
@@ -20,13 +23,15 @@ export function sharePartitionParts(
   config: LiveConfig,
   services: { readonly replicas: ReplicaManager; readonly image: () => MetadataImage },
   persister: SharePersister,
+  deadLetterTopics: DeadLetterTopics,
 ): SharePartitionParts {
   const sharePartitions = new LedPartitions({
     clock,
     logger,
     persister,
+    deadLetterTopics,
     replicaOf: (topic, partition) => services.replicas.online(topic, partition),
-    rulesOf: (groupId) => shareRules(config, groupId),
+    rulesOf: (groupId) => shareRules(config, services.image(), groupId),
   });
   const shareSessions = new ShareSessions({
     topics: () => services.image().topicsById,
@@ -35,16 +40,22 @@ export function sharePartitionParts(
     left: ({ groupId, memberId }) => sharePartitions.release(groupId, memberId),
     emptied: (groupId) => sharePartitions.forgetGroup(groupId),
   });
-  return { sharePartitions, shareSessions };
+  return { sharePartitions, shareSessions, deadLetterTopics };
 }
 
-function shareRules(config: LiveConfig, groupId: string): ShareRules {
+/** Of share.version. */
+const DEAD_LETTERS_LEVEL = 2;
+
+function shareRules(config: LiveConfig, { features }: MetadataImage, groupId: string): ShareRules {
   const group = config.group(groupId);
   const offsetReset = group.get("share.auto.offset.reset");
   return {
     deliveryCountMax: group.get("share.delivery.count.limit"),
     recordLocksMax: group.get("share.partition.max.record.locks"),
     lockDurationMs: group.get("share.record.lock.duration.ms"),
+    hasDeadLetterQueue:
+      (features.finalized.get(SHARE_VERSION) ?? 0) >= DEAD_LETTERS_LEVEL &&
+      group.get("errors.deadletterqueue.topic.name") !== "",
     mayRenew: group.get("share.renew.acknowledge.enable"),
     readsCommitted: group.get("share.isolation.level") === "read_committed",
     offsetReset: offsetResetAgoMs(offsetReset) ?? (offsetReset === "earliest" ? "earliest" : "latest"),

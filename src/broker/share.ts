@@ -9,8 +9,10 @@ import { SHARE_VERSION } from "../metadata/features.ts";
 import { type MetadataImage, NO_LEADER } from "../metadata/image.ts";
 import type { MetadataPublisher } from "../metadata/publisher.ts";
 import { SHARE_GROUP_STATE } from "../metadata/topic-names.ts";
+import { appendCommitted } from "../partition/append-committed.ts";
 import { ChannelError } from "../peer/channel.ts";
 import { BrokerChannels } from "../rpc/broker-channels.ts";
+import { DeadLetterProducer } from "../rpc/dead-letter-producer.ts";
 import { interBrokerLogin } from "../rpc/peer-sasl.ts";
 import { CoordinatedPersister, type PersisterDoors } from "../share/coordinated-persister.ts";
 import type { ShareStateSettings } from "../share/state/settings.ts";
@@ -26,7 +28,7 @@ export interface ShareStateParts {
   readonly config: LiveConfig;
   readonly writer: PartitionWriter;
   readonly publisher: Pick<MetadataPublisher, "image" | "reached">;
-  readonly services: Pick<Services, "image" | "replicas" | "autoTopics">;
+  readonly services: Pick<Services, "image" | "replicas" | "autoTopics" | "controller">;
 }
 
 export interface ShareStates {
@@ -69,7 +71,11 @@ export function createShareStates({ ports, config, writer, publisher, services }
     },
     send: sendOver(channels),
   });
-  const led = sharePartitionParts(ports, config, services, persister);
+  const deadLetters = new DeadLetterProducer({
+    ...{ ports, config, image, controller: services.controller },
+    append: (target, records, timeoutMs) => appendCommitted(clock, services.replicas, target, records, timeoutMs),
+  });
+  const led = sharePartitionParts(ports, config, services, persister, deadLetters);
   return {
     coordinator,
     persister,
@@ -79,6 +85,7 @@ export function createShareStates({ ports, config, writer, publisher, services }
       followTopic(SHARE_GROUP_STATE, coordinator, nodeId, changes);
       if (changes.deletedTopics.length > 0) coordinator.onTopicsDeleted(changes.deletedTopics);
       channels.imageChanged(changes.after);
+      deadLetters.channels.imageChanged(changes.after);
       void publisher.reached(changes.after.provenance.offset).then(() => persister.imageChanged());
     },
     close() {
@@ -86,6 +93,7 @@ export function createShareStates({ ports, config, writer, publisher, services }
       persister.close();
       coordinator.close();
       channels.close();
+      deadLetters.channels.close();
     },
   };
 }

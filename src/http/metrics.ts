@@ -11,6 +11,7 @@ import { type Family, type Sample, sample } from "./exposition.ts";
 import { groupMetrics } from "./group-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
+import { deadLetterMetrics } from "./share-metrics.ts";
 import { trafficMetrics } from "./traffic-metrics.ts";
 
 export function metricsOf(services: Services): Family[] {
@@ -31,6 +32,7 @@ function brokerMetrics(services: Services): Family[] {
     ...logMetrics(services),
     ...trafficMetrics(replicas),
     ...groupMetrics(groups.statistics()),
+    ...deadLetterMetrics(services.deadLetterTopics.counts),
     ...quotaMetrics(services.quotas),
   ];
 }

@@ -204,7 +204,7 @@ export class DataPlane {
     this.setConfigs(4, "", configs);
   }
 
-  private setConfigs(resourceType: number, resourceName: string, configs: Readonly<Record<string, string>>): void {
+  setConfigs(resourceType: number, resourceName: string, configs: Readonly<Record<string, string>>): void {
     const values = new Map(Object.entries(configs));
     const resource = { resourceType, resourceName };
     const key = configKey(resourceType, resourceName);

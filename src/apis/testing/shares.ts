@@ -2,12 +2,16 @@
  * Members of one share group through the wire's codecs, over real logs and a share coordinator in memory: one topic,
  * "orders", and the group "g", which reads from its beginning.
  */
+
+import type { Ports } from "../../../base/ports.ts";
 import { errorName } from "../../../protocol/errors.ts";
 import type { ShareFetchRequest, ShareFetchResponse } from "../../../protocol/generated/share-fetch.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import { sharePartitionParts } from "../../broker/share-partitions.ts";
+import { appendCommitted } from "../../partition/append-committed.ts";
+import { DeadLetterProducer } from "../../rpc/dead-letter-producer.ts";
 import type { SharePersister } from "../../share/persister.ts";
 import { MemoryPersister } from "../../share/testing/memory-persister.ts";
 import { shareFetch } from "../78-share-fetch.ts";
@@ -40,24 +44,28 @@ export class Shares {
   static async open(overrides: readonly (readonly [string, string])[] = [], partitions = 1): Promise<Shares> {
     const plane = await DataPlane.open(overrides);
     const topicId = await plane.createTopic("orders", partitions);
-    const features = { ...plane.image.features, finalized: new Map([["share.version", 1]]) };
+    const features = { ...plane.image.features, finalized: new Map([["share.version", 2]]) };
     plane.image = { ...plane.image, features };
     const persister = new MemoryPersister();
     const { config, services } = plane;
-    Object.assign(services, sharePartitionParts(services, config, services, persister as unknown as SharePersister));
+    const deadLetters = new DeadLetterProducer({
+      ports: services as unknown as Ports,
+      config,
+      image: services.image,
+      get controller() {
+        return services.controller;
+      },
+      append: (target, records, timeoutMs) => appendCommitted(plane.clock, plane.replicas, target, records, timeoutMs),
+    });
+    const parts = sharePartitionParts(services, config, services, persister as unknown as SharePersister, deadLetters);
+    Object.assign(services, parts);
     const shares = new Shares(plane, persister, topicId);
     shares.setGroup({ "share.auto.offset.reset": "earliest" });
     return shares;
   }
 
   setGroup(values: Readonly<Record<string, string>>): void {
-    const resource = { resourceType: 32, resourceName: "g" };
-    this.plane.config.apply(
-      (type, name) => {
-        return type === 32 && name === "g" ? new Map(Object.entries(values)) : new Map();
-      },
-      [resource],
-    );
+    this.plane.setConfigs(32, "g", values);
   }
 
   async append(count: number, size = 10, partition = 0): Promise<void> {

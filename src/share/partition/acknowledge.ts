@@ -16,10 +16,11 @@ import {
 } from "./flights.ts";
 import type { ShareRules } from "./rules.ts";
 
-/** Offsets without a record, after compaction or where a transaction ends: as good as rejected (3). */
+/** Offsets without a record, after compaction or where a transaction ends: archived, never dead letters. */
 const GAP = 0;
 const ACCEPT = 1;
 const RELEASE = 2;
+const REJECT = 3;
 const RENEW = 4;
 
 export interface Acknowledgement {
@@ -119,7 +120,7 @@ export class Acknowledging {
 
   private say(span: Span, type: number): void {
     if (type !== RENEW) {
-      begin(span, stateAfter(type), this.change);
+      begin(span, type === REJECT ? this.change.givenUp : stateAfter(type), this.change);
       return;
     }
     if (!this.rules.mayRenew) throw invalidState("Renewing acquisition locks is not enabled for the group.");
@@ -133,7 +134,8 @@ const stateAfter = (type: number): RecordState =>
 
 /** The span's records go from their holder into the state; whether for good, the write of the change will say. */
 export function begin(span: Span, state: RecordState, change: Change): void {
-  span.state = state === "available" && span.deliveryCount >= change.deliveryCountMax ? "archived" : state;
+  span.state = state === "available" && span.deliveryCount >= change.deliveryCountMax ? change.givenUp : state;
+  span.isRejected = state === "archiving";
   span.memberId = NO_MEMBER;
   span.change = change;
   change.batches.push({

@@ -5,8 +5,8 @@
  */
 import { assert } from "../../../base/assert.ts";
 
-/** As KIP-932 names them; in the log of the share coordinator they are 0, 1, 2 and 4. */
-export type RecordState = "available" | "acquired" | "acknowledged" | "archived";
+/** As KIP-932 and KIP-1191 name them; in the log of the share coordinator they are 0 to 4. */
+export type RecordState = "available" | "acquired" | "acknowledged" | "archiving" | "archived";
 
 /** Nobody holds the records. */
 export const NO_MEMBER = "";
@@ -16,6 +16,8 @@ export interface Change {
   /** Who held the records, and holds them again if it fails. */
   readonly memberId: string;
   readonly deliveryCountMax: number;
+  /** The state of records that the group gives up. */
+  readonly givenUp: "archiving" | "archived";
   /** What is written. */
   readonly batches: StateBatch[];
 }
@@ -38,7 +40,12 @@ export interface Span {
   /** Monotonic ms; Infinity where nobody holds them. It runs on while a change is being written. */
   lockedUntilMs: number;
   change: Change | null;
+  /** Of archiving records: a member rejected them. False: they reached the delivery limit. */
+  isRejected: boolean;
 }
+
+/** Records that are archiving: they are archived once the dead-letter topic has them. */
+export type DeadLetters = Readonly<Pick<Span, "first" | "last" | "deliveryCount" | "isRejected">>;
 
 export interface Flight {
   first: number;
@@ -53,7 +60,16 @@ export interface Flight {
 }
 
 export function spanOf(first: number, last: number, state: RecordState, deliveryCount: number): Span {
-  return { first, last, state, deliveryCount, memberId: NO_MEMBER, lockedUntilMs: Infinity, change: null };
+  return {
+    first,
+    last,
+    state,
+    deliveryCount,
+    memberId: NO_MEMBER,
+    lockedUntilMs: Infinity,
+    change: null,
+    isRejected: false,
+  };
 }
 
 export function flightOf(spans: Span[], isUnseen = false): Flight {
@@ -216,4 +232,5 @@ const areAlike = (a: Span, b: Span): boolean =>
   a.deliveryCount === b.deliveryCount &&
   a.memberId === b.memberId &&
   a.lockedUntilMs === b.lockedUntilMs &&
+  a.isRejected === b.isRejected &&
   a.change === b.change;

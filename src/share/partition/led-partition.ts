@@ -8,11 +8,13 @@ import type { LogRead } from "../../../storage/log/log-read.ts";
 import { whenAcknowledgedVisible } from "../../partition/acknowledged.ts";
 import { readableBytes, visibleEnd } from "../../partition/fetch.ts";
 import type { Replica } from "../../partition/replica.ts";
+import type { DeadLetterTopics } from "../dead-letter-topics.ts";
 import type { SharePersister } from "../persister.ts";
 import type { Acknowledgement } from "./acknowledge.ts";
 import type { Acquired, AcquireRequest } from "./acquire.ts";
+import { DeadLetterQueue } from "./dead-letter-queue.ts";
 import { FetchedLog, type SentBytes } from "./fetched-log.ts";
-import type { Change } from "./flights.ts";
+import type { Change, DeadLetters } from "./flights.ts";
 import type { ShareRules } from "./rules.ts";
 import { SharePartition } from "./share-partition.ts";
 import { StateWriter } from "./state-writer.ts";
@@ -25,6 +27,7 @@ export interface LedPartitionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly persister: SharePersister;
+  readonly deadLetterTopics: DeadLetterTopics;
   readonly rules: () => ShareRules;
   /** What the coordinator refuses an earlier leader, or an earlier life of the group. */
   readonly onFenced: (partition: LedPartition) => void;
@@ -67,11 +70,14 @@ export class LedPartition {
   private readonly leadsAloneSince: number;
   private readonly writer: StateWriter;
   private state: SharePartition | null = null;
+  /** Null until the first dead letter. */
+  private deadLetters: DeadLetterQueue | null = null;
   private cancelTimer: Cancel | null = null;
   private timerAtMs = Infinity;
   private isOver = false;
 
-  constructor(groupId: string, replica: Replica, options: LedPartitionOptions) {
+  /** `predecessor` had the partition on this node until its group became empty, and is still writing dead letters. */
+  constructor(groupId: string, replica: Replica, options: LedPartitionOptions, predecessor?: LedPartition) {
     this.groupId = groupId;
     this.replica = replica;
     this.options = options;
@@ -82,20 +88,29 @@ export class LedPartition {
       startOffset: this.state?.startOffset ?? -1,
       finishedCount: this.state?.finishedCount ?? 0,
     }));
-    this.loaded = this.load();
+    this.loaded = this.load(predecessor);
   }
 
   /** This node leads the partition, and nobody else has since the state was read. */
   get isCurrent(): boolean {
-    return !this.isOver && this.replica.isLeader && this.replica.leadsAloneSince === this.leadsAloneSince;
+    return !this.isOver && this.isLeader;
   }
 
-  private async load(): Promise<void> {
+  private get isLeader(): boolean {
+    return this.replica.isLeader && this.replica.leadsAloneSince === this.leadsAloneSince;
+  }
+
+  private async load(predecessor: LedPartition | undefined): Promise<void> {
     try {
+      if (predecessor !== undefined) {
+        predecessor.stopDeadLetters();
+        await predecessor.deadLettersDrained();
+      }
       const { startOffset, batches } = await this.writer.read();
       if (startOffset < 0) await whenAcknowledgedVisible(this.options.clock, [this.replica]); // "latest" is after them
       const first = startOffset >= 0 ? startOffset : this.firstOffset();
-      this.state = new SharePartition(first, batches);
+      this.state = new SharePartition(first, batches, this.options.rules());
+      this.queueDeadLetters();
     } catch (cause) {
       this.failure = this.refusalOf(cause);
     }
@@ -238,7 +253,40 @@ export class LedPartition {
     this.state?.settle(change, error === null, this.options.clock.ticksMs());
     this.armTimer();
     if (error !== null && fencing.has(error.error)) this.options.onFenced(this);
+    else this.queueDeadLetters();
     this.waiters.progressed();
+  }
+
+  private queueDeadLetters(): void {
+    const letters = this.state?.takeDeadLetters() ?? [];
+    if (letters.length === 0 || (this.isOver && this.deadLetters === null)) return;
+    const { clock, logger, deadLetterTopics: topics } = this.options;
+    this.deadLetters ??= new DeadLetterQueue({
+      ...{ clock, logger, topics, groupId: this.groupId, replica: this.replica },
+      isLeader: () => this.isLeader,
+      archive: (written) => this.archive(written),
+    });
+    this.deadLetters.add(letters);
+  }
+
+  private archive(letters: readonly DeadLetters[]): void {
+    const change = (this.state as SharePartition).finishArchiving(letters, this.options.rules());
+    this.writer.write(change, (error) => this.settled(change, error));
+    this.waiters.progressed();
+  }
+
+  get isWritingDeadLetters(): boolean {
+    return this.deadLetters !== null && (this.deadLetters.isBusy || this.writer.isWriting);
+  }
+
+  /** Resolves when the queue is empty or stopped, and what it has archived is written. */
+  async deadLettersDrained(): Promise<void> {
+    await this.deadLetters?.idle;
+    await this.writer.idle;
+  }
+
+  stopDeadLetters(): void {
+    this.deadLetters?.stop();
   }
 
   /** One timer for all locks; it may come early, never late. */

@@ -2,6 +2,7 @@
 import { NameMap } from "../../../base/name-map.ts";
 import type { Clock, Logger } from "../../../base/ports.ts";
 import type { Replica } from "../../partition/replica.ts";
+import type { DeadLetterTopics } from "../dead-letter-topics.ts";
 import type { SharePersister } from "../persister.ts";
 import { LedPartition } from "./led-partition.ts";
 import type { ShareRules } from "./rules.ts";
@@ -10,6 +11,7 @@ export interface LedPartitionsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly persister: SharePersister;
+  readonly deadLetterTopics: DeadLetterTopics;
   /** @throws what a partition that is not on this node answers */
   readonly replicaOf: (topic: string, partition: number) => Replica;
   readonly rulesOf: (groupId: string) => ShareRules;
@@ -25,6 +27,8 @@ const keyOf = ({ topicId, partition }: TopicPartition): string => `${partition}:
 export class LedPartitions {
   private readonly options: LedPartitionsOptions;
   private readonly groups = new NameMap<Map<string, LedPartition>>();
+  /** Of groups without a member here: they finish writing their dead letters. */
+  private readonly draining = new Set<LedPartition>();
 
   constructor(options: LedPartitionsOptions) {
     this.options = options;
@@ -49,7 +53,9 @@ export class LedPartitions {
     if (known?.isCurrent === true && known.replica === replica) return known;
     if (known !== undefined) this.forget(known);
     const rules = (): ShareRules => rulesOf(groupId);
-    const led = new LedPartition(groupId, replica, { ...doors, rules, onFenced: (fenced) => this.forget(fenced) });
+    const onFenced = (fenced: LedPartition): void => this.forget(fenced);
+    const predecessor = this.draining.values().find((each) => each.replica === replica && each.groupId === groupId);
+    const led = new LedPartition(groupId, replica, { ...doors, rules, onFenced }, predecessor);
     const partitions = this.groups.get(groupId) ?? new Map<string, LedPartition>();
     this.groups.set(groupId, partitions.set(keyOf(replica), led));
     void led.loaded.then(() => {
@@ -60,6 +66,11 @@ export class LedPartitions {
 
   /** Its state is read anew when somebody fetches from it. */
   private forget(led: LedPartition): void {
+    led.stopDeadLetters();
+    this.remove(led);
+  }
+
+  private remove(led: LedPartition): void {
     led.end();
     const partitions = this.groups.get(led.groupId);
     const key = keyOf(led.replica);
@@ -76,7 +87,12 @@ export class LedPartitions {
 
   /** No member is left on this node. */
   forgetGroup(groupId: string): void {
-    for (const led of [...(this.groups.get(groupId)?.values() ?? [])]) this.forget(led);
+    for (const led of [...(this.groups.get(groupId)?.values() ?? [])]) {
+      this.remove(led);
+      if (!led.isWritingDeadLetters) continue;
+      this.draining.add(led);
+      void led.deadLettersDrained().then(() => this.draining.delete(led));
+    }
   }
 
   /** Some of them may be led elsewhere now. */
@@ -85,6 +101,6 @@ export class LedPartitions {
   }
 
   close(): void {
-    for (const led of [...this.all()]) this.forget(led);
+    for (const led of [...this.all(), ...this.draining]) this.forget(led);
   }
 }

@@ -20,6 +20,7 @@ const rules: ShareRules = {
   deliveryCountMax: 4,
   recordLocksMax: 60,
   lockDurationMs: LOCK_MS,
+  hasDeadLetterQueue: false,
   mayRenew: true,
   readsCommitted: false,
   offsetReset: "earliest",
@@ -35,7 +36,7 @@ class History {
   delivered: number[] = [];
   /** What the share coordinator keeps, by offset. */
   kept: { startOffset: number; states: Map<number, StateBatch> } = { startOffset: 0, states: new Map() };
-  partition = new SharePartition(0, []);
+  partition = new SharePartition(0, [], rules);
   writing: { change: Change; startOffset: number }[] = [];
 
   constructor(seed: number) {
@@ -205,7 +206,7 @@ class History {
     const { startOffset, states } = this.kept;
     const batches = [...states].filter(([offset]) => offset >= startOffset).sort(([a], [b]) => a - b);
     const stored = batches.map(([offset, batch]) => ({ ...batch, firstOffset: offset, lastOffset: offset }));
-    this.partition = new SharePartition(startOffset, stored);
+    this.partition = new SharePartition(startOffset, stored, rules);
     this.partition.logStartMoved(this.logStart);
     for (const [offset, fate] of this.fates.entries()) {
       const state = states.get(offset);
@@ -263,7 +264,7 @@ test.each(Array.from({ length: 60 }, (_, seed) => seed))("history %d: nothing is
 });
 
 test("a record that always comes back is given up after so many deliveries, alone at last", () => {
-  const partition = new SharePartition(0, []);
+  const partition = new SharePartition(0, [], rules);
   const fetched = [{ first: 0, last: 7, producerId: -1, isTransactional: false, isControl: false }];
   const seen: string[] = [];
   for (let turn = 0; turn < 100 && partition.startOffset < 8; turn++) {
@@ -285,7 +286,7 @@ test("a record that always comes back is given up after so many deliveries, alon
 });
 
 test("refusals say what Apache says", () => {
-  const partition = new SharePartition(0, []);
+  const partition = new SharePartition(0, [], rules);
   const fetched = [{ first: 0, last: 9, producerId: -1, isTransactional: false, isControl: false }];
   const said = (memberId: string, firstOffset: number, lastOffset: number, type: number): string => {
     try {
@@ -307,7 +308,11 @@ test("refusals say what Apache says", () => {
 });
 
 test("offsets that an earlier leader had fetched are fetched again, but for those that the log has lost", () => {
-  const partition = new SharePartition(0, [{ firstOffset: 10, lastOffset: 14, state: "archived", deliveryCount: 1 }]);
+  const partition = new SharePartition(
+    0,
+    [{ firstOffset: 10, lastOffset: 14, state: "archived", deliveryCount: 1 }],
+    rules,
+  );
   const request = { memberId: "a", isRecordLimit: false, batchSize: 100, recordsMax: 100, fetchOffset: 0 };
   expect(partition.nextFetchOffset).toBe(0);
   const fetched = [{ first: 5, last: 9, producerId: -1, isTransactional: false, isControl: false }];

@@ -5,7 +5,9 @@
  *
  *     available --acquire--> acquired --accept--> acknowledged
  *         ^                     |  |
- *         '---release, lock ends'  '--reject, or too many deliveries--> archived
+ *         '---release, lock ends'  '--reject, or too many deliveries--> (archiving -->) archived
+ *
+ * Only a group with a dead-letter queue (KIP-1191) has archiving records. They hold the start offset back.
  */
 import { KafkaError } from "../../../protocol/errors.ts";
 import { type AbortedRange, abortedBatches, type TransactionalBatch, without } from "./aborted.ts";
@@ -14,6 +16,7 @@ import { type Acquired, type AcquireRequest, Acquisition, type Room } from "./ac
 import {
   type Change,
   canBeAcquired,
+  type DeadLetters,
   type Flight,
   Flights,
   flightOf,
@@ -22,6 +25,7 @@ import {
   lengthOf,
   NO_MEMBER,
   type Range,
+  type RecordState,
   type Span,
   type StateBatch,
   spanOf,
@@ -38,6 +42,8 @@ export class SharePartition {
   private hasAvailable = false;
   /** The start was moved here because the log begins here. A crash may still bring back what lay before. */
   private deletedTo = -Infinity;
+  /** Archiving, and not yet taken by `takeDeadLetters`. */
+  private deadLetters: DeadLetters[] = [];
   /** No lock ends before: `expire` is to be called then. Infinity: nobody holds anything. */
   wakeAtMs = Infinity;
 
@@ -45,7 +51,7 @@ export class SharePartition {
    * What the persister has kept. Offsets between its batches were fetched under an earlier leader, and are available.
    * @throws UNKNOWN_SERVER_ERROR for batches that are no state of a partition
    */
-  constructor(startOffset: number, batches: readonly StateBatch[]) {
+  constructor(startOffset: number, batches: readonly StateBatch[], { deliveryCountMax }: ShareRules) {
     this.end = startOffset;
     for (const { firstOffset, lastOffset, state, deliveryCount } of batches) {
       if (firstOffset < this.end || lastOffset < firstOffset) {
@@ -57,6 +63,10 @@ export class SharePartition {
       const isFree = state === "available" || state === "acquired";
       this.flights.add(flightOf([spanOf(firstOffset, lastOffset, isFree ? "available" : state, deliveryCount)]));
       this.end = lastOffset + 1;
+      if (state !== "archiving") continue;
+      // The cause is not stored: it is inferred, as in Apache.
+      const isRejected = deliveryCount < deliveryCountMax;
+      this.deadLetters.push({ first: firstOffset, last: lastOffset, deliveryCount, isRejected });
     }
     this.hasAvailable = true;
     this.trim();
@@ -171,7 +181,7 @@ export class SharePartition {
       for (const [span] of spansIn(flight, within)) {
         if (span.memberId !== memberId) continue;
         span.deliveryCount--;
-        this.free(span, Infinity);
+        this.free(span, "available");
       }
       join(flight);
     }
@@ -211,15 +221,34 @@ export class SharePartition {
     this.trim();
   }
 
+  /** The records that have become archiving since the last call. */
+  takeDeadLetters(): DeadLetters[] {
+    return this.deadLetters.splice(0);
+  }
+
+  /** Archives them at once. If the change is never written, the next leader writes them to the topic again. */
+  finishArchiving(letters: readonly DeadLetters[], rules: ShareRules): Change {
+    const change = changeOf(NO_MEMBER, rules);
+    for (const { first, last, deliveryCount } of letters) {
+      this.archive([{ first, last }], "archiving");
+      change.batches.push({ firstOffset: first, lastOffset: last, state: "archived", deliveryCount });
+    }
+    this.trim();
+    return change;
+  }
+
   private kept(span: Span): void {
     span.change = null;
     span.lockedUntilMs = Infinity;
-    if (span.state === "available") this.hasAvailable = true;
+    const { state, first, last, deliveryCount, isRejected } = span;
+    if (state === "available") this.hasAvailable = true;
+    else if (state === "archiving") this.deadLetters.push({ first, last, deliveryCount, isRejected });
   }
 
-  private takeBack(span: Span, { memberId, deliveryCountMax }: Change, nowMs: number): void {
+  private takeBack(span: Span, { memberId, deliveryCountMax, givenUp }: Change, nowMs: number): void {
+    span.isRejected = false;
     if (span.lockedUntilMs <= nowMs) {
-      this.free(span, deliveryCountMax);
+      this.free(span, span.deliveryCount >= deliveryCountMax ? givenUp : "available");
       return;
     }
     span.change = null;
@@ -228,8 +257,8 @@ export class SharePartition {
     this.wakeAtMs = Math.min(this.wakeAtMs, span.lockedUntilMs);
   }
 
-  private free(span: Span, deliveryCountMax: number): void {
-    span.state = span.deliveryCount >= deliveryCountMax ? "archived" : "available";
+  private free(span: Span, state: RecordState): void {
+    span.state = state;
     span.memberId = NO_MEMBER;
     this.kept(span);
   }
@@ -243,8 +272,8 @@ export class SharePartition {
     this.trim();
   }
 
-  /** Records that nobody can or shall get any more: the log has lost them, or their transaction was aborted. */
-  private archive(ranges: readonly Range[], from: "available" | "acquired"): void {
+  /** Records that are gone from the log, belong to an aborted transaction, or are in the dead-letter topic. */
+  private archive(ranges: readonly Range[], from: RecordState): void {
     for (const [flight, within] of touched(this.flights, ranges)) {
       const { first, last } = within[0] as Range;
       if (flight.isUnseen) {
@@ -281,8 +310,9 @@ export class SharePartition {
 
 const isHeld = ({ state }: Span): boolean => state === "acquired";
 
-const changeOf = (memberId: string, { deliveryCountMax }: ShareRules): Change => ({
+const changeOf = (memberId: string, { deliveryCountMax, hasDeadLetterQueue }: ShareRules): Change => ({
   memberId,
   deliveryCountMax,
+  givenUp: hasDeadLetterQueue ? "archiving" : "archived",
   batches: [],
 });

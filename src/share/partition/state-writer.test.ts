@@ -8,6 +8,7 @@ import { StateWriter } from "./state-writer.ts";
 const changeTo = (state: RecordState, deliveryCount: number): Change => ({
   memberId: "",
   deliveryCountMax: 5,
+  givenUp: "archived",
   batches: [{ firstOffset: 3, lastOffset: 4, state, deliveryCount }],
 });
 

@@ -7,7 +7,7 @@ import { type ErrorName, errorName, KafkaError } from "../../../protocol/errors.
 import type { SharePersister } from "../persister.ts";
 import type { Change, RecordState, StateBatch } from "./flights.ts";
 
-const stateIds = { available: 0, acquired: 1, acknowledged: 2, archived: 4 } as const satisfies Record<
+const stateIds = { available: 0, acquired: 1, acknowledged: 2, archiving: 3, archived: 4 } as const satisfies Record<
   RecordState,
   number
 >;
@@ -44,7 +44,7 @@ export class StateWriter {
   private queue: Waiting[] = [];
   /** Resolves when nothing is being written, nor waits for it. */
   idle: Promise<void> = Promise.resolve();
-  private isWriting = false;
+  isWriting = false;
   private stateEpoch = 0;
 
   constructor(persister: SharePersister, key: SharePartitionKey, progress: () => Progress) {
@@ -128,10 +128,11 @@ interface StoredBatch {
   readonly deliveryCount: number;
 }
 
-/** 3 is on its way to 4. */
+/** Locks do not survive their leader: acquired records are available. */
+const storedStates: readonly RecordState[] = ["available", "available", "acknowledged", "archiving", "archived"];
+
 function fromStored({ firstOffset, lastOffset, deliveryState, deliveryCount }: StoredBatch): StateBatch {
-  const state =
-    deliveryState === stateIds.acknowledged ? "acknowledged" : deliveryState >= 3 ? "archived" : "available";
+  const state = storedStates[deliveryState] ?? (deliveryState < 0 ? "available" : "archived");
   return { firstOffset, lastOffset, state, deliveryCount };
 }
 

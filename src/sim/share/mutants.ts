@@ -29,8 +29,8 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: "who leads next takes accepted records for available",
     file: "src/share/partition/state-writer.ts",
-    find: 'deliveryState === stateIds.acknowledged ? "acknowledged" : deliveryState >= 3 ? "archived" : "available";',
-    replace: 'deliveryState >= 3 ? "archived" : "available";',
+    find: '["available", "available", "acknowledged",',
+    replace: '["available", "available", "available",',
   },
   {
     name: "who leads next counts deliveries anew",
@@ -41,7 +41,7 @@ export const shareMutants: readonly Mutant[] = [
   {
     name: "a record that comes back too often is delivered on",
     file: "src/share/partition/acknowledge.ts",
-    find: 'state === "available" && span.deliveryCount >= change.deliveryCountMax ? "archived" : state;',
+    find: 'state === "available" && span.deliveryCount >= change.deliveryCountMax ? change.givenUp : state;',
     replace: "state;",
   },
   {

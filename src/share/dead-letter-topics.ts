@@ -1,0 +1,28 @@
+/** The topics to which share groups write the records that they give up (KIP-1191), wherever their leaders are. */
+
+export interface DeadLetterTarget {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  /** The topic's max.message.bytes. */
+  readonly batchBytesMax: number;
+  /** Dead letters carry the key and value of the original record. */
+  readonly copiesRecords: boolean;
+}
+
+/** Of one group on this broker, since startup. */
+export interface DeadLetterCounts {
+  records: number;
+  produceRequests: number;
+  failedProduceRequests: number;
+}
+
+/** Both methods reject with a KafkaError: a retriable one where a later attempt may succeed. */
+export interface DeadLetterTopics {
+  /** By group id. */
+  readonly counts: ReadonlyMap<string, Readonly<DeadLetterCounts>>;
+  /** Where the dead letters of a source partition go, by the current settings. Creates the topic if they allow it. */
+  target(groupId: string, sourcePartition: number): Promise<DeadLetterTarget>;
+  /** Resolves when the batch is committed, as with acks=all. */
+  produce(groupId: string, target: DeadLetterTarget, batch: Uint8Array): Promise<void>;
+}
