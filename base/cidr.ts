@@ -1,4 +1,4 @@
-/** IPv4 and IPv6 networks in CIDR notation, such as 10.0.0.0/8. An address is never in a network of the other family. */
+/** IPv4 and IPv6 networks in CIDR notation, such as 10.0.0.0/8. The two families never match each other. */
 
 interface Address {
   readonly bits: 32 | 128;

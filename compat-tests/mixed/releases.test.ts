@@ -11,6 +11,7 @@ import { heardOf } from "../lib/admin.ts";
 import type { ClusterNode } from "../lib/cluster.ts";
 import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { apacheAvailable, available, jars } from "../lib/place.ts";
+import { reservePort } from "../lib/ports.ts";
 import { script } from "../lib/tools.ts";
 import { Scenario } from "./scenario.ts";
 import { metadataVersionOn } from "./views.ts";
@@ -82,9 +83,19 @@ describe.skipIf(!have)("earlier releases", () => {
 
   test("the previous release, this one and Odradek are one cluster, which upgrades once the first is replaced", async () => {
     const releases = [undefined, PREVIOUS_RELEASE, RELEASE];
-    const on = await started(["odradek", "apache", "apache"], 3, { releases });
+    const gateway = `localhost:${await reservePort()}`;
+    const on = await started(["odradek", "apache", "apache"], 3, {
+      releases,
+      own: [{ "odradek.http.listener": gateway }],
+    });
     const [previous, current] = [on.cluster.node(2), on.cluster.node(3)];
     await used(on, 1);
+    // Apache closes the connection that carries our DescribeHistory and logs that, so it is sent only once.
+    for (let n = 0; n < 3; n++) expect((await fetch(`http://${gateway}/api/v1/cluster/traffic`)).status).toBe(200);
+    for (const node of [previous, current]) {
+      while (!node.output.includes("Closing socket for")) await on.progress();
+      expect(node.output.match(/Closing socket for/g)).toHaveLength(1);
+    }
     const upgrade = () =>
       script("kafka-features", ["--bootstrap-server", on.cluster.bootstrap, "upgrade", "--release-version", RELEASE]);
     const refused = await upgrade();

@@ -1,4 +1,4 @@
-/** A rolling upgrade from the last released commit, under load. It needs the git history, so only the long run has it. */
+/** A rolling upgrade from the last released commit, under load. It needs the git history, so it is a long test. */
 import { expect, test } from "bun:test";
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";

@@ -5,14 +5,16 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../lib/admin.ts";
-import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
-import { RELEASE } from "../lib/java.ts";
+import { type Broker, newClusterId, startApache, startOdradek } from "../lib/brokers.ts";
+import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { SHORT_FETCH } from "../lib/kafkajs-consumer.ts";
+import { storageTool } from "../lib/launch.ts";
 import { apacheAvailable } from "../lib/place.ts";
+import { run } from "../lib/process.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 
 const have = apacheAvailable();
@@ -171,9 +173,14 @@ describe.skipIf(!have)("what Apache's kafka-dump-log reads", () => {
     expect(ours.slice(0, 30)).toEqual(theirs.slice(0, 30));
   });
 
-  test("bootstrap.checkpoint and the first snapshot are Apache's, header and footer included", async () => {
+  test("bootstrap.checkpoint and the first snapshot are those of Apache's previous release", async () => {
+    const previous = { directory: `${apache.directory}-previous` };
+    const file = `${previous.directory}.properties`;
+    const settings = readFileSync(join(apache.directory, "../server.properties"), "utf8");
+    writeFileSync(file, settings.replace(apache.directory, previous.directory));
+    await run([...storageTool("apache", PREVIOUS_RELEASE), "format", "--standalone", "-t", newClusterId(), "-c", file]);
     for (const path of ["bootstrap.checkpoint", "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"]) {
-      const read = async (broker: Broker) => {
+      const read = async (broker: { directory: string }) => {
         const text = await dump([join(broker.directory, path)], decoder);
         return text
           .replaceAll(broker.directory, "")
@@ -182,9 +189,10 @@ describe.skipIf(!have)("what Apache's kafka-dump-log reads", () => {
           .replace(
             /(LogAppendTime|CreateTime|lastContainedLogTimestamp|crc|size|position|validBytes)"?(: ?|=)\d+/gi,
             "$1 <n>",
-          );
+          )
+          .replace(/(?<="(metadata|share)\.version","featureLevel":)\d+/g, "<level>");
       };
-      expect(await read(odradek)).toBe(await read(apache));
+      expect(await read(odradek)).toBe(await read(previous));
     }
   });
 });

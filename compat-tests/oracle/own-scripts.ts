@@ -17,12 +17,14 @@ export const ownScripts: Host = {
 export const hasOwnScript = (script: string) => findTool(script) !== undefined;
 
 const readers = new Set(["kafka-get-offsets", "kafka-broker-api-versions"]);
-const readingFlags =
-  /^(--describe|--list|--generate|--dry-run|describe|list-endpoints|api-versions|cluster-id|version-mapping|feature-dependencies)$/;
+const readingFlags = new Set([
+  ...["--describe", "--list", "--generate", "--dry-run", "describe", "list-endpoints", "api-versions", "cluster-id"],
+  ...["version-mapping", "feature-dependencies"],
+]);
 
 /** Such a step can run again on the same broker. */
 export function changesNothing({ script, args }: { script: string; args: readonly string[] }): boolean {
-  return readers.has(script) || (args.some((arg) => readingFlags.test(arg)) && !args.includes("--execute"));
+  return readers.has(script) || (args.some((arg) => readingFlags.has(arg)) && !args.includes("--execute"));
 }
 
 /**

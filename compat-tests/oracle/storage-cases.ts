@@ -79,22 +79,9 @@ export const cases: readonly (readonly string[])[] = [
   ["info", "-c", "{broker}"],
   ["format", "-t", "any text", "-c", "{new}", "-s"],
 
-  ...[
-    "3.7",
-    "3.3",
-    "3.3-IV3",
-    "4.0",
-    "4.0.1",
-    "4.1-IV1",
-    "4.4-IV0",
-    "4.4",
-    "4.5",
-    "4.5-IV0",
-    "4.4",
-    "9.9",
-    "3.2",
-    "x",
-  ].map((release) => format("-s", "-r", release)),
+  ...["3.7", "3.3", "3.3-IV3", "4.0", "4.0.1", "4.1-IV1", "4.4-IV0", "4.4", "4.5-IV0", "9.9", "3.2", "x"].map(
+    (release) => format("-s", "-r", release),
+  ),
   format("-s", "-f", "metadata.version=25"),
   format("-s", "-f", "metadata.version=31"),
   format("-s", "-f", "metadata.version=99"),
@@ -154,7 +141,11 @@ export const cases: readonly (readonly string[])[] = [
   format("-s", "-r"),
 
   ["version-mapping"],
-  ...["3.7", "3.3-IV3", "4.0-IV0", "4.0-IV2", "4.3.1", "4.4-IV0", "2.0", "x"].map((r) => ["version-mapping", "-r", r]),
+  ...["3.7", "3.3-IV3", "4.0-IV0", "4.0-IV2", "4.3.1", "4.4-IV0", "4.4", "4.5-IV0", "2.0", "x"].map((r) => [
+    "version-mapping",
+    "-r",
+    r,
+  ]),
   ["feature-dependencies", "-f", "transaction.version=2", "-f", "eligible.leader.replicas.version=1", "-f", "no=1"],
   ...[
     "metadata.version=22",

@@ -1,7 +1,7 @@
 /**
  * `odradek storage` beside Apache's `kafka-storage`: the same arguments to both, and what they print, their exit codes
  * and what the directories hold compared. Two things are the previous release's, so that it opens them too: the default
- * features, and the file of the bootstrap records (files.test.ts compares its bytes).
+ * features, and the file of the bootstrap records (files.test.ts compares that).
  */
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -165,7 +165,8 @@ function content(directory: string) {
   const records = readBootstrap(disk, directory)?.map((each) => Buffer.from(writeRecord(each)));
   return {
     properties: masked(properties),
-    kraftVersion: snapshot?.kraftVersion ?? 0,
+    // Without voters only Apache writes the snapshot, for the records.
+    kraftVersion: snapshot?.voters ? snapshot.kraftVersion : null,
     voters: masked(JSON.stringify(snapshot?.voters ?? null)),
     bootstrap: records?.map((bytes) => (bytes.includes("drawn-salt") ? "random keys" : bytes.toHex())),
   };

@@ -6,14 +6,16 @@
  * repeated or null setting, type, broker), then the controller's: INVALID_CONFIG, UNKNOWN_TOPIC_OR_PARTITION,
  * BROKER_ID_NOT_REGISTERED.
  */
+
 import { NameMap } from "../../base/name-map.ts";
+import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { configResourceTypes } from "../../protocol/config-resources.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { AlterConfigs, type AlterConfigsResource } from "../../protocol/generated/alter-configs.ts";
 import { validateBrokerConfigs } from "../config/alter.ts";
 import { checkBrokerName, checkChanges, operation } from "../config/changes.ts";
 import type { LiveConfig } from "../config/live.ts";
-import { asked, atController } from "./access.ts";
+import { allows, asked, atController } from "./access.ts";
 import { api } from "./api.ts";
 import { preprocess, reassemble, refuseAll } from "./config-changes.ts";
 
@@ -22,14 +24,16 @@ export const alterConfigs = api({
   versions: [0, 2],
   listeners: ["broker", "controller"],
   access: [
-    atController(asked("CLUSTER", "ALTER_CONFIGS")),
+    asked("CLUSTER", "ALTER_CONFIGS"),
     atController(asked("TOPIC", "ALTER_CONFIGS")),
     atController(asked("GROUP", "ALTER_CONFIGS")),
   ],
   refused: ({ resources }, errorCode, message) => refuseAll(resources, errorCode, message),
-  handle: async ({ config, controller }, request, context) => {
+  handle: async (services, request, context) => {
+    const { config, controller } = services;
     if (context.listenerKind === "controller") return controller.send(AlterConfigs, request, context);
-    const answers = preprocess(request.resources, (resource) => check(config, resource));
+    const mayAlter = () => allows(services, context, "ALTER_CONFIGS", "CLUSTER", CLUSTER_NAME);
+    const answers = preprocess(request.resources, (resource) => check(config, resource, mayAlter));
     const remaining = request.resources.filter((resource) => !answers.has(resource));
     if (remaining.length === 0) return reassemble(request.resources, answers, []);
     const reply = await controller.send(AlterConfigs, { ...request, resources: remaining }, context);
@@ -37,10 +41,15 @@ export const alterConfigs = api({
   },
 });
 
-function check(config: LiveConfig, { resourceType: type, resourceName, configs }: AlterConfigsResource): "controller" {
+function check(
+  config: LiveConfig,
+  { resourceType: type, resourceName, configs }: AlterConfigsResource,
+  mayAlter: () => boolean,
+): "controller" {
   checkChanges(configs.map(({ name, value }) => ({ name, value, operation: operation.set })));
   switch (type) {
     case configResourceTypes.broker: {
+      if (!mayAlter()) throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
       if (resourceName !== "") checkBrokerName(resourceName, config.static.nodeId);
       validateBrokerConfigs(
         config,

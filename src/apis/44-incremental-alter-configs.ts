@@ -37,8 +37,8 @@ export const incrementalAlterConfigs = api({
     if (context.listenerKind === "controller") return byController(services, request, context);
     const { config, controller } = services;
     const { resources, validateOnly } = request;
-    const mayLog = () => allows(services, context, "ALTER_CONFIGS", "CLUSTER", CLUSTER_NAME);
-    const answers = preprocess(resources, (resource) => check(config, resource, validateOnly, mayLog));
+    const mayAlter = () => allows(services, context, "ALTER_CONFIGS", "CLUSTER", CLUSTER_NAME);
+    const answers = preprocess(resources, (resource) => check(config, resource, validateOnly, mayAlter));
     const remaining = resources.filter((resource) => !answers.has(resource));
     if (remaining.length === 0) return reassemble(resources, answers, []);
     const reply = await controller.send(IncrementalAlterConfigs, { ...request, resources: remaining }, context);
@@ -53,7 +53,7 @@ async function byController(
   context: RequestContext,
 ): Promise<IncrementalAlterConfigsResponse> {
   const { config, controller } = services;
-  const mayLog = () => allows(services, context, "CLUSTER_ACTION", "CLUSTER", CLUSTER_NAME);
+  const mayAlter = () => allows(services, context, "CLUSTER_ACTION", "CLUSTER", CLUSTER_NAME);
   const isLogger = (resource: AlterConfigsResource) => resource.resourceType === configResourceTypes.brokerLogger;
   const others = request.resources.filter((resource) => !isLogger(resource));
   const reply =
@@ -63,7 +63,7 @@ async function byController(
   const loggers = request.resources
     .filter(isLogger)
     .flatMap((resource) => [
-      ...preprocess([resource], () => check(config, resource, request.validateOnly, mayLog)).values(),
+      ...preprocess([resource], () => check(config, resource, request.validateOnly, mayAlter)).values(),
     ]);
   const explained = loggers.map((each) => ({
     ...each,
@@ -78,7 +78,7 @@ function check(
   config: LiveConfig,
   resource: AlterConfigsResource,
   validateOnly: boolean,
-  mayLog: () => boolean,
+  mayAlter: () => boolean,
 ): "done" | "controller" {
   const { resourceType: type, resourceName, configs } = resource;
   const changes = configs.map(({ name, configOperation, value }) => ({ name, operation: configOperation, value }));
@@ -86,10 +86,11 @@ function check(
   const { nodeId } = config.static;
   switch (type) {
     case configResourceTypes.brokerLogger:
-      if (!mayLog()) throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
+      if (!mayAlter()) throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
       config.logLevels.alter(nodeId, resourceName, changes, validateOnly);
       return "done";
     case configResourceTypes.broker: {
+      if (!mayAlter()) throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
       if (resourceName !== "") checkBrokerName(resourceName, nodeId);
       const after = incremented(currentBrokerConfigs(config, resourceName), changes);
       validateBrokerConfigs(config, resourceName, after);

@@ -1,5 +1,6 @@
 /**
  * What `kafka-storage format` leaves for a new cluster, and the first records of its first active controller.
+ * Kafka 4.4 writes the bootstrap records into the snapshot of offset 0 instead, and still reads bootstrap.checkpoint.
  *
  * Found with Kafka 4.3.1 (format --standalone, one combined node, started, one topic created, stopped):
  * - bootstrap.checkpoint: SnapshotHeader (lastContainedLogTimestamp 0) at offset 0 in a control batch;

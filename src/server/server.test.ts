@@ -113,7 +113,7 @@ test.each([0, 1, 2, 3, 4])("ApiVersions v%d lists what a broker listener serves,
   expect(response.errorCode).toBe(0);
   expect(ranges(response)).toEqual([
     [0, 0, 13],
-    [18, 0, 4],
+    [18, 0, 5],
   ]);
 });
 
@@ -127,22 +127,22 @@ test("ApiVersions v4 has the features; v3 leaves out those that begin at 0", asy
     { name: "metadata.version", minVersionLevel: 30, maxVersionLevel: 30 },
   ]);
   const three = await askVersions(3);
-  expect(three.supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 30 }]);
+  expect(three.supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 33 }]);
 });
 
 test("ApiVersions on the controller listener lists its own APIs, and kraft.version too", async () => {
   const response = await askVersions(4, undefined, "controller");
   expect(ranges(response)).toEqual([
-    [18, 0, 4],
+    [18, 0, 5],
     [62, 0, 4],
   ]);
   expect(response.finalizedFeatures.map(({ name }) => name)).toContain("kraft.version");
 });
 
-test.each([5, 99])("ApiVersions v%d is answered at version 0, with our range", async (version) => {
+test.each([6, 99])("ApiVersions v%d is answered at version 0, with our range", async (version) => {
   const response = await askVersions(version, undefined, "broker", 0);
   expect(response.errorCode).toBe(35);
-  expect(ranges(response)).toEqual([[18, 0, 4]]);
+  expect(ranges(response)).toEqual([[18, 0, 5]]);
 });
 
 test.each([

@@ -44,6 +44,7 @@ const topics = [{ name: topic, topic, topicId: ZERO_UUID, partitions, partitionI
 
 /** With a field for each place where an API names something. */
 const requests: Readonly<Record<string, readonly [version: number, request: object]>> = {
+  StreamsGroupTopologyDescriptionUpdate: [0, { groupId: "g" }],
   Produce: [
     9,
     { transactionalId: null, acks: 1, topicData: [{ name: topic, topicId: ZERO_UUID, partitionData: partitions }] },

@@ -9,6 +9,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "An empty `metadata.log.dir` and out-of-range ports are rejected. `controller.listener.names` may be lower case.",
     "A file without `process.roles` starts a standalone combined node, and settings from before KRaft are translated. A ZooKeeper-mode data directory is refused.",
     "Without `CLUSTER_ID`, the container uses the default id of Apache's image only for a static quorum.",
+    "A new cluster gets the feature levels and the `bootstrap.checkpoint` of the previous Kafka release, so that both releases open it ([details](adr/0022-formatted-one-release-behind.md)).",
     "`flush.ms` uses a timer per log. Apache checks every `log.flush.scheduler.interval.ms`, which by default is never.",
   ],
   "Producing and consuming": [
@@ -80,6 +81,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "An RSA-PSS signature whose salt length differs from its hash length is accepted only if the trust store or the node's own chain also uses RSA-PSS.",
     "Other Odradek nodes can reach a node with a P-521 key only over TLS 1.3.",
     "An OAUTHBEARER token with an unknown key id waits for a JWKS refresh. Apache rejects it and refreshes afterwards.",
+    "An OAUTHBEARER listener starts without an expected audience or issuer. Apache requires them, or `sasl.oauthbearer.allow.unverified.*`.",
     "The TLS handshake times out after 30 seconds, not `connections.max.idle.ms`.",
     "TLS 1.3 always offers its three cipher suites, whatever `ssl.cipher.suites` says. DHE suites and CBC suites with SHA-384 are not supported.",
     "A TLS listener without a certificate, or a listener with an unsupported SASL mechanism, fails startup.",

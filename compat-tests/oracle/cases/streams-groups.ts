@@ -208,7 +208,7 @@ export const streamsGroupCases: readonly Case[] = [
       "11 | activeTasks[0].partitions[0]: Apache (absent), Odradek 0",
       "11 | standbyTasks.length: Apache (absent), Odradek 0",
       "11 | warmupTasks.length: Apache (absent), Odradek 0",
-    ].map((line) => line.replace("|", "StreamsGroupHeartbeat v0 | StreamsGroupHeartbeat")),
+    ].map((line) => line.replace("|", "StreamsGroupHeartbeat v1 | StreamsGroupHeartbeat")),
   },
   {
     title: "A streams group whose topics are missing or do not fit",
@@ -320,6 +320,8 @@ export const streamsGroupCases: readonly Case[] = [
       'memberId: Apache "", Odradek "m1"',
       "memberEpoch: Apache 0, Odradek 2",
       "heartbeatIntervalMs: Apache 0, Odradek 5000",
+      "taskOffsetIntervalMs: Apache 0, Odradek 60000",
+      "acceptableRecoveryLag: Apache -1, Odradek 10000",
       "status.length: Apache 0, Odradek 1",
       "activeTasks: Apache null, Odradek (absent)",
       "standbyTasks: Apache null, Odradek (absent)",
@@ -335,7 +337,7 @@ export const streamsGroupCases: readonly Case[] = [
       "partitionsByUserEndpoint[0].userEndpoint.port: Apache (absent), Odradek 1000",
       "partitionsByUserEndpoint[0].activePartitions.length: Apache (absent), Odradek 0",
       "partitionsByUserEndpoint[0].standbyPartitions.length: Apache (absent), Odradek 0",
-    ].map((line) => `4 StreamsGroupHeartbeat v0 | StreamsGroupHeartbeat ${line}`),
+    ].map((line) => `4 StreamsGroupHeartbeat v1 | StreamsGroupHeartbeat ${line}`),
   },
   {
     title: "A new streams group waits for more members",

@@ -86,7 +86,7 @@ class Reset {
     }
     const committed = await committedOffsets(this.#client, groupId);
     const listed = this.#fromFile?.filter((row) => row.groupId === groupId);
-    if (listed?.length === 0) return this.#skip(`No reset plan for group ${groupId} found`);
+    if (listed?.length === 0) return this.#skip(`No reset plan for group ${groupId} found.`);
     const partitions = listed
       ? [...new Map(listed.map((row) => [partitionName(row), row])).values()]
       : await this.#scope(committed);
