@@ -23,7 +23,6 @@ const bounded: readonly (readonly [name: string, prefix: string, rest: string])[
   ["streams.num.warmup.replicas", "group.streams", "warmup.replicas"],
 ];
 
-const TAGS = "streams.rack.aware.assignment.tags";
 const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
 /** @throws ConfigError, which the APIs answer as INVALID_CONFIG */
@@ -31,7 +30,7 @@ export function validateGroupConfigs(after: ReadonlyMap<string, string>, broker:
   for (const name of after.keys()) {
     if (!groupConfigs.has(name)) throw new ConfigError(`Unknown group config name: ${name}`);
   }
-  requireDistinctTags(after.get(TAGS) ?? "");
+  requireDistinctTags("streams.rack.aware.assignment.tags", after);
   const values = new Map(groupDefaults(broker));
   for (const row of groupConfigs.values()) {
     const text = after.get(row.name);
@@ -66,8 +65,8 @@ function rangeOf(min: number | undefined, max: number | undefined): string {
   return max === undefined ? `greater than or equal to ${min}` : `in the range ${min} to ${max} inclusive.`;
 }
 
-/** Other lists drop their duplicates. */
-function requireDistinctTags(text: string): void {
-  const tags = text.split(",").map((tag) => tag.trim());
-  if (new Set(tags).size < tags.length) throw new ConfigError(`${TAGS} must not contain duplicate tag keys.`);
+/** Checks the text as it was given: parsing drops duplicates. @throws ConfigError */
+export function requireDistinctTags(name: string, texts: ReadonlyMap<string, string>): void {
+  const tags = (texts.get(name) ?? "").split(",").map((tag) => tag.trim());
+  if (new Set(tags).size < tags.length) throw new ConfigError(`${name} must not contain duplicate tag keys.`);
 }

@@ -3,6 +3,7 @@ import { STANDARD_AUTHORIZER } from "./access.ts";
 import { checkCoordinators } from "./coordinator-rules.ts";
 import { parseHostLimits } from "./endpoints.ts";
 import { ConfigError } from "./error.ts";
+import { requireDistinctTags } from "./group-rules.ts";
 import type { StaticConfig, StaticGetter } from "./static-config.ts";
 
 type Checked = Omit<StaticConfig, "notes"> & { readonly notes: string[] };
@@ -21,6 +22,7 @@ export function checkValues(config: Checked, get: StaticGetter): void {
   demand(get("node.id") === get("broker.id"), "You must set `node.id` to the same value as `broker.id`.");
   checkLog(get);
   checkCoordinators(get);
+  requireDistinctTags("group.streams.rack.aware.assignment.tags", config.originals);
   checkTimes(config, get);
   checkQuorum(config, get);
   if (config.isBroker) checkBroker(config);
