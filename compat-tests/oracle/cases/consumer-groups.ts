@@ -117,6 +117,20 @@ const reaching = (epoch: number): Partial<Ask> => ({
 
 export const consumerGroupCases: readonly Case[] = [
   {
+    title: "A consumer group rebalances when its preferred assignor changes",
+    steps: [
+      ...createTopic("kip-assignor", 2),
+      ready("kip-assignor"),
+      loaded("kip-assignor"),
+      ...assignedAtOnce("kip-assignor"),
+      join("kip-assignor", "m1", ["kip-assignor"]),
+      ...["uniform", "range"].flatMap((serverAssignor) => [
+        beat({ group: "kip-assignor", member: "m1", epoch: 2, more: { serverAssignor } }),
+        described("kip-assignor"),
+      ]),
+    ],
+  },
+  {
     title: "A consumer group of one through its life",
     steps: [
       ...createTopic("kip-one", 3),

@@ -110,6 +110,26 @@ export const begin = (group: string, partitions: number): Ask[] => [
 
 export const shareGroupCases: readonly Case[] = [
   {
+    title: "A share group reads a partition that is added to its topic from offset 0",
+    steps: [
+      ...begin("sh-grown", 1),
+      { ...join("sh-grown", "m1", ["sh-grown"]), quiet: true },
+      initialized("sh-grown", 1),
+      {
+        api: "CreatePartitions",
+        request: { topics: [{ name: "sh-grown", count: 2, assignments: null }], timeoutMs: 10_000 },
+        quiet: true,
+      },
+      ...coordinated("sh-grown", "sh-grown", 2),
+      {
+        ...join("sh-grown", "m1", ["sh-grown"]),
+        until: ({ assignment }) => assignment?.topicPartitions[0]?.partitions.length === 2,
+        quiet: true,
+      },
+      offsets("sh-grown", [partitionsOf("sh-grown", 2)], { versions: [0] }),
+    ],
+  },
+  {
     title: "A share group of one through its life",
     steps: [
       ...begin("share-one", 3),

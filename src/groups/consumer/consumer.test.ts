@@ -32,6 +32,15 @@ describe("a consumer group", () => {
     expect(described()).toMatchObject({ groupState: "Stable", groupEpoch: 2, assignmentEpoch: 2 });
   });
 
+  test("that is full takes a member that replaces a static one", async () => {
+    world.settings.consumerMembersMax = 1;
+    const first = new ConsumerClient(world, "m1", ["t"], { instanceId: "i" });
+    await first.beat();
+    await first.beat({ memberEpoch: -2 });
+    expect(await new ConsumerClient(world, "m2", ["t"], { instanceId: "other" }).beat()).toBe("GROUP_MAX_SIZE_REACHED");
+    expect(await new ConsumerClient(world, "m2", ["t"], { instanceId: "i" }).beat()).toBe("NONE");
+  });
+
   test("takes partitions from one member before another gets them", async () => {
     const first = new ConsumerClient(world, "m1");
     const second = new ConsumerClient(world, "m2");

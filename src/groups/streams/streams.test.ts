@@ -203,6 +203,29 @@ describe("a streams group", () => {
     expect(await new StreamsClient(world, "m2").beat()).toBe("GROUP_MAX_SIZE_REACHED");
   });
 
+  test("that is full takes a member that rejoins or replaces a static one", async () => {
+    world.settings.streamsMembersMax = 1;
+    const first = new StreamsClient(world, "m1");
+    await first.beat();
+    first.epoch = 0;
+    expect(await first.beat({ instanceId: "i", activeTasks: [] })).toBe("NONE");
+    await first.beat({ instanceId: "i", memberEpoch: -2 });
+    const second = new StreamsClient(world, "m2");
+    expect(await second.beat({ instanceId: "other" })).toBe("GROUP_MAX_SIZE_REACHED");
+    expect(await second.beat({ instanceId: "i" })).toBe("NONE");
+    expect(second.active).toEqual(everything);
+  });
+
+  test("keeps a static member that is away over a restart, until its session expires", async () => {
+    const first = new StreamsClient(world, "m1");
+    await first.beat({ instanceId: "i" });
+    await first.beat({ instanceId: "i", memberEpoch: -2 });
+    await world.restart();
+    expect(described().members).toMatchObject([{ memberId: "m1", instanceId: "i", memberEpoch: -2 }]);
+    await world.pass(world.settings.streamsGroup("g").sessionTimeoutMs);
+    expect(described().members).toEqual([]);
+  });
+
   test("ends where a member says so, and begins anew once it is empty", async () => {
     const [first, second] = await pair();
     await first.beat({ shutdownApplication: true });
