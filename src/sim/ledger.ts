@@ -3,19 +3,13 @@
  * commit was acknowledged, never where nobody asked for it (T1); and none stays open (T2). They write to a topic of
  * their own, which is read back as a consumer with read_committed reads it.
  */
-import { ZERO_UUID } from "../../base/uuid.ts";
-import { Fetch } from "../../protocol/generated/fetch.ts";
-import { ListOffsets } from "../../protocol/generated/list-offsets.ts";
-import { committedIn } from "./committed-records.ts";
 import { compacted, createTopic } from "./create-topic.ts";
+import { readCommitted } from "./read-committed.ts";
 import type { Scenario } from "./scenario.ts";
-import { Indeterminate, type WireClient } from "./wire.ts";
+import type { WireClient } from "./wire.ts";
 
 export const LEDGER = "ledger";
 export const LEDGER_PARTITIONS = 3;
-const ANSWER_MS = 10_000;
-const LATEST = -1;
-const READ_COMMITTED = 1;
 const utf8 = new TextDecoder();
 
 export interface Entry {
@@ -65,7 +59,10 @@ export class Ledger {
   async check(client: WireClient): Promise<void> {
     const found = new Map<string, number[]>();
     for (let index = 0; index < LEDGER_PARTITIONS; index++) {
-      for (const id of await this.read(client, index)) found.set(id, [...(found.get(id) ?? []), index]);
+      for (const { value } of await readCommitted(this.scenario, client, LEDGER, index)) {
+        const id = utf8.decode(value ?? new Uint8Array());
+        found.set(id, [...(found.get(id) ?? []), index]);
+      }
     }
     this.committed = new Set(found.keys());
     for (const entry of this.entries) {
@@ -80,51 +77,5 @@ export class Ledger {
     if (allowed.includes(seen)) return;
     const detail = `${id}, ${outcome}, wrote to partitions ${whole || "none"} and is in ${seen || "none"}`;
     this.scenario.world.fail("T1 a transaction is whole or not there", detail);
-  }
-
-  /** The transactions with a record in the partition, one for each. */
-  private async read(client: WireClient, index: number): Promise<string[]> {
-    for (;;) {
-      try {
-        const end = await this.endOf(client, index, 0);
-        const stable = await this.endOf(client, index, READ_COMMITTED);
-        if (end !== null && end === stable) return await this.readTo(client, index, end);
-      } catch (failure) {
-        if (!(failure instanceof Indeterminate)) throw failure;
-      }
-      client.forgetLeaders();
-      await client.sleep(200);
-    }
-  }
-
-  private async endOf(client: WireClient, index: number, isolationLevel: number): Promise<number | null> {
-    const partitions = [{ partitionIndex: index, currentLeaderEpoch: -1, timestamp: LATEST }];
-    const request = { replicaId: -1, isolationLevel, topics: [{ name: LEDGER, partitions }], timeoutMs: ANSWER_MS };
-    const answer = (await client.call(ListOffsets, 7, request, ANSWER_MS)).topics[0]?.partitions[0];
-    if (answer === undefined || this.scenario.error(answer.errorCode, "ListOffsets") !== "NONE") return null;
-    return answer.offset;
-  }
-
-  private async readTo(client: WireClient, index: number, end: number): Promise<string[]> {
-    const found: string[] = [];
-    for (let at = 0; at < end; ) {
-      const partition = {
-        ...{ partition: index, currentLeaderEpoch: -1, fetchOffset: at, lastFetchedEpoch: -1, logStartOffset: -1 },
-        ...{ partitionMaxBytes: 100_000, replicaDirectoryId: ZERO_UUID, highWatermark: Infinity },
-      };
-      const request = {
-        ...{ clusterId: null, replicaId: -1, replicaState: { replicaId: -1, replicaEpoch: -1 }, maxWaitMs: 0 },
-        ...{ minBytes: 0, maxBytes: 100_000, isolationLevel: READ_COMMITTED, sessionId: 0, sessionEpoch: -1 },
-        ...{ forgottenTopicsData: [], rackId: "" },
-        topics: [{ topic: LEDGER, topicId: ZERO_UUID, partitions: [partition] }],
-      };
-      const answer = (await client.call(Fetch, 12, request, ANSWER_MS)).responses[0]?.partitions[0];
-      if (answer?.errorCode !== 0 || answer.records === null) throw new Indeterminate("nothing can be read");
-      const { records, nextOffset } = committedIn(answer.records, at, answer.abortedTransactions ?? []);
-      if (nextOffset === at) throw new Indeterminate("nothing more can be read");
-      for (const { value } of records) found.push(utf8.decode(value ?? new Uint8Array()));
-      at = nextOffset;
-    }
-    return found;
   }
 }

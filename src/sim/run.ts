@@ -111,7 +111,7 @@ export class Clients {
       void group.check(name).then(() => {
         done = true;
       });
-      within(world, "S5 share groups are given every record", () => done);
+      within(world, "S5 share groups are given every record, and write every dead letter", () => done);
     }
   }
 

@@ -6,6 +6,7 @@ import type { Ledger } from "../ledger.ts";
 import { type TopicPlan, UNCLEAN } from "../plan.ts";
 import type { Scenario } from "../scenario.ts";
 import { Indeterminate, type WireClient } from "../wire.ts";
+import { DeadLetterTopic } from "./dead-letters.ts";
 import { SimSharer } from "./member.ts";
 import { ShareModel } from "./model.ts";
 import { ShareTopics } from "./topics.ts";
@@ -25,6 +26,7 @@ export class ShareGroup implements SimGroup {
   private readonly plans: readonly TopicPlan[];
   private readonly topics: ShareTopics;
   private readonly readsCommitted: boolean;
+  private readonly deadLetters: DeadLetterTopic | null;
   /** The life of the disk in which the group begins with the first record. */
   private setIn = -1;
   /** How far each partition is to be done with: drawn up when this is first asked for. */
@@ -42,6 +44,7 @@ export class ShareGroup implements SimGroup {
     const readsLedger = this.readsCommitted && plan.transactors > 0 && dice.chance(0.7);
     const names = this.plans.map(({ name }) => name);
     this.topics = new ShareTopics(scenario, names, readsLedger ? ledger : null);
+    this.deadLetters = dice.chance(0.5) ? new DeadLetterTopic(scenario, this.model.name, dice.chance(0.5)) : null;
     const count = this.topics.names.length === 0 ? 0 : size;
     this.members = Array.from({ length: count }, (_, m) => this.member(`sharer-${n}-${m}`, () => scenario.windingDown));
   }
@@ -65,8 +68,26 @@ export class ShareGroup implements SimGroup {
     member.start();
     const { world } = this.scenario;
     while (!this.areShared([member]) || !this.isDone || member.rounds < ROUNDS) await world.sleep(LOOK_EVERY_MS);
+    await this.checkDeadLetters(name);
     isOver = true;
     while (!member.isDone) await world.sleep(LOOK_EVERY_MS);
+  }
+
+  /** Resolves when the topic has every dead letter that is owed. A member must be fetching, so that leaders load. */
+  private async checkDeadLetters(name: string): Promise<void> {
+    const { deadLetters, scenario, model } = this;
+    if (deadLetters === null) return;
+    const client = scenario.client(`${name} of dead letters`);
+    const kept = this.partitions().filter(({ end }) => end > 0);
+    const owed = kept.flatMap(({ key, start }) => model.givenUp(key, start).map((offset) => `${key} ${offset}`));
+    for (;;) {
+      const found = await deadLetters.read(client);
+      model.deadLettersFound(found);
+      const missing = owed.filter((record) => !found.has(record));
+      if (missing.length === 0) return;
+      scenario.world.note(`${model.name} owes the dead letters ${missing.join(", ")}`);
+      await client.sleep(1_000);
+    }
   }
 
   private member(name: string, isOver: () => boolean): SimSharer {
@@ -124,7 +145,9 @@ export class ShareGroup implements SimGroup {
     const { scenario, model } = this;
     const { era } = scenario;
     if (this.setIn === era) return;
+    await this.deadLetters?.open(client);
     const configs = [
+      ...(this.deadLetters?.settings ?? []).map(([name, value]) => ({ name, configOperation: 0, value })),
       { name: OFFSET_RESET, configOperation: 0, value: "earliest" },
       {
         name: "share.isolation.level",

@@ -77,6 +77,9 @@ interface Fate {
   releasedMs: number;
   /** So many times it may have been finished without an answer. */
   unsure: number;
+  /** A member has said so, whatever the response was. */
+  mayBeAccepted: boolean;
+  mayBeRejected: boolean;
 }
 
 class PartitionFates {
@@ -99,6 +102,8 @@ class PartitionFates {
         releasedCount: 0,
         releasedMs: Infinity,
         unsure: 0,
+        mayBeAccepted: false,
+        mayBeRejected: false,
       };
       this.records.set(offset, fate);
     }
@@ -167,6 +172,8 @@ export class ShareModel {
       const fate = fates.fateOf(offset);
       if (type === RENEW) continue;
       fate.unsure++;
+      if (type === ACCEPT) fate.mayBeAccepted = true;
+      if (type === REJECT) fate.mayBeRejected = true;
       if (fate.holding?.sitting.memberId === memberId) fate.holding = null;
     }
   }
@@ -226,6 +233,24 @@ export class ShareModel {
     while (next < end && this.isDone(fates, next)) next++;
     fates.next = next;
     return Math.min(next, end);
+  }
+
+  /** The offsets from `start` on that are finished and were certainly not accepted: each is owed a dead letter. */
+  givenUp(partition: string, start: number): number[] {
+    return [...this.fatesOf(partition).records]
+      .filter(([offset, fate]) => offset >= start && fate.finishedMs < Infinity && !fate.mayBeAccepted)
+      .map(([offset]) => offset);
+  }
+
+  /** Each is "PARTITION OFFSET". */
+  deadLettersFound(letters: Iterable<string>): void {
+    for (const letter of letters) {
+      const at = letter.lastIndexOf(" ");
+      const { records, lost } = this.fatesOf(letter.slice(0, at));
+      const fate = records.get(Number(letter.slice(at + 1)));
+      if (fate?.mayBeRejected === true || (fate?.highestCount ?? 0) + lost >= this.limits.deliveriesMax) continue;
+      this.fail("S7 only records that were given up are dead letters", letter);
+    }
   }
 
   private isDone({ records, lost }: PartitionFates, offset: number): boolean {

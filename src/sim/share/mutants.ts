@@ -50,4 +50,16 @@ export const shareMutants: readonly Mutant[] = [
     find: '(state === "acknowledged" || state === "archived");',
     replace: 'state !== "acquired";',
   },
+  {
+    name: "the next leader takes archiving records for archived",
+    file: "src/share/partition/state-writer.ts",
+    find: '"acknowledged", "archiving", "archived"];',
+    replace: '"acknowledged", "archived", "archived"];',
+  },
+  {
+    name: "a released record becomes a dead letter",
+    file: "src/share/partition/acknowledge.ts",
+    find: "type === REJECT ? this.change.givenUp",
+    replace: "type >= RELEASE ? this.change.givenUp",
+  },
 ];

@@ -1,0 +1,62 @@
+/** Reads a whole partition of a topic that has no model, as a consumer with read_committed does. */
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { Fetch } from "../../protocol/generated/fetch.ts";
+import { ListOffsets } from "../../protocol/generated/list-offsets.ts";
+import type { ReadRecord } from "../../protocol/records/cursor.ts";
+import { committedIn } from "./committed-records.ts";
+import { LATEST } from "./fetching.ts";
+import type { Scenario } from "./scenario.ts";
+import { Indeterminate, type WireClient } from "./wire.ts";
+
+const ANSWER_MS = 10_000;
+const READ_COMMITTED = 1;
+
+/** Resolves when no transaction is open in it. */
+export async function readCommitted(
+  scenario: Scenario,
+  client: WireClient,
+  topic: string,
+  index: number,
+): Promise<ReadRecord[]> {
+  const endOf = async (isolationLevel: number): Promise<number | null> => {
+    const partitions = [{ partitionIndex: index, currentLeaderEpoch: -1, timestamp: LATEST }];
+    const request = { replicaId: -1, isolationLevel, topics: [{ name: topic, partitions }], timeoutMs: ANSWER_MS };
+    const answer = (await client.call(ListOffsets, 7, request, ANSWER_MS)).topics[0]?.partitions[0];
+    if (answer === undefined || scenario.error(answer.errorCode, "ListOffsets") !== "NONE") return null;
+    return answer.offset;
+  };
+  for (;;) {
+    try {
+      const end = await endOf(0);
+      const stable = await endOf(READ_COMMITTED);
+      if (end !== null && end === stable) return await readTo(client, topic, index, end);
+    } catch (failure) {
+      if (!(failure instanceof Indeterminate)) throw failure;
+    }
+    client.forgetLeaders();
+    await client.sleep(200);
+  }
+}
+
+async function readTo(client: WireClient, topic: string, index: number, end: number): Promise<ReadRecord[]> {
+  const found: ReadRecord[] = [];
+  for (let at = 0; at < end; ) {
+    const partition = {
+      ...{ partition: index, currentLeaderEpoch: -1, fetchOffset: at, lastFetchedEpoch: -1, logStartOffset: -1 },
+      ...{ partitionMaxBytes: 100_000, replicaDirectoryId: ZERO_UUID, highWatermark: Infinity },
+    };
+    const request = {
+      ...{ clusterId: null, replicaId: -1, replicaState: { replicaId: -1, replicaEpoch: -1 }, maxWaitMs: 0 },
+      ...{ minBytes: 0, maxBytes: 100_000, isolationLevel: READ_COMMITTED, sessionId: 0, sessionEpoch: -1 },
+      ...{ forgottenTopicsData: [], rackId: "" },
+      topics: [{ topic, topicId: ZERO_UUID, partitions: [partition] }],
+    };
+    const answer = (await client.call(Fetch, 12, request, ANSWER_MS)).responses[0]?.partitions[0];
+    if (answer?.errorCode !== 0 || answer.records === null) throw new Indeterminate("nothing can be read");
+    const { records, nextOffset } = committedIn(answer.records, at, answer.abortedTransactions ?? []);
+    if (nextOffset === at) throw new Indeterminate("nothing more can be read");
+    found.push(...records);
+    at = nextOffset;
+  }
+  return found;
+}
