@@ -139,6 +139,35 @@ describe("order", () => {
   });
 });
 
+test.each([
+  ["without responses are all served", noReply, [1, 2, 3]],
+  ["are served up to the first response", null, [1, 2]],
+])("requests that wait for the next turn when the client closes %s", async (_, answer, expected) => {
+  const net = new MemoryNet();
+  const served: number[] = [];
+  const { port, server, clock } = await toyServer({
+    net,
+    handle: (request) => {
+      served.push(request.number);
+      return request.number === 1 ? noReply : (answer ?? request);
+    },
+  });
+  const client = new ToyClient(net, { host, port });
+  await settle();
+  const turnEnds: (() => void)[] = [];
+  clock.turnEnd = (run) => void turnEnds.push(run);
+  // The first request uses up the turn.
+  client.link.write(
+    joined([frameOf(overlapping, 1, new Uint8Array(4 << 20)), frameOf(overlapping, 2), frameOf(overlapping, 3)]),
+  );
+  client.link.end();
+  await settle();
+  expect(served).toEqual([1]);
+  while (turnEnds.length > 0) turnEnds.shift()?.();
+  await settle();
+  expect([served, server.connectionCount]).toEqual([expected, 0]);
+});
+
 test("large replies end the turn: the first ones leave before the next requests start", async () => {
   const net = new MemoryNet();
   const events: string[] = [];

@@ -23,6 +23,8 @@ const OVERLAPS_MAX = 128;
 const OVERLAPPED_BYTES_MAX = 32 << 20;
 /** If no more than this waits for the next turn, the socket stays open: to pause and resume it are two system calls. */
 const DEFERRED_BYTES_MAX = 16 << 10;
+/** How long the requests of a client that has closed its connection may take. */
+const LINGER_MS_MAX = 10_000;
 /** About the most memory that an element of a decoded array takes beside its bytes. */
 const ELEMENT_BYTES = 128;
 
@@ -76,6 +78,8 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
   #paused = false;
   /** The requests that wait do so only for the next turn of the event loop. */
   #deferred = false;
+  /** Set while the requests of a client that has closed are served; the first response ends that. */
+  #cancelLinger: Cancel | null = null;
   #admitted = true;
   /** The client has exceeded a quota: nothing is read or started until then. */
   #muted: { readonly untilMs: number; readonly cancel: Cancel } | null = null;
@@ -176,9 +180,20 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
     this.#world.reportBadInput(this, `SSL handshake failed: ${reason}`);
   }
 
+  /** A producer with acks=0 may close as soon as it has sent: requests that wait for the next turn are still served. */
   closed(): void {
+    if (this.#closed || this.#cancelLinger !== null) return;
+    const next = this.#frames[this.#next];
+    if (this.#deferred && next !== undefined && apiKeyOf(next) === PRODUCE_KEY) {
+      this.#ending = true;
+      this.#cancelLinger = this.#world.clock.after(LINGER_MS_MAX, () => this.#close());
+    } else this.#close();
+  }
+
+  #close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#cancelLinger?.();
     this.#muted?.cancel();
     this.#dropFrames();
     this.#replies.close();
@@ -219,7 +234,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
 
   destroy(): void {
     this.#link.destroy();
-    this.closed();
+    this.#close();
   }
 
   holdsUpOthers(): void {
@@ -240,7 +255,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
 
   ended(): void {
     this.#link.end();
-    this.closed();
+    this.#close();
   }
 
   /** Answers what it has begun, starts nothing more, then closes. */
@@ -327,6 +342,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
   }
 
   #answer(slot: ReplySlot, outcome: Outcome, isLate = false): void {
+    if (this.#cancelLinger !== null && outcome?.length !== 0) this.#close();
     if (this.#closed) return;
     slot.times?.answered(this.#world.clock.ticksMs());
     if (slot.usage !== null && slot.usage.waitMs > 0) this.mute(slot.usage.waitMs);
