@@ -1,5 +1,6 @@
 /** The API versions that Kafka 4.0 removed, where compat-tests/legacy/oracle.test.ts has no answer from Apache. */
 import { afterEach, expect, test } from "bun:test";
+import { ZERO_UUID } from "../../base/uuid.ts";
 import { code } from "../../protocol/errors.ts";
 import { AlterClientQuotas } from "../../protocol/generated/alter-client-quotas.ts";
 import { ApiVersions } from "../../protocol/generated/api-versions.ts";
@@ -7,7 +8,10 @@ import { Fetch } from "../../protocol/generated/legacy/fetch.ts";
 import { OffsetCommit } from "../../protocol/generated/legacy/offset-commit.ts";
 import { OffsetFetch } from "../../protocol/generated/legacy/offset-fetch.ts";
 import { Produce } from "../../protocol/generated/legacy/produce.ts";
+import { offsetCommit } from "../../src/apis/08-offset-commit.ts";
 import { SET_BYTES_MAX } from "../../src/apis/legacy/down-convert.ts";
+import { legacyOffsetCommit } from "../../src/apis/legacy/offsets.ts";
+import { invokeAs } from "../../src/apis/local-call.ts";
 import { RequestMetrics } from "../../src/apis/request-metrics.ts";
 import type { Services } from "../../src/apis/services.ts";
 import "../../src/broker/legacy-protocol.ts"; // the fake clock does not wait for a module to load
@@ -129,4 +133,37 @@ test("OffsetCommit v0 needs no FindCoordinator, and later versions read its offs
       { partitionIndex: 0, committedOffset: 7, metadata: "m", errorCode: 0 },
     ]);
   }
+});
+
+test("OffsetCommit v0 relays to the coordinator only what the client may commit", async () => {
+  await start();
+  for (const name of ["secret", "__consumer_offsets"]) await createTopic(node, name);
+  const relayed: string[] = [];
+  const api = legacyOffsetCommit(offsetCommit, async (_, __, request) => {
+    relayed.push(...request.topics.map(({ name }) => name));
+    return offsetCommit.refused(request, 0, null, 2);
+  });
+  const elsewhere = {
+    ...services,
+    nodeId: 2,
+    authorizer: { allows: (_asker, _operation, _type, name) => name !== "secret" },
+    groups: {
+      partitionFor: () => 0,
+      commitOffsets: (request) => offsetCommit.refused(request, code("NOT_COORDINATOR"), null, 2),
+    },
+  };
+  const topics = ["t", "secret"].map((name) => ({ name, topicId: ZERO_UUID, partitions: [{ partitionIndex: 0 }] }));
+  const caller = { principal: "User:alice", clientHost: "127.0.0.1", listener: "PLAINTEXT", clientId: "" };
+  const errors = (groupId: string) =>
+    invokeAs(
+      elsewhere,
+      api,
+      { groupId, topics },
+      caller,
+      (response) => response.topics.map(({ partitions }) => partitions[0].errorCode),
+      { version: 0 },
+    );
+  expect(await errors("secret")).toEqual([code("GROUP_AUTHORIZATION_FAILED"), code("GROUP_AUTHORIZATION_FAILED")]);
+  expect(await errors("g")).toEqual([code("TOPIC_AUTHORIZATION_FAILED"), 0]);
+  expect(relayed).toEqual(["t"]);
 });

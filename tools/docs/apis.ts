@@ -3,6 +3,7 @@
 import { allMessages } from "../../protocol/generated/all-messages.ts";
 import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import type { AnyApi } from "../../src/apis/api.ts";
+import { legacyApis } from "../../src/apis/legacy/registry.ts";
 import { apiByKey } from "../../src/apis/registry.ts";
 import { page, table } from "./markdown.ts";
 
@@ -36,6 +37,8 @@ export function apisDocument(): string {
     `Apache Kafka ${KAFKA_RELEASE} defines ${rows.length} APIs, of which Odradek supports ${supported}. The others are not ` +
       "advertised to clients. A request needs only those of the listed ACLs that apply to what it does: see " +
       "[Security](../security.md).",
+    "With `odradek.legacy.protocol.enable`, these APIs are served from version 0: " +
+      `${Array.from(legacyApis(apiByKey, async () => null).values(), ({ message }) => message.name).join(", ")}.`,
     table(["Key", "API", "Versions in Kafka", "Supported", "Listeners", "ACLs"], rows),
   );
 }
