@@ -6,6 +6,7 @@
  * fetcher brings (fetcher.ts), and serves consumers up to the leader's high watermark.
  */
 import { assert } from "../../base/assert.ts";
+import type { RecordScan } from "../../base/batch-scanner.ts";
 import { type Cancel, DiskError } from "../../base/ports.ts";
 import { type ErrorName, KafkaError } from "../../protocol/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
@@ -273,7 +274,13 @@ export class Replica implements LedPartition {
    * @throws the errors of validation and of the producer checks; NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS,
    * RECORD_LIST_TOO_LARGE; DiskError.
    */
-  append(bytes: Uint8Array, acks: number, origin: "client" | "coordinator", transaction = noTransaction): Appended {
+  append(
+    bytes: Uint8Array,
+    acks: number,
+    origin: "client" | "coordinator",
+    transaction = noTransaction,
+    scan: RecordScan | null = null,
+  ): Appended {
     this.checkLeader();
     const { rules, log, role } = this;
     const minInsync = Math.min(rules.minInsyncReplicas, role.replicas.length);
@@ -281,13 +288,14 @@ export class Replica implements LedPartition {
       const message = `The size of the current ISR (${role.isr.length}) is insufficient to satisfy the min.isr requirement of ${minInsync} for partition ${this.name}`;
       throw new KafkaError("NOT_ENOUGH_REPLICAS", message);
     }
-    const placed = this.shared.validator.validate(bytes, rules, {
+    const place = {
       topicPartition: this.name,
       baseOffset: log.logEndOffset,
       leaderEpoch: role.leaderEpoch,
       nowMs: this.shared.clock.nowMs(),
       origin,
-    });
+    };
+    const placed = this.shared.validator.validate(bytes, rules, place, scan);
     const sizeBytes = placed.bytes.length;
     if (sizeBytes > rules.segmentBytes) {
       const message = `The batch of ${sizeBytes} bytes is larger than a segment of ${rules.segmentBytes}`;
