@@ -4,6 +4,8 @@
  */
 import type { Gssapi } from "./gssapi.ts";
 
+import type { ObjectStore, StoreLocation } from "./object-store.ts";
+
 export type Cancel = () => void;
 
 export interface Clock {
@@ -260,4 +262,6 @@ export interface Ports {
   readonly logger: Logger;
   /** How many files and connections the process may have open; Infinity where that is not known. */
   readonly descriptorsMax: number;
+  /** Called only if tiered storage is on. */
+  readonly openStore?: (location: StoreLocation) => Promise<ObjectStore>;
 }

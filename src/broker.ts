@@ -14,6 +14,7 @@ import type { BoundListeners } from "./broker/listeners.ts";
 import { assembleNode, type Node } from "./broker/node.ts";
 import { serverSettings } from "./broker/settings.ts";
 import { unservedIn } from "./broker/unserved.ts";
+import { ConfigError } from "./config/error.ts";
 import { LiveConfig } from "./config/live.ts";
 import type { StaticConfig } from "./config/static-config.ts";
 import { loginRules } from "./server/listener-sasl.ts";
@@ -71,10 +72,17 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     const apis = options.apis ?? apiByKey;
     legacy?.serveLegacyProtocol(foundation, node.services, apis, cleanup);
     startServer(foundation, node, apis, cleanup);
+    const isTiered = config.static.isBroker && config.get("remote.log.storage.system.enable");
+    const tiering = isTiered
+      ? await (await import("./broker/tiering.ts")).createTiering(foundation, node, cleanup)
+      : null;
     if (options.attach !== undefined) await options.attach(foundation, node.services, cleanup);
     const failure = await Promise.race([joinCluster(foundation, node), fatal.promise]);
     if (failure !== undefined) throw failure.error;
-    return serve(foundation, node, cleanup);
+    if (tiering === null) rejectTieredLogs(node);
+    const broker = serve(foundation, node, cleanup);
+    tiering?.start();
+    return broker;
   } catch (failure) {
     hasFailed = true;
     await cleanup.unwind().catch((error) => ports.logger.warn(`Cleanup after the failed startup failed: ${error}`));
@@ -112,6 +120,16 @@ async function joinCluster({ config, gate, metadata }: Foundation, node: Node): 
   for (const name of earlyListeners(config)) gate.open(name); // the quorum needs them to elect a leader
   if (config.static.isController) node.registrar.start();
   await Promise.all([node.loading.done, config.static.isBroker ? node.lifecycle.start() : null]);
+}
+
+/** Without tiered storage their remote records would look deleted. */
+function rejectTieredLogs({ replicas }: Node): void {
+  const tiered = [...replicas.all()].find(({ log }) => log.tiered.isEnabled);
+  if (tiered === undefined) return;
+  throw new ConfigError(
+    "You have to delete all topics with the property remote.storage.enable=true before disabling tiered storage " +
+      `cluster-wide (topic ${tiered.topic} has it)`,
+  );
 }
 
 function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, cleanup: CleanupStack): Broker {

@@ -25,10 +25,16 @@ const utf8 = new TextEncoder();
 
 /** The whole text, null where the file is missing. */
 export function readText(disk: Disk, path: string): string | null {
+  const bytes = readBytes(disk, path);
+  return bytes === null ? null : new TextDecoder().decode(bytes);
+}
+
+/** Null where the file is missing. */
+export function readBytes(disk: Disk, path: string): Uint8Array | null {
   if (disk.info(path) === null) return null;
   const file = disk.open(path, { readOnly: true });
   try {
-    return new TextDecoder().decode(disk.read(file, 0, disk.sizeBytes(file)));
+    return disk.read(file, 0, disk.sizeBytes(file));
   } finally {
     disk.close(file);
   }

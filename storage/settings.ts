@@ -46,6 +46,11 @@ export interface LogSettings {
   readonly preallocate: boolean;
   /** `producer.id.expiration.ms` (a broker setting) */
   readonly producerIdExpirationMs: number;
+  /**
+   * `remote.storage.enable` and `remote.log.copy.disable` (default "off"). Unless it is off, the log start offset may
+   * lie below the first segment. With "copy", `Log.tiered` deletes segments in place of the retention limits above.
+   */
+  readonly tiering?: "off" | "copy" | "readOnly";
 }
 
 /** Apache's defaults (4.3), for tools and tests. */

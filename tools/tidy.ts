@@ -25,6 +25,10 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/security": ["base", "protocol", "src/config", "src/metadata/image"],
   "src/quota": ["base", "protocol", "src/config", "src/metadata/image"],
   "src/peer": ["base", "protocol", "src/security"],
+  "src/tiered": [
+    ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition"],
+    "src/client/producer/partitioner",
+  ],
   "src/apis": [
     ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition", "src/coordinator", "src/groups"],
     ...["src/txn", "src/share", "src/security", "src/quota", "src/peer"],
@@ -70,7 +74,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     "src/broker",
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/partition", "src/coordinator"],
     ...["src/groups", "src/txn", "src/share", "src/apis", "src/lifecycle", "src/server", "src/security", "src/quota"],
-    ...["src/peer", "src/rpc", "src/identity", "src/zookeeper/protocol"],
+    ...["src/peer", "src/rpc", "src/identity", "src/tiered", "src/zookeeper/protocol"],
   ],
   // The whole node, behind doors of its own.
   "src/sim": [

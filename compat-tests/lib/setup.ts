@@ -7,6 +7,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClassArchive } from "./class-archive.ts";
 import { PREVIOUS_RELEASE, RELEASE } from "./java.ts";
+import { isMinioInstalled, MINIO_PREFIX } from "./minio.ts";
 import { cache, folder, has, jars, root } from "./place.ts";
 
 const artifacts = (release: string, ...names: string[]): string[] => [
@@ -20,6 +21,11 @@ const sets: Readonly<Record<string, readonly string[]>> = {
   [`streams-${RELEASE}`]: artifacts(RELEASE, "kafka-streams"),
   [PREVIOUS_RELEASE]: artifacts(PREVIOUS_RELEASE, "kafka_2.13", "kafka-tools", "kafka-shell"),
   [`connect-${PREVIOUS_RELEASE}`]: artifacts(PREVIOUS_RELEASE, "connect-runtime", "connect-file", "connect-mirror"),
+  // With LocalTieredStorage, which is among the test fixtures.
+  [`tiered-${RELEASE}`]: [
+    ...artifacts(RELEASE, "kafka_2.13"),
+    `org.apache.kafka:kafka-storage:${RELEASE}:test-fixtures`,
+  ],
   // Earlier releases, as peers in a cluster.
   "4.0.1": artifacts("4.0.1", "kafka_2.13"),
   "4.2.0": artifacts("4.2.0", "kafka_2.13"),
@@ -66,8 +72,8 @@ function pom(name: string, body: string): string {
 }
 
 function dependency(coordinate: string): string {
-  const [group, artifact, version] = coordinate.split(":");
-  return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`;
+  const [group, artifact, version, classifier = ""] = coordinate.split(":");
+  return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version><classifier>${classifier}</classifier></dependency>`;
 }
 
 /** One Maven run, with a module for each missing set. */
@@ -135,10 +141,18 @@ async function fetchSystemPackages(): Promise<boolean> {
   return done;
 }
 
+async function fetchMinio(): Promise<boolean> {
+  return (
+    isMinioInstalled() ||
+    run(["micromamba", "create", "-y", "-q", "-p", MINIO_PREFIX, "-c", "conda-forge", "minio-server"])
+  );
+}
+
 const steps: Readonly<Record<string, () => Promise<boolean>>> = {
   "Apache Kafka's jars": fetchJarsAndArchive,
   "Python clients": fetchPython,
   "kcat, Chromium and Kerberos": fetchSystemPackages,
+  ...(has("micromamba") ? { "MinIO, an S3 server": fetchMinio } : {}),
   "npm clients": () => run(["npm", "ci", "--ignore-scripts", "--silent"], join(root, "compat-tests")),
 };
 

@@ -6,7 +6,7 @@
  * (KafkaApis.handleFetchRequest, ReplicaManager.readFromLog): of the session FETCH_SESSION_ID_NOT_FOUND,
  * INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR; of a partition UNKNOWN_TOPIC_ID,
  * UNKNOWN_TOPIC_OR_PARTITION, KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER, INCONSISTENT_TOPIC_ID,
- * FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE.
+ * FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, OFFSET_MOVED_TO_TIERED_STORAGE.
  */
 import type { Names } from "../../base/name-map.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
@@ -191,8 +191,15 @@ class FetchRun {
     return whenAcknowledgedVisible(this.services.clock, unsynced);
   }
 
+  /** A response that would be empty waits for the remote tier, even if the client asked for no wait. */
   private finishOrPark(pass: FetchPass, waitMs: number): FetchResponse | Promise<FetchResponse> {
-    if (waitMs <= 0 || pass.bytes >= this.minBytes || pass.urgent || this.asksForTooMuch) return this.finish(pass);
+    const remoteWaitMs = awaitsRemote(pass) ? this.services.config.get("remote.fetch.max.wait.ms") : 0;
+    return this.parkFor(pass, Math.max(waitMs, remoteWaitMs));
+  }
+
+  private parkFor(pass: FetchPass, waitMs: number): FetchResponse | Promise<FetchResponse> {
+    const isEnough = pass.bytes >= this.minBytes && !awaitsRemote(pass);
+    if (waitMs <= 0 || isEnough || pass.urgent || this.asksForTooMuch) return this.finish(pass);
     pass.release();
     return this.park(pass, waitMs);
   }
@@ -240,11 +247,20 @@ class FetchRun {
 
   private park(first: FetchPass, waitMs: number): Promise<FetchResponse> {
     return new Promise((resolve) => {
-      const parked = new ParkedFetch(this.minBytes, () => resolve(this.finish(this.read(true))));
+      const { remoteWaits } = first;
+      const { clock } = this.services;
+      const deadlineMs = remoteWaits === null ? 0 : clock.ticksMs() + waitMs;
+      // A remote read may take several loads: an index, then batches.
+      const parked = new ParkedFetch(remoteWaits === null ? this.minBytes : Math.max(1, this.minBytes), () => {
+        const pass = this.read(true);
+        resolve(remoteWaits === null ? this.finish(pass) : this.parkFor(pass, deadlineMs - clock.ticksMs()));
+      });
       for (const [i, target] of this.targets.entries()) {
-        this.watch(parked, target, first.partitions[i]?.records?.length ?? 0);
+        const loaded = remoteWaits?.get(target);
+        if (loaded === undefined) this.watch(parked, target, first.partitions[i]?.records?.length ?? 0);
+        else void loaded.then(() => parked.complete());
       }
-      parked.until(this.services.clock.after(waitMs, () => parked.complete()));
+      parked.until(clock.after(waitMs, () => parked.complete()));
       const gone = (): void => {
         parked.abandon();
         resolve(refusedResponse(this.request, 0, this.context.apiVersion)); // nobody is there to read it
@@ -346,6 +362,8 @@ function responseOf({ error, sessionId, answered }: FetchReply<FetchedPartition>
     nodeEndpoints: [],
   };
 }
+
+const awaitsRemote = ({ remoteWaits, bytes }: FetchPass): boolean => remoteWaits !== null && bytes === 0;
 
 const isStable = (replica: Replica): boolean => replica.lastStableOffset >= replica.highWatermark;
 

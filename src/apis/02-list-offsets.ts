@@ -2,7 +2,7 @@
  * ListOffsets (key 2), v1-11: the offset at a time, or at one of the named places: -1 latest, -2 earliest, -3 the
  * largest timestamp (v7, KIP-734), -4 earliest local (v8, KIP-405), -5 latest tiered (v9, KIP-1005), -6 earliest
  * pending upload (v11, KIP-1023). v2 isolation level, v4 leader epoch, v6 flexible, v10 timeout for remote reads.
- * There is no remote storage: -4 is -2, and -5 and -6 answer -1. Errors in the order checked
+ * Without tiered storage -4 is -2, and -5 and -6 answer -1. Errors in the order checked
  * (ReplicaManager.fetchOffset): INVALID_REQUEST for a partition named twice, UNSUPPORTED_VERSION for a place that the
  * version lacks, UNKNOWN_TOPIC_OR_PARTITION, KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH,
  * UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before v5).
@@ -22,6 +22,7 @@ import { inParallel } from "../../storage/log-dir/load-progress.ts";
 import { whenAcknowledgedVisible } from "../partition/acknowledged.ts";
 import { visibleEnd } from "../partition/fetch.ts";
 import { errorNameOf } from "../partition/refusal.ts";
+import { isRemote } from "../partition/remote-tier.ts";
 import type { Replica } from "../partition/replica.ts";
 import { asked, forbidden, only, without } from "./access.ts";
 import { api } from "./api.ts";
@@ -61,13 +62,16 @@ export const listOffsets = api({
     const denied = forbidden(services, context, "DESCRIBE", "TOPIC", request.topics, nameOf);
     const allowed = { ...request, topics: without(request.topics, denied, nameOf) };
     const refused = refusedTopics(only(request.topics, denied, nameOf), code("TOPIC_AUTHORIZATION_FAILED"));
-    const respond = (failures: Failures) => {
-      const answered = answeredTopics(services, allowed, context.apiVersion, failures);
+    const respond = (prepared: Prepared) => {
+      const answered = answeredTopics(services, allowed, context.apiVersion, prepared);
       return { throttleTimeMs: 0, topics: [...answered, ...refused] };
     };
     const answer = () => {
       const lessons = lessonsFor(services, allowed);
-      return lessons.length === 0 ? respond(new Map()) : learn(services, lessons).then(respond);
+      const prepared: Prepared = { failures: new Map(), remote: new Map() };
+      return lessons.length === 0
+        ? respond(prepared)
+        : learn(services, lessons, prepared).then(() => respond(prepared));
     };
     const syncs = whenAcknowledgedVisible(services.clock, readToHighWatermark(services, allowed));
     return syncs === null ? answer() : syncs.then(answer);
@@ -82,14 +86,18 @@ function readToHighWatermark({ replicas }: Services, request: ListOffsetsRequest
   );
 }
 
-/** Why a log could not be asked. */
-type Failures = ReadonlyMap<ListOffsetsPartition, unknown>;
+interface Prepared {
+  /** Why a log could not be asked. */
+  readonly failures: Map<ListOffsetsPartition, unknown>;
+  /** What lookups by timestamp found in the remote tier. */
+  readonly remote: Map<ListOffsetsPartition, TimestampedOffset | null>;
+}
 
 function answeredTopics(
   { replicas }: Services,
   request: ListOffsetsRequest,
   version: number,
-  failures: Failures,
+  { failures, remote }: Prepared,
 ): ListOffsetsTopicResponse[] {
   const twice = namedTwice(request);
   return request.topics.map(({ name, partitions }) => {
@@ -105,19 +113,20 @@ function answeredTopics(
       };
       if (twice.get(name)?.has(index)) answers.push(unknown(index, "INVALID_REQUEST"));
       else if (!isServed(partition.timestamp, version)) answers.push(unknown(index, "UNSUPPORTED_VERSION"));
-      else answers.push(answerOrError(replicaOf, request, partition, version));
+      else answers.push(answerOrError(replicaOf, request, partition, version, remote.get(partition) ?? null));
     }
     return { name, partitions: answers };
   });
 }
 
-/** What a log has to find out about its segments after a start, before it can look for a time. */
+/** What must be loaded before a lookup by timestamp: the max timestamps of local segments, or remote batches. */
 interface Lesson {
   readonly partition: ListOffsetsPartition;
-  readonly run: () => Promise<void>;
+  readonly run: (() => Promise<void>) | null;
+  readonly searchRemote: (() => Promise<TimestampedOffset | null>) | null;
 }
 
-function lessonsFor({ replicas }: Services, { topics, replicaId }: ListOffsetsRequest): Lesson[] {
+function lessonsFor({ replicas, config }: Services, { topics, replicaId, timeoutMs }: ListOffsetsRequest): Lesson[] {
   const lessons: Lesson[] = [];
   for (const { name, partitions } of topics) {
     for (const partition of partitions) {
@@ -129,7 +138,10 @@ function lessonsFor({ replicas }: Services, { topics, replicaId }: ListOffsetsRe
         const run = replica.log.prepareTimestampLookup(
           timestamp === MAX_TIMESTAMP ? Number.POSITIVE_INFINITY : timestamp,
         );
-        if (run !== null) lessons.push({ partition, run });
+        const tier = timestamp >= 0 && isRemote(replica, replica.log.logStartOffset) ? replica.tier : null;
+        const waitMs = timeoutMs > 0 ? timeoutMs : config.get("remote.list.offsets.request.timeout.ms");
+        const searchRemote = tier === null ? null : () => tier.offsetForTimestamp(replica, timestamp, waitMs);
+        if (run !== null || searchRemote !== null) lessons.push({ partition, run, searchRemote });
       } catch {
         // The answer will say it.
       }
@@ -138,13 +150,22 @@ function lessonsFor({ replicas }: Services, { topics, replicaId }: ListOffsetsRe
   return lessons;
 }
 
-/** One after the other, so that all of them together do not hold up the others. */
-async function learn({ clock }: Services, lessons: readonly Lesson[]): Promise<Failures> {
-  const failures = new Map<ListOffsetsPartition, unknown>();
+/**
+ * Local logs go one after the other, so that together they do not hold up other requests. The remote searches come
+ * last: they cover whatever local retention has deleted in the meantime.
+ */
+async function learn({ clock }: Services, lessons: readonly Lesson[], { failures, remote }: Prepared): Promise<void> {
   await inParallel(lessons, 1, clock, async ({ partition, run }) => {
-    await run().catch((cause) => failures.set(partition, cause));
+    await run?.().catch((cause) => failures.set(partition, cause));
   });
-  return failures;
+  await Promise.all(
+    lessons.map(({ partition, searchRemote }) =>
+      searchRemote?.().then(
+        (place) => remote.set(partition, place),
+        (cause) => failures.set(partition, cause),
+      ),
+    ),
+  );
 }
 
 const nameOf = ({ name }: ListOffsetsTopic): string => name;
@@ -172,11 +193,12 @@ function answerOrError(
   request: ListOffsetsRequest,
   partition: ListOffsetsPartition,
   version: number,
+  remote: TimestampedOffset | null,
 ): ListOffsetsPartitionResponse {
   try {
     const replica = replicaOf();
     replica.check(partition.currentLeaderEpoch, request.replicaId !== DEBUGGING);
-    return answer(replica, request, partition);
+    return answer(replica, request, partition, remote);
   } catch (cause) {
     const name = errorNameOf(cause);
     const old = name === "OFFSET_NOT_AVAILABLE" && version < 5;
@@ -188,27 +210,31 @@ function answer(
   replica: Replica,
   { replicaId, isolationLevel }: ListOffsetsRequest,
   { partitionIndex, timestamp }: ListOffsetsPartition,
+  remote: TimestampedOffset | null,
 ): ListOffsetsPartitionResponse {
   const { log } = replica;
   const ofClient = replicaId === CONSUMER;
   const isolation = !ofClient ? "logEnd" : isolationLevel === READ_COMMITTED ? "committed" : "highWatermark";
   const end = visibleEnd(replica, isolation);
+  const at = (offset: number) => found(partitionIndex, -1, offset, log.epochs.epochFor(offset) ?? -1);
   switch (timestamp) {
     case LATEST:
       if (ofClient) replica.checkHighWatermarkKnown();
       return found(partitionIndex, -1, end, replica.leaderEpoch);
     case EARLIEST:
-    case EARLIEST_LOCAL: {
-      const first = log.epochs.earliest;
-      const epoch = first !== null && first.startOffset <= log.logStartOffset ? first.epoch : -1;
-      return found(partitionIndex, -1, log.logStartOffset, epoch);
-    }
+      return at(log.logStartOffset);
+    case EARLIEST_LOCAL:
+      return at(log.localLogStartOffset);
     case LATEST_TIERED:
-    case EARLIEST_PENDING_UPLOAD:
-      return found(partitionIndex, -1, -1, -1);
+      return at((replica.tier?.copiedEndOffset(replica) ?? 0) - 1);
+    case EARLIEST_PENDING_UPLOAD: {
+      if (replica.tier === null) return at(-1);
+      const withoutUploads = isRemote(replica, log.logStartOffset) ? -1 : log.logStartOffset;
+      return at(replica.tier.copiedEndOffset(replica) ?? withoutUploads);
+    }
   }
   const place: TimestampedOffset | null =
-    timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp);
+    timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : (remote ?? log.offsetForTimestamp(timestamp));
   if (place !== null && place.offset < end) {
     return found(partitionIndex, place.timestamp, place.offset, place.leaderEpoch ?? -1);
   }

@@ -11,6 +11,7 @@ export type Component =
   | "security"
   | "share"
   | "storage"
+  | "tiered"
   | "transactions";
 
 /** The same ports, with a logger that names the component. */

@@ -4,6 +4,7 @@ import { checkCoordinators } from "./coordinator-rules.ts";
 import { parseHostLimits } from "./endpoints.ts";
 import { ConfigError } from "./error.ts";
 import { requireDistinctTags } from "./group-rules.ts";
+import { metadataTopicSettings, storeLocation } from "./remote-storage.ts";
 import type { StaticConfig, StaticGetter } from "./static-config.ts";
 
 type Checked = Omit<StaticConfig, "notes"> & { readonly notes: string[] };
@@ -26,6 +27,7 @@ export function checkValues(config: Checked, get: StaticGetter): void {
   checkTimes(config, get);
   checkQuorum(config, get);
   if (config.isBroker) checkBroker(config);
+  checkTiering(config, get);
   checkAdvertised(config);
   checkAuthorizer(get);
   checkEarlyStart(config, get);
@@ -34,6 +36,18 @@ export function checkValues(config: Checked, get: StaticGetter): void {
   demand(
     selector === null || replicaSelectors.includes(selector),
     `Java classes cannot be loaded here: replica.selector.class must be one of ${replicaSelectors.join(", ")}.`,
+  );
+}
+
+function checkTiering({ isBroker, originals }: Checked, get: StaticGetter): void {
+  const url = get("odradek.remote.storage.url");
+  const isOn = isBroker && get("remote.log.storage.system.enable");
+  if (isOn || url !== "") storeLocation(url, get("odradek.remote.storage.endpoint"));
+  if (!isOn) return;
+  metadataTopicSettings(originals);
+  demand(
+    get("remote.log.metadata.manager.class.name").endsWith(".TopicBasedRemoteLogMetadataManager"),
+    "Java classes cannot be loaded here: remote.log.metadata.manager.class.name must keep its default.",
   );
 }
 

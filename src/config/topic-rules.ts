@@ -32,9 +32,8 @@ export function validateTopicConfigs(
     );
   }
   if (values.get("remote.storage.enable")?.value === true) {
-    throw new ConfigError(
-      "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.",
-    );
+    validateTiered(values, broker);
+    return;
   }
   const wasRemote = before.get("remote.storage.enable")?.toLowerCase() === "true";
   if (wasRemote && values.get("remote.log.delete.on.disable")?.value !== true) {
@@ -46,19 +45,59 @@ export function validateTopicConfigs(
   }
 }
 
+function validateTiered(values: Values, broker: Values): void {
+  if (broker.get("remote.log.storage.system.enable")?.value !== true) {
+    throw new ConfigError(
+      "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.",
+    );
+  }
+  if ((values.get("cleanup.policy") as Parsed).text?.includes("compact")) {
+    throw new ConfigError(
+      "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.",
+    );
+  }
+  for (const unit of ["bytes", "ms"]) checkLocalRetention(values, unit, "");
+  for (const unit of ["bytes", "ms"]) checkCopyLag(values, unit);
+  if (values.get("remote.log.copy.disable")?.value !== true) return;
+  for (const unit of ["bytes", "ms"]) {
+    const local = values.get(`local.retention.${unit}`)?.value;
+    if (local === -2 || local === values.get(`retention.${unit}`)?.value) continue;
+    throw new ConfigError(
+      `When \`remote.log.copy.disable\` is set to true, the \`local.retention.${unit}\` and \`retention.${unit}\` ` +
+        "must be set to the identical value because there will be no more logs copied to the remote storage.",
+    );
+  }
+}
+
+function checkCopyLag(values: Values, unit: string): void {
+  const name = `remote.copy.lag.${unit}`;
+  const lag = values.get(name) as Parsed;
+  const local = values.get(`local.retention.${unit}`) as Parsed;
+  const effective = local.value === -2 ? (values.get(`retention.${unit}`) as Parsed) : local;
+  if ((effective.value as number) < 0 || (lag.value as number) <= (effective.value as number)) return;
+  throw invalid(
+    { name },
+    lag.text,
+    `Value must not exceed local.retention.${unit} (effective value: ${effective.text})`,
+  );
+}
+
 /** The broker's own retention, when it changes: what stays local cannot outlive the whole. */
 export function validateLocalRetention(broker: Values): void {
   const topic = topicDefaults(broker);
-  for (const unit of ["ms", "bytes"]) {
-    const whole = topic.get(`retention.${unit}`) as Parsed;
-    const local = topic.get(`local.retention.${unit}`) as Parsed;
-    if ((whole.value as number) <= -1 || local.value === -2) continue;
-    const row = { name: `log.local.retention.${unit}` };
-    const name = `log.retention.${unit}`;
-    if (local.value === -1)
-      throw invalid(row, local.text, `Value must not be -1 as ${name} value is set as ${whole.text}.`);
-    if ((local.value as number) > (whole.value as number)) {
-      throw invalid(row, local.text, `Value must not be more than ${name} property value: ${whole.text}`);
-    }
+  for (const unit of ["ms", "bytes"]) checkLocalRetention(topic, unit, "log.");
+}
+
+/** `prefix` turns the names of the topic's settings into those that the message uses. */
+function checkLocalRetention(topic: Values, unit: string, prefix: string): void {
+  const whole = topic.get(`retention.${unit}`) as Parsed;
+  const local = topic.get(`local.retention.${unit}`) as Parsed;
+  if ((whole.value as number) <= -1 || local.value === -2) return;
+  const row = { name: `${prefix}local.retention.${unit}` };
+  const name = `${prefix}retention.${unit}`;
+  if (local.value === -1)
+    throw invalid(row, local.text, `Value must not be -1 as ${name} value is set as ${whole.text}.`);
+  if ((local.value as number) > (whole.value as number)) {
+    throw invalid(row, local.text, `Value must not be more than ${name} property value: ${whole.text}`);
   }
 }

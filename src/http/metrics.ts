@@ -12,6 +12,7 @@ import { groupMetrics } from "./group-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
 import { deadLetterMetrics } from "./share-metrics.ts";
+import { tierMetrics } from "./tier-metrics.ts";
 import { trafficMetrics } from "./traffic-metrics.ts";
 
 export function metricsOf(services: Services): Family[] {
@@ -31,6 +32,7 @@ function brokerMetrics(services: Services): Family[] {
     ...replicaMetrics(services),
     ...logMetrics(services),
     ...trafficMetrics(replicas),
+    ...tierMetrics(replicas),
     ...groupMetrics(groups.statistics()),
     ...deadLetterMetrics(services.deadLetterTopics.counts),
     ...quotaMetrics(services.quotas),

@@ -6,13 +6,14 @@
 import { DiskError } from "../../base/ports.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { WRITE_BYTES_MIN } from "../../protocol/bytes/writer.ts";
-import { KafkaError } from "../../protocol/errors.ts";
+import { code, KafkaError } from "../../protocol/errors.ts";
 import type { EpochEnd } from "../../storage/log/leader-epochs.ts";
 import type { AbortedTransaction, LogRead, ViewHolder } from "../../storage/log/log-read.ts";
 import type { FetchTarget } from "./fetch-sessions.ts";
 import type { FollowerFetch } from "./follower-progress.ts";
 import { preferredReadReplica, type RackSelector } from "./read-replica.ts";
 import { errorCodeOf } from "./refusal.ts";
+import { isRemote } from "./remote-tier.ts";
 import type { Replica } from "./replica.ts";
 import type { ReplicationQuota } from "./replication-quota.ts";
 
@@ -61,6 +62,8 @@ export class FetchPass {
   unsynced: Replica[] | null = null;
   /** A partition with such records also has more visible records than fit into this response. */
   hasBacklog = false;
+  /** Targets whose records are being loaded from the remote tier, and when to read them again. */
+  remoteWaits: Map<FetchTarget, Promise<void>> | null = null;
   /** False: the pages have been brought in and checked once; what is not is read as it is and checked now. */
   readonly mayBeCold: boolean;
   private readonly reads: LogRead[] = [];
@@ -179,6 +182,9 @@ function readTarget(
   const diverged = divergingEpoch !== noDivergence;
   if (diverged) pass.urgent = true;
   if (preferred >= 0) pass.urgent = true;
+  else if (!diverged && isRemote(replica, target.fetchOffset)) {
+    return readRemote(replica, target, limits, maxBytes, minOneBatch, pass);
+  }
   const waits = isHeldBack(replica, limits);
   const { records, aborted } =
     diverged || preferred >= 0
@@ -202,6 +208,38 @@ function readTarget(
     preferredReadReplica: preferred,
     records,
   };
+}
+
+/** A follower is sent to the local log start offset (KIP-405). A consumer gets what is in memory, if anything. */
+function readRemote(
+  replica: Replica,
+  target: FetchTarget,
+  { replicaId, isolation }: FetchLimits,
+  maxBytes: number,
+  minOneBatch: boolean,
+  pass: FetchPass,
+): FetchedPartition {
+  const { tier, log } = replica;
+  if (tier === null) throw new KafkaError("OFFSET_OUT_OF_RANGE");
+  const { highWatermark, lastStableOffset, logStartOffset } = log;
+  const empty = { ...failedPartition(target.partition, 0), highWatermark, lastStableOffset, logStartOffset };
+  if (replicaId >= 0) {
+    pass.urgent = true;
+    return { ...empty, errorCode: code("OFFSET_MOVED_TO_TIERED_STORAGE") };
+  }
+  const isCommitted = isolation === "committed";
+  const request = { offset: target.fetchOffset, maxBytes, upToOffset: visibleEnd(replica, isolation), minOneBatch };
+  const read = tier.read(replica, request, isCommitted);
+  if ("records" in read) {
+    if (read.records.length > 0) pass.urgent = true; // nothing that is appended later can add to them
+    const abortedTransactions = isCommitted ? read.aborted.map(producerAndFirst) : null;
+    return { ...empty, records: read.records, abortedTransactions };
+  }
+  // An error is not urgent: the client would fetch again at once, for as long as the store is down.
+  pass.remoteWaits ??= new Map();
+  pass.remoteWaits.set(target, read.ready);
+  if (read.error !== null) return failedPartition(target.partition, errorCodeOf(read.error));
+  return { ...empty, abortedTransactions: isCommitted ? [] : null };
 }
 
 function noteUnsynced(

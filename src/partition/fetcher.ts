@@ -11,7 +11,7 @@ import { Fetch, type FetchRequest, type FetchResponse, type PartitionData } from
 import type { Message } from "../../protocol/message.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./follower.ts";
 import { FollowerSession, keyOf, type SessionRequest, type Wanted } from "./follower-session.ts";
-import { leaderOffset } from "./leader-offset.ts";
+import { leaderOffset, remoteHistory } from "./leader-offset.ts";
 import type { Replica } from "./replica.ts";
 import type { ReplicationQuota } from "./replication-quota.ts";
 
@@ -325,8 +325,9 @@ export class Fetcher {
     const error = errorName(errorCode);
     switch (error) {
       case "OFFSET_OUT_OF_RANGE":
+      case "OFFSET_MOVED_TO_TIERED_STORAGE":
         this.busy.add(followed);
-        this.resetOffset(followed).then(
+        this.resetOffset(followed, error === "OFFSET_MOVED_TO_TIERED_STORAGE").then(
           () => this.done(followed),
           (cause: unknown) => this.done(followed, cause),
         );
@@ -344,13 +345,18 @@ export class Fetcher {
 
   /**
    * The leader has nothing at this log's end: it ends earlier (after an unclean election), or its start has moved
-   * beyond. Otherwise the log goes on from where it is.
+   * beyond, or the records are in the remote tier only. Otherwise the log goes on from where it is.
    */
-  private async resetOffset(followed: Followed): Promise<void> {
+  private async resetOffset(followed: Followed, isRemote: boolean): Promise<void> {
     const { replica, leaderEpoch } = followed;
     const { log } = replica;
     const { nodeId, channel, settings, logger } = this.options;
     const asking = { nodeId, channel, timeoutMs: settings.timeoutMs, topic: replica.topic };
+    if (isRemote) {
+      const history = await remoteHistory(asking, replica, leaderEpoch);
+      if (this.isCurrent(followed)) await this.onDisk(followed, log.tiered.startAfter(history));
+      return;
+    }
     const at = { partition: replica.partition, leaderEpoch };
     const leaderEnd = await leaderOffset(asking, at, "latest");
     if (!this.isCurrent(followed)) return;

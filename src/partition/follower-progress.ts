@@ -19,6 +19,8 @@ export class FollowerProgress {
   /** -1 until the first fetch under this leader. */
   endOffset = -1;
   startOffset = -1;
+  /** Counts the follower's fetches. */
+  fetchCount = 0;
   /** Null until the first fetch under this leader. */
   brokerEpoch: number | null = null;
   /** The last moment of which is known that the follower had all that the leader had. */
@@ -61,6 +63,7 @@ export class FollowerProgress {
     }
     if (fetchOffset >= leaderEndOffset) this.caughtUpMs = Math.max(this.caughtUpMs, nowMs);
     else if (fetchOffset >= this.lastLeaderEndOffset) this.caughtUpMs = Math.max(this.caughtUpMs, this.lastFetchMs);
+    this.fetchCount++;
     this.startOffset = logStartOffset;
     this.endOffset = fetchOffset;
     this.lastLeaderEndOffset = Math.max(leaderEndOffset, this.lastLeaderEndOffset);

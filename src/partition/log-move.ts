@@ -155,7 +155,11 @@ export class LogMove {
   /** What comes next was deleted: the copy begins where the log does, which may be within a batch. */
   private async begunAnew(copy: Log): Promise<boolean> {
     const { log } = this.options.replica;
-    if (copy.logEndOffset >= log.logStartOffset) return false;
+    if (copy.logEndOffset >= log.localLogStartOffset) return false;
+    if (log.localLogStartOffset > log.logStartOffset) {
+      await copy.tiered.startAfter(await log.tiered.historyBelow(log.localLogStartOffset));
+      return true;
+    }
     const first = firstOffsetOf(log);
     if (copy.logEndOffset === first) return false;
     await copy.truncateFullyAndStartAt(first);

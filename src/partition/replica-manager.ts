@@ -17,6 +17,7 @@ import { Fetchers } from "./fetchers.ts";
 import { LogMoves } from "./log-moves.ts";
 import { LogPlacement } from "./log-placement.ts";
 import { PeriodicTasks } from "./periodic-tasks.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaManagerOptions } from "./replica-manager-options.ts";
 import type { ReplicaShared } from "./replica-shared.ts";
@@ -112,6 +113,15 @@ export class ReplicaManager {
     const { nodeId, clock, logger, replication } = options;
     const { brokerEpoch, fetching } = replication;
     this.fetchers = new Fetchers({ nodeId, clock, logger, brokerEpoch, traffic: this.traffic, ...fetching });
+  }
+
+  /** Undefined unless tiered storage is on. */
+  get tier(): RemoteTier | undefined {
+    return this.shared.tier;
+  }
+
+  useTier(tier: RemoteTier): void {
+    this.shared.tier = tier;
   }
 
   get(topic: string, partition: number): Replica | undefined {

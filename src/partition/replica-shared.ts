@@ -2,6 +2,7 @@
 import type { Clock, Logger } from "../../base/ports.ts";
 import type { RecordValidator } from "../../protocol/records/validate.ts";
 import type { LeaderShared } from "./leadership.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import type { SyncPressure } from "./sync-pressure.ts";
 
 export interface ReplicaShared {
@@ -12,4 +13,6 @@ export interface ReplicaShared {
   /** `odradek.flush.before.ack` */
   readonly flushBeforeAck: () => boolean;
   readonly leader: LeaderShared;
+  /** Set at startup if tiered storage is on. */
+  tier?: RemoteTier;
 }

@@ -17,6 +17,7 @@ import { readableBytes } from "./fetch.ts";
 import type { FollowerFetch } from "./follower-progress.ts";
 import { FsyncScheduler } from "./fsync-scheduler.ts";
 import { type IsrGrant, Leadership, type LedPartition } from "./leadership.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import type { ReplicaShared } from "./replica-shared.ts";
 import { leadsAloneAgain, noRole, type PartitionRole } from "./role.ts";
 import type { TopicRules } from "./topic-rules.ts";
@@ -87,6 +88,11 @@ export class Replica implements LedPartition {
   /** The topic's settings as they are now. */
   get rules(): TopicRules {
     return this.rulesNow();
+  }
+  /** Null unless the topic uses tiered storage. */
+  get tier(): RemoteTier | null {
+    const { tier } = this.shared;
+    return tier !== undefined && this.log.tiered.isEnabled ? tier : null;
   }
   get leaderEpoch(): number {
     return this.role.leaderEpoch;

@@ -155,6 +155,10 @@ class ConfiguredLog implements LogSettings {
   get preallocate(): boolean {
     return this.topic.get("preallocate");
   }
+  get tiering(): "off" | "copy" | "readOnly" {
+    if (!this.topic.get("remote.storage.enable")) return "off";
+    return this.topic.get("remote.log.copy.disable") ? "readOnly" : "copy";
+  }
   get producerIdExpirationMs(): number {
     return this.expiration();
   }

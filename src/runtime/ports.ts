@@ -26,6 +26,7 @@ export function machinePorts(
     work: new BunWork(),
     logger: logger(clock),
     descriptorsMax: descriptorsMax(),
+    openStore: async (location) => (await import("./object-store/open.ts")).openStore(location),
   };
 }
 

@@ -35,7 +35,7 @@ export class LeaderEpochs {
     this.files = files;
     this.path = `${directory}/${LEADER_EPOCHS_FILE}`;
     const lines = parseCheckpoint(readText(files.disk, this.path) ?? "", 2);
-    const entries = typeof lines === "string" ? lines : parseEntries(lines);
+    const entries = typeof lines === "string" ? lines : parseEpochEntries(lines);
     this.fault = typeof entries === "string" ? entries : null;
     if (typeof entries !== "string") for (const { epoch, startOffset } of entries) this.assign(epoch, startOffset);
     this.saved = this.fault === null ? this.changes : -1;
@@ -145,7 +145,7 @@ export class LeaderEpochs {
   }
 }
 
-function parseEntries(lines: readonly string[][]): EpochEntry[] | string {
+export function parseEpochEntries(lines: readonly string[][]): EpochEntry[] | string {
   const entries: EpochEntry[] = [];
   for (const [epoch, startOffset] of lines) {
     if (!/^\d+$/.test(epoch as string) || !/^\d+$/.test(startOffset as string)) return "an entry is not a number";

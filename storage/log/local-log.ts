@@ -43,7 +43,7 @@ export class LocalLog {
     this.producers = loaded.producers;
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
-    this.highWatermark = loaded.logStartOffset;
+    this.highWatermark = this.localLogStartOffset;
     this.commit = new GroupCommit(
       {
         options,
@@ -64,8 +64,12 @@ export class LocalLog {
     this.flushes = new FlushRules(options, () => this.commit.sync());
   }
 
+  get localLogStartOffset(): number {
+    return Math.max(this.logStartOffset, this.segments.first.baseOffset);
+  }
+
   updateHighWatermark(offset: number): number {
-    this.highWatermark = Math.max(this.logStartOffset, Math.min(offset, this.logEndOffset));
+    this.highWatermark = Math.max(this.localLogStartOffset, Math.min(offset, this.logEndOffset));
     this.producers.highWatermarkMoved(this.highWatermark);
     return this.highWatermark;
   }
@@ -114,9 +118,11 @@ export class LocalLog {
       if (found.length === 0) return 0;
       if (found.length === this.segments.count) this.rollAt(this.logEndOffset);
       const next = this.segments.at(found.length) as Segment;
-      if (next.baseOffset > this.logStartOffset) this.advanceLogStart(next.baseOffset, rule.reason);
+      if (!rule.isLocalOnly && next.baseOffset > this.logStartOffset)
+        this.advanceLogStart(next.baseOffset, rule.reason);
+      const what = rule.isLocalOnly ? "local copies of segments" : "segments";
       this.options.logger.info(
-        `${this.name}: Deleting segments below offset ${next.baseOffset} (${found.length} in all) due to ${because[rule.reason]}`,
+        `${this.name}: Deleting ${what} below offset ${next.baseOffset} (${found.length} in all) due to ${because[rule.reason]}`,
       );
       this.deleteSegments(found);
       return found.length;
@@ -153,5 +159,6 @@ const because: Readonly<Record<LogStartReason, string>> = {
   "log start": "log start offset breach",
   "records deleted": "client delete records request",
   leader: "leader offset increment",
+  "remote deletion": "remote segment deletion",
   snapshot: "snapshot generated",
 };

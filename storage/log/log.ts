@@ -23,6 +23,7 @@ import { PARTITION_METADATA_FILE, partitionMetadataText, readPartitionMetadata }
 import { type ReadRequest, Reads } from "./reads.ts";
 import { type LoadedLog, loadLog } from "./recover.ts";
 import { belowLogStart, type LogStartReason, retentionRules } from "./retention.ts";
+import { TieredLog } from "./tiered-log.ts";
 import { offsetForTimestamp, offsetOfMaxTimestamp } from "./timestamps.ts";
 import { truncateFullyAndStartAt, truncateTo } from "./truncation.ts";
 
@@ -32,6 +33,7 @@ export class Log {
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
   readonly compaction: CompactableLog;
+  readonly tiered: TieredLog;
   private readonly options: LogOptions;
   private readonly local: LocalLog;
   private readonly health: LogHealth;
@@ -65,6 +67,7 @@ export class Log {
     this.epochs = local.epochs;
     this.producers = local.producers;
     this.reads = new Reads(options, loaded, () => local.logEndOffset, health.guard.bind(health));
+    this.tiered = new TieredLog(local, this.reads);
     this.id = readPartitionMetadata(options.disk, options.path);
     this.compaction = new CompactableLog({
       options,
@@ -80,6 +83,11 @@ export class Log {
 
   get logStartOffset(): number {
     return this.local.logStartOffset;
+  }
+
+  /** The first offset on this disk. Records from the log start offset up to it are in the remote tier only. */
+  get localLogStartOffset(): number {
+    return this.local.localLogStartOffset;
   }
 
   /** The offset that the next record gets. */
@@ -128,9 +136,9 @@ export class Log {
     return this.options.settings.segmentBytes - this.segments.active.sizeBytes;
   }
 
-  /** Whether the log start offset must be checkpointed, because it is above the first base offset. */
+  /** Whether the log start offset must be checkpointed, because the first base offset does not give it. */
   get startsInsideSegment(): boolean {
-    return this.local.logStartOffset > this.segments.first.baseOffset;
+    return this.local.logStartOffset > this.segments.first.baseOffset || this.tiered.isEnabled;
   }
 
   get directory(): string {
@@ -189,7 +197,7 @@ export class Log {
 
   /**
    * Batches from the one that contains `offset`, below `upToOffset`, at most `maxBytes` (with `minOneBatch` the first
-   * batch comes whole), all of one segment. Throws OFFSET_OUT_OF_RANGE outside [logStartOffset, logEndOffset].
+   * batch comes whole), all of one segment. Throws OFFSET_OUT_OF_RANGE outside [localLogStartOffset, logEndOffset].
    */
   read(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): LogRead {
     const request = this.readRequest(offset, maxBytes, upToOffset, minOneBatch);
@@ -333,8 +341,8 @@ export class Log {
   }
 
   private readRequest(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): ReadRequest {
-    if (offset < this.local.logStartOffset || offset > this.local.logEndOffset) {
-      const message = `Offset ${offset} is outside the range ${this.logStartOffset} to ${this.logEndOffset} of ${this.name}`;
+    if (offset < this.local.localLogStartOffset || offset > this.local.logEndOffset) {
+      const message = `Offset ${offset} is outside the range ${this.localLogStartOffset} to ${this.logEndOffset} of ${this.name}`;
       throw new KafkaError("OFFSET_OUT_OF_RANGE", message);
     }
     return { offset, maxBytes, upToOffset: Math.min(upToOffset, this.local.logEndOffset), minOneBatch };

@@ -109,7 +109,8 @@ class Loader {
     if (this.clean) this.epochRecovery.compareWithBatches(logEndOffset);
     this.epochs.truncateFromEnd(logEndOffset);
     await this.epochRecovery.rebuildIfNeeded(this.reindexed.has(this.segments.first));
-    const logStartOffset = Math.max(this.logStart, this.segments.first.baseOffset);
+    const isTiered = (this.options.settings.tiering ?? "off") !== "off";
+    const logStartOffset = isTiered ? this.logStart : Math.max(this.logStart, this.segments.first.baseOffset);
     this.epochs.truncateFromStart(logStartOffset); // retention may have run after the last fsync
     const producers = this.newProducers();
     producers.removeStraySnapshots(this.segments.baseOffsets());

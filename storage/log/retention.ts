@@ -10,6 +10,7 @@ export type LogStartReason =
   | "log start"
   | "records deleted"
   | "leader"
+  | "remote deletion"
   | "snapshot";
 
 export interface RetentionView {
@@ -22,6 +23,8 @@ export interface RetentionView {
 /** One rule of deletion; asked for the segments in order until it refuses. */
 export interface RetentionRule {
   readonly reason: LogStartReason;
+  /** The records remain in the remote tier: the log start offset does not move. */
+  readonly isLocalOnly?: boolean;
   deletes(segment: Segment, next: Segment | undefined): boolean;
 }
 
@@ -33,8 +36,14 @@ type MakeRule = (view: RetentionView) => RetentionRule;
  */
 export function retentionRules(settings: LogSettings, nowMs: number): MakeRule[] {
   const rules: MakeRule[] = [(view) => belowLogStart(view.logStartOffset)];
-  if (!settings.cleanupDelete) return rules;
-  const { retentionBytes, retentionMs } = settings;
+  if (!settings.cleanupDelete || settings.tiering === "copy") return rules;
+  return [...rules, ...limitRules(settings, nowMs)];
+}
+
+export type RetentionLimits = Pick<LogSettings, "retentionBytes" | "retentionMs">;
+
+export function limitRules({ retentionBytes, retentionMs }: RetentionLimits, nowMs: number): MakeRule[] {
+  const rules: MakeRule[] = [];
   if (retentionBytes >= 0) rules.push((view) => tooLarge(view.segments.sizeBytes, retentionBytes));
   if (retentionMs >= 0) rules.push(() => tooOld(nowMs, retentionMs));
   return rules;
@@ -44,6 +53,15 @@ export function belowLogStart(logStartOffset: number): RetentionRule {
   return {
     reason: "log start",
     deletes: (_, next) => next !== undefined && next.baseOffset <= logStartOffset,
+  };
+}
+
+/** Restricts a rule to the segments whose records have all been uploaded. */
+export function copiedOnly(rule: RetentionRule, copiedEndOffset: number): RetentionRule {
+  return {
+    reason: rule.reason,
+    isLocalOnly: true,
+    deletes: (segment, next) => next !== undefined && next.baseOffset <= copiedEndOffset && rule.deletes(segment, next),
   };
 }
 

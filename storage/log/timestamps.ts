@@ -81,7 +81,14 @@ function recordIn(
   matches: (timestamp: number, offset: number) => boolean,
 ): TimestampedOffset | null {
   const { position, sizeBytes } = walk;
-  const bytes = segment.file.disk.read(segment.file.get(), position, sizeBytes);
+  return firstRecordIn(segment.file.disk.read(segment.file.get(), position, sizeBytes), matches);
+}
+
+/** The same for the batch at the start of `bytes`. */
+export function firstRecordIn(
+  bytes: Uint8Array,
+  matches: (timestamp: number, offset: number) => boolean,
+): TimestampedOffset | null {
   const epoch = leaderEpochOf(bytes, 0);
   const leaderEpoch = epoch >= 0 ? epoch : null;
   if (batch.magic(bytes, 0) < 2) {

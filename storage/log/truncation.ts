@@ -1,7 +1,12 @@
 /** Removes records from the end of a log. A truncation is fsynced before it resolves. */
 import { assert } from "../../base/assert.ts";
+import { KafkaError } from "../../protocol/errors.ts";
+import { replaceFile } from "../checkpoint.ts";
+import { snapshotName } from "../files.ts";
 import { rebuildProducers } from "../producer-state/producer-rebuild.ts";
+import { decodeProducerSnapshot } from "../producer-state/producer-snapshot.ts";
 import type { Segment } from "../segment/segment.ts";
+import type { EpochEntry } from "./leader-epochs.ts";
 import type { LocalLog } from "./local-log.ts";
 
 export async function truncateTo(log: LocalLog, offset: number): Promise<boolean> {
@@ -13,7 +18,9 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
     return false;
   }
   if (offset < segments.first.baseOffset) {
-    await truncateFullyAndStartAt(log, offset, offset);
+    // A tiered log restarts at its log start offset, so that it gets the history of the remote records again.
+    const start = Math.min(offset, log.logStartOffset);
+    await truncateFullyAndStartAt(log, start, start);
     return true;
   }
   const last = segments.at(segments.floorIndex(offset)) as Segment;
@@ -44,6 +51,44 @@ export async function truncateFullyAndStartAt(log: LocalLog, offset: number, log
     log.producers.truncateFullyAndStartAt(offset);
     await rebuildProducerState(log, offset);
     log.updateHighWatermark(offset);
+  });
+}
+
+/** What a log must know about the records in [logStartOffset, endOffset) if it does not hold them. */
+export interface LogHistory {
+  readonly logStartOffset: number;
+  readonly endOffset: number;
+  readonly epochs: readonly EpochEntry[];
+  /** The producer state at `endOffset`, in the format of a snapshot file. */
+  readonly producerSnapshot: Uint8Array;
+}
+
+/**
+ * The history is fsynced before the segment that follows it exists. After a crash in between the log is empty at its
+ * log start offset, and recovery drops the history as lying beyond the end.
+ */
+export async function startAfterHistory(log: LocalLog, history: LogHistory): Promise<void> {
+  const { logStartOffset, endOffset, producerSnapshot } = history;
+  const producers = decodeProducerSnapshot(producerSnapshot);
+  if (typeof producers === "string") {
+    throw new KafkaError(
+      "CORRUPT_MESSAGE",
+      `Invalid producer snapshot at offset ${endOffset} of ${log.name}: ${producers}`,
+    );
+  }
+  await truncateFullyAndStartAt(log, logStartOffset, logStartOffset);
+  log.options.logger.info(`${log.name}: Starting the local log at offset ${endOffset}, above the remote tier`);
+  await truncate(log, logStartOffset, async () => {
+    const { disk, path } = log.options;
+    await replaceFile(disk, `${path}/${snapshotName(endOffset)}`, producerSnapshot);
+    for (const { epoch, startOffset } of history.epochs) log.epochs.assign(epoch, startOffset);
+    log.epochs.truncateFromStart(logStartOffset);
+    await log.epochs.save();
+    log.deleteSegments([...log.segments.all]);
+    log.addSegment(endOffset);
+    log.logEndOffset = endOffset;
+    log.producers.restore(producers, endOffset);
+    log.updateHighWatermark(endOffset);
   });
 }
 

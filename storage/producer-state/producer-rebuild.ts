@@ -1,10 +1,14 @@
 /** Producer state read back from a log: from the newest usable snapshot, then batch by batch. */
 import type { Clock } from "../../base/ports.ts";
 import * as batch from "../../protocol/records/batch.ts";
+import { readBytes } from "../checkpoint.ts";
+import { snapshotName } from "../files.ts";
 import { hasProducer } from "../segment/batch-facts.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
-import type { ProducerState } from "./producer-state.ts";
+import type { LogOptions } from "../settings.ts";
+import { decodeProducerSnapshot } from "./producer-snapshot.ts";
+import { ProducerState } from "./producer-state.ts";
 
 /** So much is read before other work gets a turn. */
 export const SLICE_BYTES: number = 8 << 20;
@@ -58,6 +62,40 @@ export async function rebuildProducers(
   producers.advanceTo(upTo);
   snapshot();
   return written;
+}
+
+/**
+ * The snapshot at the base offset of a segment. If its file is missing or corrupt, it is computed from the newest valid
+ * snapshot below and the batches after that. No file changes.
+ */
+export async function producerSnapshotAt(
+  options: LogOptions,
+  segments: SegmentList,
+  offset: number,
+): Promise<Uint8Array> {
+  const { disk, clock, logger, path: directory, topic, partition } = options;
+  const expirationMs = () => options.settings.producerIdExpirationMs;
+  const producers = new ProducerState({
+    disk,
+    clock,
+    logger,
+    directory,
+    expirationMs,
+    partition: `${topic}-${partition}`,
+  });
+  const candidates = segments.all.filter(({ baseOffset }) => baseOffset <= offset);
+  for (const { baseOffset } of candidates.toReversed()) {
+    const bytes = readBytes(disk, `${directory}/${snapshotName(baseOffset)}`);
+    const entries = bytes === null ? "missing" : decodeProducerSnapshot(bytes);
+    if (typeof entries === "string") continue;
+    producers.restore(entries, baseOffset);
+    break;
+  }
+  const from = producers.mapEndOffset;
+  for (const segment of candidates.filter(({ baseOffset }) => baseOffset >= from && baseOffset < offset)) {
+    await replaySegment(producers, segment, segment.baseOffset, offset, new Uint8Array(REPLAY_BUFFER_BYTES), clock);
+  }
+  return producers.encode();
 }
 
 async function replaySegment(

@@ -255,6 +255,20 @@ export class ProducerState {
     this.mapEnd = offset;
   }
 
+  /** Replaces the state with that of the snapshot file at `offset`, which the caller has read or written. */
+  restore(entries: readonly ProducerEntry[], offset: number): void {
+    this.clear();
+    for (const entry of entries) this.load(entry);
+    this.snapshots = [offset];
+    this.snapshotEnd = offset;
+    this.mapEnd = offset;
+  }
+
+  /** The state in the format of a snapshot file. */
+  encode(): Uint8Array {
+    return encodeProducerSnapshot(this.entries.values());
+  }
+
   /** Writes a snapshot if there is something newer than the last; the path, for the caller to sync, or null. */
   takeSnapshot(): string | null {
     if (this.mapEnd <= this.snapshotEnd) return null;
@@ -263,7 +277,7 @@ export class ProducerState {
     const file = disk.open(path);
     try {
       disk.truncate(file, 0);
-      disk.write(file, 0, [encodeProducerSnapshot(this.entries.values())]);
+      disk.write(file, 0, [this.encode()]);
     } finally {
       disk.close(file);
     }

@@ -8,7 +8,7 @@ import { int16, int64, putInt16, putInt64 } from "../../protocol/records/batch.t
 import type { AbortedTransaction } from "../log/log-read.ts";
 import { type FilePool, PooledFile } from "./file-pool.ts";
 
-const ENTRY_BYTES = 34;
+export const TXN_ENTRY_BYTES = 34;
 
 export class TxnIndex {
   readonly file: PooledFile;
@@ -22,7 +22,7 @@ export class TxnIndex {
 
   constructor(pool: FilePool, path: string) {
     this.file = new PooledFile(pool, path);
-    this.count = Math.floor((pool.disk.info(path)?.sizeBytes ?? 0) / ENTRY_BYTES);
+    this.count = Math.floor((pool.disk.info(path)?.sizeBytes ?? 0) / TXN_ENTRY_BYTES);
     this.checked = this.count === 0;
   }
 
@@ -34,19 +34,19 @@ export class TxnIndex {
   append(aborted: AbortedTransaction): void {
     const last = this.count === 0 ? null : this.entry(this.count - 1);
     assert(last === null || last.lastOffset < aborted.lastOffset, "markers are in offset order");
-    const bytes = new Uint8Array(ENTRY_BYTES);
+    const bytes = new Uint8Array(TXN_ENTRY_BYTES);
     putInt16(bytes, 0, 0);
     putInt64(bytes, 2, aborted.producerId);
     putInt64(bytes, 10, aborted.firstOffset);
     putInt64(bytes, 18, aborted.lastOffset);
     putInt64(bytes, 26, aborted.lastStableOffset);
-    this.file.disk.write(this.file.get(), this.count * ENTRY_BYTES, [bytes]);
+    this.file.disk.write(this.file.get(), this.count * TXN_ENTRY_BYTES, [bytes]);
     this.count++;
   }
 
   all(): AbortedTransaction[] {
     const bytes = this.bytes(0, this.count);
-    return Array.from({ length: this.count }, (_, n) => entryAt(bytes, n * ENTRY_BYTES));
+    return Array.from({ length: this.count }, (_, n) => abortedAt(bytes, n * TXN_ENTRY_BYTES));
   }
 
   /** Adds those that touch [offset, upToOffset); true where no later segment can hold another. */
@@ -71,9 +71,9 @@ export class TxnIndex {
   fault(baseOffset: number): string | null {
     const bytes = this.bytes(0, this.count);
     for (let n = 0; n < this.count; n++) {
-      const version = int16(bytes, n * ENTRY_BYTES);
+      const version = int16(bytes, n * TXN_ENTRY_BYTES);
       if (version !== 0) return `transaction index entry ${n} has unsupported version ${version}`;
-      const { lastOffset } = entryAt(bytes, n * ENTRY_BYTES);
+      const { lastOffset } = abortedAt(bytes, n * TXN_ENTRY_BYTES);
       if (lastOffset < baseOffset)
         return `transaction index entry ${n} ends at offset ${lastOffset}, below the base offset`;
     }
@@ -86,7 +86,7 @@ export class TxnIndex {
 
   private cut(count: number): void {
     if (!this.file.exists()) return;
-    this.file.disk.truncate(this.file.get(), count * ENTRY_BYTES);
+    this.file.disk.truncate(this.file.get(), count * TXN_ENTRY_BYTES);
     this.count = count;
     this.wasCut = true;
     this.damage = null;
@@ -106,16 +106,16 @@ export class TxnIndex {
   }
 
   private entry(n: number): AbortedTransaction {
-    return entryAt(this.bytes(n, 1), 0);
+    return abortedAt(this.bytes(n, 1), 0);
   }
 
   private bytes(n: number, count: number): Uint8Array {
     if (count === 0) return new Uint8Array(0); // there may be no file
-    return this.file.disk.read(this.file.get(), n * ENTRY_BYTES, count * ENTRY_BYTES);
+    return this.file.disk.read(this.file.get(), n * TXN_ENTRY_BYTES, count * TXN_ENTRY_BYTES);
   }
 }
 
-const entryAt = (bytes: Uint8Array, at: number): AbortedTransaction => ({
+export const abortedAt = (bytes: Uint8Array, at: number): AbortedTransaction => ({
   producerId: int64(bytes, at + 2),
   firstOffset: int64(bytes, at + 10),
   lastOffset: int64(bytes, at + 18),

@@ -1,5 +1,6 @@
 /** Which keys a configuration may contain besides the rows of the table. */
 import { authorizerSettings } from "../access.ts";
+import { metadataTopicKeys } from "../remote-storage.ts";
 import type { BrokerRow } from "../row.ts";
 import { loginModules } from "../sasl.ts";
 import { listenerBaseName } from "../synonyms.ts";
@@ -14,6 +15,7 @@ export const knownKeys: ReadonlySet<string> = new Set([
   ...brokerConfigs.keys(),
   ...authorizerSettings,
   ...legacyAddressKeys,
+  ...metadataTopicKeys,
   "cluster.id",
   "delegation.token.master.key",
   "zookeeper.connect",

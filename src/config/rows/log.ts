@@ -151,17 +151,17 @@ export const logRows = [
     internal: true, status: "works",
     doc: "The delay after startup before retention and checkpointing first run, in milliseconds." },
   { name: "log.remote.copy.lag.bytes", type: "long", default: -1, min: -1, importance: "medium",
-    dynamic: "cluster-wide", status: "accepted",
+    dynamic: "cluster-wide", status: "works",
     doc: "A closed segment is copied to tiered storage once this many bytes follow it; -1 follows the local retention." },
   { name: "log.remote.copy.lag.ms", type: "long", default: 0, min: -1, importance: "medium", dynamic: "cluster-wide",
-    status: "accepted",
+    status: "works",
     doc: "A closed segment is copied to tiered storage once it is this old; -1 follows the local retention." },
   { name: "log.local.retention.ms", type: "long", default: -2, min: -2, importance: "medium", dynamic: "cluster-wide",
-    status: "accepted",
+    status: "works",
     doc: "How long segments that were copied to tiered storage stay on the local disk, in milliseconds; -2 follows " +
       "log.retention.ms." },
   { name: "log.local.retention.bytes", type: "long", default: -2, min: -2, importance: "medium",
-    dynamic: "cluster-wide", status: "accepted",
+    dynamic: "cluster-wide", status: "works",
     doc: "How many bytes of segments that were copied to tiered storage stay on the local disk; -2 follows " +
       "log.retention.bytes." },
 ] as const satisfies readonly BrokerRow[];

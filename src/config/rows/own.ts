@@ -39,4 +39,13 @@ export const ownRows = [
   { name: "odradek.recovery.point.bytes", type: "long", default: 268435456, min: 1, importance: "medium",
     dynamic: "cluster-wide", status: "works",
     doc: "Checkpoints the recovery points of a log directory once this many bytes of closed segments are fsynced, without waiting for log.flush.offset.checkpoint.interval.ms. This bounds log recovery after a crash." },
+  { name: "odradek.remote.storage.cache.bytes", type: "long", default: 134217728, min: 16777216, importance: "medium",
+    dynamic: "cluster-wide", status: "works",
+    doc: "The memory for batches and indexes that were read from tiered storage, in bytes." },
+  { name: "odradek.remote.storage.endpoint", type: "string", default: "", importance: "medium", dynamic: "read-only",
+    status: "works",
+    doc: "The http:// or https:// URL of an S3-compatible server. Empty means AWS, in the region of AWS_REGION." },
+  { name: "odradek.remote.storage.url", type: "string", default: "", importance: "medium", dynamic: "read-only",
+    status: "works",
+    doc: "Where tiered storage keeps segments: s3://bucket/prefix or file:///path." },
 ] as const satisfies readonly BrokerRow[];

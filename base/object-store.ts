@@ -1,0 +1,34 @@
+/** The port of tiered storage: objects that are written once. `src/runtime/object-store/` and the simulator have one. */
+
+/** A request failed. The message is safe to log: it never contains credentials. */
+export class StoreError extends Error {
+  override readonly name = "StoreError";
+}
+
+/** Keys have the form DIRECTORY/NAME. Every call ends within a time limit, and fails with StoreError. */
+export interface ObjectStore {
+  /**
+   * The object is durable once this resolves; after a failure it may be absent or partial. `content` is called for each
+   * attempt, and its errors are passed on unchanged.
+   */
+  put(key: string, sizeBytes: number, content: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void>;
+  /** Shorter only where the object ends; null if it does not exist. */
+  get(key: string, position: number, length: number): Promise<Uint8Array | null>;
+  /** Succeeds if the object does not exist. */
+  delete(key: string): Promise<void>;
+  /** All keys in the directory. */
+  list(directory: string): Promise<string[]>;
+  /** Aborts the requests in flight. */
+  close(): void;
+}
+
+export type StoreLocation =
+  | { readonly kind: "file"; readonly path: string }
+  | {
+      readonly kind: "s3";
+      readonly bucket: string;
+      /** Empty, or ends with a slash. */
+      readonly prefix: string;
+      /** Null for AWS. */
+      readonly endpoint: string | null;
+    };

@@ -1,0 +1,76 @@
+/** Retention across both tiers, and the deletion of what a partition no longer needs. It runs on the leader. */
+import type { Replica } from "../partition/replica.ts";
+import type { TierContext } from "./context.ts";
+import { deleteSegments } from "./deletion.ts";
+import { isInLineage, type RemoteLog } from "./remote-log.ts";
+import { type RemoteSegment, states } from "./segment.ts";
+import { sleep } from "./tasks.ts";
+
+const CONFIRMATION_POLL_MS = 100;
+
+/** Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. */
+export function applyTotalRetention({ config, clock }: TierContext, remote: RemoteLog): void {
+  const { log, rules, topic } = remote.replica;
+  if (!rules.deletes) return;
+  const retentionBytes = config.topic(topic).get("retention.bytes");
+  const retentionMs = config.topic(topic).get("retention.ms");
+  const { segments } = remote;
+  const remoteBytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const totalBytes =
+    remoteBytes + log.tiered.closedSizeFrom(remote.copiedEndOffset()).bytes + log.tiered.activeSizeBytes;
+  let excessBytes = retentionBytes < 0 ? -1 : totalBytes - retentionBytes;
+  let expired: { readonly endOffset: number; readonly isTooLarge: boolean } | null = null;
+  for (const { sizeBytes, maxTimestamp, endOffset } of segments) {
+    const isTooLarge = excessBytes >= sizeBytes;
+    const isTooOld = retentionMs >= 0 && clock.nowMs() - maxTimestamp > retentionMs;
+    if ((!isTooLarge && !isTooOld) || endOffset >= log.highWatermark) break;
+    excessBytes -= sizeBytes;
+    expired = { endOffset, isTooLarge };
+  }
+  if (expired === null) return;
+  log.advanceLogStart(expired.endOffset + 1, expired.isTooLarge ? "retention size" : "retention time");
+}
+
+/**
+ * An unfinished upload may belong to a newer leader, and may finish at any moment. It is obsolete only once finished
+ * segments cover its records.
+ */
+function obsoleteSegments({ config }: TierContext, remote: RemoteLog): RemoteSegment[] {
+  const { log, topic } = remote.replica;
+  const all = [...(remote.recorded?.segments.values() ?? [])];
+  if (!log.tiered.isEnabled && config.topic(topic).get("remote.log.delete.on.disable")) return all;
+  const copiedEndOffset = remote.copiedEndOffset();
+  return all.filter((segment) => {
+    if (segment.state === states.deleteStarted || segment.endOffset < log.logStartOffset) return true;
+    return (
+      segment.state === states.copyStarted && segment.endOffset < copiedEndOffset && isInLineage(segment, log.epochs)
+    );
+  });
+}
+
+export async function deleteObsolete(context: TierContext, remote: RemoteLog): Promise<void> {
+  const { replica } = remote;
+  const wasEnabled = replica.log.tiered.isEnabled;
+  const obsolete = obsoleteSegments(context, remote);
+  if (obsolete.length === 0 || !(await confirmLeadership(context, replica))) return;
+  if (replica.log.tiered.isEnabled !== wasEnabled) return;
+  await deleteSegments(context, obsolete);
+  context.logger.info(`${replica.name}: Deleted ${obsolete.length} remote segments`);
+}
+
+/**
+ * Whether this broker was still the leader at the time of the call: every ISR member has since sent a fetch in this
+ * epoch, so none of them had taken over. The first fetch to arrive does not count, as it may have been sent earlier.
+ * Below `min.insync.replicas` a replica outside the ISR may take over, so nothing is confirmed.
+ */
+async function confirmLeadership({ clock, nodeId, isStopped }: TierContext, replica: Replica): Promise<boolean> {
+  const { leaderEpoch, followers } = replica;
+  if (followers === null) return replica.isLeader;
+  const fetchCount = (id: number): number => followers.progressOf(id)?.fetchCount ?? 0;
+  const before = new Map(replica.replicaIds.map((id) => [id, fetchCount(id)]));
+  while (replica.isLeader && replica.leaderEpoch === leaderEpoch && followers.hasMinInsync && !isStopped()) {
+    if (followers.maximalIsr.every((id) => id === nodeId || fetchCount(id) >= (before.get(id) ?? 0) + 2)) return true;
+    await sleep(clock, CONFIRMATION_POLL_MS);
+  }
+  return false;
+}

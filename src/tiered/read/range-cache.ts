@@ -1,0 +1,154 @@
+/**
+ * Ranges of remote objects in memory, least recently used first, within `odradek.remote.storage.cache.bytes`. Access is
+ * synchronous: a miss starts the download and throws `NotLoaded`, and the caller repeats its whole read afterwards.
+ */
+import { KafkaError } from "../../../protocol/errors.ts";
+import type { RemoteWait } from "../../partition/remote-tier.ts";
+import type { ReplicationQuota } from "../../partition/replication-quota.ts";
+import { fetchQuota, type TierContext } from "../context.ts";
+import { messageOf, Slots, sleep } from "../tasks.ts";
+
+const RETRY_MS = 500;
+/** How often a download that must wait for memory or for the queue is tried again. */
+const ADMISSION_POLL_MS = 20;
+/** A downloaded range is protected for this long while it waits for its first use. */
+const UNREAD_MS = 2_000;
+const IDLE_MS = 60_000;
+
+export class NotLoaded extends Error implements RemoteWait {
+  override readonly name = "NotLoaded";
+  readonly ready: Promise<void>;
+  readonly error: KafkaError | null;
+
+  constructor(ready: Promise<void>, error: KafkaError | null = null) {
+    super(error?.message);
+    this.ready = ready;
+    this.error = error;
+  }
+}
+
+export interface Range {
+  readonly key: string;
+  /** An estimate, for memory that is promised to a download. */
+  readonly sizeBytes: number;
+  load(): Promise<Uint8Array>;
+}
+
+interface Entry {
+  bytes: Uint8Array | null;
+  sizeBytes: number;
+  loading: Promise<void> | null;
+  /** It stays during the next attempt, so that readers get an error for as long as the store fails. */
+  error: KafkaError | null;
+  isUnread: boolean;
+  usedMs: number;
+}
+
+export class RangeCache {
+  sizeBytes = 0;
+  private readonly context: TierContext;
+  private readonly entries = new Map<string, Entry>();
+  private readonly quota: ReplicationQuota;
+  private readonly slots: Slots;
+
+  constructor(context: TierContext) {
+    this.context = context;
+    this.quota = fetchQuota(context);
+    this.slots = new Slots(() => context.config.get("remote.log.reader.threads"));
+  }
+
+  /** @throws NotLoaded */
+  get(range: Range): Uint8Array {
+    const { clock } = this.context;
+    const entry = this.entries.get(range.key);
+    if (entry?.bytes) {
+      entry.isUnread = false;
+      this.touch(range.key, entry);
+      return entry.bytes;
+    }
+    const error = entry?.error ?? null;
+    if (entry?.loading) throw new NotLoaded(entry.loading, error);
+    const backoffMs = entry === undefined ? 0 : entry.usedMs + RETRY_MS - clock.ticksMs();
+    const waitMs = Math.max(backoffMs, this.admissionMs(1 / 2));
+    throw new NotLoaded(waitMs > 0 ? sleep(clock, waitMs) : this.load(range, error), error);
+  }
+
+  /** Starts a download if there is memory to spare. */
+  prefetch(range: Range): void {
+    if (!this.entries.has(range.key) && this.admissionMs(1 / 4) === 0) void this.load(range, null);
+  }
+
+  /** The bytes were wrong: the range is downloaded again after a pause. Returns what to throw. */
+  reject(keys: Iterable<string>, cause: unknown): NotLoaded {
+    const error = retriable(cause);
+    for (const key of keys) {
+      const entry = this.entries.get(key);
+      if (!entry?.bytes) continue;
+      this.sizeBytes -= entry.sizeBytes;
+      Object.assign(entry, { bytes: null, error, isUnread: false, usedMs: this.context.clock.ticksMs() });
+    }
+    return new NotLoaded(sleep(this.context.clock, RETRY_MS), error);
+  }
+
+  /** Drops what exceeds the limit or has been idle. The newest range stays, even if it alone is larger. */
+  evict(): void {
+    const { clock, config } = this.context;
+    const newest = [...this.entries.keys()].at(-1);
+    for (const [key, entry] of this.entries) {
+      const isOver = this.sizeBytes > config.get("odradek.remote.storage.cache.bytes") && key !== newest;
+      if (!isOver && clock.ticksMs() - entry.usedMs < IDLE_MS) return;
+      if (entry.loading !== null) continue;
+      if (entry.bytes !== null) this.sizeBytes -= entry.sizeBytes;
+      this.entries.delete(key);
+    }
+  }
+
+  /**
+   * How long a download must wait. Ranges that have not been used yet may fill only a share of the cache, or many
+   * readers would evict each other's downloads.
+   */
+  private admissionMs(share: number): number {
+    const { clock, config } = this.context;
+    const nowMs = clock.ticksMs();
+    let promised = 0;
+    for (const { loading, isUnread, usedMs, sizeBytes } of this.entries.values()) {
+      if (loading !== null || (isUnread && nowMs - usedMs < UNREAD_MS)) promised += sizeBytes;
+    }
+    const isFull =
+      promised >= share * config.get("odradek.remote.storage.cache.bytes") ||
+      this.slots.waiting >= config.get("remote.log.reader.max.pending.tasks");
+    return isFull ? ADMISSION_POLL_MS : this.quota.excessMs;
+  }
+
+  private load({ key, sizeBytes, load }: Range, error: KafkaError | null): Promise<void> {
+    const entry: Entry = { bytes: null, sizeBytes, loading: null, error, isUnread: false, usedMs: 0 };
+    this.touch(key, entry);
+    this.quota.record(sizeBytes);
+    entry.loading = this.slots
+      .run(load)
+      .then(
+        (bytes) => {
+          Object.assign(entry, { bytes, sizeBytes: bytes.length, error: null, isUnread: true });
+          this.sizeBytes += bytes.length;
+        },
+        (cause: unknown) => {
+          entry.error = retriable(cause);
+        },
+      )
+      .then(() => {
+        entry.loading = null;
+        this.touch(key, entry);
+        this.evict();
+      });
+    return entry.loading;
+  }
+
+  private touch(key: string, entry: Entry): void {
+    entry.usedMs = this.context.clock.ticksMs();
+    this.entries.delete(key);
+    this.entries.set(key, entry);
+  }
+}
+
+/** Consumers retry after KAFKA_STORAGE_ERROR. */
+export const retriable = (cause: unknown): KafkaError => new KafkaError("KAFKA_STORAGE_ERROR", messageOf(cause));

@@ -1,0 +1,221 @@
+/**
+ * Reads one remote segment through the cache. Nothing from the store is trusted: batches are checked against their CRC
+ * and the metadata, indexes against the checksums in the metadata. Every method may throw `NotLoaded`.
+ */
+import * as batch from "../../../protocol/records/batch.ts";
+import { crc32c } from "../../../protocol/records/crc32c.ts";
+import type { AbortedTransaction } from "../../../storage/log/log-read.ts";
+import type { ReadRequest } from "../../../storage/log/reads.ts";
+import { isIntact, lastOffsetOf, smallestBytes } from "../../../storage/segment/batch-facts.ts";
+import { abortedAt, TXN_ENTRY_BYTES } from "../../../storage/segment/txn-index.ts";
+import { isRegularBatch } from "../index-builder.ts";
+import type { MonitoredStore } from "../monitored-store.ts";
+import { type IndexKind, indexKinds, keyOf, type RemoteSegment } from "../segment.ts";
+import { NotLoaded, type Range, type RangeCache } from "./range-cache.ts";
+
+/** The unit of downloads. */
+export const BLOCK_BYTES: number = 2 * 1024 * 1024;
+const READ_AHEAD_BLOCKS = 4;
+const INDEX_BYTES_MAX = 256 * 1024 * 1024;
+const entryBytes: Partial<Record<IndexKind, number>> = { index: 8, timeindex: 12, txnindex: TXN_ENTRY_BYTES };
+
+export interface Batches {
+  readonly bytes: Uint8Array;
+  /** The offset after the last batch; the requested offset if there is none. */
+  readonly nextOffset: number;
+  /** The segment has no batch at or above the requested offset. */
+  readonly isPastEnd: boolean;
+}
+
+/** Downloads an index or a snapshot, and checks it. @throws StoreError */
+export async function loadIndex(store: MonitoredStore, segment: RemoteSegment, kind: IndexKind): Promise<Uint8Array> {
+  const key = keyOf(segment, kind);
+  const crc = segment.checks?.crcs[indexKinds.indexOf(kind)];
+  const found = await store.get(key, 0, INDEX_BYTES_MAX);
+  // Before 4.0, Apache did not record whether a segment has a transaction index.
+  const bytes = found ?? (kind === "txnindex" ? new Uint8Array(0) : null);
+  if (bytes === null) throw store.invalid(key, "does not exist");
+  if (crc !== undefined && crc32c(bytes) !== crc) throw store.invalid(key, "has a wrong checksum");
+  if (bytes.length % (entryBytes[kind] ?? 1) !== 0) throw store.invalid(key, "ends inside an entry");
+  return bytes;
+}
+
+/** For one read: it remembers the ranges that it used, to drop them if they turn out to be wrong. */
+export class SegmentReader {
+  private readonly store: MonitoredStore;
+  private readonly cache: RangeCache;
+  private readonly segment: RemoteSegment;
+  private readonly used = new Set<string>();
+  private block: Uint8Array = new Uint8Array(0);
+  private blockPosition = 0;
+
+  constructor(store: MonitoredStore, cache: RangeCache, segment: RemoteSegment) {
+    this.store = store;
+    this.cache = cache;
+    this.segment = segment;
+  }
+
+  /** Whole batches from the one that holds the offset, as far as they are in memory. `next` is read ahead into. */
+  batches({ offset, maxBytes, upToOffset, minOneBatch }: ReadRequest, next?: RemoteSegment): Batches {
+    const { segment } = this;
+    const index = offset > segment.startOffset ? this.index("index") : new Uint8Array(0);
+    const entry = lastEntry(index, 8, (at) => segment.startOffset + batch.int32(index, at) <= offset);
+    const indexed = entry < 0 ? null : segment.startOffset + batch.int32(index, entry);
+    let position = entry < 0 ? 0 : batch.int32(index, entry + 4);
+    if (position < 0 || (entry >= 0 && position >= segment.sizeBytes)) throw this.corrupt(position);
+    let expected = indexed === null ? segment.startOffset : null;
+    const parts = new Parts();
+    let nextOffset = offset;
+    try {
+      while (position < segment.sizeBytes) {
+        const header = this.view(position, Math.min(batch.HEADER_SIZE, segment.sizeBytes - position));
+        const sizeBytes = this.checkHeader(header, position, expected, indexed);
+        const lastOffset = lastOffsetOf(header, 0);
+        const isWanted = lastOffset >= offset;
+        const fits = parts.sizeBytes + sizeBytes <= maxBytes || (minOneBatch && parts.sizeBytes === 0);
+        if (isWanted && (!fits || lastOffset >= upToOffset)) break;
+        // In a regular segment the next header confirms that of a skipped batch.
+        if (isWanted || !segment.checks?.isRegular) {
+          const bytes = this.view(position, sizeBytes);
+          if (!isIntact(bytes, 0)) throw this.corrupt(position);
+          if (isWanted) parts.add(bytes);
+        }
+        expected = lastOffset + 1;
+        nextOffset = Math.max(nextOffset, expected);
+        position += sizeBytes;
+      }
+    } catch (cause) {
+      if (!(cause instanceof NotLoaded) || parts.sizeBytes === 0) throw cause;
+    } finally {
+      this.readAhead(position, next);
+    }
+    const isPastEnd = parts.sizeBytes === 0 && position >= segment.sizeBytes;
+    if (isPastEnd && segment.checks?.isRegular) throw this.corrupt(position);
+    return { bytes: parts.join(), nextOffset, isPastEnd };
+  }
+
+  /** An offset below which no record has the timestamp or a later one. */
+  offsetBefore(timestamp: number): number {
+    const index = this.index("timeindex");
+    const entry = lastEntry(index, 12, (at) => batch.int64(index, at) < timestamp);
+    return this.segment.startOffset + (entry < 0 ? 0 : batch.int32(index, entry + 8));
+  }
+
+  /** As `TxnIndex.collect`: true if no later segment can have an aborted transaction in the range. */
+  collectAborted(offset: number, upToOffset: number, into: AbortedTransaction[]): boolean {
+    const index = this.index("txnindex");
+    const before = lastEntry(index, TXN_ENTRY_BYTES, (at) => abortedAt(index, at).lastOffset < offset);
+    for (let at = before + TXN_ENTRY_BYTES; at < index.length; at += TXN_ENTRY_BYTES) {
+      const aborted = abortedAt(index, at);
+      if (aborted.firstOffset < upToOffset) into.push(aborted);
+      if (aborted.lastStableOffset >= upToOffset) return true;
+    }
+    return false;
+  }
+
+  /** Returns the size of the batch. `expected` is null for the batch that an index entry points to. */
+  private checkHeader(header: Uint8Array, position: number, expected: number | null, indexed: number | null): number {
+    const { segment } = this;
+    if (header.length < batch.HEADER_UP_TO_MAGIC) throw this.corrupt(position);
+    const sizeBytes = batch.sizeBytes(header, 0);
+    if (sizeBytes < smallestBytes(header, 0) || position + sizeBytes > segment.sizeBytes) throw this.corrupt(position);
+    const baseOffset = batch.baseOffset(header, 0);
+    const lastOffset = lastOffsetOf(header, 0);
+    const isInOrder = segment.checks?.isRegular
+      ? isRegularBatch(segment, header, 0, expected ?? baseOffset) && (expected !== null || lastOffset === indexed)
+      : baseOffset >= (expected ?? segment.startOffset) && (expected !== null || lastOffset <= (indexed as number));
+    if (!isInOrder || lastOffset > segment.endOffset) throw this.corrupt(position);
+    if (sizeBytes > BLOCK_BYTES) {
+      // A wrong length must not start a huge download: no index entry points into a batch.
+      const index = this.index("index");
+      const entry = lastEntry(index, 8, (at) => batch.int32(index, at + 4) < position + sizeBytes);
+      if (entry >= 0 && batch.int32(index, entry + 4) > position) throw this.corrupt(position);
+    }
+    return sizeBytes;
+  }
+
+  private view(position: number, length: number): Uint8Array {
+    if (length > BLOCK_BYTES) return this.get(this.range(this.segment, position, length));
+    if (position < this.blockPosition || position >= this.blockPosition + this.block.length) {
+      const blockPosition = position - (position % BLOCK_BYTES);
+      this.block = this.get(this.range(this.segment, blockPosition, BLOCK_BYTES));
+      this.blockPosition = blockPosition;
+    }
+    const first = this.block.subarray(position - this.blockPosition, position - this.blockPosition + length);
+    if (first.length === length) return first;
+    return Buffer.concat([first, this.view(position + first.length, length - first.length)]);
+  }
+
+  private readAhead(position: number, next: RemoteSegment | undefined): void {
+    let { segment } = this;
+    let at = position - (position % BLOCK_BYTES);
+    for (let n = 0; n < READ_AHEAD_BLOCKS; n++) {
+      at += BLOCK_BYTES;
+      if (at >= segment.sizeBytes) {
+        if (next === undefined || segment === next) return;
+        [segment, at] = [next, 0];
+        this.cache.prefetch(this.indexRange(next, "index"));
+      }
+      this.cache.prefetch(this.range(segment, at, BLOCK_BYTES));
+    }
+  }
+
+  private range(segment: RemoteSegment, position: number, length: number): Range {
+    const sizeBytes = Math.min(length, segment.sizeBytes - position);
+    const load = async (): Promise<Uint8Array> => {
+      const key = keyOf(segment, "log");
+      const bytes = await this.store.get(key, position, sizeBytes);
+      if (bytes?.length === sizeBytes) return bytes;
+      throw this.store.invalid(key, bytes === null ? "does not exist" : `is shorter than ${segment.sizeBytes} bytes`);
+    };
+    return { key: `${segment.id}:${position}+${sizeBytes}`, sizeBytes, load };
+  }
+
+  private indexRange(segment: RemoteSegment, kind: IndexKind): Range {
+    const sizeBytes = Math.ceil(segment.sizeBytes / 512); // as with the default index interval
+    return { key: `${segment.id}.${kind}`, sizeBytes, load: () => loadIndex(this.store, segment, kind) };
+  }
+
+  private index(kind: IndexKind): Uint8Array {
+    return this.get(this.indexRange(this.segment, kind));
+  }
+
+  private get(range: Range): Uint8Array {
+    this.used.add(range.key);
+    return this.cache.get(range);
+  }
+
+  private corrupt(position: number): NotLoaded {
+    const error = this.store.invalid(keyOf(this.segment, "log"), `has no valid batch at byte ${position}`);
+    return this.cache.reject(this.used, error);
+  }
+}
+
+/** The position of the last entry for which `holds` is true, by binary search; minus one entry if there is none. */
+function lastEntry(index: Uint8Array, bytesPerEntry: number, holds: (at: number) => boolean): number {
+  let [low, high] = [-1, index.length / bytesPerEntry - 1];
+  while (low < high) {
+    const middle = (low + high + 1) >>> 1;
+    if (holds(middle * bytesPerEntry)) low = middle;
+    else high = middle - 1;
+  }
+  return low * bytesPerEntry;
+}
+
+/** Joins views; those that are adjacent in one block need no copy. */
+class Parts {
+  sizeBytes = 0;
+  private readonly views: Uint8Array[] = [];
+
+  add(bytes: Uint8Array): void {
+    const last = this.views.at(-1);
+    if (last?.buffer === bytes.buffer && last.byteOffset + last.length === bytes.byteOffset) {
+      this.views[this.views.length - 1] = new Uint8Array(last.buffer, last.byteOffset, last.length + bytes.length);
+    } else this.views.push(bytes);
+    this.sizeBytes += bytes.length;
+  }
+
+  join(): Uint8Array {
+    return this.views.length === 1 ? (this.views[0] as Uint8Array) : Buffer.concat(this.views);
+  }
+}

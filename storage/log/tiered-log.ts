@@ -1,0 +1,115 @@
+/**
+ * What tiered storage needs of a log: the files of its closed segments, their deletion after the upload, and a restart
+ * above records that exist only in the remote tier.
+ */
+import { KafkaError } from "../../protocol/errors.ts";
+import { readBytes } from "../checkpoint.ts";
+import { producerSnapshotAt } from "../producer-state/producer-rebuild.ts";
+import type { Segment } from "../segment/segment.ts";
+import type { EpochEntry } from "./leader-epochs.ts";
+import type { LocalLog } from "./local-log.ts";
+import type { LogRead } from "./log-read.ts";
+import type { Reads } from "./reads.ts";
+import { copiedOnly, limitRules, type RetentionLimits } from "./retention.ts";
+import { type LogHistory, startAfterHistory } from "./truncation.ts";
+
+export interface ClosedSegment {
+  readonly baseOffset: number;
+  /** The base offset of the next segment. */
+  readonly nextOffset: number;
+  readonly sizeBytes: number;
+  readonly maxTimestamp: number;
+  readonly hasAborted: boolean;
+}
+
+export class TieredLog {
+  private readonly local: LocalLog;
+  private readonly reads: Reads;
+
+  constructor(local: LocalLog, reads: Reads) {
+    this.local = local;
+    this.reads = reads;
+  }
+
+  /** Whether the topic has `remote.storage.enable`. */
+  get isEnabled(): boolean {
+    return (this.local.options.settings.tiering ?? "off") !== "off";
+  }
+
+  /** The segment that holds the offset, or else the first one; null if that is the active segment. */
+  closedSegmentAt(offset: number): ClosedSegment | null {
+    const { segments, health } = this.local;
+    const index = Math.max(0, segments.floorIndex(offset));
+    const next = segments.at(index + 1);
+    if (next === undefined) return null;
+    const segment = segments.at(index) as Segment;
+    const { baseOffset, sizeBytes, aborted } = segment;
+    const maxTimestamp = health.guard(() => segment.largestTimestamp());
+    return { baseOffset, nextOffset: next.baseOffset, sizeBytes, maxTimestamp, hasAborted: aborted.isWritten };
+  }
+
+  /** The number and the bytes of the closed segments that have records at or above the offset. */
+  closedSizeFrom(offset: number): { readonly segments: number; readonly bytes: number } {
+    const segments = this.local.segments.from(offset).slice(0, -1);
+    return { segments: segments.length, bytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
+  }
+
+  get activeSizeBytes(): number {
+    return this.local.segments.active.sizeBytes;
+  }
+
+  /** As `Log.read`, also below the log start offset: a segment is uploaded whole. */
+  read(segment: ClosedSegment, offset: number, maxBytes: number): LogRead {
+    this.find(segment);
+    const request = { offset, maxBytes, upToOffset: segment.nextOffset, minOneBatch: true };
+    return this.local.health.guard(() => this.reads.view(request));
+  }
+
+  /** Empty without aborted transactions. @throws CORRUPT_MESSAGE if it contradicts the batches */
+  transactionIndexOf(closed: ClosedSegment): Uint8Array {
+    const segment = this.find(closed);
+    return this.local.health.guard(() => {
+      if (!segment.aborted.checked) this.reads.checkAborted(segment);
+      return readBytes(this.local.options.disk, segment.aborted.file.path) ?? new Uint8Array(0);
+    });
+  }
+
+  /** The leader epochs and the producer state just below the base offset of a segment. */
+  async historyBelow(offset: number): Promise<LogHistory> {
+    const { options, segments, epochs, health, logStartOffset } = this.local;
+    health.ensureUsable();
+    const below: EpochEntry[] = epochs.entries().filter(({ startOffset }) => startOffset < offset);
+    const producerSnapshot = await producerSnapshotAt(options, segments, offset);
+    return { logStartOffset, endOffset: offset, epochs: below, producerSnapshot };
+  }
+
+  /** Empties the log and continues it after the history. @throws CORRUPT_MESSAGE, before anything is removed */
+  startAfter(history: LogHistory): Promise<void> {
+    return startAfterHistory(this.local, history);
+  }
+
+  /**
+   * Deletes the segments below `copiedEndOffset` that exceed the limits; the log start offset stays. An active segment
+   * that exceeds them is rolled, so that it can be uploaded.
+   */
+  applyLocalRetention(limits: RetentionLimits, copiedEndOffset: number, nowMs: number): void {
+    const { local } = this;
+    local.health.ensureUsable();
+    if (local.truncating) return;
+    for (const make of limitRules(limits, nowMs)) {
+      local.deleteBy(copiedOnly(make(local), copiedEndOffset));
+      const { active, count } = local.segments;
+      if (count > 1 || active.sizeBytes === 0 || local.highWatermark < local.logEndOffset) continue;
+      local.health.guard(() => {
+        if (make(local).deletes(active, undefined)) local.rollAt(local.logEndOffset);
+      });
+    }
+  }
+
+  private find({ baseOffset, sizeBytes }: ClosedSegment): Segment {
+    const { segments, name, truncating } = this.local;
+    const segment = segments.at(segments.floorIndex(baseOffset));
+    if (segment?.baseOffset === baseOffset && segment.sizeBytes === sizeBytes && !truncating) return segment;
+    throw new KafkaError("OFFSET_OUT_OF_RANGE", `Segment ${baseOffset} of ${name} was deleted or truncated`);
+  }
+}
