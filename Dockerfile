@@ -11,6 +11,8 @@ FROM debian:bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends libgssapi-krb5-2 && rm -rf /var/lib/apt/lists/*
 COPY --from=build /odradek/build/odradek /usr/local/bin/odradek
 WORKDIR /odradek
+COPY config config
+COPY conf conf
 # Owned by the broker's user, so that `docker run --user 1000` works with a new volume too.
 RUN install -d -o 1000 -g 1000 /data
 VOLUME /data

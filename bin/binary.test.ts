@@ -1,10 +1,11 @@
 /** The self-contained executable for this machine, run in an empty folder without Node or Bun on the PATH. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { reservePort } from "../compat-tests/lib/ports.ts";
 import { version } from "../package.json";
 import { Produce } from "../protocol/generated/produce.ts";
 import { buildBatch, Reader, requestFrame } from "../protocol/index.ts";
@@ -62,6 +63,21 @@ describe.skipIf(!isTarget(hostTarget))("the executable", () => {
     symlinkSync(binary, join(folder, "kafka-topics.sh"));
     const { stdout, stderr } = Bun.spawnSync(["./kafka-topics.sh", "--help"], { cwd: folder });
     expect(`${stdout}${stderr}`).toContain("--replication-factor");
+  });
+
+  test("runs a ZooKeeper endpoint as the image does, and stops it through a link", async () => {
+    const [client, controller] = [await reservePort(), await reservePort()];
+    writeFileSync(join(folder, "zoo.cfg"), `dataDir=z\nclientPort=${client}\nclientPortAddress=localhost`);
+    const command = [binary, "start", "--zookeeper", "zoo.cfg", "--environment"];
+    const listener = ["--override", `listeners=CONTROLLER://localhost:${controller}`];
+    const env = { ODRADEK_HEALTH_FILE: join(folder, "health") };
+    const endpoint = Bun.spawn([...command, ...listener], { cwd: folder, env });
+    running.push(endpoint);
+    while (!existsSync(env.ODRADEK_HEALTH_FILE) && endpoint.exitCode === null) await Bun.sleep(20);
+    for (const name of ["zkServer.sh", "zookeeper-server-stop"]) symlinkSync(binary, join(folder, name));
+    expect(run(folder, "./zkServer.sh", "status", "zoo.cfg")).toContain("Mode: standalone");
+    run(folder, "./zookeeper-server-stop");
+    expect([await endpoint.exited, existsSync(env.ODRADEK_HEALTH_FILE)]).toEqual([0, false]);
   });
 
   test("serves the console", async () => {

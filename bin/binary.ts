@@ -1,6 +1,6 @@
 /** The entry point of the self-contained executable (tools/build-binary.ts). */
 import { basename } from "node:path";
-import { isScriptName } from "../src/cli/tools/registry.ts";
+import { findTool, isScriptName } from "../src/cli/tools/registry.ts";
 import { addonFailure, prepareStandalone } from "../src/runtime/standalone.ts";
 
 prepareStandalone();
@@ -11,5 +11,5 @@ if (failure !== null) {
 }
 // A link named kafka-topics.sh runs `odradek kafka-topics.sh`.
 const linkName = basename(process.argv0);
-if (isScriptName(linkName)) process.argv.splice(2, 0, linkName);
+if (isScriptName(linkName) || findTool(linkName)?.script === linkName) process.argv.splice(2, 0, linkName);
 await import("../src/main.ts");

@@ -47,6 +47,11 @@ test("it holds no tests and nothing for development only", () => {
   expect(readdirSync(join(consumer, "node_modules"))).not.toContain("typescript");
 });
 
+test("it holds the scripts and files of the classic quickstart", () => {
+  const files = ["bin/zkServer.sh", "conf/zoo.cfg", "config/zookeeper.properties", "config/kraft/server.properties"];
+  expect(readdirSync(installed, { recursive: true })).toEqual(expect.arrayContaining(files));
+});
+
 test("it serves the console without its sources or libraries", async () => {
   expect(readdirSync(join(consumer, "node_modules"))).not.toContain("preact");
   expect(await consoleScript(summary)).toContain("Send your first record");

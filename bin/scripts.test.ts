@@ -19,6 +19,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RELEASE } from "../compat-tests/lib/java.ts";
+import { reservePort } from "../compat-tests/lib/ports.ts";
 import { scriptNames } from "../src/cli/tools/common/script-names.ts";
 import { tools as registry } from "../src/cli/tools/registry.ts";
 import { parsePs, serversAmong } from "../src/cli/tools/server-stop/processes.ts";
@@ -37,7 +38,7 @@ function run(command: string[], more = {}) {
 }
 
 function properties(nodeId: number): string {
-  const text = readFileSync(join(root, "config", "server.properties"), "utf8")
+  const text = readFileSync(join(root, "config", "kraft", "server.properties"), "utf8")
     .replace(/^node.id=.*/m, `node.id=${nodeId}`)
     .replace(/^log.dirs=.*/m, `log.dirs=data-${nodeId}`)
     .replaceAll(/:909[23]/g, ":0");
@@ -62,6 +63,7 @@ beforeAll(() => {
 
 afterAll(() => {
   run([join(copy, "bin", "kafka-server-stop.sh")], { SIGNAL: "KILL" });
+  run([join(copy, "bin", "zookeeper-server-stop.sh")], { SIGNAL: "KILL" });
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -108,6 +110,57 @@ test("servers start in the foreground and as a daemon, and stop by node id or al
   expect(run(["kafka-server-stop.sh"])).toMatchObject({ exitCode: 1, stdout: "No kafka server to stop\n" });
 });
 
+/** conf/zoo.cfg with free ports. */
+async function zooConfig(name: string): Promise<number> {
+  const port = await reservePort();
+  const text = readFileSync(join(root, "conf", "zoo.cfg"), "utf8").replace("clientPort=2181", `clientPort=${port}`);
+  const more = `dataDir=${name}-data\nlisteners=CONTROLLER://localhost:${await reservePort()}\n`;
+  mkdirSync(join(copy, "conf"), { recursive: true });
+  writeFileSync(join(copy, "conf", `${name}.cfg`), text + more);
+  return port;
+}
+
+test("zkServer.sh starts, queries, restarts and stops the server of conf/zoo.cfg", async () => {
+  const port = await zooConfig("zoo");
+  const zkServer = (...args: string[]) => {
+    const { exitCode, stdout } = run(["zkServer.sh", ...args]);
+    return `${exitCode} ${stdout.trim().split("\n").at(-1)}`;
+  };
+  const pid = () => readFileSync(join(cwd, "zoo-data", "zookeeper_server.pid"), "utf8");
+  expect(zkServer("status")).toBe("1 Error contacting service. It is probably not running.");
+  expect(zkServer("start")).toBe("0 Starting zookeeper ... STARTED");
+  const first = pid();
+  expect(zkServer("start", "zoo.cfg")).toBe(`1 Starting zookeeper ... already running as process ${first}.`);
+  expect(run(["kafka-server-stop.sh"]).stdout).toBe("No kafka server to stop\n");
+  expect(zkServer("restart", join(copy, "conf", "zoo.cfg"))).toBe("0 Starting zookeeper ... STARTED");
+  expect(pid()).not.toBe(first);
+  expect(zkServer("status")).toBe("0 Mode: standalone");
+  expect(zkServer("stop")).toBe("0 Stopping zookeeper ... STOPPED");
+  expect(await acceptsConnections(port)).toBe(false);
+  expect(zkServer("stop")).toMatch(/^0 .* no zookeeper to stop/);
+});
+
+test("zookeeper-server-stop.sh stops servers in the foreground and in the background", async () => {
+  const ports = [await zooConfig("front"), await zooConfig("back")];
+  const foreground = Bun.spawn(["zkServer.sh", "start-foreground", "front.cfg"], { cwd, env });
+  expect(run(["zookeeper-server-start.sh", "-daemon", join(copy, "conf", "back.cfg")]).exitCode).toBe(0);
+  for (const port of ports) while (!(await acceptsConnections(port))) await Bun.sleep(20);
+  expect(run(["zookeeper-server-stop.sh"])).toEqual({ exitCode: 0, stdout: "", stderr: "" });
+  expect(await foreground.exited).toBe(0);
+  expect(await Promise.all(ports.map(acceptsConnections))).toEqual([false, false]);
+  expect(run(["zookeeper-server-stop.sh"])).toMatchObject({ exitCode: 1, stdout: "No zookeeper server to stop\n" });
+});
+
+test("the dataDir of a real ZooKeeper is refused and left untouched", async () => {
+  await zooConfig("real");
+  mkdirSync(join(cwd, "real-data", "version-2"), { recursive: true });
+  for (const command of [["zkServer.sh", "start"], ["zookeeper-server-start.sh"]]) {
+    const { exitCode, stderr } = run([...command, join(copy, "conf", "real.cfg")]);
+    expect(stderr).toContain("holds the data of Apache ZooKeeper");
+    expect([exitCode, readdirSync(join(cwd, "real-data"))]).toEqual([1, ["version-2"]]);
+  }
+});
+
 test("a daemon without its file fails at once", () => {
   expect(run(["kafka-server-start.sh", "-daemon", "gone"])).toMatchObject({
     exitCode: 1,
@@ -144,7 +197,7 @@ test("bash completes commands, subcommands, flags and values", () => {
   };
   expect(complete("odradek top")).toBe("topics");
   expect(complete("bin/kafka-topics.sh --list --boot")).toBe("--bootstrap-server");
-  expect(complete("kafka-cluster un")).toBe("unregister");
+  expect(complete("kafka-cluster un")).toBe("unregister unregister-controller");
   expect(complete("odradek metadata-quorum describe --rep")).toBe("--replication");
   expect(complete("odradek leader-election --election-type u")).toBe("unclean");
   expect(complete("odradek topics --command-config ''")).toBe("");

@@ -2,7 +2,7 @@
 import { version } from "../package.json";
 import { type Arguments, parseArguments, usage } from "./cli/arguments.ts";
 import { sentenceOf } from "./cli/failure.ts";
-import type { StartNode, Terminal } from "./cli/start.ts";
+import type { StartNode, StartParts, Terminal } from "./cli/start.ts";
 import { findTool, toolSummaries } from "./cli/tools/registry.ts";
 import { serverArguments } from "./cli/tools/server-arguments.ts";
 import { BunConsole } from "./runtime/bun-console.ts";
@@ -28,16 +28,21 @@ const terminal: Terminal = {
 };
 
 async function run(): Promise<number> {
-  const argv = serverArguments(process.argv.slice(2));
+  const argv = serverArguments(process.argv.slice(2), { env: process.env, workingDirectory });
   const [word = "", ...rest] = argv;
   if (findTool(word) !== undefined) return toolWith(word, rest);
   if (word === "start" && rest.includes("--test") && !rest.includes("--help")) {
     return (await import("./test-server/main.ts")).runTestServer(rest, terminal);
   }
   const isDemo = word === "start" && rest.includes("--demo");
+  const isZooKeeper = word === "start" && rest.includes("--zookeeper");
+  const mode = isDemo ? "--demo" : isZooKeeper ? "--zookeeper" : null;
   let args: Arguments;
   try {
-    args = parseArguments(isDemo ? argv.filter((each) => each !== "--demo") : argv, process.env);
+    args = parseArguments(
+      argv.filter((each) => each !== mode),
+      process.env,
+    );
   } catch (failure) {
     terminal.printError(`${sentenceOf(failure) ?? failure}\n`);
     return word === "verify" ? 2 : 1;
@@ -47,6 +52,7 @@ async function run(): Promise<number> {
   else if (args.command === "verify") return verifyWith(args);
   else if (args.command === "storage") return storageWith(args);
   else if (isDemo) return (await import("./demo/main.ts")).runDemo(args, terminal, startWith);
+  else if (isZooKeeper) return (await import("./cli/start-zookeeper.ts")).runZooKeeper(args, await startParts(args));
   else return startWith(args);
   return 0;
 }
@@ -59,14 +65,18 @@ async function toolWith(word: string, args: readonly string[]): Promise<number> 
   return runTool(word, args, processIo(terminal.version, workingDirectory));
 }
 
-/** What only a start needs is loaded only for a start. */
 async function startWith(
   args: Extract<Arguments, { command: "start" }>,
   wrap = (startNode: StartNode): StartNode => startNode,
 ): Promise<number> {
   if (args.nodes !== null) return superviseWith(args, args.nodes);
-  const [{ start }, { startBroker }, { httpSettings }, { machinePorts }, { lineLogger }] = await Promise.all([
-    import("./cli/start.ts"),
+  const [{ start }, parts] = await Promise.all([import("./cli/start.ts"), startParts(args)]);
+  return start(args, { ...parts, startNode: wrap(parts.startNode) });
+}
+
+/** What only a start needs is loaded only for a start. */
+async function startParts(args: Extract<Arguments, { command: "start" }>): Promise<StartParts> {
+  const [{ startBroker }, { httpSettings }, { machinePorts }, { lineLogger }] = await Promise.all([
     import("./broker.ts"),
     import("./http/settings.ts"),
     import("./runtime/ports.ts"),
@@ -88,7 +98,7 @@ async function startWith(
     ]);
     return startWithMetrics(options, metricsListener, serveHttp, gateway);
   };
-  return start(args, { ports, mapped: ports.disk.mapped, terminal, startNode: wrap(startNode) });
+  return { ports, mapped: ports.disk.mapped, terminal, startNode };
 }
 
 async function superviseWith(args: Extract<Arguments, { command: "start" }>, nodes: number): Promise<number> {

@@ -51,6 +51,14 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/zookeeper/server": [
     ...["base", "protocol", "src/raft", "src/zookeeper/protocol", "src/zookeeper/tree", "src/zookeeper/quorum"],
   ],
+  "src/zookeeper/kafka": [
+    ...["base", "protocol", "src/config", "src/metadata", "src/identity", "src/security", "src/server/host-text"],
+    ...["src/zookeeper/protocol", "src/zookeeper/server"],
+  ],
+  "src/zookeeper/launch": [
+    ...["base", "src/config", "src/metadata", "src/identity", "src/broker"],
+    ...["src/zookeeper/server", "src/zookeeper/kafka"],
+  ],
   "src/demo": ["base", "protocol", "src/config", "src/cli", "src/client", "src/runtime"],
   "src/runtime": ["base"],
   "src/test-kit": ["bin/locate.cjs"],
@@ -64,11 +72,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/container": ["base", "protocol", "src/config", "src/identity", "src/security", "src/client", "src/runtime"],
   "src/cli": [
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/security", "src/identity"],
-    ...["src/runtime", "src/client", "src/container", "src/zookeeper/protocol"],
+    ...["src/runtime", "src/client", "src/container", "src/zookeeper"],
   ],
   "src/cli/tools": [
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/security", "src/peer"],
     ...["src/groups", "src/txn", "src/share", "src/runtime", "src/client", "src/zookeeper/protocol"],
+    "src/zookeeper/launch",
   ],
   "src/broker": [
     "src/broker",

@@ -12,7 +12,8 @@ export type Component =
   | "share"
   | "storage"
   | "tiered"
-  | "transactions";
+  | "transactions"
+  | "zookeeper";
 
 /** The same ports, with a logger that names the component. */
 export function loggingAs<Some extends { readonly logger: Logger }>(component: Component, ports: Some): Some {

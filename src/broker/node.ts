@@ -29,6 +29,7 @@ import { quotaParts } from "./quotas.ts";
 import { replicationOptions } from "./replication.ts";
 import { cleanerSettings, taskTimes } from "./settings.ts";
 import { createShareStates, type ShareStates } from "./share.ts";
+import { withTopicDefaults } from "./topic-defaults.ts";
 import { createTransactions, type Transactions } from "./transactions.ts";
 
 interface Partitions {
@@ -127,7 +128,9 @@ function createCoordinators(foundation: Foundation, { replicas, lifecycle }: Par
 function createServices(foundation: Foundation, { replicas }: Partitions, coordinators: Coordinators): Services {
   const { ports, config, identity, metadata } = foundation;
   const { clock, random, logger } = ports;
-  const { raft, publisher, channel } = metadata;
+  const { raft, publisher } = metadata;
+  const hasJoined = config.static.zooKeeper !== null && !config.static.isStandalone;
+  const channel = hasJoined ? withTopicDefaults(metadata.channel, config) : metadata.channel;
   const { producerIds, autoTopics, verifier, transactions, shareStates, groups } = coordinators;
   const image = (): MetadataImage => publisher.image;
   return {

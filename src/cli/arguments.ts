@@ -55,6 +55,7 @@ export const usage = `Usage: odradek start [server.properties] [--override k=v]�
        odradek start --nodes N [--override k=v]… [--log-level LEVEL]
        odradek start --test [--options JSON] [--nodes N] [--override k=v]… [--exit-with-stdin]
        odradek start --demo [--override k=v]…
+       odradek start --zookeeper zookeeper.properties [--override k=v]… [--log-level LEVEL]
        odradek verify DIRECTORY [--json]
        odradek storage COMMAND …
 
@@ -62,6 +63,7 @@ export const usage = `Usage: odradek start [server.properties] [--override k=v]�
   --nodes N           Starts a cluster of N nodes on this machine, on ports from 9092, with their files in ./data.
   --test              Starts a throwaway broker for tests on free loopback ports; prints its addresses as JSON.
   --demo              Starts a throwaway node with sample topics, live traffic and a lagging group.
+  --zookeeper         Starts a controller that also speaks ZooKeeper's protocol, from ZooKeeper's own file.
   --override k=v      Overrides one setting of the file. Repeatable.
   --environment       Reads KAFKA_* variables, CLUSTER_ID and mounted files as Kafka's container images do.
                       They replace the overrides before this option; overrides after it replace them.

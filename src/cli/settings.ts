@@ -3,6 +3,7 @@ import { type Disk, DiskError } from "../../base/ports.ts";
 import { ConfigError } from "../config/error.ts";
 import { parseConfigFile } from "../config/input/config-file.ts";
 import type { Environment, ExternalSources } from "../config/input/sources.ts";
+import type { JoinedQuorum } from "../config/input/zookeeper-connect.ts";
 import { parseProperties } from "../config/properties.ts";
 import { parseStatic, type Setting } from "../config/static.ts";
 import type { StaticConfig } from "../config/static-config.ts";
@@ -47,6 +48,7 @@ export interface SettingsSource {
   readonly previousOverrides?: readonly Setting[];
   /** For commands that do not start the node. */
   readonly skipsSasl?: boolean;
+  readonly quorum?: JoinedQuorum;
 }
 
 /** @throws ConfigError */
@@ -61,6 +63,7 @@ export function loadSettings(source: SettingsSource, host: SettingsHost): Static
       sources: host,
       storedNodeId: (directories) => storedNodeId(disk, directories),
       skipsSasl,
+      quorum: source.quorum,
     });
     checkDirectoryNames(disk, config, workingDirectory);
     const previous = { file: file?.previous ?? null, overrides: previousOverrides };

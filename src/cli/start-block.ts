@@ -11,6 +11,7 @@ export interface StartFacts {
   readonly logDirs: readonly string[];
   readonly httpUrl?: string;
   readonly metricsUrl?: string;
+  readonly zooKeeper?: Listening;
   /** False: bun:ffi did not load. */
   readonly mapped: boolean;
   readonly readyMs: number;
@@ -27,8 +28,13 @@ export interface Listening {
 
 export function startBlock(facts: StartFacts): string {
   const { version, nodeId, clusterId, formatted, listeners, logDirs } = facts;
+  const addresses = [
+    ...(facts.zooKeeper === undefined ? [] : [facts.zooKeeper]),
+    ...listeners.broker,
+    ...listeners.controller,
+  ];
   const rows: [label: string, text: string][] = [
-    ...[...listeners.broker, ...listeners.controller].map((each): [string, string] => [each.name, addressOf(each)]),
+    ...addresses.map((each): [string, string] => [each.name, addressOf(each)]),
     ["data", `${logDirs.join(", ")}${formatted ? " (new)" : ""}`],
   ];
   if (facts.httpUrl !== undefined) rows.push([listeners.broker.length > 0 ? "console" : "http", facts.httpUrl]);

@@ -1,16 +1,26 @@
 /** Combines the file, the overrides and, with `--environment`, the container's variables. */
 import type { Disk } from "../../base/ports.ts";
+import type { JoinedQuorum } from "../config/input/zookeeper-connect.ts";
 import { parseOverride } from "../config/properties.ts";
 import type { Setting } from "../config/static.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import type { Container } from "../container/environment.ts";
 import type { StartArguments } from "./arguments.ts";
-import { type ConfigFile, loadSettings, readConfigFile, type SettingsHost, settingsHost } from "./settings.ts";
+import {
+  type ConfigFile,
+  loadSettings,
+  readConfigFile,
+  type SettingsHost,
+  type SettingsSource,
+  settingsHost,
+} from "./settings.ts";
 
 export interface StartSettings {
   readonly config: StaticConfig;
   /** Null without `--environment`. */
   readonly container: Container | null;
+  /** The same input as the settings of a broker of that quorum. @throws ConfigError */
+  joined(quorum: JoinedQuorum): StaticConfig;
 }
 
 /** @throws ConfigError */
@@ -23,14 +33,18 @@ export async function readStartSettings(
   const file = args.file === null ? null : readConfigFile(args.file, host);
   const overrides = ownOverrides(args);
   const container = await containerOf(args, file, host);
-  if (container === null) return { config: loadSettings({ file, overrides }, host), container };
-  const source = {
-    file,
-    overrides: [...container.overrides, ...overrides],
-    previousOverrides: [...container.previousOverrides, ...overrides],
+  const load = (found: Pick<SettingsSource, "quorum">): StaticConfig => {
+    if (container === null) return loadSettings({ ...found, file, overrides }, host);
+    const source = {
+      ...found,
+      file,
+      overrides: [...container.overrides, ...overrides],
+      previousOverrides: [...container.previousOverrides, ...overrides],
+    };
+    const config = loadSettings(source, { ...host, environment: container.environment });
+    return { ...config, notes: [...container.warnings, ...config.notes] };
   };
-  const config = loadSettings(source, { ...host, environment: container.environment });
-  return { config: { ...config, notes: [...container.warnings, ...config.notes] }, container };
+  return { config: load({}), container, joined: (quorum) => load({ quorum }) };
 }
 
 /** The overrides that every node of `--nodes` gets. @throws ConfigError */
@@ -39,7 +53,7 @@ export async function commonOverrides(args: StartArguments, disk: Disk, workingD
   return [...(container?.overrides ?? []), ...ownOverrides(args)];
 }
 
-function ownOverrides({ overrides, logLevel }: StartArguments): Setting[] {
+export function ownOverrides({ overrides, logLevel }: StartArguments): Setting[] {
   const settings: Setting[] = overrides.map(parseOverride);
   return logLevel === null ? settings : [...settings, ["odradek.log.level", logLevel]];
 }

@@ -92,7 +92,7 @@ test("a start prints one block, and SIGTERM ends it in order with exit code 0", 
 test("the file and the overrides reach the node; notes are logged, open listeners warned of", async () => {
   writeFileSync(
     join(folder, "old.properties"),
-    "broker.id=5\nlisteners=PLAINTEXT://:9192\nlog.dirs=logs\nzookeeper.connect=localhost:2181\n",
+    "broker.id=5\nlisteners=PLAINTEXT://:9192\nlog.dirs=logs\nzookeeper.set.acl=false\n",
   );
   const seen = Promise.withResolvers<StaticConfig>();
   const running = launch(["old.properties", "--override", "num.partitions=3"], async ({ config }) => {
@@ -106,7 +106,7 @@ test("the file and the overrides reach the node; notes are logged, open listener
   running.signal("SIGINT");
   await running.exit;
   const log = running.printed.join("");
-  expect(log).toContain("warn  [server] Ignoring zookeeper.connect: this node is a cluster of its own");
+  expect(log).toContain("warn  [server] Ignoring settings that Kafka 4 has removed: zookeeper.set.acl.");
   expect(log).toContain(
     "warn  [server] Open to the network without authentication or encryption: PLAINTEXT (port 9192).",
   );

@@ -9,7 +9,7 @@ import { jsonLine, type LogLevel, ROOT_COMPONENT } from "../runtime/logger.ts";
 import type { StartArguments } from "./arguments.ts";
 import { sentenceOf } from "./failure.ts";
 import { type Listening, openListeners, startBlock } from "./start-block.ts";
-import { readStartSettings } from "./start-settings.ts";
+import { readStartSettings, type StartSettings } from "./start-settings.ts";
 
 /** A node that is ready. */
 export interface RunningNode {
@@ -19,6 +19,7 @@ export interface RunningNode {
   /** As advertised, with the ports that were bound. */
   readonly listeners: { readonly broker: readonly Listening[]; readonly controller: readonly Listening[] };
   readonly metricsUrl?: string;
+  readonly zooKeeper?: Listening;
   readonly services: { readonly controller: ControllerChannel };
   /** Controlled shutdown: moves leadership, completes open requests, and fsyncs and closes the logs. */
   stop(): Promise<void>;
@@ -51,6 +52,8 @@ export interface StartParts {
   readonly mapped: boolean;
   readonly terminal: Terminal;
   readonly startNode: StartNode;
+  /** For a file that is not a broker's. */
+  readonly readSettings?: () => Promise<StaticConfig>;
 }
 
 /** Resolves to the exit code, once the node has ended. */
@@ -70,13 +73,16 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
   };
   try {
     // Before the signal handlers exist, so that Ctrl-C ends a process that waits for a pipe.
-    const { config, container } = await readStartSettings(args, ports.disk, terminal.workingDirectory);
+    const settings = await settingsOf(args, parts);
+    const { container } = settings;
     watchSignals(parts, signal.resolve, () => {
       ports.logger.warn("Exiting without a clean shutdown; the next startup will recover the logs");
       end.resolve(1);
     });
-    isJson = config.values.get("odradek.log.format")?.value === "json";
+    isJson = settings.config.values.get("odradek.log.format")?.value === "json";
     if (isJson) ports.logger.setFormat?.("json");
+    const config = await Promise.race([withQuorum(settings, ports), signal.promise]);
+    if (typeof config === "string") return 0;
     logWarnings(config, ports.logger);
     const options = { config, ports, clusterId: config.clusterId, onFatal };
     const starting = container === null ? startNode(options) : startInContainer(container, options, startNode);
@@ -96,6 +102,18 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     onFatal(failure);
     return 1;
   }
+}
+
+async function settingsOf(args: StartArguments, { readSettings, ports, terminal }: StartParts): Promise<StartSettings> {
+  if (readSettings === undefined) return readStartSettings(args, ports.disk, terminal.workingDirectory);
+  const config = await readSettings();
+  return { config, container: null, joined: () => config };
+}
+
+async function withQuorum(settings: StartSettings, ports: Ports): Promise<StaticConfig> {
+  const { zooKeeper } = settings.config;
+  if (zooKeeper === null) return settings.config;
+  return (await import("../zookeeper/kafka/join.ts")).findCluster(settings, zooKeeper, ports);
 }
 
 async function startInContainer(

@@ -2,7 +2,8 @@
  * The settings of one listener: `listener.name.NAME.…`, the name in lower case, wins over the same without it; of one
  * SASL mechanism on it, `listener.name.NAME.MECHANISM.…` wins over both.
  */
-import type { StaticGetter } from "./static-config.ts";
+import type { Endpoint } from "./endpoints.ts";
+import type { StaticConfig, StaticGetter } from "./static-config.ts";
 import { brokerConfigs } from "./table.ts";
 import { defaultValue, parseValue } from "./value.ts";
 
@@ -21,4 +22,10 @@ export function listenerConfig(texts: ReadonlyMap<string, string>, listener: str
     const text = prefix === undefined ? undefined : texts.get(prefix + name);
     return (text === undefined ? defaultValue(row) : parseValue(row, text)).value as never;
   };
+}
+
+/** Whether the listener admits only authenticated clients. */
+export function authenticates({ originals }: StaticConfig, { name, protocol }: Endpoint): boolean {
+  if (protocol === "SSL") return listenerConfig(originals, name)("ssl.client.auth") === "required";
+  return protocol !== "PLAINTEXT";
 }

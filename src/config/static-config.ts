@@ -2,6 +2,7 @@
 import type { Address } from "../../base/ports.ts";
 import type { AccessSettings } from "./access.ts";
 import type { Endpoint, SecurityProtocol, Voter } from "./endpoints.ts";
+import type { ZooKeeperConnect } from "./input/zookeeper-connect.ts";
 import type { ConfigName, ConfigValueOf } from "./table.ts";
 import type { Parsed } from "./value.ts";
 
@@ -15,6 +16,8 @@ export interface StaticConfig {
   readonly clusterId: string | null;
   /** The configuration names no quorum, so the node is a cluster of its own. */
   readonly isStandalone: boolean;
+  /** Null unless the node looks for its quorum at `zookeeper.connect`. It has joined one if it is not standalone. */
+  readonly zooKeeper: ZooKeeperConnect | null;
   readonly isBroker: boolean;
   readonly isController: boolean;
   /** The listeners to bind, in the order given. */

@@ -39,8 +39,8 @@ test("without a file a node is broker and controller on localhost, its data in .
   expect(config.notes).toEqual([]);
 });
 
-test("config/server.properties says what a start without a file does", () => {
-  const file = parseProperties(readFileSync(join(import.meta.dirname, "../../config/server.properties")));
+test("config/kraft/server.properties says what a start without a file does", () => {
+  const file = parseProperties(readFileSync(join(import.meta.dirname, "../../config/kraft/server.properties")));
   const { originals: said } = parseStatic({ file, workingDirectory: "/here" });
   const { originals: done } = start(null);
   expect(Object.fromEntries([...said].sort())).toEqual(Object.fromEntries([...done].sort()));

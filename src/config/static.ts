@@ -12,6 +12,7 @@ import { dropPreKraft, translatePreKraft } from "./input/pre-kraft.ts";
 import { resolvePlaceholders } from "./input/providers.ts";
 import type { ExternalSources } from "./input/sources.ts";
 import { completeStandalone, internalReplicationKeys, namesQuorum } from "./input/standalone.ts";
+import { completeJoined, type JoinedQuorum, zooKeeperConnect } from "./input/zookeeper-connect.ts";
 import { resolveListeners } from "./listeners.ts";
 import type { BrokerRow } from "./row.ts";
 import { checkSasl } from "./sasl.ts";
@@ -34,6 +35,8 @@ export interface StaticOptions {
   readonly storedNodeId?: (directories: readonly string[]) => number | null;
   /** For tools that do not start the node, and so need no JAAS configuration. */
   readonly skipsSasl?: boolean;
+  /** Found at `zookeeper.connect`. Without it, such a configuration is that of a standalone node. */
+  readonly quorum?: JoinedQuorum | undefined;
 }
 
 const noSources: ExternalSources = {
@@ -51,7 +54,8 @@ export function parseStatic(options: StaticOptions): StaticConfig {
   const { secretNames, redact } = resolvePlaceholders(settings, { ...sources, workingDirectory }, notes);
   try {
     const addsController = file?.has("process.roles") !== true && settings.get("process.roles")?.trim() !== "broker";
-    const isStandalone = addsController && !namesQuorum(settings);
+    const isStandalone = addsController && !namesQuorum(settings) && options.quorum === undefined;
+    const zooKeeper = zooKeeperConnect(settings);
     const addedListener = complete(settings, addsController, options, notes);
     const config = withoutOpenController(resolve(settings, workingDirectory, notes), addedListener);
     checkEffects(config, notes);
@@ -63,6 +67,7 @@ export function parseStatic(options: StaticOptions): StaticConfig {
       ...config,
       krb5Conf: krb5ConfOf(sources.environment),
       isStandalone,
+      zooKeeper,
       secretNames,
       notes: notes.map(redact),
     };
@@ -76,7 +81,7 @@ export function checkMerged(texts: ReadonlyMap<string, string>): void {
   checkSasl(resolve(texts, "/", []));
 }
 
-/** `config/server.properties` has the same values. A default is left out if an override sets it by another name. */
+/** `config/kraft/server.properties` has the same values. A default is left out if an override sets it by another name. */
 function defaultsWithoutFile(overrides: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const defaults = new Map<string, string>();
   const roles = overrides.get("process.roles");
@@ -97,9 +102,10 @@ function complete(
   options: StaticOptions,
   notes: string[],
 ): string | null {
-  const { workingDirectory, storedNodeId } = options;
+  const { workingDirectory, storedNodeId, quorum } = options;
   translatePreKraft(settings, () => storedNodeId?.(directoriesOf(settings, workingDirectory).logDirs) ?? null, notes);
-  const added = addsController ? completeStandalone(settings, notes) : null;
+  if (quorum !== undefined) completeJoined(settings, quorum);
+  const added = addsController && quorum === undefined ? completeStandalone(settings, notes) : null;
   dropPreKraft(settings, notes);
   checkKeys(settings, notes);
   for (const name of settings.keys()) {
@@ -135,6 +141,7 @@ function resolve(originals: ReadonlyMap<string, string>, workingDirectory: strin
     nodeId: get("node.id"),
     clusterId: originals.get("cluster.id")?.trim() || null,
     isStandalone: false,
+    zooKeeper: null,
     isBroker: roles.includes("broker"),
     isController: roles.includes("controller"),
     ...resolveListeners(get, originals),

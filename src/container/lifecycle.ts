@@ -1,6 +1,7 @@
 /** What the images' scripts do before and after the broker starts. */
 import type { Cancel, Ports } from "../../base/ports.ts";
 import { ConfigError } from "../config/error.ts";
+import type { Environment } from "../config/input/sources.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import { allDirectories, isFormatted, refuseZooKeeperData } from "../identity/data-location.ts";
 import { clusterOptions, openCluster } from "../identity/identity.ts";
@@ -39,9 +40,10 @@ export async function beforeStart(container: Container, config: StaticConfig, po
 export async function afterStart(
   { topics, environment }: Container,
   config: StaticConfig,
-  { clock, logger }: Ports,
+  ports: Ports,
   send: TopicCreation["send"],
 ): Promise<Cancel> {
+  const { clock, logger } = ports;
   let isStopped = false;
   const wanted = topics.map((topic) => {
     if (!config.isStandalone || topic.replicationFactor <= 1) return topic;
@@ -49,10 +51,30 @@ export async function afterStart(
     return { ...topic, replicationFactor: 1 };
   });
   await createTopics(wanted, { clock, logger, send, isStopped: () => isStopped });
-  const healthFile = environment.ODRADEK_HEALTH_FILE;
-  const stopReports = healthFile ? reportHealth(healthFile, clock, logger) : null;
+  const stopReports = reportHealthIfAsked(environment, ports);
   return () => {
     isStopped = true;
-    stopReports?.();
+    stopReports();
   };
+}
+
+/** For a server that takes no settings from the variables: only the image's user and its health check apply. */
+export async function asContainerUser<Server extends { stop(): Promise<void> }>(
+  environment: Environment,
+  directories: readonly string[],
+  ports: Ports,
+  start: () => Promise<Server>,
+): Promise<Server> {
+  dropPrivileges(environment.ODRADEK_USER, directories, ports.disk);
+  const server = await start();
+  const stopReports = reportHealthIfAsked(environment, ports);
+  const stop = (): Promise<void> => {
+    stopReports();
+    return server.stop();
+  };
+  return { ...server, stop };
+}
+
+function reportHealthIfAsked({ ODRADEK_HEALTH_FILE: path }: Environment, { clock, logger }: Ports): Cancel {
+  return path ? reportHealth(path, clock, logger) : () => {};
 }

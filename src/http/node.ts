@@ -24,6 +24,7 @@ export async function startMonitored(options: BrokerOptions, settings: HttpSetti
     ...options,
     apis,
     attach: async (foundation, services, cleanup) => {
+      await options.attach?.(foundation, services, cleanup);
       const peers = new Peers(foundation);
       cleanup.defer(() => peers.close());
       if (options.config.isBroker) cleanup.defer(monitor.start(services, peers));

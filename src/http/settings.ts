@@ -2,7 +2,7 @@
 import type { Address } from "../../base/ports.ts";
 import { type Endpoint, isLoopback } from "../config/endpoints.ts";
 import { ConfigError } from "../config/error.ts";
-import { listenerConfig } from "../config/listener-config.ts";
+import { authenticates } from "../config/listener-config.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 
 export interface HttpSettings {
@@ -63,9 +63,4 @@ function securityListener(config: StaticConfig, name: string, httpHost: string):
   throw new ConfigError(
     `Invalid value ${name} for configuration odradek.http.security.listener: expected one of ${names}.`,
   );
-}
-
-function authenticates({ originals }: StaticConfig, { name, protocol }: Endpoint): boolean {
-  if (protocol === "SSL") return listenerConfig(originals, name)("ssl.client.auth") === "required";
-  return protocol !== "PLAINTEXT";
 }

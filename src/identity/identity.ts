@@ -17,6 +17,7 @@ import { parseVoters } from "../raft/voter-argument.ts";
 import { supportedKraftVersions } from "../raft/voters.ts";
 import { refuseZooKeeperData } from "./data-location.ts";
 import { BOOTSTRAP_FILE, formatDirectories, METADATA_LOG, makeDurableDirectory, readBootstrap } from "./format.ts";
+import { JOINED_FILE, refuseJoined } from "./joined.ts";
 import {
   META_PROPERTIES_FILE,
   type MetaProperties,
@@ -48,6 +49,8 @@ export interface OpenClusterOptions {
   readonly initialControllers?: string | null;
   /** For formatting, as `--add-scram` of kafka-storage. */
   readonly scramCredentials?: readonly UserScramCredentialRecord[];
+  /** For formatting: the feature levels, by name. Default: those of the latest release. */
+  readonly features?: ReadonlyMap<string, number>;
 }
 
 export async function clusterOptions(
@@ -92,6 +95,7 @@ export interface Identity {
 export async function openCluster(options: OpenClusterOptions): Promise<Identity> {
   const { disk, logDirs, metadataLogDir } = options;
   refuseZooKeeperData(disk, options);
+  if (options.isController) refuseJoined(disk, [...logDirs, metadataLogDir]);
   const locks: { release(): void }[] = [];
   const found = new Map<string, MetaProperties | null>();
   const failed = new Map<string, DiskError>();
@@ -177,7 +181,7 @@ async function format(options: OpenClusterOptions, paths: readonly string[], beg
     nodeId,
     directories,
     metadataDirectory: metadataLogDir,
-    bootstrap: [...bootstrapRecords(bootstrapFeatures()), ...credentials],
+    bootstrap: [...bootstrapRecords(options.features ?? bootstrapFeatures()), ...credentials],
     voters: staticQuorum || !isController ? null : voters,
   });
   logger.info(`Formatted ${paths.join(", ")} for ${isAlone ? "the new " : ""}cluster ${clusterId}`);
@@ -202,12 +206,23 @@ const votersFile = snapshotFileName(bootstrapSnapshotId);
 
 /** Empty, apart from what an interrupted format leaves. */
 export function isBlank(disk: Disk, directory: string): boolean {
-  const ours = [META_PROPERTIES_FILE, BOOTSTRAP_FILE].flatMap((name) => [name, `${name}.tmp`]);
+  const ours = [META_PROPERTIES_FILE, BOOTSTRAP_FILE, JOINED_FILE].flatMap((name) => [name, `${name}.tmp`]);
   return disk.list(directory).every(({ name }) => {
     if (name.startsWith(".") || name === "lost+found" || ours.includes(name)) return true;
     if (name !== METADATA_LOG) return false;
     return disk.list(`${directory}/${name}`).every((entry) => entry.name.startsWith(votersFile));
   });
+}
+
+/** Missing, or blank and not formatted. A directory whose disk fails may hold data. */
+export function isEmptyDirectory(disk: Disk, directory: string): boolean {
+  try {
+    if (disk.info(directory) === null) return true;
+    return isBlank(disk, directory) && disk.info(`${directory}/${META_PROPERTIES_FILE}`) === null;
+  } catch (error) {
+    if (error instanceof DiskError) return false;
+    throw error;
+  }
 }
 
 /** Adds a directory whose disk fails to `failed`; the node starts without it. */

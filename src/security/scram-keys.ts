@@ -1,8 +1,27 @@
 /** The two keys that a server keeps of a password (RFC 5802, section 3), from the salted password. */
 import { createHash, createHmac } from "node:crypto";
 
+/** A real salted password has the length of one hash, so it cannot be mistaken for this mark and two keys. */
+const IMPORTED = Buffer.from("odradek-imported-keys:");
+
+/**
+ * Stands for the salted password in AlterUserScramCredentials where only the keys are known, as in a write to
+ * /config/users. The request can then be forwarded and authorized like any other.
+ */
+export function importedScramKeys(storedKey: Uint8Array, serverKey: Uint8Array): Uint8Array {
+  return Buffer.concat([IMPORTED, storedKey, serverKey]);
+}
+
 /** 1 SCRAM-SHA-256, 2 SCRAM-SHA-512: as Kafka numbers them. */
 export function scramKeys(mechanism: 1 | 2, saltedPassword: Uint8Array) {
+  const keyBytes = mechanism === 1 ? 32 : 64;
+  const keys = saltedPassword.subarray(IMPORTED.length);
+  if (keys.length === 2 * keyBytes && IMPORTED.equals(saltedPassword.subarray(0, IMPORTED.length))) {
+    return {
+      storedKey: new Uint8Array(keys.subarray(0, keyBytes)),
+      serverKey: new Uint8Array(keys.subarray(keyBytes)),
+    };
+  }
   const hash = mechanism === 1 ? "sha256" : "sha512";
   const hmac = (text: string) => createHmac(hash, saltedPassword).update(text).digest();
   const storedKey = new Uint8Array(createHash(hash).update(hmac("Client Key")).digest());

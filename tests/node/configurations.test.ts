@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { untilReady } from "../../bin/testing/launched.ts";
+import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { errorName } from "../../protocol/errors.ts";
 import { FindCoordinator } from "../../protocol/generated/find-coordinator.ts";
 import { Client } from "../../src/client/client.ts";
@@ -17,7 +18,7 @@ import { TransactionalClient } from "./support/transactional-client.ts";
 const root = join(import.meta.dirname, "../..");
 const zooKeeperEra = { "zookeeper.connect": "zk:2181", "broker.id": "3", port: "9092" };
 
-test("groups and transactions work on a node that ignores zookeeper.connect", async () => {
+test("groups and transactions work on a standalone node with zookeeper.connect", async () => {
   const replicas = { "offsets.topic.replication.factor": "3", "transaction.state.log.min.isr": "2" };
   const node = await MemoryNode.start({ ...zooKeeperEra, ...replicas });
   await createTopic(node, "orders");
@@ -100,7 +101,8 @@ test("a piped SASL_SSL file from before KRaft, with a relative key store, JAAS f
     "ca.pem": authority.certificate,
     "site.properties": "directory=logs",
     "jaas.conf": 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="pw"; };',
-    "server.properties": `zookeeper.connect=zk:2181
+    "server.properties": `zookeeper.connect=localhost:${await reservePort()}
+zookeeper.connection.timeout.ms=1
 broker.id=-1
 config.providers=file
 config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider

@@ -37,7 +37,7 @@ const supported = [
 ];
 
 const unsupported = [
-  "ZooKeeper mode, tiered storage and [JMX](monitoring.md).",
+  "Apache ZooKeeper as the metadata store (there is a [bridge](zookeeper.md) for old tools), tiered storage and [JMX](monitoring.md).",
   "Java plugins, such as custom authorizers, policies, login modules and metric reporters.",
   "OAUTHBEARER with unsigned tokens or assertions (`sasl.oauthbearer.assertion.*`).",
   "TLS keys of type RSA-PSS, DSA or Ed448, which Bun's TLS library cannot use. RSA-PSS signatures on certificates work.",

@@ -7,7 +7,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Properties files are read as UTF-8, or as UTF-16 with a byte order mark. Apache reads Latin-1.",
     "Config providers resolve only at startup, and an unresolved placeholder is an error. Apache keeps its text.",
     "An empty `metadata.log.dir` and out-of-range ports are rejected. `controller.listener.names` may be lower case.",
-    "A file without `process.roles` starts a standalone combined node, and settings from before KRaft are translated. A ZooKeeper-mode data directory is refused.",
+    "A file without `process.roles` starts a standalone combined node or [joins through `zookeeper.connect`](zookeeper.md), and settings from before KRaft are translated. A ZooKeeper-mode data directory is refused.",
     "Without `CLUSTER_ID`, the container uses the default id of Apache's image only for a static quorum.",
     "A new cluster gets the feature levels and the `bootstrap.checkpoint` of the previous Kafka release, so that both releases open it ([details](adr/0022-formatted-one-release-behind.md)).",
     "`flush.ms` uses a timer per log. Apache checks every `log.flush.scheduler.interval.ms`, which by default is never.",

@@ -5,9 +5,10 @@
  */
 import type { Clock, Disk, Random } from "../../../base/ports.ts";
 import type { StaticConfig } from "../../config/static-config.ts";
-import { refuseZooKeeperData } from "../../identity/data-location.ts";
+import { allDirectories, refuseZooKeeperData } from "../../identity/data-location.ts";
 import { formatDirectories } from "../../identity/format.ts";
 import { randomDirectoryId } from "../../identity/identity.ts";
+import { readJoined } from "../../identity/joined.ts";
 import { META_PROPERTIES_FILE, type MetaProperties, readMetaProperties } from "../../identity/meta-properties.ts";
 import { bootstrapRecords } from "../../metadata/bootstrap.ts";
 import { METADATA_VERSION, metadataVersionName, supports } from "../../metadata/features.ts";
@@ -32,7 +33,9 @@ export async function format(args: StorageArguments, config: StaticConfig, doors
   const { disk, clock, random, print } = doors;
   const clusterId = args.values.get("--cluster-id") as string;
   refuseZooKeeperData(disk, config);
-  const voters = initialVoters(args, config, random);
+  // The directories of a broker that joined through zookeeper.connect get no voters of their own.
+  const hasJoined = config.zooKeeper !== null && readJoined(disk, allDirectories(config)) !== null;
+  const voters = hasJoined ? null : initialVoters(args, config, random);
   const levels = initialFeatures({
     release: args.values.get("--release-version") ?? null,
     levels: parseFeatureLevels(args.lists.get("--feature") ?? []),

@@ -13,6 +13,21 @@ export interface ToolEntry {
 export const tools: Readonly<Record<string, ToolEntry>> = {
   "server-start": { summary: "Start a node from a properties file.", load: () => import("./server-start.ts") },
   "server-stop": { summary: "Stop the nodes of this installation.", load: () => import("./server-stop.ts") },
+  "zookeeper-server-start": {
+    summary: "Start a controller that also speaks ZooKeeper's protocol.",
+    script: "zookeeper-server-start",
+    load: async () => ({ command: (await import("./server-start.ts")).zooKeeperCommand }),
+  },
+  "zookeeper-server-stop": {
+    summary: "Stop the ZooKeeper endpoints of this installation.",
+    script: "zookeeper-server-stop",
+    load: () => import("./zookeeper/server-stop.ts"),
+  },
+  "zk-server": {
+    summary: "Start, stop and query a ZooKeeper endpoint, as zkServer.sh.",
+    script: "zkServer",
+    load: () => import("./zookeeper/zk-server.ts"),
+  },
   topics: { summary: "Create, list, describe, alter and delete topics.", load: () => import("./topics.ts") },
   "consumer-groups": {
     summary: "List, describe and delete consumer groups; reset their offsets.",
@@ -82,8 +97,9 @@ export function findTool(word: string): ToolEntry | undefined {
   return Object.values(tools).find(({ script }) => script === word.replace(/\.sh$/, ""));
 }
 
-/** Whether a command, or a link to the executable, has the name of one of Apache's scripts. */
+/** Whether a command is spelled as one of Apache's scripts, and not as `odradek NAME`. */
 export function isScriptName(word: string): boolean {
+  if (Object.hasOwn(tools, word)) return false;
   return word.startsWith("kafka-") || findTool(word)?.script === word.replace(/\.sh$/, "");
 }
 

@@ -1,16 +1,10 @@
 /** kafka-server-stop: stops the servers that were started from this installation, and waits until they have ended. */
-import { constants } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { parseOverride } from "../../config/properties.ts";
-import { thisInstallation } from "./common/installation.ts";
 import type { ToolContext } from "./frame/context.ts";
-import { CommandFailed, ToolError, tool } from "./frame/tool.ts";
-import { listProcesses, type Server, serversAmong } from "./server-stop/processes.ts";
-
-const WAIT_MS = 120_000;
-const POLL_MS = 50;
-const endingSignals = ["SIGTERM", "SIGINT", "SIGKILL"];
+import { tool } from "./frame/tool.ts";
+import type { Server } from "./server-stop/processes.ts";
+import { runningServers, stopServers } from "./server-stop/signals.ts";
 
 export const command = tool({
   options: {
@@ -19,15 +13,10 @@ export const command = tool({
   },
   async run(options, context) {
     const { "node-id": nodeId, "process-role": roles } = options;
-    const signal = `SIG${(context.io.env.SIGNAL || "TERM").replace(/^SIG/, "")}`;
-    if (!(signal in constants.signals))
-      throw new ToolError(`SIGNAL=${context.io.env.SIGNAL} is not the name of a signal, such as TERM.`);
     if (nodeId !== undefined && roles !== undefined) {
       context.print("When both node-id and process-role are provided, the value for node-id will take precedence");
     }
-    const installation = thisInstallation();
-    const running = () => serversAmong(listProcesses(installation), installation);
-    const servers = running();
+    const servers = runningServers("kafka");
     if (servers.length === 0) {
       context.print("No kafka server to stop");
       return 1;
@@ -37,17 +26,7 @@ export const command = tool({
       .filter((server) => wanted === undefined || settingOf(server, name, context) === wanted)
       .map(({ pid }) => pid);
     if (pids.length === 0) context.printError(`No running server has ${name}=${wanted}.`);
-    for (const pid of pids) send(pid, signal);
-    const deadlineMs = context.io.ports.clock.ticksMs() + WAIT_MS;
-    while (endingSignals.includes(signal) && running().some(({ pid }) => pids.includes(pid))) {
-      if (context.io.ports.clock.ticksMs() > deadlineMs) {
-        throw new CommandFailed(
-          `A server is still shutting down after ${WAIT_MS / 1000} s; see its log, or repeat with SIGNAL=KILL.`,
-        );
-      }
-      context.progress("Waiting for the shutdown...");
-      await sleep(POLL_MS);
-    }
+    await stopServers("kafka", pids, context);
     return context.partialFailure(pids.length === 0);
   },
 });
@@ -60,14 +39,4 @@ function settingOf({ args }: Server, name: string, context: ToolContext): string
   const overrides = new Map((values.override ?? []).map((text) => parseOverride(`${text}`)));
   const [file] = positionals;
   return (overrides.get(name) ?? (file === undefined ? undefined : context.readProperties(file).get(name)))?.trim();
-}
-
-function send(pid: number, signal: string): void {
-  try {
-    process.kill(pid, signal);
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    if (code !== "ESRCH")
-      throw new CommandFailed(`Cannot stop process ${pid} (${code}); run this as the user who started it.`, { cause });
-  }
 }

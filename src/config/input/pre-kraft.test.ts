@@ -13,11 +13,10 @@ const start = (lines: string, storedId: number | null = null) =>
 const written = (endpoints: readonly Endpoint[]) =>
   endpoints.map(({ name, host, port }) => `${name}://${host}:${port}`);
 
-test("the node warns that it is a cluster of its own, and takes a free loopback port for its controller", () => {
+test("without a quorum the node is a cluster of its own, and takes a free loopback port for its controller", () => {
   const config = start("broker.id=7\nlisteners=PLAINTEXT://:9093,\nzookeeper.connection.timeout.ms=1");
   expect([config.nodeId, config.isStandalone]).toEqual([7, true]);
   expect(written(config.listeners)).toEqual(["PLAINTEXT://:9093", "CONTROLLER://localhost:0"]);
-  expect(config.notes[0]).toContain("this node is a cluster of its own");
 });
 
 test.each([

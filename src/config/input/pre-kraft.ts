@@ -4,6 +4,7 @@ import { ConfigError } from "../error.ts";
 import { notHonoured } from "./fail-closed.ts";
 import { isRemovedKey, legacyAddressKeys } from "./known-keys.ts";
 import { namesQuorum } from "./standalone.ts";
+import { reservedIdMax } from "./zookeeper-connect.ts";
 
 const zooKeeperAuthorizers: readonly string[] = [
   "kafka.security.authorizer.AclAuthorizer",
@@ -12,10 +13,14 @@ const zooKeeperAuthorizers: readonly string[] = [
 
 const OLD_DEFAULT_PRINCIPAL_BUILDER = "org.apache.kafka.common.security.auth.DefaultPrincipalBuilder";
 
+/** `zookeeper-connect.ts` has read these. */
+const discoveryKeys: readonly string[] = [
+  "zookeeper.connection.timeout.ms",
+  "broker.id.generation.enable",
+  "reserved.broker.max.id",
+];
+
 const USES_QUORUM = "Ignoring zookeeper.connect: the cluster's metadata is kept by its KRaft quorum.";
-const OWN_CLUSTER =
-  "Ignoring zookeeper.connect: this node is a cluster of its own, and does not join other brokers that use the same " +
-  "ZooKeeper. Topics, ACLs and SCRAM users kept there are not imported.";
 
 /** Rewrites `settings` in place. `storedNodeId` reads the id in the data directory, if it has one. */
 export function translatePreKraft(
@@ -27,7 +32,8 @@ export function translatePreKraft(
   if (settings.get(migration)?.trim().toLowerCase() === "true") {
     notHonoured(migration, `${migration}=true is not supported: finish the migration with Apache Kafka 3.9.`, warnings);
   }
-  if (settings.has("zookeeper.connect")) warnings.push(namesQuorum(settings) ? USES_QUORUM : OWN_CLUSTER);
+  const isKraft = settings.has("process.roles") || namesQuorum(settings);
+  if (isKraft && settings.has("zookeeper.connect")) warnings.push(USES_QUORUM);
   translateAddress(settings, warnings);
   const masterKey = take(settings, "delegation.token.master.key");
   if (masterKey !== undefined && !settings.has("delegation.token.secret.key")) {
@@ -48,7 +54,7 @@ export function translatePreKraft(
 
 /** Removes the settings that have no equivalent, once the rest of the configuration is complete. */
 export function dropPreKraft(settings: Map<string, string>, warnings: string[]): void {
-  settings.delete("zookeeper.connect");
+  if (settings.delete("zookeeper.connect")) for (const name of discoveryKeys) settings.delete(name);
   const removed = [...settings.keys()].filter(isRemovedKey);
   for (const name of removed) settings.delete(name);
   if (removed.length > 0) warnings.push(`Ignoring settings that Kafka 4 has removed: ${removed.join(", ")}.`);
@@ -87,20 +93,22 @@ function translateAddress(settings: Map<string, string>, warnings: string[]): vo
   apply("advertised.listeners", advertisedKeys, advertisedHost ?? host ?? "", advertisedPort ?? boundPort);
 }
 
-/** `broker.id=-1`: the id in `meta.properties`, or the first one that ZooKeeper would have generated. */
+/**
+ * `broker.id=-1`: the id in `meta.properties`, or the first one that ZooKeeper would have generated. With
+ * `zookeeper.connect`, a file without any id also takes the stored one.
+ */
 function generateBrokerId(settings: Map<string, string>, storedNodeId: () => number | null): void {
-  if (settings.get("broker.id")?.trim() !== "-1") return;
-  settings.delete("broker.id");
-  if (settings.has("node.id")) return;
-  const stored = storedNodeId();
-  if (stored === null && settings.get("broker.id.generation.enable")?.trim().toLowerCase() === "false") {
+  const asksForId = settings.get("broker.id")?.trim() === "-1";
+  if (asksForId) settings.delete("broker.id");
+  if (settings.has("node.id") || settings.has("broker.id")) return;
+  const stored = asksForId || settings.has("zookeeper.connect") ? storedNodeId() : null;
+  if (stored !== null) settings.set("broker.id", String(stored));
+  if (stored !== null || !asksForId) return;
+  const reserved = reservedIdMax(settings);
+  if (reserved === null) {
     throw new ConfigError("broker.id=-1 asks for a generated id, but broker.id.generation.enable is false.");
   }
-  const reserved = settings.get("reserved.broker.max.id")?.trim() ?? "1000";
-  if (!/^\d{1,9}$/.test(reserved)) {
-    throw new ConfigError(`Invalid value ${reserved} for configuration reserved.broker.max.id: Not a broker id`);
-  }
-  settings.set("broker.id", String(stored ?? Number(reserved) + 1));
+  settings.set("broker.id", String(reserved + 1));
 }
 
 function translateAuthorizer(settings: Map<string, string>, warnings: string[]): void {

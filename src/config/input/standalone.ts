@@ -9,7 +9,7 @@ export const internalReplicationKeys: readonly string[] = [
   "transaction.state.log.min.isr",
 ];
 
-const DEFAULT_PROTOCOL_MAP = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL";
+export const DEFAULT_PROTOCOL_MAP = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL";
 
 export function namesQuorum(settings: ReadonlyMap<string, string>): boolean {
   return settings.has("controller.quorum.voters") || settings.has("controller.quorum.bootstrap.servers");
@@ -38,7 +38,7 @@ export function completeStandalone(settings: Map<string, string>, warnings: stri
 }
 
 /** Under ZooKeeper, a broker listener could be called CONTROLLER. */
-function freeControllerName(settings: ReadonlyMap<string, string>): string {
+export function freeControllerName(settings: ReadonlyMap<string, string>): string {
   const hasBrokerRole = (name: string): boolean => settings.get(name)?.trim().toUpperCase() === "CONTROLLER";
   return ["inter.broker.listener.name", "control.plane.listener.name"].some(hasBrokerRole)
     ? "KRAFT_CONTROLLER"

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
 import type { Installation } from "../common/installation.ts";
+import { serverArguments } from "../server-arguments.ts";
 
 export interface Process {
   readonly pid: number;
@@ -16,12 +17,12 @@ export interface Server {
   readonly args: readonly string[];
 }
 
-const START = /^(start|server-start|kafka-server-start(\.sh)?)$/;
-
 export function serversAmong(processes: readonly Process[], installation: Installation): Server[] {
   return processes.flatMap((candidate) => {
-    const [word = "", ...args] = programArguments(candidate, installation) ?? [];
-    return START.test(word) && !args.some((each) => /^--?daemon$/.test(each)) ? [{ pid: candidate.pid, args }] : [];
+    // Another process's directory is not known, and matters only for the path of a zoo.cfg.
+    const place = { env: {}, workingDirectory: "/" };
+    const [word, ...args] = serverArguments(programArguments(candidate, installation) ?? [], place);
+    return word === "start" ? [{ pid: candidate.pid, args }] : [];
   });
 }
 
@@ -30,7 +31,7 @@ function programArguments({ executable, words }: Process, { kind, path }: Instal
   const [name = "", ...rest] = words;
   if (kind === "binary") {
     if (executable !== path) return null;
-    return basename(name).startsWith("kafka-") ? [basename(name), ...rest] : rest;
+    return /^(kafka-|zookeeper-|zk)/.test(basename(name)) ? [basename(name), ...rest] : rest;
   }
   const at = rest.findIndex((word) => !word.startsWith("--"));
   const isProgram = ["src/main.ts", "dist/main.js", "dist/start.js"].some((file) => rest[at] === `${path}/${file}`);

@@ -1,0 +1,36 @@
+/** `odradek start --zookeeper FILE`: runs a ZooKeeper endpoint as `start` runs a broker. */
+import { ConfigError } from "../config/error.ts";
+import { parseOverride } from "../config/properties.ts";
+import { parseStatic } from "../config/static.ts";
+import { controllerSettings } from "../zookeeper/launch/controller-settings.ts";
+import { checkDataDirectory, logDirectories } from "../zookeeper/launch/data-directory.ts";
+import { startEndpoint } from "../zookeeper/launch/endpoint.ts";
+import { readZooKeeperFile, type ZooKeeperFile } from "../zookeeper/launch/settings.ts";
+import type { StartArguments } from "./arguments.ts";
+import { settingsHost } from "./settings.ts";
+import { type RunningNode, type StartParts, start } from "./start.ts";
+import { ownOverrides } from "./start-settings.ts";
+
+/** Resolves to the exit code, once the server has ended. */
+export function runZooKeeper(args: StartArguments, parts: StartParts): Promise<number> {
+  const { ports, terminal } = parts;
+  const host = settingsHost(ports.disk, terminal.workingDirectory);
+  let file: ZooKeeperFile;
+  return start(args, {
+    ...parts,
+    readSettings: async () => {
+      if (args.file === null) throw new ConfigError("--zookeeper needs a file, such as config/zookeeper.properties.");
+      const overrides = [...(args.container?.defaults.map(parseOverride) ?? []), ...ownOverrides(args)];
+      file = readZooKeeperFile(args.file, overrides, host);
+      checkDataDirectory(ports.disk, file);
+      const settings = await controllerSettings(file, ports.net);
+      return parseStatic({ file: settings, workingDirectory: host.workingDirectory, sources: host });
+    },
+    startNode: async (options) => {
+      const startNode = (): Promise<RunningNode> => startEndpoint(file, options, parts.startNode);
+      if (args.container === null) return startNode();
+      const { asContainerUser } = await import("../container/lifecycle.ts");
+      return asContainerUser(args.container.environment, Object.values(logDirectories(file.logDir)), ports, startNode);
+    },
+  });
+}

@@ -1,0 +1,112 @@
+/** What the endpoint remembers of its Kafka cluster: stored znodes beneath /odradek, which clients can only read. */
+import { ZooKeeperError } from "../protocol/errors.ts";
+import { ANY_VERSION, createModes, OPEN_ACL } from "../protocol/messages.ts";
+import { parentOf } from "../protocol/paths.ts";
+import type { ZooKeeperServer } from "../server/options.ts";
+import { BROKER_SEQUENCE_PATH, type JoinRequest, OWN_ROOT } from "./discovery.ts";
+import { bytesOf, textOf } from "./json.ts";
+import { computedChildren } from "./view.ts";
+
+const CLUSTER_ID = `${OWN_ROOT}/cluster-id`;
+const CHROOT = `${OWN_ROOT}/chroot`;
+const PENDING_CONFIGS = `${OWN_ROOT}/pending-configs`;
+const KEEPS_TOPICS = `${OWN_ROOT}/keeps-topics`;
+/** The old tools add a child for each change of a config. Relative to the chroot. */
+const NOTIFICATIONS = "/config/changes";
+const NOTIFICATIONS_KEPT = 100;
+
+export class ClusterStore {
+  private readonly tree: Pick<ZooKeeperServer, "read" | "write">;
+  private knownChroot: string | null = null;
+
+  constructor(tree: Pick<ZooKeeperServer, "read" | "write">) {
+    this.tree = tree;
+  }
+
+  /** The first proposal in the ensemble wins. Waits for a quorum. */
+  async agreeOnClusterId(proposal: string): Promise<string> {
+    for (;;) {
+      try {
+        await this.createOnce(CLUSTER_ID, proposal);
+        return this.text(CLUSTER_ID) as string;
+      } catch (error) {
+        if (!(error instanceof ZooKeeperError && error.code === "CONNECTIONLOSS")) throw error;
+      }
+    }
+  }
+
+  /** Where Kafka's znodes are: the chroot of the first broker, for good. Null until it has joined. */
+  get chroot(): string | null {
+    this.knownChroot ??= this.text(CHROOT);
+    return this.knownChroot;
+  }
+
+  async join({ chroot, broker }: JoinRequest): Promise<void> {
+    await this.createOnce(CHROOT, chroot);
+    if (this.chroot !== chroot) {
+      throw new ZooKeeperError("BADARGUMENTS", `The brokers of this endpoint use the chroot "${this.chroot || "/"}"`);
+    }
+    for (const path of [...computedChildren.keys(), BROKER_SEQUENCE_PATH, NOTIFICATIONS, "/consumers"]) {
+      await this.createOnce(`${chroot}${path}` || "/", null);
+    }
+    if (broker === null) return;
+    const path = `${KEEPS_TOPICS}/${broker.id}`;
+    await (broker.deletesTopics ? this.remove(path) : this.createOnce(path, null));
+  }
+
+  /** Whether the broker last started with `delete.topic.enable=false`. */
+  keepsTopics(brokerId: number): boolean {
+    return this.tree.read(`${KEEPS_TOPICS}/${brokerId}`) !== null;
+  }
+
+  pendingConfig(topic: string): string | null {
+    return this.text(`${PENDING_CONFIGS}/${topic}`);
+  }
+
+  pendingTopics(): readonly string[] {
+    return this.tree.read(PENDING_CONFIGS)?.children ?? [];
+  }
+
+  /** Replicated, because the tool may move to another server before it creates the topic. Null removes it. */
+  async setPendingConfig(topic: string, text: string | null): Promise<void> {
+    const path = `${PENDING_CONFIGS}/${topic}`;
+    if (text === null) return this.remove(path);
+    await this.createOnce(path, text);
+    if (this.text(path) !== text) await this.tree.write("setData", { path, data: bytesOf(text), version: ANY_VERSION });
+  }
+
+  /** The brokers follow the metadata log, so nothing else reads or deletes the notifications. */
+  async purgeNotifications(): Promise<void> {
+    const parent = `${this.chroot}${NOTIFICATIONS}`;
+    const old = (this.tree.read(parent)?.children ?? []).toSorted().slice(0, -NOTIFICATIONS_KEPT);
+    // Two for each change, so that a backlog shrinks without delaying one write for long.
+    for (const name of old.slice(0, 2)) await unless("NOTEMPTY", this.remove(`${parent}/${name}`));
+  }
+
+  /** Null if there is no such stored znode. */
+  text(path: string): string | null {
+    const node = this.tree.read(path);
+    return node === null ? null : textOf(node.data);
+  }
+
+  /** With its parents. Resolves once this server can read the znode, whoever created it. */
+  private async createOnce(path: string, text: string | null): Promise<void> {
+    if (this.tree.read(path) !== null) return;
+    await this.createOnce(parentOf(path), null);
+    const data = text === null ? null : bytesOf(text);
+    await unless("NODEEXISTS", this.tree.write("create", { path, data, acl: OPEN_ACL, flags: createModes.PERSISTENT }));
+  }
+
+  private async remove(path: string): Promise<void> {
+    if (this.tree.read(path) !== null)
+      await unless("NONODE", this.tree.write("delete", { path, version: ANY_VERSION }));
+  }
+}
+
+async function unless(code: ZooKeeperError["code"], write: Promise<unknown>): Promise<void> {
+  try {
+    await write;
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError && error.code === code)) throw error;
+  }
+}

@@ -1,0 +1,88 @@
+/** Starts a ZooKeeper server and a controller-only node in one process. */
+import type { Address, Ports } from "../../../base/ports.ts";
+import { randomUuid } from "../../../base/uuid.ts";
+import { loggingAs } from "../../broker/components.ts";
+import type { BrokerOptions } from "../../broker.ts";
+import { isLoopback } from "../../config/endpoints.ts";
+import { ConfigError } from "../../config/error.ts";
+import { clusterOptions, openCluster } from "../../identity/identity.ts";
+import { readMetaProperties } from "../../identity/meta-properties.ts";
+import { bootstrapFeatures } from "../../metadata/bootstrap.ts";
+import { ELR_VERSION } from "../../metadata/features.ts";
+import { ClusterStore } from "../kafka/cluster-store.ts";
+import { KafkaMount } from "../kafka/mount.ts";
+import type { ZooKeeperServer } from "../server/options.ts";
+import { startZooKeeperServer } from "../server/server.ts";
+import { logDirectories, serverId } from "./data-directory.ts";
+import type { ZooKeeperFile } from "./settings.ts";
+
+interface Controller {
+  stop(): Promise<void>;
+}
+
+export interface Endpoint extends Controller {
+  readonly formatted: boolean;
+  readonly zooKeeper: Address & { readonly name: string };
+}
+
+/** The znode log starts first: the members of a new ensemble agree on Kafka's cluster id through it. */
+export async function startEndpoint<Node extends Controller>(
+  file: ZooKeeperFile,
+  options: BrokerOptions,
+  startController: (options: BrokerOptions) => Promise<Node>,
+): Promise<Node & Endpoint> {
+  const { config, ports } = options;
+  const server = await startServer(file, options);
+  try {
+    const store = new ClusterStore(server);
+    const proposal = config.clusterId ?? storedClusterId(config.metadataLogDir, ports) ?? randomUuid(ports.random);
+    if (file.members.length > 1) ports.logger.info(`Waiting for a majority of the ${file.members.length} servers`);
+    const clusterId = await store.agreeOnClusterId(proposal);
+    if (clusterId !== (config.clusterId ?? clusterId)) {
+      throw new ConfigError(`cluster.id is ${config.clusterId}, but the znodes belong to cluster ${clusterId}.`);
+    }
+    // With eligible leader replicas, a cluster-wide min.insync.replicas would override the brokers' files.
+    const features = new Map(bootstrapFeatures()).set(ELR_VERSION, 0);
+    const { formatted } = await openCluster({ ...(await clusterOptions(config, ports, clusterId)), features });
+    const attached = Promise.withResolvers<KafkaMount>();
+    const node = await startController({
+      ...options,
+      clusterId,
+      attach: async ({ metadata }, { controller }) => {
+        const { logger } = loggingAs("zookeeper", ports);
+        const mount = new KafkaMount({ config, clusterId, store, controller, logger });
+        metadata.publisher.subscribe(({ after }) => mount.show(after));
+        attached.resolve(mount);
+      },
+    });
+    server.serve(await attached.promise);
+    const zooKeeper = { name: "ZOOKEEPER", host: file.client.host || "0.0.0.0", port: server.port };
+    return { ...node, formatted, zooKeeper, stop: () => server.close().finally(() => node.stop()) };
+  } catch (failure) {
+    await server.close();
+    throw failure;
+  }
+}
+
+function storedClusterId(directory: string, { disk }: Ports): string | undefined {
+  return readMetaProperties(disk, directory)?.clusterId;
+}
+
+function startServer(file: ZooKeeperFile, { ports, onFatal }: BrokerOptions): Promise<ZooKeeperServer> {
+  const { client, members, self } = file;
+  if (!isLoopback(client.host)) {
+    ports.logger.warn(`Open to the network without authentication or encryption: ZooKeeper (port ${client.port}).`);
+  }
+  return startZooKeeperServer({
+    ports: loggingAs("zookeeper", ports),
+    directory: logDirectories(file.logDir).znodes,
+    clientAddress: client,
+    serverId: serverId(file),
+    members: members.map((each) => {
+      const host = each === self && file.listensOnAllAddresses ? "" : each.host;
+      return { id: each.id, host, port: each.znodePort };
+    }),
+    settings: file.server,
+    onFatal,
+  });
+}
