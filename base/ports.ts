@@ -48,7 +48,7 @@ export interface HttpQuestion {
   /** http or https. */
   readonly url: string;
   /** With a body it is a POST. */
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   /** From the first packet to the last byte of the answer. */
   readonly timeoutMs: number;

@@ -68,10 +68,12 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
   try {
     const foundation = await layFoundation({ config, ports, clusterId, onFatal }, cleanup);
     const legacy = config.get("odradek.legacy.protocol.enable") ? await import("./broker/legacy-protocol.ts") : null;
+    const hasTelemetry = config.static.isBroker && config.get("odradek.telemetry.enable");
+    const telemetry = hasTelemetry ? await import("./broker/telemetry.ts") : null;
     const node = assembleNode(foundation, cleanup);
     const apis = options.apis ?? apiByKey;
     legacy?.serveLegacyProtocol(foundation, node.services, apis, cleanup);
-    startServer(foundation, node, apis, cleanup);
+    startServer(foundation, node, telemetry?.serveTelemetry(foundation, node.services, apis, cleanup) ?? apis, cleanup);
     const isTiered = config.static.isBroker && config.get("remote.log.storage.system.enable");
     const tiering = isTiered
       ? await (await import("./broker/tiering.ts")).createTiering(foundation, node, cleanup)

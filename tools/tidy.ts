@@ -24,6 +24,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/identity": ["base", "protocol", "storage", "src/config", "src/raft", "src/metadata"],
   "src/security": ["base", "protocol", "src/config", "src/metadata/image"],
   "src/quota": ["base", "protocol", "src/config", "src/metadata/image"],
+  "src/telemetry": ["base", "protocol", "src/config", "src/metadata/image", "src/security/java-pattern"],
   "src/peer": ["base", "protocol", "src/security"],
   "src/tiered": [
     ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition"],
@@ -31,7 +32,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   "src/apis": [
     ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition", "src/coordinator", "src/groups"],
-    ...["src/txn", "src/share", "src/security", "src/quota", "src/peer"],
+    ...["src/txn", "src/share", "src/security", "src/quota", "src/telemetry", "src/peer"],
   ],
   "src/lifecycle": ["base", "protocol", "src/config", "src/metadata", "src/partition", "src/peer"],
   "src/server": ["base", "protocol", "src/config", "src/metadata/image", "src/apis", "src/security", "src/quota"],
@@ -83,7 +84,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     "src/broker",
     ...["base", "protocol", "storage", "src/config", "src/raft", "src/metadata", "src/partition", "src/coordinator"],
     ...["src/groups", "src/txn", "src/share", "src/apis", "src/lifecycle", "src/server", "src/security", "src/quota"],
-    ...["src/peer", "src/rpc", "src/identity", "src/tiered", "src/zookeeper/protocol"],
+    ...["src/telemetry", "src/peer", "src/rpc", "src/identity", "src/tiered", "src/zookeeper/protocol"],
   ],
   // The whole node, behind doors of its own.
   "src/sim": [

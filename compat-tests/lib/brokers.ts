@@ -35,7 +35,7 @@ export interface StartOptions {
   readonly settings?: Readonly<Record<string, string>>;
   /** The flags that Apache's own start script gives its JVM, for figures; without it those that start fastest. */
   readonly asInProduction?: boolean;
-  /** Of Odradek, where it is not the checkout's sources. */
+  /** See `LaunchSpec`. */
   readonly program?: string;
   /** Of Apache Kafka; RELEASE where it is not given. */
   readonly release?: string;
@@ -101,7 +101,7 @@ export async function startApache(options: StartOptions = {}): Promise<Broker> {
   const at = { ...(await place("apache")), asInProduction, release };
   writeFileSync(propertiesFile(at), properties(at, options.settings ?? {}));
   await formatBy("apache", at, options.features);
-  return launchOn("apache", at);
+  return launchOn("apache", { ...at, ...(options.program && { program: options.program }) });
 }
 
 /** Odradek as `npm start -- FILE` starts it. */

@@ -14,7 +14,7 @@ export interface LaunchSpec {
   readonly kind: Kind;
   /** Of Apache Kafka. */
   readonly release?: string;
-  /** Of Odradek, where it is not the checkout's sources. */
+  /** In place of the checkout's sources; for Apache, a `.java` file with plugins, whose main starts the broker. */
   readonly program?: string;
   /** The properties file. */
   readonly file: string;
@@ -53,14 +53,14 @@ export function storageTool(kind: Kind, release: string = RELEASE, program: stri
 export function startCommand({
   kind,
   release = RELEASE,
-  program = odradekProgram,
+  program,
   file,
   asInProduction,
   prefix = [],
 }: LaunchSpec): string[] {
-  if (kind === "odradek") return [...prefix, process.execPath, program, "start", file];
+  if (kind === "odradek") return [...prefix, process.execPath, program ?? odradekProgram, "start", file];
   if (asInProduction) return [...prefix, ...javaInProduction, "-cp", classPath(release), "kafka.Kafka", file];
-  return [...prefix, ...java("kafka.Kafka", { set: release, flags: nodeFlags }), file];
+  return [...prefix, ...java(program ?? "kafka.Kafka", { set: release, flags: nodeFlags }), file];
 }
 
 const readyLine = { apache: /Kafka Server started/, odradek: /is ready: node/ };

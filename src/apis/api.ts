@@ -29,6 +29,8 @@ export interface RequestContext {
   readonly clientId: string | null;
   /** The peer's address without port, as Kafka prints it after "/". */
   readonly clientHost: string;
+  /** Missing for a call within this process. */
+  readonly clientPort?: number | undefined;
   /** The listener's name, such as PLAINTEXT. */
   readonly listener: string;
   readonly listenerKind: ListenerKind;

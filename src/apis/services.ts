@@ -24,6 +24,7 @@ import type { LedPartitions } from "../share/partition/led-partitions.ts";
 import type { SharePersister } from "../share/persister.ts";
 import type { ShareSessions } from "../share/sessions.ts";
 import type { ShareCoordinator } from "../share/state/share-coordinator.ts";
+import type { ClientTelemetry } from "../telemetry/client-telemetry.ts";
 import type { ProducerIds } from "../txn/producer-ids.ts";
 import type { TransactionCoordinator } from "../txn/transaction-coordinator.ts";
 import type { TransactionVerifier } from "../txn/verifier.ts";
@@ -77,8 +78,10 @@ export interface Services {
   readonly logger: Logger;
   readonly nodeId: number;
   readonly clusterId: string;
-  /** What this node speaks: the registry. */
-  readonly apis: readonly AnyApi[];
+  /** What this node speaks: the registry, and the APIs that a setting adds at startup. */
+  apis: readonly AnyApi[];
+  /** Set at startup with `odradek.telemetry.enable`. */
+  telemetry?: ClientTelemetry;
   /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */
   legacyApis?: ReadonlyMap<number, AnyApi>;
   readonly config: LiveConfig;

@@ -11,6 +11,7 @@ export type Component =
   | "security"
   | "share"
   | "storage"
+  | "telemetry"
   | "tiered"
   | "transactions"
   | "zookeeper";

@@ -12,6 +12,7 @@ import { groupMetrics } from "./group-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
 import { deadLetterMetrics } from "./share-metrics.ts";
+import { telemetryMetrics } from "./telemetry-metrics.ts";
 import { tierMetrics } from "./tier-metrics.ts";
 import { trafficMetrics } from "./traffic-metrics.ts";
 
@@ -36,6 +37,7 @@ function brokerMetrics(services: Services): Family[] {
     ...groupMetrics(groups.statistics()),
     ...deadLetterMetrics(services.deadLetterTopics.counts),
     ...quotaMetrics(services.quotas),
+    ...telemetryMetrics(services),
   ];
 }
 

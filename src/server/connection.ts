@@ -106,6 +106,10 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
     return this.clientHost;
   }
 
+  get clientPort(): number {
+    return this.#link.remote.port;
+  }
+
   /** As Apache puts it together. */
   get id(): string {
     const { local, remote } = this.#link;

@@ -12,6 +12,7 @@ export interface ConnectionFacts {
   readonly listener: string;
   readonly listenerKind: ListenerKind;
   readonly clientHost: string;
+  readonly clientPort: number;
   readonly principal: string;
   readonly authMethod: AuthMethod;
   readonly isEncrypted: boolean;
@@ -64,6 +65,10 @@ export class Request implements Call {
 
   get connectionId(): string {
     return this.#connection.id;
+  }
+
+  get clientPort(): number {
+    return this.#connection.clientPort;
   }
 
   get usage(): RequestUsage | null {

@@ -5,6 +5,7 @@ import { KAFKA_RELEASE } from "../../protocol/release.ts";
 import type { AnyApi } from "../../src/apis/api.ts";
 import { legacyApis } from "../../src/apis/legacy/registry.ts";
 import { apiByKey } from "../../src/apis/registry.ts";
+import { telemetryApis } from "../../src/broker/telemetry.ts";
 import { page, table } from "./markdown.ts";
 
 function range([min, max]: readonly [number, number]): string {
@@ -16,7 +17,8 @@ export function apiRows(): string[][] {
   return allMessages
     .toSorted((a, b) => a.key - b.key)
     .map((message) => {
-      const api: AnyApi | undefined = apiByKey.get(message.key);
+      const api: AnyApi | undefined =
+        apiByKey.get(message.key) ?? telemetryApis.find((each) => each.message === message);
       const where = message.listeners.join(", ");
       const supported = api ? range(api.versions) : "no";
       return [String(message.key), message.name, range(message.versions), supported, where, api ? accessTo(api) : ""];
@@ -34,8 +36,8 @@ export function apisDocument(): string {
   const supported = rows.filter((row) => row[3] !== "no").length;
   return page(
     "# APIs",
-    `Apache Kafka ${KAFKA_RELEASE} defines ${rows.length} APIs, of which Odradek supports ${supported}. The others are not ` +
-      "advertised to clients. A request needs only those of the listed ACLs that apply to what it does: see " +
+    `Apache Kafka ${KAFKA_RELEASE} defines ${rows.length} APIs, of which Odradek supports ${supported}. The two telemetry ` +
+      "APIs need `odradek.telemetry.enable`. A request needs only those of the listed ACLs that apply to what it does: see " +
       "[Security](../security.md).",
     "With `odradek.legacy.protocol.enable`, these APIs are served from version 0: " +
       `${Array.from(legacyApis(apiByKey, async () => null).values(), ({ message }) => message.name).join(", ")}.`,

@@ -27,6 +27,7 @@ function statusRow(level: string, rows: readonly AnyRow[]): string[] {
 }
 
 const supported = [
+  "The [APIs](generated/apis.md) in every stable version; [client telemetry](monitoring.md#client-metrics) when enabled.",
   "Clients: Java (from 1.0), librdkafka, kafka-python, kafkajs and @platformatic/kafka, and Apache's scripts.",
   "Idempotent producers, transactions, compaction, quotas, follower fetching and multiple log directories.",
   "Classic groups, `group.protocol=consumer` (KIP-848) with online migration, share groups and `group.protocol=streams` (KIP-1071).",
@@ -56,7 +57,7 @@ export function compatibilityDocument(): string {
     "## Not supported",
     list(
       ...unsupported,
-      `These APIs, which are not advertised to clients: ${missingApis.join(", ")}. All [other APIs](generated/apis.md) are supported in every stable version.`,
+      ...missingApis.map((name) => `The ${name} API.`),
     ),
     "## Settings",
     table(

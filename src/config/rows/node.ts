@@ -101,6 +101,6 @@ export const nodeRows = [
     status: "accepted",
     doc: "The length of one sample of a metric, in milliseconds." },
   { name: "telemetry.max.bytes", type: "int", default: 1_048_576, min: 1, importance: "low", dynamic: "read-only",
-    status: "accepted",
-    doc: "The maximum size of a metrics report that a client may push." },
+    status: "works",
+    doc: "The maximum size of a metrics report that a client may push, before and after decompression." },
 ] as const satisfies readonly BrokerRow[];

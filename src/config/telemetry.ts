@@ -1,0 +1,27 @@
+/** The OTLP endpoint to which client metrics are forwarded. */
+import { ConfigError } from "./error.ts";
+import type { StaticGetter } from "./static-config.ts";
+
+export interface OtlpEndpoint {
+  readonly url: string;
+  /** By name in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Null if none is set. @throws ConfigError, which never quotes a value */
+export function otlpEndpoint(get: StaticGetter): OtlpEndpoint | null {
+  const text = get("odradek.telemetry.otlp.endpoint");
+  if (text === "") return null;
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol)) {
+    throw new ConfigError("odradek.telemetry.otlp.endpoint must be a URL such as http://localhost:4318/v1/metrics.");
+  }
+  if (url.pathname === "/") url.pathname = "/v1/metrics";
+  const entries = (get("odradek.telemetry.otlp.headers") ?? "").split(",").filter((entry) => entry.trim() !== "");
+  const headers = entries.map((entry) => {
+    const [, name, value = ""] = /^ *([\w-]+) *=([ -~]*)$/.exec(entry) ?? [];
+    if (name !== undefined) return [name.toLowerCase(), value.trim()];
+    throw new ConfigError("odradek.telemetry.otlp.headers must be NAME=VALUE pairs in ASCII, separated by commas.");
+  });
+  return { url: url.href, headers: Object.fromEntries(headers) };
+}

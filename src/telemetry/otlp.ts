@@ -1,0 +1,117 @@
+/**
+ * OpenTelemetry's MetricsData, as far as the broker looks into it. Nested values and scopes are declared as bytes and
+ * decoded separately: so nothing recurses, and what is forwarded keeps the fields that are not declared here.
+ */
+import { parse, type Type } from "protobufjs";
+
+const { root } = parse(`
+  syntax = "proto2";
+  message MetricsData { repeated ResourceMetrics resources = 1; }
+  message ResourceMetrics { optional Resource resource = 1; repeated bytes scopes = 2; optional string schema = 3; }
+  message Resource { repeated KeyValue attributes = 1; }
+  message KeyValue { optional string key = 1; optional bytes value = 2; }
+  message AnyValue { oneof value { string text = 1; bool flag = 2; int64 integer = 3; double real = 4; } }
+  message ScopeMetrics { repeated Metric metrics = 2; }
+  message Metric { optional string name = 1; optional Numbers gauge = 5; optional Numbers sum = 7; }
+  message Numbers { repeated Point points = 1; optional int32 temporality = 2; optional bool monotonic = 3; }
+  message Point { repeated KeyValue attributes = 7; oneof value { double real = 4; sfixed64 integer = 6; } }
+`);
+const [metricsData, scopeMetrics, anyValue] = ["MetricsData", "ScopeMetrics", "AnyValue"].map((name) =>
+  root.lookupType(name),
+) as [Type, Type, Type];
+
+const DELTA_TEMPORALITY = 1;
+
+interface KeyValue {
+  readonly key: string;
+  readonly value: Uint8Array;
+}
+
+/** `value` names the field that is set. */
+type OneOf = { readonly value?: string } & Readonly<Record<string, unknown>>;
+
+interface ResourceMetrics {
+  readonly resource: { readonly attributes: readonly KeyValue[] } | null;
+  readonly scopes: readonly Uint8Array[];
+  readonly schema: string;
+}
+
+interface Numbers {
+  readonly points: readonly (OneOf & { readonly attributes: readonly KeyValue[] })[];
+  readonly temporality: number;
+  readonly monotonic: boolean;
+}
+
+interface Metric {
+  readonly name: string;
+  readonly gauge: Numbers | null;
+  readonly sum: Numbers | null;
+}
+
+export type Attributes = readonly (readonly [key: string, value: string])[];
+
+export interface DataPoint {
+  readonly name: string;
+  readonly type: "gauge" | "counter";
+  /** The value is the change since the last push. */
+  readonly isDelta: boolean;
+  readonly value: number;
+  readonly resource: Attributes;
+  readonly attributes: Attributes;
+}
+
+export interface Payload {
+  /** Of gauges and sums; histograms and summaries are only forwarded. */
+  readonly points: readonly DataPoint[];
+  readonly resources: readonly ResourceMetrics[];
+}
+
+/** @throws if the bytes are malformed */
+export function decodePayload(bytes: Uint8Array): Payload {
+  const { resources } = metricsData.decode(bytes) as unknown as Pick<Payload, "resources">;
+  const points: DataPoint[] = [];
+  for (const each of resources) {
+    const resource = attributesOf(each.resource?.attributes ?? []);
+    const metrics = each.scopes.flatMap(
+      (scope) => (scopeMetrics.decode(scope) as unknown as { metrics: Metric[] }).metrics,
+    );
+    for (const { name, gauge, sum } of metrics) {
+      const type = sum?.monotonic ? "counter" : "gauge";
+      const isDelta = sum?.temporality === DELTA_TEMPORALITY;
+      for (const point of (sum ?? gauge)?.points ?? []) {
+        if (point.value === undefined) continue;
+        const value = Number(point[point.value]);
+        points.push({ name, type, isDelta, value, resource, attributes: attributesOf(point.attributes) });
+      }
+    }
+  }
+  return { points, resources };
+}
+
+/** Arrays, maps and bytes are left out. */
+function attributesOf(pairs: readonly KeyValue[]): Attributes {
+  return pairs.flatMap(({ key, value }) => {
+    const any = anyValue.decode(Uint8Array.from(value)) as unknown as OneOf;
+    return any.value === undefined ? [] : [[key, String(any[any.value])] as const];
+  });
+}
+
+/**
+ * An ExportMetricsServiceRequest, in which `labels` replace each resource's attributes of the same names. Null if it
+ * would be larger than `bytesMax`, as the labels are repeated for every resource.
+ */
+export function encodeExport(
+  { resources }: Payload,
+  labels: Readonly<Record<string, string>>,
+  bytesMax: number,
+): Uint8Array | null {
+  const added = Object.entries(labels).map(([key, text]) => ({ key, value: anyValue.encode({ text }).finish() }));
+  const addedBytes = added.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  if (addedBytes * resources.length > bytesMax) return null;
+  const labelled = resources.map(({ resource, scopes, schema }) => {
+    const own = (resource?.attributes ?? []).filter(({ key }) => !Object.hasOwn(labels, key));
+    return { resource: { attributes: [...own, ...added] }, scopes, ...(schema !== "" && { schema }) };
+  });
+  const bytes = metricsData.encode({ resources: labelled }).finish();
+  return bytes.length > bytesMax ? null : bytes;
+}
