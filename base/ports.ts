@@ -31,9 +31,9 @@ export interface Net {
    * With port 0 the system chooses; the result has the port that was bound. Host "" binds every address, IPv4 and IPv6.
    * `tls` is called for each connection, so that a new certificate holds for all later ones.
    */
-  listen(address: Address, accept: (link: Link) => LinkEvents, tls?: () => TlsServer): Promise<Listener>;
+  listen(address: SocketAddress, accept: (link: Link) => LinkEvents, tls?: () => TlsServer): Promise<Listener>;
   /** `closed` is called if the connection cannot be made. With `tls`, `opened` comes once the server is trusted. */
-  connect(address: Address, events: (link: Link) => ConnectEvents, tls?: TlsClient): Link;
+  connect(address: SocketAddress, events: (link: Link) => ConnectEvents, tls?: TlsClient): Link;
   /** @throws if the library cannot use these keys, certificates and ciphers: every connection would fail */
   checkTls?(tls: TlsServer | TlsClient): void;
   /** Sends one HTTP request. Rejects, with a sentence, for every status but 200. The simulated net has no HTTP. */
@@ -58,6 +58,18 @@ export interface HttpQuestion {
 export interface Address {
   readonly host: string;
   readonly port: number;
+}
+
+/** What is missing is left to the system. Connections inherit the buffer sizes of their listener. */
+export interface SocketOptions {
+  readonly sendBufferBytes?: number;
+  readonly receiveBufferBytes?: number;
+  /** Of a listener. */
+  readonly backlog?: number;
+}
+
+export interface SocketAddress extends Address {
+  readonly socket?: SocketOptions | undefined;
 }
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";

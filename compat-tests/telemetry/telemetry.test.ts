@@ -1,4 +1,4 @@
-/** Client telemetry (KIP-714): the same requests to Apache with a receiver plugin and to Odradek; then stock clients. */
+/** Client telemetry (KIP-714): the same requests to Apache, with a receiver plugin, and to us; then stock clients. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

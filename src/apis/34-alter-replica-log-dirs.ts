@@ -1,7 +1,8 @@
 /**
  * AlterReplicaLogDirs (key 34), v1-2 (KIP-113): moves partitions between the log directories of the node that is asked.
  * v2 flexible. It answers when the moves have begun. Errors of a partition, in the order checked:
- * INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION.
+ * INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, INVALID_REPLICA_ASSIGNMENT (cordoned),
+ * REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION.
  */
 import { NameMap } from "../../base/name-map.ts";
 import {

@@ -14,6 +14,8 @@ import {
 } from "../../protocol/generated/describe-log-dirs.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";
+import { isCordoned } from "../config/cordoned.ts";
+import { supports } from "../metadata/features.ts";
 import { errorCodeOf } from "../partition/refusal.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import { onCluster } from "./access.ts";
@@ -25,9 +27,13 @@ export const describeLogDirs = api({
   listeners: ["broker"],
   access: [onCluster("DESCRIBE")],
   refused: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, results: [] }),
-  handle: ({ replicas }, request) => {
+  handle: ({ replicas, config, image }, request) => {
     const wanted = wantedPartitions(request);
-    const results = replicas.directories.map((directory) => describe(replicas, directory, wanted));
+    const canCordon = supports.cordonedDirectories(image().features.metadataVersion ?? 0);
+    const results = replicas.directories.map((directory) => {
+      const result = describe(replicas, directory, wanted);
+      return { ...result, isCordoned: canCordon && result.errorCode === 0 && isCordoned(config, directory.path) };
+    });
     return { throttleTimeMs: 0, errorCode: 0, results };
   },
 });

@@ -4,6 +4,8 @@
  */
 import type { Link, LinkEvents, Listener, Net } from "../../base/ports.ts";
 import type { Endpoint as ListenerEndpoint } from "../config/endpoints.ts";
+import { listenerConfig } from "../config/listener-config.ts";
+import { listenerSocket } from "../config/sockets.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import type { Endpoint } from "../metadata/image.ts";
 import type { Endpoint as RaftEndpoint } from "../raft/state.ts";
@@ -55,7 +57,8 @@ export async function bindListeners(
     const kind = config.controllerListenerNames.includes(name) ? "controller" : "broker";
     const isInterBroker = name === config.interBrokerListenerName;
     const spec: ListenerSpec = { name, kind, host, port, isInterBroker, ...tlsOf(name) };
-    const listener = await gate.listen(spec, (link) => (bound.get(name)?.accept ?? drop)(link), spec.tls);
+    const address = { ...spec, socket: listenerSocket(listenerConfig(config.originals, name)) };
+    const listener = await gate.listen(address, (link) => (bound.get(name)?.accept ?? drop)(link), spec.tls);
     bound.set(name, { spec, listener, accept: drop });
   }
   return {

@@ -1,6 +1,7 @@
 /** Wires the requests to the active controller: registration, heartbeats, directory assignments, producer ids. */
 import { AllocateProducerIds } from "../../protocol/generated/allocate-producer-ids.ts";
 import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";
+import { isCordoned } from "../config/cordoned.ts";
 import { ControllerRegistrar } from "../lifecycle/controller-registration.ts";
 import { DirectoryAssignments } from "../lifecycle/directory-assignments.ts";
 import { Lifecycle } from "../lifecycle/lifecycle.ts";
@@ -17,7 +18,7 @@ export function createLifecycle(parts: Foundation, loading: DirectoryLoading): L
   const { ports, config, identity, directories, listeners, metadata, onFatal } = parts;
   const { clock, random, logger } = loggingAs("lifecycle", ports);
   const ids = new Map(identity.directories.map(({ path, id }) => [path, id]));
-  return new Lifecycle({
+  const lifecycle = new Lifecycle({
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
     clock,
@@ -32,7 +33,8 @@ export function createLifecycle(parts: Foundation, loading: DirectoryLoading): L
     rack: config.get("broker.rack"),
     directories: directories.all.flatMap(({ path }) => ids.get(path) ?? []),
     cordonedDirectories: () => {
-      return supports.cordonedDirectories(metadata.publisher.image.features.metadataVersion ?? 0) ? [] : null;
+      if (!supports.cordonedDirectories(metadata.publisher.image.features.metadataVersion ?? 0)) return null;
+      return directories.all.flatMap(({ path }) => (isCordoned(config, path) ? (ids.get(path) ?? []) : []));
     },
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
@@ -41,6 +43,8 @@ export function createLifecycle(parts: Foundation, loading: DirectoryLoading): L
     ready: loading.ready,
     onFatal,
   });
+  config.onChange(["cordoned.log.dirs"], () => lifecycle.directoriesCordoned());
+  return lifecycle;
 }
 
 /** From the clean-shutdown markers; -1 where the directories disagree. */

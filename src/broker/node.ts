@@ -5,6 +5,7 @@ import { InternalTopicCreation } from "../apis/internal-topic-creation.ts";
 import { apis } from "../apis/registry.ts";
 import { RequestMetrics } from "../apis/request-metrics.ts";
 import type { Services } from "../apis/services.ts";
+import { isCordoned } from "../config/cordoned.ts";
 import type { GroupCoordinatorService } from "../groups/group-coordinator-service.ts";
 import { followImage } from "../groups/image.ts";
 import type { ControllerRegistrar } from "../lifecycle/controller-registration.ts";
@@ -77,6 +78,7 @@ function createPartitions(foundation: Foundation, cleanup: CleanupStack): Partit
     logger,
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
+    isCordoned: (path) => isCordoned(config, path),
     rulesFor: (topic) => topicRules(config.topic(topic), nodeId),
     flushBeforeAck: () => config.get("odradek.flush.before.ack"),
     ...taskTimes(config),

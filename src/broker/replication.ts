@@ -3,6 +3,7 @@
 import type { Ports } from "../../base/ports.ts";
 import { ThrottledWarnings } from "../../base/throttled-warnings.ts";
 import type { LiveConfig } from "../config/live.ts";
+import { fetcherSocket } from "../config/sockets.ts";
 import type { FetcherSettings } from "../partition/fetcher.ts";
 import type { IsrProposals } from "../partition/leadership.ts";
 import type { ReplicationOptions } from "../partition/replica-manager-options.ts";
@@ -49,8 +50,9 @@ export function replicationOptions(parts: ReplicationParts): ReplicationOptions 
       listener: config.static.interBrokerListenerName,
       connect: (leaderId, { host, port }) => {
         const subject = `No connection to broker ${leaderId} at ${host}:${port}`;
+        const socket = fetcherSocket((name) => config.get(name));
         return new Channel({
-          net,
+          net: { connect: (address, events) => net.connect({ ...address, socket }, events) },
           clock,
           random,
           address: { host, port },

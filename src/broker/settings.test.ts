@@ -54,3 +54,8 @@ test.each([
   expect(directoryOptions(config, { descriptorsMax } as Ports).openFilesMax).toBe(files);
   expect(heldLinksMax(descriptorsMax)).toBe(held);
 });
+
+test("queued.max.request.bytes limits the memory of unfinished requests", () => {
+  const settings = serverSettings(configWith(["queued.max.request.bytes", "123456789"]), Infinity);
+  expect(settings.inputBytesMax()).toBe(123_456_789);
+});

@@ -40,10 +40,11 @@ interface Row {
   /** Works when set, but DescribeConfigs does not list it. */
   readonly internal?: boolean;
   /**
-   * works: code reads it and a test shows it. accepted: shown and stored, without effect so far. refused: another value
-   * than the default is an error, because it would promise what is not there.
+   * works: code reads it and a test shows it. accepted: shown and stored, without effect so far; another value than
+   * the default causes a warning at startup. inapplicable: it tunes a part of Apache's JVM implementation that has no
+   * counterpart here. refused: another value than the default is an error, because it would promise what is not there.
    */
-  readonly status: "works" | "accepted" | "refused";
+  readonly status: "works" | "accepted" | "inapplicable" | "refused";
   /** One sentence, ours. `documentation()` adds what the status means. */
   readonly doc: string;
 }

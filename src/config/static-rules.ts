@@ -1,6 +1,7 @@
 /** Apache's validation of settings against each other, for a broker, a controller, or both in one process. */
 import { STANDARD_AUTHORIZER } from "./access.ts";
 import { checkCoordinators } from "./coordinator-rules.ts";
+import { checkCordoned } from "./cordoned.ts";
 import { parseHostLimits } from "./endpoints.ts";
 import { ConfigError } from "./error.ts";
 import { requireDistinctTags } from "./group-rules.ts";
@@ -22,6 +23,7 @@ function demand(holds: boolean, why: string): void {
 export function checkValues(config: Checked, get: StaticGetter): void {
   demand(get("node.id") === get("broker.id"), "You must set `node.id` to the same value as `broker.id`.");
   checkLog(get);
+  checkCordoned(get);
   checkCoordinators(get);
   requireDistinctTags("group.streams.rack.aware.assignment.tags", config.originals);
   checkTimes(config, get);

@@ -61,8 +61,13 @@ const isRead = (name: string): boolean => {
 const isRule = (path: string): boolean =>
   /^src\/config\/(alter|static-rules|coordinator-rules|topic-rules|group-rules)\.ts$/.test(path);
 
+/** Their whole effect is a rule: `group-rules.ts` composes their names, and `group-rules.test.ts` shows each. */
+const isGroupBound = (name: string): boolean => /^group\.(consumer|share)\.(min|max)\./.test(name);
+
 test("what works is read by the code", () => {
-  const unread = rows.filter((row) => row.status === "works" && !isRead(row.name)).map((row) => row.name);
+  const unread = rows
+    .filter((row) => row.status === "works" && !isRead(row.name) && !isGroupBound(row.name))
+    .map((row) => row.name);
   // config.providers is read before values are parsed; sasl.jaas.config under the name of a listener and a mechanism.
   const otherwise = ["broker.id", "config.providers", "odradek.log.level", "sasl.jaas.config"];
   expect(unread).toEqual(otherwise.filter((name) => unread.includes(name)));
@@ -77,12 +82,12 @@ test("what works is named by a test of its effect", () => {
 const readWithoutProof: readonly string[] = [
   "compression.lz4.level", // taken and handed to the codec, which has no levels
   "log.cleaner.threads", // one log at a time: it divides the memory, and none means no compaction
-  "queued.max.request.bytes",
-  "request.timeout.ms",
 ];
 
+const isWithoutEffect = ({ status }: AnyRow): boolean => status === "accepted" || status === "inapplicable";
+
 test("what the code reads says that it works, or waits for its test", () => {
-  const waiting = rows.filter((row) => row.status === "accepted" && isRead(row.name)).map((row) => row.name);
+  const waiting = rows.filter((row) => isWithoutEffect(row) && isRead(row.name)).map((row) => row.name);
   expect(waiting.filter((name) => !readWithoutProof.includes(name))).toEqual([]);
 });
 

@@ -69,6 +69,7 @@ export function isSecret(name: string): boolean {
 /** What DescribeConfigs and the docs say of a row. */
 export function documentation(row: AnyRow): string {
   if (row.status === "accepted") return `${row.doc} Accepted for compatibility; Odradek does not act on it yet.`;
+  if (row.status === "inapplicable") return `${row.doc} It applies only to Apache Kafka's Java implementation.`;
   if (row.status === "refused") return `${row.doc} Another value than the default is refused.`;
   return row.doc;
 }

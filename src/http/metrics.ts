@@ -5,6 +5,7 @@
  */
 import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";
 import type { Services } from "../apis/services.ts";
+import { isCordoned } from "../config/cordoned.ts";
 import { NO_LEADER } from "../metadata/image.ts";
 import type { Replica } from "../partition/replica.ts";
 import { type Family, type Sample, sample } from "./exposition.ts";
@@ -21,6 +22,7 @@ export function metricsOf(services: Services): Family[] {
   return [
     ...(isBroker ? brokerMetrics(services) : []),
     ...directoryMetrics(services.replicas.directories),
+    ...(isBroker ? cordonMetrics(services) : []),
     ...(isController ? controllerMetrics(services) : []),
     ...raftMetrics(services),
     ...(services.requestMetrics === null ? [] : requestMetrics(services.requestMetrics)),
@@ -93,6 +95,17 @@ function logMetrics({ replicas }: Services): Family[] {
     family("logendoffset", "Log end offset.", (log) => log.logEndOffset),
     family("numlogsegments", "Number of log segments.", (log) => log.segmentCount),
     family("size", "Log size in bytes.", (log) => log.sizeBytes),
+  ];
+}
+
+function cordonMetrics({ config, replicas }: Services): Family[] {
+  const samples = replicas.directories.map(({ path }) =>
+    sample(Number(isCordoned(config, path)), { logDirectory: path }),
+  );
+  const count = samples.filter(({ value }) => value === 1).length;
+  return [
+    one("kafka_log_logmanager_cordonedlogdirectorycount", "Log directories that are cordoned.", count),
+    { name: "kafka_log_logmanager_logdirectorycordoned", type: "gauge", help: "1 if it is cordoned.", samples },
   ];
 }
 

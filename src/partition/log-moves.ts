@@ -16,6 +16,7 @@ export interface LogMovesOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly directories: readonly LogDirectory[];
+  readonly isCordoned?: (path: string) => boolean;
   /** The partition, online; throws what it is instead. */
   readonly online: (topic: string, partition: number) => Replica;
   /** Resolves when the metadata has the replica where `directoryOf` says. */
@@ -44,8 +45,8 @@ export class LogMoves {
 
   /**
    * Begins to move the partition, unless it is there or on its way.
-   * @throws in Apache's order: INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, REPLICA_NOT_AVAILABLE,
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * @throws in Apache's order: INVALID_TOPIC_EXCEPTION, LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR,
+   * INVALID_REPLICA_ASSIGNMENT, REPLICA_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION.
    */
   request(topic: string, partition: number, path: string): void {
     const name = logDirectoryName(topic, partition);
@@ -55,6 +56,7 @@ export class LogMoves {
     const target = this.options.directories.find((directory) => directory.path === path);
     if (target === undefined) throw new KafkaError("LOG_DIR_NOT_FOUND", `${path} is not a log directory of this node`);
     if (target.offline !== null) throw new KafkaError("KAFKA_STORAGE_ERROR", `${path} is offline`);
+    if (this.options.isCordoned?.(path)) throw new KafkaError("INVALID_REPLICA_ASSIGNMENT", `${path} is cordoned`);
     if (this.isStopped) throw new KafkaError("KAFKA_STORAGE_ERROR", "The broker is shutting down");
     const replica = this.find(topic, partition, target);
     const under = this.running.get(name);

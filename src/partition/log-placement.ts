@@ -39,7 +39,7 @@ export class LogPlacement {
   }
 
   /**
-   * The directory that has the log, even a corrupt one; otherwise the one with the fewest logs.
+   * The directory that has the log, even a corrupt one; otherwise the uncordoned one with the fewest logs.
    * @throws KAFKA_STORAGE_ERROR if the log may be in an offline directory: an empty log elsewhere would replace it.
    */
   private directoryFor(topic: TopicImage, partition: number, started: boolean): LogDirectory | null {
@@ -50,9 +50,14 @@ export class LogPlacement {
     if (here !== undefined) return here;
     const offline = this.offlineDirectoryOf(topic.partitions.get(partition), started);
     if (offline !== undefined) throw new KafkaError("KAFKA_STORAGE_ERROR", `${offline.path} is offline`);
-    let fewest = this.moves.takePreferred(topic.name, partition);
-    if (fewest !== null) return fewest;
-    for (const directory of online) if (fewest === null || count(directory) < count(fewest)) fewest = directory;
+    const preferred = this.moves.takePreferred(topic.name, partition);
+    const open = online.filter(({ path }) => this.options.isCordoned?.(path) !== true);
+    if (preferred !== null && this.options.isCordoned?.(preferred.path) !== true) return preferred;
+    let fewest: LogDirectory | null = null;
+    // A replica that was assigned before its broker was cordoned completely still needs a directory.
+    for (const directory of open.length > 0 ? open : online) {
+      if (fewest === null || count(directory) < count(fewest)) fewest = directory;
+    }
     return fewest;
   }
 

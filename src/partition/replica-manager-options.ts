@@ -19,6 +19,8 @@ export interface ReplicaManagerOptions {
   readonly directories: readonly LogDirectory[];
   /** Ids of log directories by their paths. */
   readonly directoryIds?: ReadonlyMap<string, string>;
+  /** Whether the log directory of this path gets no new replicas. */
+  readonly isCordoned?: (path: string) => boolean;
   /** The live settings of a topic's partitions. */
   readonly rulesFor: (topic: string) => () => TopicRules;
   /** `odradek.flush.before.ack` */

@@ -9,6 +9,7 @@ import type {
   LinkEvents,
   Listener,
   Net,
+  SocketAddress,
   TlsClient,
   TlsServer,
 } from "../../base/ports.ts";
@@ -49,14 +50,14 @@ export class BunNet implements Net {
     contextOf(tls);
   }
 
-  async listen(address: Address, accept: Accept, tls?: () => TlsServer): Promise<Listener> {
+  async listen(address: SocketAddress, accept: Accept, tls?: () => TlsServer): Promise<Listener> {
     const open = opening(accept, tls, this.#handshakeMs);
     if (address.host === "localhost") return listenOnBothLoopbacks(address, open);
     if (address.host === "" || address.host === "0.0.0.0") return listenOnAll(address, open);
     return listenOn(address.host, address, open);
   }
 
-  connect(address: Address, events: (link: Link) => ConnectEvents, tls?: TlsClient): Link {
+  connect(address: SocketAddress, events: (link: Link) => ConnectEvents, tls?: TlsClient): Link {
     const link = tls === undefined ? new BunLink() : TlsLink.toServer(tls, () => told.opened());
     const told = events(link);
     link.events = told;
@@ -67,6 +68,7 @@ export class BunNet implements Net {
       socket: {
         ...(tls === undefined ? handlers : tlsHandlers),
         open(socket) {
+          tune(socket, address);
           if (link.opened(socket) && tls === undefined) told.opened();
         },
         connectError: (_, failure) => {
@@ -97,15 +99,27 @@ function opening(accept: Accept, tls: (() => TlsServer) | undefined, handshakeMs
   return { handlers: tls === undefined ? handlers : rawHandlers, open };
 }
 
-function listenOn(hostname: string, address: Address, { handlers, open }: Opening, port = address.port): Listener {
+function listenOn(
+  hostname: string,
+  address: SocketAddress,
+  { handlers, open }: Opening,
+  port = address.port,
+): Listener {
   try {
     const socket = { ...handlers, open };
     const server = Bun.listen<BunLink | undefined>({ hostname, port, socket });
+    tune(server, address);
     return { port: server.port, close: () => server.stop(false) };
   } catch (cause) {
     // Bun.listen gives no code if it cannot resolve the name or create the socket. An IPv6 literal is not resolved.
     throw new ListenError(address, codeOf(cause) ?? (hostname.includes(":") ? "EAFNOSUPPORT" : "ENOTFOUND"), cause);
   }
+}
+
+function tune(socket: object, { socket: options }: SocketAddress): void {
+  if (options === undefined) return;
+  const { applySocketOptions }: typeof import("./socket-options.ts") = require("./socket-options.ts");
+  applySocketOptions((socket as { readonly fd: number }).fd, options);
 }
 
 function codeOf(failure: unknown): string | null {
@@ -114,7 +128,7 @@ function codeOf(failure: unknown): string | null {
 }
 
 /** Every address of both families, as Java's sockets do for "" and "0.0.0.0"; IPv4 alone where there is no IPv6. */
-function listenOnAll(address: Address, open: Opening): Listener {
+function listenOnAll(address: SocketAddress, open: Opening): Listener {
   try {
     return listenOn("::", address, open);
   } catch (failure) {
@@ -124,7 +138,7 @@ function listenOnAll(address: Address, open: Opening): Listener {
 }
 
 /** Clients resolve "localhost" to either family: both must answer, on the same port. */
-function listenOnBothLoopbacks(address: Address, open: Opening): Listener {
+function listenOnBothLoopbacks(address: SocketAddress, open: Opening): Listener {
   for (let tries = 1; ; tries++) {
     const first = listenOn("127.0.0.1", address, open);
     try {

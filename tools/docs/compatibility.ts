@@ -23,7 +23,7 @@ function mismatches(): string[] {
 
 function statusRow(level: string, rows: readonly AnyRow[]): string[] {
   const count = (status: AnyRow["status"]) => String(rows.filter((row) => row.status === status).length);
-  return [level, count("works"), count("accepted"), count("refused")];
+  return [level, count("works"), count("accepted"), count("inapplicable"), count("refused")];
 }
 
 const supported = [
@@ -55,13 +55,10 @@ export function compatibilityDocument(): string {
     "## Supported",
     list(...supported),
     "## Not supported",
-    list(
-      ...unsupported,
-      ...missingApis.map((name) => `The ${name} API.`),
-    ),
+    list(...unsupported, ...missingApis.map((name) => `The ${name} API.`)),
     "## Settings",
     table(
-      ["Level", "Works", "Accepted without effect", "Refused"],
+      ["Level", "Works", "No effect", "Only for a JVM", "Refused"],
       [statusRow("Broker", apacheRows), statusRow("Topic", topicRows), statusRow("Group", groupLevelRows)],
     ),
     "The [settings reference](generated/config.md) gives the status of each. " +

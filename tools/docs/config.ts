@@ -37,7 +37,9 @@ export function configDocument(): string {
   return page(
     "# Settings",
     `Names, types, defaults and bounds are those of Apache Kafka ${KAFKA_RELEASE}.`,
-    "*Status*: **works** is implemented and tested; **accepted** is stored and shown, but has no effect; **refused** " +
+    "*Status*: **works** is implemented and tested; **accepted** is stored and shown, but has no effect, and " +
+      "a broker setting with another value than the default causes a warning at startup; **inapplicable** tunes a part of " +
+      "Apache Kafka's Java implementation that Odradek does not have, and is ignored silently; **refused** " +
       "rejects any value but the default.",
     "*Update mode*: **read-only** needs a restart; **per-broker** can be changed at run time for one broker, and " +
       "**cluster-wide** also for all brokers at once.",

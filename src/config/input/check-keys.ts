@@ -1,9 +1,10 @@
 /** Finds the keys of a configuration that the node would not act on, and reports each to the fail-closed rule. */
 import { authorizerSettings } from "../access.ts";
 import { listenerConfig, listenerPrefix } from "../listener-config.ts";
+import type { BrokerRow } from "../row.ts";
 import type { StaticConfig } from "../static-config.ts";
 import { brokerConfigs } from "../table.ts";
-import { parseSupportedValue } from "../value.ts";
+import { defaultValue, parseSupportedValue } from "../value.ts";
 import { criticalSubject, notHonoured } from "./fail-closed.ts";
 import { knownKeys, listenerRow, mechanismPrefixes } from "./known-keys.ts";
 import { bare, nearest, withinOneTypo } from "./spelling.ts";
@@ -87,12 +88,21 @@ const standardTls = [
   ["ssl.trustmanager.algorithm", /^((Sun|Ibm)?(X\.?509|PKIX))?$/i],
 ] as const;
 
+/** Whether the value asks for behaviour that a user would miss. */
+function isIgnored(row: BrokerRow | undefined, text: string): boolean {
+  if (row?.status !== "accepted" || text.trim() === "") return false;
+  return parseSupportedValue(row, text).text !== defaultValue(row).text;
+}
+
 /** Finds known keys whose values would have no effect on this node. */
 export function checkEffects({ originals, listeners, values }: StaticConfig, warnings: string[]): void {
   for (const [name, text] of originals) {
     const row = listenerRow(name);
     const isBound = listeners.some((listener) => name.startsWith(listenerPrefix(listener.name)));
     if (row !== undefined && isBound && !DEFAULT_HANDLER.test(text)) parseSupportedValue({ ...row, name }, text);
+    if (isIgnored(brokerConfigs.get(name) ?? (isBound ? row : undefined), text)) {
+      warnings.push(`${name} has no effect: Odradek does not implement it.`);
+    }
     if (authorizerSettings.has(name) && values.get("authorizer.class.name")?.text === "") {
       warnings.push(`${name} has no effect without authorizer.class.name.`);
     }

@@ -10,7 +10,7 @@ export const logRows = [
     importance: "high", dynamic: "read-only", status: "works",
     doc: "The directory that holds the partitions, used if log.dirs is not set." },
   { name: "cordoned.log.dirs", type: "list", default: "", distinct: true, importance: "medium", dynamic: "per-broker",
-    status: "refused",
+    status: "works",
     doc: "Directories that get no new partitions; '*' means all of them." },
   { name: "log.dir.failure.timeout.ms", type: "long", default: 30_000, min: 1, importance: "low",
     dynamic: "read-only", status: "works",
