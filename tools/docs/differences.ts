@@ -4,6 +4,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   Configuration: [
     "A setting that names a Java class accepts only Kafka's built-in classes.",
     "A misspelled or unsupported setting that affects security, listeners, the data location or the cluster identity fails startup. Apache ignores unknown settings.",
+    "Socket buffer sizes and the backlog are applied only if they differ from Apache's defaults.",
     "Properties files are read as UTF-8, or as UTF-16 with a byte order mark. Apache reads Latin-1.",
     "Config providers resolve only at startup, and an unresolved placeholder is an error. Apache keeps its text.",
     "An empty `metadata.log.dir` and out-of-range ports are rejected. `controller.listener.names` may be lower case.",
