@@ -22,6 +22,7 @@ import {
 } from "./browser.ts";
 import { flows } from "./flows.ts";
 import { Site } from "./site.ts";
+import { tieredFlows } from "./tiered.ts";
 
 const inBrowser = describe.skipIf(!available("Chromium", chromiumPath !== null));
 afterAll(closeBrowser);
@@ -240,3 +241,5 @@ inBrowser("with ACLs", () => {
     );
   });
 });
+
+inBrowser("tiered storage", () => tieredFlows(settingsOf));

@@ -95,7 +95,7 @@ export function OverviewPage(): JSX.Element {
             <Card title="Log directories">
               <Loaded from={disks}>
                 {({ items }) => (
-                  <Table rows={items} columns={diskColumns} keyOf={({ broker, path }) => `${broker} ${path}`} />
+                  <Table rows={items} columns={diskColumnsOf(items)} keyOf={({ broker, path }) => `${broker} ${path}`} />
                 )}
               </Loaded>
             </Card>
@@ -155,6 +155,19 @@ const diskColumns: Column<LogDirectory>[] = [
   { title: "Logs", class: "number", cell: ({ logBytes }) => bytes(logBytes) },
   { title: "Disk", cell: diskUse },
 ];
+
+const remoteColumn: Column<LogDirectory> = {
+  title: "Remote",
+  class: "wrap",
+  cell: ({ remoteBytes, remoteError }) => (
+    <>
+      {bytes(remoteBytes)} {remoteError !== null && <Badge tone="bad">failing</Badge>} {remoteError}
+    </>
+  ),
+};
+
+const diskColumnsOf = (directories: readonly LogDirectory[]): Column<LogDirectory>[] =>
+  directories.some(({ remoteBytes }) => remoteBytes !== null) ? [...diskColumns, remoteColumn] : diskColumns;
 
 function diskUse({ totalBytes, usableBytes }: LogDirectory): JSX.Element | string {
   if (!totalBytes || usableBytes === null) return UNKNOWN;

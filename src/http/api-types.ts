@@ -102,6 +102,10 @@ export interface LogDirectory {
   /** The size of the logs in it. */
   readonly logBytes: number;
   readonly partitions: number;
+  /** What its partitions have in tiered storage; null where that is off. */
+  readonly remoteBytes: number | null;
+  /** Why the broker's last request to tiered storage failed. */
+  readonly remoteError: string | null;
 }
 
 /** Rates are per second and summed over the brokers; a latency is that of the slowest broker. */
@@ -145,6 +149,10 @@ export interface PartitionInfo {
   /** The high watermark. */
   readonly endOffset: number | null;
   readonly problem: PartitionProblem | null;
+  /** The size on the leader's disk. Null without tiered storage, or without DESCRIBE on the cluster. */
+  readonly localBytes: number | null;
+  /** The size in tiered storage; null where that is off. */
+  readonly remoteBytes: number | null;
 }
 
 export interface Setting {

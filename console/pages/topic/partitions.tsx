@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { PartitionInfo, TopicSummary } from "../../../src/http/api-types.ts";
 import { request, topicPath } from "../../lib/api.ts";
-import { count, UNKNOWN } from "../../lib/format.ts";
+import { bytes, count, UNKNOWN } from "../../lib/format.ts";
 import { topicUrl } from "../../lib/router.ts";
 import { FormDialog, openDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input } from "../../ui/fields.tsx";
@@ -10,6 +10,11 @@ import { Problem } from "../../ui/kafka.tsx";
 import { Badge, Card } from "../../ui/layout.tsx";
 import { PagedTable, usePage } from "../../ui/paged-table.tsx";
 import type { Column } from "../../ui/table.tsx";
+
+const sizeColumns: Column<PartitionInfo>[] = [
+  { title: "Local", class: "number", cell: ({ localBytes }) => bytes(localBytes) },
+  { title: "Remote", class: "number", cell: ({ remoteBytes }) => bytes(remoteBytes) },
+];
 
 export function Partitions({ topic: { name, partitions } }: { topic: TopicSummary }): JSX.Element {
   const path = `${topicPath(name)}/partitions`;
@@ -40,6 +45,7 @@ export function Partitions({ topic: { name, partitions } }: { topic: TopicSummar
     { title: "Leader epoch", class: "number optional", cell: ({ leaderEpoch }) => leaderEpoch },
     { title: "Start offset", class: "number", cell: ({ startOffset }) => count(startOffset) },
     { title: "End offset", class: "number", cell: ({ endOffset }) => count(endOffset) },
+    ...(page.data?.items.some(({ remoteBytes }) => remoteBytes !== null) ? sizeColumns : []),
   ];
   return (
     <Card

@@ -1,10 +1,11 @@
-/** kafka-log-dirs: the log directories of brokers, with the size of each replica. */
+/** kafka-log-dirs: the log directories of brokers, with the local and the remote size of each replica. */
 import { errorName } from "../../../protocol/errors.ts";
 import type { DescribeLogDirsResult } from "../../../protocol/generated/describe-log-dirs.ts";
 import { describeCluster } from "../../client/admin/cluster.ts";
 import { describeLogDirs } from "../../client/admin/replicas.ts";
 import { partitionName } from "../../client/admin/topics.ts";
 import { exceptionClass, inIdOrder, inNameOrder, inPartitionOrder } from "./common/java.ts";
+import { remoteSizes } from "./common/remote-sizes.ts";
 import { parseIds } from "./common/text.ts";
 import { CommandFailed, connectionOptionsWithoutAlias, jsonOption, tool } from "./frame/tool.ts";
 
@@ -25,10 +26,14 @@ export const command = tool({
     if (missing.length > 0)
       throw new CommandFailed(`--broker-list names brokers that are not in the cluster: ${missing}; it has ${live}.`);
     if (!options.json) context.print("Querying brokers for log directories information");
+    const remote = await remoteSizes(client).catch((failure: Error) => {
+      context.printError(`WARN Remote sizes are left out: ${failure.message}`);
+      return new Map<string, number>();
+    });
     const brokers = await Promise.all(
       ids.map(async (broker) => {
         const directories = inNameOrder(await describeLogDirs(client, broker, null), ({ logDir }) => logDir);
-        return { broker, logDirs: directories.map((directory) => directoryReport(directory, topics)) };
+        return { broker, logDirs: directories.map((directory) => directoryReport(directory, topics, remote)) };
       }),
     );
     if (options.json) return context.printJson({ brokers, version: 1 });
@@ -37,7 +42,7 @@ export const command = tool({
   },
 });
 
-function directoryReport({ logDir, errorCode, topics }: DescribeLogDirsResult, wanted: ReadonlySet<string>): object {
+function directoryReport({ logDir, errorCode, topics }: DescribeLogDirsResult, wanted: ReadonlySet<string>, remote: ReadonlyMap<string, number>): object {
   const replicas = topics.flatMap(({ name, partitions }) =>
     partitions.map((each) => ({ topic: name, partition: each.partitionIndex, ...each })),
   );
@@ -48,6 +53,7 @@ function directoryReport({ logDir, errorCode, topics }: DescribeLogDirsResult, w
     size: replica.partitionSize,
     offsetLag: replica.offsetLag,
     isFuture: replica.isFutureKey,
+    remoteSize: remote.get(partitionName(replica)),
   }));
   return { partitions, error: errorCode === 0 ? null : exceptionClass(errorName(errorCode)), logDir };
 }

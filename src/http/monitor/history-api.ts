@@ -18,6 +18,8 @@ export interface HistoryRequest {
 export interface History {
   readonly errorCode: number;
   readonly traffic?: readonly TrafficSample[];
+  /** Beside the traffic: why the last request to tiered storage failed. */
+  readonly remoteError?: string | undefined;
   readonly lag?: LagHistory | undefined;
   readonly rebalances?: readonly Rebalance[];
 }
@@ -35,8 +37,8 @@ export const DescribeHistory: Message<HistoryRequest, History> = {
   writeResponse: (to, history) => to.bytes(new TextEncoder().encode(JSON.stringify(history))),
 };
 
-export function localHistory({ groups }: Services, monitor: Monitor, { groupId }: HistoryRequest): History {
-  if (groupId === null) return { errorCode: 0, traffic: monitor.traffic };
+export function localHistory({ groups, replicas }: Services, monitor: Monitor, { groupId }: HistoryRequest): History {
+  if (groupId === null) return { errorCode: 0, traffic: monitor.traffic, remoteError: replicas.tier?.status.error ?? undefined };
   return { errorCode: 0, lag: monitor.lagHistories.get(groupId), rebalances: groups.rebalancesOf(groupId) };
 }
 

@@ -9,6 +9,7 @@ import { checked, orElse } from "../errors.ts";
 import { apis } from "../kafka/forwardable.ts";
 import { visibleTopics } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
+import type { HistoryReader } from "../monitor/history-reader.ts";
 import { INTERVAL_MS } from "../monitor/monitor.ts";
 import { unhealthyPartitions } from "./health.ts";
 import { integer, known, pageOf, type Resource, route, searchQuery } from "./route.ts";
@@ -56,7 +57,7 @@ export const cluster: Resource = async (app, { services, history }) => {
   });
 
   route(app, "GET /api/v1/cluster/log-dirs", { summary: "Log directories", query: searchQuery }, async (call) => {
-    const directories = await Promise.all(call.session.liveBrokers.map((id) => logDirectories(call.session, id)));
+    const directories = await Promise.all(call.session.liveBrokers.map((id) => logDirectories(call.session, history, id)));
     return pageOf(directories.flat(), call.query, ({ broker, path }) => `${String(broker).padStart(10)} ${path}`);
   });
 
@@ -107,7 +108,8 @@ function healthOf(session: Session, topics: readonly TopicImage[], brokers: read
   const all = topics.flatMap((topic) => unhealthyPartitions(session, topic));
   const byState = Object.groupBy(all, ({ problem }) => problem.state);
   const { offline = [], "under-min-isr": underMinIsr = [], "under-replicated": underReplicated = [] } = byState;
-  const hasController = session.services.controllerId() !== null;
+  const { nodeId, replicas, controllerId } = session.services;
+  const hasController = controllerId() !== null;
   const fenced = brokers.filter((each) => each.fenced).length;
   const problems = [
     !hasController && "The metadata quorum has no leader",
@@ -115,6 +117,7 @@ function healthOf(session: Session, topics: readonly TopicImage[], brokers: read
     offline.length > 0 && `${counted(offline.length, "partition")} offline`,
     underMinIsr.length > 0 && `${counted(underMinIsr.length, "partition")} below min.insync.replicas`,
     underReplicated.length > 0 && `${counted(underReplicated.length, "partition")} under-replicated`,
+    replicas.tier?.status.error != null && `Node ${nodeId} cannot use tiered storage`,
   ].filter(Boolean);
   const isUnavailable = !hasController || offline.length + underMinIsr.length > 0;
   return {
@@ -125,12 +128,19 @@ function healthOf(session: Session, topics: readonly TopicImage[], brokers: read
   };
 }
 
-async function logDirectories(session: Session, broker: number): Promise<LogDirectory[]> {
+async function logDirectories(session: Session, history: HistoryReader, broker: number): Promise<LogDirectory[]> {
   const response = await session.callAt(broker, apis.describeLogDirs, { topics: null });
   if (response.errorCode === code("CLUSTER_AUTHORIZATION_FAILED")) checked(response);
+  const { tier } = session.services.replicas;
+  const isAsked = tier !== undefined && response.errorCode === 0;
+  const remoteError = isAsked ? (await history.read(broker, null).catch(orElse(null)))?.remoteError : null;
   const unreachable = { errorCode: response.errorCode, logDir: null, topics: [], totalBytes: -1, usableBytes: -1 };
   return (response.errorCode === 0 ? response.results : [unreachable]).map((each) => {
     const sizes = each.topics.flatMap(({ partitions }) => partitions.map(({ partitionSize }) => partitionSize));
+    const remoteSizes = each.topics.flatMap(({ name, partitions }) => {
+      const topicId = session.image.topicsByName.get(name)?.id ?? "";
+      return tier === undefined ? [] : partitions.map((one) => tier.sizeOf(topicId, one.partitionIndex).bytes);
+    });
     return {
       broker,
       path: each.logDir,
@@ -139,6 +149,8 @@ async function logDirectories(session: Session, broker: number): Promise<LogDire
       usableBytes: known(each.usableBytes),
       logBytes: sum(sizes),
       partitions: sizes.length,
+      remoteBytes: tier === undefined ? null : sum(remoteSizes),
+      remoteError: remoteError ?? null,
     };
   });
 }

@@ -88,6 +88,8 @@ const logDirectory = object<Api.LogDirectory>({
   usableBytes: knownInteger,
   logBytes: integer,
   partitions: integer,
+  remoteBytes: knownInteger,
+  remoteError: knownText,
 });
 
 const trafficSample = object<Api.TrafficSample>({
@@ -119,6 +121,8 @@ const partition = object<Api.PartitionInfo>({
   startOffset: knownInteger,
   endOffset: knownInteger,
   problem: nullable(problem),
+  localBytes: knownInteger,
+  remoteBytes: knownInteger,
 });
 
 const setting = object<Api.Setting>({

@@ -13,6 +13,7 @@ import type { PartitionRegistration, TopicImage } from "../../metadata/image.ts"
 import { isInternalTopic } from "../../metadata/topic-names.ts";
 import type { Setting, TopicPartition, TopicSummary } from "../api-types.ts";
 import { checked, type Result } from "../errors.ts";
+import { apis } from "../kafka/forwardable.ts";
 import {
   describeTopic,
   EARLIEST,
@@ -118,6 +119,8 @@ const partitionRoutes: FastifyPluginAsync = async (app) => {
     const topic = await describeTopic(session, name);
     const page = pageOf(partitionsOf(topic), query);
     const [starts, ends] = await bounds(session, page.items);
+    const { tier } = session.services.replicas;
+    const localSizes = tier === undefined ? null : await leaderSizes(session, topic, page.items);
     const items = page.items.map((each) => {
       const registration = topic.partitions.get(each.partition) as PartitionRegistration;
       const { leader, leaderEpoch, replicas, isr } = registration;
@@ -127,6 +130,8 @@ const partitionRoutes: FastifyPluginAsync = async (app) => {
           startOffset: starts.get(each),
           endOffset: ends.get(each),
           problem: problemOf(session, name, registration),
+          localBytes: localSizes?.get(each.partition) ?? null,
+          remoteBytes: tier?.sizeOf(topic.id, each.partition).bytes ?? null,
         },
       };
     });
@@ -197,6 +202,25 @@ function checkedFor<Some extends Result>(topic: string, result: Some | undefined
 
 const bounds = (session: Session, partitions: readonly TopicPartition[]) =>
   Promise.all([listOffsets(session, partitions, EARLIEST), listOffsets(session, partitions, LATEST)]);
+
+/** By partition: the size of the log on its leader, as far as the caller may know it. */
+async function leaderSizes(
+  session: Session,
+  topic: TopicImage,
+  partitions: readonly TopicPartition[],
+): Promise<Map<number, number>> {
+  const indexes = partitions.map(({ partition }) => partition);
+  const byLeader = Map.groupBy(indexes, (index) => topic.partitions.get(index)?.leader ?? -1);
+  const leaders = session.may("DESCRIBE", "CLUSTER") ? session.liveBrokers.filter((id) => byLeader.has(id)) : [];
+  const responses = await Promise.all(
+    leaders.map((id) => {
+      const topics = [{ topic: topic.name, partitions: byLeader.get(id) as number[] }];
+      return session.callAt(id, apis.describeLogDirs, { topics });
+    }),
+  );
+  const replicas = responses.flatMap(({ results }) => results.flatMap((each) => each.topics[0]?.partitions ?? []));
+  return new Map(replicas.filter((each) => !each.isFutureKey).map((each) => [each.partitionIndex, each.partitionSize]));
+}
 
 function replicationFactorOf({ partitions }: TopicImage): number {
   const { replicas = [], addingReplicas = [] } = partitions.get(0) ?? {};
