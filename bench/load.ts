@@ -33,6 +33,8 @@ export interface Job {
   readonly codec?: Codec;
   /** Fetch: bytes asked for of a partition. */
   readonly fetchBytes?: number;
+  /** Fetch: where to start over, if not at the end of the log. An empty response then means "not yet". */
+  readonly endOffset?: number;
 }
 
 export interface Result extends Latencies {
@@ -99,7 +101,8 @@ function consumer(job: Job, index: number, tally: Tally): { next: () => Uint8Arr
       tally.records += end === null ? 0 : end + 1 - offset;
       tally.latencies.push(latencyMs);
       if (found === undefined || found.errorCode !== 0) tally.errors++;
-      offset = end === null ? 0 : end + 1;
+      if (end !== null) offset = end + 1;
+      if (job.endOffset === undefined ? end === null : offset >= job.endOffset) offset = 0;
       frame = fetchFrame(job.topic, partition, offset, shape);
     },
   };

@@ -1,0 +1,145 @@
+/** Tiered storage against MinIO on the same machine, which therefore shares the cores and the disk with the broker. */
+import { type Broker, startOdradek } from "../compat-tests/lib/brokers.ts";
+import { type Minio, startMinio } from "../compat-tests/lib/minio.ts";
+import { eventually, places, TopicClient } from "../compat-tests/tiered/topic-client.ts";
+import { createTopic, deleteTopic } from "./admin.ts";
+import type { Job, Result } from "./load.ts";
+import { spreadOf } from "./measure.ts";
+import { atLeast, atMost, type Figures, type OwnRow } from "./row.ts";
+import { bundledProgram, generate } from "./subject.ts";
+
+const SEGMENT_BYTES = 32 << 20;
+/** Several times the broker's cache of remote bytes, so that every read goes to the store. */
+const ARCHIVE_BYTES = 640e6;
+const SECONDS = 2;
+const PAIRS = 3;
+
+const batches = { kind: "produce", acks: -1, records: 148, valueBytes: 100, codec: "none", seconds: SECONDS } as const;
+const plain = [{ name: "segment.bytes", value: String(SEGMENT_BYTES) }];
+const tiered = [
+  ...plain,
+  { name: "remote.storage.enable", value: "true" },
+  { name: "local.retention.bytes", value: "1" },
+];
+
+async function load(job: Job): Promise<Result> {
+  const result = await generate<Result>("load.ts", job);
+  if (result.errors > 0) throw new Error(`${job.topic}: ${result.errors} responses with an error`);
+  return result;
+}
+
+/** The medians of both figures and of their ratios, measured in turn. */
+async function pairs(name: string, base: () => Promise<number>, other: () => Promise<number>): Promise<Figures> {
+  const found: [number, number][] = [];
+  while (found.length < PAIRS) found.push([await base(), await other()]);
+  const median = (of: (pair: [number, number]) => number): number => spreadOf(found.map(of)).median;
+  return { [`${name}Base`]: median(([a]) => a), [name]: median(([, b]) => b), [`${name}Share`]: median(([a, b]) => b / a) };
+}
+
+/** MB/s of downloading the segments one after the other. */
+async function download({ endpoint, bucket, credentials }: Minio): Promise<number> {
+  const keys = { accessKeyId: credentials.AWS_ACCESS_KEY_ID, secretAccessKey: credentials.AWS_SECRET_ACCESS_KEY };
+  const client = new Bun.S3Client({ endpoint, bucket, region: "us-east-1", ...keys });
+  const { contents = [] } = await client.list({ prefix: "bench/archive-0-" });
+  const beganMs = performance.now();
+  let bytes = 0;
+  for (const { key } of contents.filter((each) => each.key.endsWith(".log"))) {
+    for await (const chunk of client.file(key).stream()) bytes += chunk.length;
+    if (performance.now() - beganMs > SECONDS * 1_000) break;
+  }
+  return bytes / 1e3 / (performance.now() - beganMs);
+}
+
+async function fillArchive(bootstrap: string): Promise<number> {
+  await createTopic(bootstrap, "archive", 1, tiered);
+  const job: Job = { ...batches, bootstrap, topic: "archive", partitions: 1, connections: 4, inFlight: 20, seconds: 1 };
+  let records = 0;
+  for (let bytes = 0; bytes < ARCHIVE_BYTES; ) {
+    const result = await load(job);
+    bytes += result.bytes;
+    records += result.records;
+  }
+  const client = new TopicClient(bootstrap, "archive");
+  const activeRecordsMax = SEGMENT_BYTES / batches.valueBytes;
+  return eventually(async () => {
+    const { offset } = await client.offsetAt(places.earliestLocal);
+    return offset >= records - activeRecordsMax && offset;
+  }).finally(() => client.close());
+}
+
+async function measure({ bootstrap }: Broker, minio: Minio): Promise<Figures> {
+  const endOffset = await fillArchive(bootstrap);
+  const one = { bootstrap, partitions: 1, connections: 1, inFlight: 1, seconds: SECONDS };
+  const read = async (seconds = SECONDS): Promise<number> => {
+    const result = await load({ ...one, kind: "fetch", topic: "archive", endOffset, seconds });
+    return result.bytes / 1e6 / result.seconds;
+  };
+  await read();
+  const reads = await pairs("read", () => download(minio), read);
+
+  let topics = 0;
+  const produce = async (configs: typeof plain, inFlight: number): Promise<Result> => {
+    const topic = `produced-${topics++}`;
+    await createTopic(bootstrap, topic, 4, configs);
+    const job: Job = { ...batches, bootstrap, leaders: [bootstrap], topic, partitions: 4, connections: 4, inFlight };
+    return load(job).finally(() => deleteTopic(bootstrap, topic));
+  };
+  const p99 = async (): Promise<number> => (await produce(plain, 1)).p99Ms;
+  const latencies = await pairs("p99", p99, async () => (await Promise.all([p99(), read(SECONDS + 0.2)]))[0]);
+  const rate = (configs: typeof plain) => async (): Promise<number> => {
+    const { records, seconds } = await produce(configs, 5);
+    return records / seconds;
+  };
+  return { ...reads, ...latencies, ...(await pairs("produce", rate(plain), rate(tiered))) };
+}
+
+/** Replaces the row's node with one that has tiered storage. */
+export async function replaceWithTiered(given: Broker, store: Readonly<Record<string, string>>): Promise<Broker> {
+  await given.dispose();
+  const settings = {
+    "remote.log.storage.system.enable": "true",
+    "remote.log.manager.task.interval.ms": "100",
+    "log.retention.check.interval.ms": "100",
+    "log.initial.task.delay.ms": "100",
+    "log.segment.delete.delay.ms": "0",
+    ...store,
+  };
+  return startOdradek({ program: bundledProgram(), settings });
+}
+
+export const tieredRows: readonly OwnRow[] = [
+  {
+    name: "tiered-io",
+    title: "tiered storage on MinIO: 16 KB batches, 32 MiB segments",
+    headline: false,
+    sync: "synced",
+    roundsMax: 1,
+    limitSeconds: 240,
+    columns: [
+      { key: "readShare", title: "sequential read ÷ plain download", aim: atLeast(0.7), against: "itself" },
+      { key: "read", title: "sequential read, MB/s" },
+      { key: "readBase", title: "plain download, MB/s" },
+      { key: "produceShare", title: "produce, tiered ÷ not", aim: atLeast(0.8), against: "itself" },
+      { key: "produce", title: "produce, tiered, records/s" },
+      { key: "produceBase", title: "produce, not tiered, records/s" },
+      { key: "p99Share", title: "produce p99, during a remote read ÷ alone", aim: atMost(1.5), against: "itself" },
+      { key: "p99", title: "produce p99 during a remote read, ms" },
+      { key: "p99Base", title: "produce p99 alone, ms" },
+    ],
+    measureOwn: async (given, keep) => {
+      if (given.kind === "apache") return {};
+      const minio = await startMinio();
+      try {
+        Object.assign(process.env, minio.credentials, { AWS_SESSION_TOKEN: "", AWS_REGION: "us-east-1" });
+        const broker = await replaceWithTiered(given, {
+          "odradek.remote.storage.url": `s3://${minio.bucket}/bench`,
+          "odradek.remote.storage.endpoint": minio.endpoint,
+        });
+        keep(broker);
+        return await measure(broker, minio);
+      } finally {
+        await minio.dispose();
+      }
+    },
+  },
+];
