@@ -50,6 +50,8 @@ import { addEndpoint, currentLeader, namesLeader } from "./leaders.ts";
 import type { Services } from "./services.ts";
 
 const READ_COMMITTED = 1;
+/** A response with nothing but a new high watermark waits this long, so that the next records can share it. */
+const HIGH_WATERMARK_LINGER_MS = 1;
 const STORAGE_ERROR_SINCE = 6;
 const RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
@@ -81,6 +83,8 @@ class FetchRun {
   /** Partitions that can be read; those that cannot have their answer in `erroneous`. */
   private readonly targets: FetchTarget[] = [];
   private readonly erroneous: Answered<FetchedPartition>[] = [];
+  /** A follower's fetch that has a new high watermark to tell. */
+  private endsSoon = false;
 
   constructor(services: Services, request: FetchRequest, context: RequestContext) {
     this.services = services;
@@ -303,8 +307,13 @@ class FetchRun {
       fetchOffset < replica.logEndOffset && !isHeldBack(replica, this.limits)
         ? readableBytes(replica, fetchOffset, replica.logEndOffset)
         : 0;
-    const isUrgent = (): boolean => hasNews(replica.highWatermark, target);
-    parked.watch(replica.followerFetches, available(), target.maxBytes, available, isUrgent);
+    const tellHighWatermark = (): void => {
+      if (this.endsSoon || !hasNews(replica.highWatermark, target)) return;
+      this.endsSoon = true;
+      parked.until(this.services.clock.after(HIGH_WATERMARK_LINGER_MS, () => parked.complete()));
+    };
+    parked.watch(replica.followerFetches, available(), target.maxBytes, available, tellHighWatermark);
+    tellHighWatermark();
     replica.wantCommit();
   }
 

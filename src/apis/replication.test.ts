@@ -60,6 +60,20 @@ test("followers hear of a high watermark at once, without another record (KIP-11
   expect(cluster.nodes.map((node) => node.replica().highWatermark)).toEqual([2, 2, 2]);
 });
 
+test("a new high watermark waits 1 ms for the next records, which saves the followers a fetch", async () => {
+  const cluster = await Cluster.start(2, [["replica.fetch.wait.max.ms", "5000"]]);
+  await cluster.createTopic([1, 2]);
+  const client = cluster.client(1);
+  const highWatermarks = () => cluster.nodes.map((node) => node.replica().highWatermark);
+  for (const [n, value] of ["a", "b"].entries()) {
+    void cluster.produce(client, [value]);
+    await cluster.settle();
+    expect(highWatermarks()).toEqual([n + 1, n]);
+  }
+  await cluster.run(1);
+  expect(highWatermarks()).toEqual([2, 2]);
+});
+
 test("nothing is committed before it is durable on every replica in sync", async () => {
   const cluster = await Cluster.start(2);
   await cluster.createTopic([1, 2]);

@@ -194,7 +194,6 @@ function readTarget(
   if (ofFollower && isFirst && !diverged) replica.followerFetched(progressOf(target, limits));
   // What the follower's own fetch has committed it may hear at once.
   const committed = ofFollower ? log.highWatermark : highWatermark;
-  if (ofFollower && hasNews(committed, target)) pass.urgent = true;
   return {
     partitionIndex: target.partition,
     errorCode: 0,

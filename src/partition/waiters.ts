@@ -148,11 +148,11 @@ export class ParkedFetch {
     foundBytes: number,
     maxBytes: number,
     available: () => number,
-    isUrgent: (() => boolean) | null = null,
+    onProgress: (() => void) | null = null,
   ): void {
     const countedBytes = Math.min(foundBytes, maxBytes);
     this.bytes += countedBytes;
-    const part: ParkedPart = { fetch: this, set, countedBytes, maxBytes, available, isUrgent };
+    const part: ParkedPart = { fetch: this, set, countedBytes, maxBytes, available, onProgress };
     this.parts.push(part);
     set.add(part);
   }
@@ -171,10 +171,7 @@ export class ParkedFetch {
   /** The partition has more (or its visible end moved); the fetch is answered once there is enough. */
   progress(part: ParkedPart): void {
     if (this.done) return;
-    if (part.isUrgent?.() === true) {
-      this.complete();
-      return;
-    }
+    part.onProgress?.();
     const bytes = Math.min(part.available(), part.maxBytes);
     this.bytes += bytes - part.countedBytes;
     part.countedBytes = bytes;
@@ -208,8 +205,8 @@ export interface ParkedPart {
   readonly maxBytes: number;
   /** The bytes that the fetch could now read here. */
   readonly available: () => number;
-  /** There is something else to tell, however many bytes there are. */
-  readonly isUrgent: (() => boolean) | null;
+  /** Looks for something else to tell, however many bytes there are. */
+  readonly onProgress: (() => void) | null;
 }
 
 /** The fetches parked on one partition. */
