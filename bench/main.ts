@@ -28,6 +28,8 @@ import { scaleRows } from "./scale-rows.ts";
 import { stockRows } from "./stock-rows.ts";
 import { storageRows } from "./storage-rows.ts";
 import { testKitRows } from "./test-kit-rows.ts";
+import { tieredMetadataRows } from "./tiered-metadata-rows.ts";
+import { tieredRows } from "./tiered-rows.ts";
 
 const rows: readonly Row[] = [
   ...defaultRows,
@@ -41,6 +43,8 @@ const rows: readonly Row[] = [
   ...testKitRows,
   ...consoleRows,
   ...httpRows,
+  ...tieredRows,
+  ...tieredMetadataRows,
 ];
 const ROUNDS = 3;
 /** The rest of ten minutes is for starting and stopping. */

@@ -1,6 +1,7 @@
 /** What the metadata of 5 TB and of 50 TB in tiered storage costs. The segments are listed, but never uploaded. */
-import { newClusterId as newId } from "../compat-tests/lib/brokers.ts";
+
 import type { Broker } from "../compat-tests/lib/brokers.ts";
+import { newClusterId as newId } from "../compat-tests/lib/brokers.ts";
 import { temporary } from "../compat-tests/lib/place.ts";
 import { eventually, places, TopicClient } from "../compat-tests/tiered/topic-client.ts";
 import { Metadata } from "../protocol/generated/metadata.ts";

@@ -33,7 +33,11 @@ async function pairs(name: string, base: () => Promise<number>, other: () => Pro
   const found: [number, number][] = [];
   while (found.length < PAIRS) found.push([await base(), await other()]);
   const median = (of: (pair: [number, number]) => number): number => spreadOf(found.map(of)).median;
-  return { [`${name}Base`]: median(([a]) => a), [name]: median(([, b]) => b), [`${name}Share`]: median(([a, b]) => b / a) };
+  return {
+    [`${name}Base`]: median(([a]) => a),
+    [name]: median(([, b]) => b),
+    [`${name}Share`]: median(([a, b]) => b / a),
+  };
 }
 
 /** MB/s of downloading the segments one after the other. */

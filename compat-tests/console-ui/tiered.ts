@@ -12,7 +12,8 @@ import { Site } from "./site.ts";
 
 const segmentsIn = (directory) =>
   readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) => /archive-0.*\.log$/.test(name));
-const bytesIn = (directory) => segmentsIn(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
+const bytesIn = (directory) =>
+  segmentsIn(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 
 export function tieredFlows(settingsOf) {
   let place;

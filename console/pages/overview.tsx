@@ -95,7 +95,11 @@ export function OverviewPage(): JSX.Element {
             <Card title="Log directories">
               <Loaded from={disks}>
                 {({ items }) => (
-                  <Table rows={items} columns={diskColumnsOf(items)} keyOf={({ broker, path }) => `${broker} ${path}`} />
+                  <Table
+                    rows={items}
+                    columns={diskColumnsOf(items)}
+                    keyOf={({ broker, path }) => `${broker} ${path}`}
+                  />
                 )}
               </Loaded>
             </Card>

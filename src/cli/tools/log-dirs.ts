@@ -42,7 +42,11 @@ export const command = tool({
   },
 });
 
-function directoryReport({ logDir, errorCode, topics }: DescribeLogDirsResult, wanted: ReadonlySet<string>, remote: ReadonlyMap<string, number>): object {
+function directoryReport(
+  { logDir, errorCode, topics }: DescribeLogDirsResult,
+  wanted: ReadonlySet<string>,
+  remote: ReadonlyMap<string, number>,
+): object {
   const replicas = topics.flatMap(({ name, partitions }) =>
     partitions.map((each) => ({ topic: name, partition: each.partitionIndex, ...each })),
   );

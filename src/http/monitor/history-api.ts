@@ -38,7 +38,8 @@ export const DescribeHistory: Message<HistoryRequest, History> = {
 };
 
 export function localHistory({ groups, replicas }: Services, monitor: Monitor, { groupId }: HistoryRequest): History {
-  if (groupId === null) return { errorCode: 0, traffic: monitor.traffic, remoteError: replicas.tier?.status.error ?? undefined };
+  if (groupId === null)
+    return { errorCode: 0, traffic: monitor.traffic, remoteError: replicas.tier?.status.error ?? undefined };
   return { errorCode: 0, lag: monitor.lagHistories.get(groupId), rebalances: groups.rebalancesOf(groupId) };
 }
 

@@ -57,7 +57,9 @@ export const cluster: Resource = async (app, { services, history }) => {
   });
 
   route(app, "GET /api/v1/cluster/log-dirs", { summary: "Log directories", query: searchQuery }, async (call) => {
-    const directories = await Promise.all(call.session.liveBrokers.map((id) => logDirectories(call.session, history, id)));
+    const directories = await Promise.all(
+      call.session.liveBrokers.map((id) => logDirectories(call.session, history, id)),
+    );
     return pageOf(directories.flat(), call.query, ({ broker, path }) => `${String(broker).padStart(10)} ${path}`);
   });
 
