@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bytes } from "../../console/lib/format.ts";
-import { startOdradek } from "../lib/brokers.ts";
+import { type Broker, startOdradek } from "../lib/brokers.ts";
 import { root, temporary } from "../lib/place.ts";
 import { reservePort } from "../lib/ports.ts";
 import { run } from "../lib/process.ts";
@@ -16,10 +16,10 @@ const bytesIn = (directory) =>
   segmentsIn(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 
 export function tieredFlows(settingsOf) {
-  let place;
-  let store;
-  let broker;
-  let site;
+  let place: ReturnType<typeof temporary>;
+  let store: string;
+  let broker: Broker;
+  let site: Site;
   // Each record fills a segment.
   const send = () => site.send("archive", [{ value: Buffer.alloc(700_000) }]);
   beforeAll(async () => {

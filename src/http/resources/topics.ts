@@ -146,8 +146,8 @@ const partitionRoutes: FastifyPluginAsync = async (app) => {
   route(app, "POST /api/v1/topics/:topic/partitions", grow, async ({ session, name, body: { count } }) => {
     const request = { topics: [{ name, count, assignments: null }], timeoutMs, validateOnly: false };
     const [result] = (await session.call(createPartitions, request)).results;
-    // The controller reports its limit as Apache Kafka does, without a reason.
-    if (result?.errorCode === code("UNKNOWN_SERVER_ERROR") && count > RECORDS_PER_OPERATION_MAX) {
+    // The controller reports its limit as Apache Kafka does, without the number.
+    if (result?.errorCode === code("POLICY_VIOLATION") && count > RECORDS_PER_OPERATION_MAX) {
       throw new KafkaError("INVALID_PARTITIONS", `One request adds at most ${RECORDS_PER_OPERATION_MAX} partitions.`);
     }
     checkedFor(name, result);
