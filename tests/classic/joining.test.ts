@@ -9,7 +9,7 @@ import { start } from "../../src/cli/start.ts";
 import { lineLogger } from "../../src/runtime/logger.ts";
 import { machinePorts } from "../../src/runtime/ports.ts";
 import { startZooKeeperServer } from "../../src/zookeeper/server/server.ts";
-import { AUTHORIZER, Machine } from "./machine.ts";
+import { AUTHORIZER, Machine, until } from "./machine.ts";
 
 let machine: Machine;
 let port: number;
@@ -157,6 +157,7 @@ test("topic defaults, min.insync.replicas and delete.topic.enable of a broker's 
   const broker = await machine.broker("b", [connect, ...own, "unclean.leader.election.enable=true"]).ready();
   const other = await machine.broker("c", [connect, ...own]).ready();
   await broker.command("topics --create --topic t");
+  await until(() => [broker, other].every(({ node }) => node.services.image().topicsByName.has("t")));
   expect(await broker.command("topics --describe --topic t")).toMatch(
     /PartitionCount: 3\tReplicationFactor: 2\t.*min.insync.replicas=2/,
   );
@@ -193,7 +194,9 @@ test("three servers agree on one cluster, take writes at each, and go on without
       index + 1,
     ]);
   }
-  const leader = servers.find(({ node }) => node.services.controllerId() === node.nodeId);
+  const leads = ({ node }) => node.services.controllerId() === node.nodeId;
+  await until(() => servers.some(leads));
+  const leader = servers.find(leads);
   await leader.stop();
   expect((await machine.broker("c", [all]).ready()).node.nodeId).toBe(1002);
   const name = `zk${servers.indexOf(leader) + 1}`;
