@@ -157,6 +157,7 @@ test("writes are authorized as User:ANONYMOUS", async () => {
     await zk.create("/config/clients/c", config({ consumer_byte_rate: "1" })),
   ];
   expect(outcomes).toEqual(outcomes.map(() => "NOAUTH"));
+  await broker.command("acls --add --allow-principal User:ANONYMOUS --operation All --topic open");
   expect(await zk.create("/brokers/topics/open", assignment([1]))).toBe("OK");
 });
 
