@@ -51,10 +51,10 @@ export const shareMutants: readonly Mutant[] = [
     replace: 'state !== "acquired";',
   },
   {
-    name: "the next leader takes archiving records for archived",
-    file: "src/share/partition/state-writer.ts",
-    find: '"acknowledged", "archiving", "archived"];',
-    replace: '"acknowledged", "archived", "archived"];',
+    name: "a record is archived without its dead letter",
+    file: "src/share/partition/dead-letter-queue.ts",
+    find: "      await topics.produce(groupId, target, batch.bytes);\n",
+    replace: "",
   },
   {
     name: "a released record becomes a dead letter",
