@@ -25,7 +25,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Lists have Apache's order, except a few that it derives from hash tables or its source code, such as DescribeConfigs entries, ListGroups and group members (`compat-tests/oracle/masks.ts`).",
   ],
   Transactions: [
-    "A commit after the transaction timed out gets PRODUCER_FENCED, as in later Kafka releases, so a Streams thread recovers. Apache 4.3.1 returns INVALID_TXN_STATE.",
+    "A commit after the transaction timed out gets PRODUCER_FENCED, so a Streams thread recovers. Apache returns INVALID_TXN_STATE.",
     "A ListTransactions pattern is limited to 1,000 characters and 1,000 compiled instructions.",
     "With either broker, the 4.3.1 Java producer can end a transaction before it has sent its records: after an abort they join the next transaction, and a commit fails with INVALID_TXN_STATE. Call `flush()` first.",
   ],
@@ -44,7 +44,8 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A leaving member also releases its records on partitions that it no longer reads.",
     "Deleted records are skipped immediately, without an empty fetch.",
     "A state batch that ends before it starts is rejected. Apache's coordinator never completes it.",
-    "A delayed request never lowers a group's start offset or reinitializes a partition. With Apache, it can cause accepted records to be redelivered.",
+    "A delayed request never reinitializes a topic that the group reads. With Apache, it can cause accepted records to be redelivered.",
+    "Dead letters wait until their topic is available. Apache drops them after five attempts.",
     "Retries to a moving share coordinator start after 50 ms instead of two seconds, and last 30 seconds.",
   ],
   "Streams groups": [
