@@ -26,10 +26,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   "src/quota": ["base", "protocol", "src/config", "src/metadata/image"],
   "src/telemetry": ["base", "protocol", "src/config", "src/metadata/image", "src/security/java-pattern"],
   "src/peer": ["base", "protocol", "src/security"],
-  "src/tiered": [
-    ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition"],
-    "src/client/producer/partitioner",
-  ],
+  "src/tiered": ["base", "protocol", "storage", "src/config", "src/metadata", "src/partition"],
   "src/apis": [
     ...["base", "protocol", "storage", "src/config", "src/metadata", "src/partition", "src/coordinator", "src/groups"],
     ...["src/txn", "src/share", "src/security", "src/quota", "src/telemetry", "src/peer"],

@@ -1,12 +1,12 @@
 /** Seeds and reads records, and gives them the JSON form of the control API. */
 import { ZERO_UUID } from "../../base/uuid.ts";
 import type { FetchRequest, FetchResponse } from "../../protocol/generated/fetch.ts";
+import { partitionForKey } from "../../protocol/partitioner.ts";
 import { buildBatch, type NewRecord } from "../../protocol/records/builder.ts";
 import { produce } from "../apis/00-produce.ts";
 import { fetch as fetchApi } from "../apis/01-fetch.ts";
 import { invokeAs } from "../apis/local-call.ts";
 import { type FetchedPartition, FetchedRecords } from "../client/consumer/fetched-records.ts";
-import { partitionForKey } from "../client/producer/partitioner.ts";
 import type { TopicRecord } from "../test-kit/types.ts";
 import { call, caller, eventually, succeeded, TIMEOUT_MS } from "./calls.ts";
 import type { TestCluster } from "./cluster.ts";

@@ -9,13 +9,13 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { HEADER_SIZE } from "../../../protocol/records/batch.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
 import type { Client } from "../client.ts";
 import { ClientError } from "../errors.ts";
 import { TopicMetadata } from "../topic-metadata.ts";
 import { type BufferUsage, PartitionQueue } from "./partition-queue.ts";
-import { partitionForKey } from "./partitioner.ts";
 import type { DeliveryCallback } from "./producer-batch.ts";
 import { openSession, type ProducerSession } from "./producer-session.ts";
 import { Sender } from "./sender.ts";

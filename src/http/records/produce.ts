@@ -1,10 +1,10 @@
 /** Partitions records as the Java producer does, and writes them with acks=all. */
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code, type ErrorName, KafkaError } from "../../../protocol/errors.ts";
+import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { HEADER_SIZE } from "../../../protocol/records/batch.ts";
 import { RecordBatchBuilder } from "../../../protocol/records/builder.ts";
 import { partitionName } from "../../client/admin/topics.ts";
-import { partitionForKey } from "../../client/producer/partitioner.ts";
 import { NO_LEADER, type TopicImage } from "../../metadata/image.ts";
 import { topicNameProblem } from "../../metadata/topic-names.ts";
 import type { TopicPartition } from "../api-types.ts";

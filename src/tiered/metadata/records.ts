@@ -6,8 +6,8 @@ import { RemoteLogSegmentMetadataRecord } from "../../../protocol/generated/reco
 import { RemoteLogSegmentMetadataUpdateRecord } from "../../../protocol/generated/records/storage/remote-log-segment-metadata-update-record.ts";
 import { RemotePartitionDeleteMetadataRecord } from "../../../protocol/generated/records/storage/remote-partition-delete-metadata-record.ts";
 import type { RecordSchema } from "../../../protocol/message.ts";
+import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { int32, putInt32 } from "../../../protocol/records/batch.ts";
-import { partitionForKey } from "../../client/producer/partitioner.ts";
 import { encodeChecks, type PartitionId, type RemoteSegment, type SegmentChecks, states } from "../segment.ts";
 
 export const METADATA_TOPIC = "__remote_log_metadata";
