@@ -3,9 +3,11 @@ import { StoreError } from "../../base/object-store.ts";
 import { MemoryDisk } from "../../base/testing/memory-disk.ts";
 import { MemoryStore } from "../../base/testing/memory-store.ts";
 import { errorName } from "../../protocol/errors.ts";
+import { AlterReplicaLogDirs } from "../../protocol/generated/alter-replica-log-dirs.ts";
 import { DeleteTopics } from "../../protocol/generated/delete-topics.ts";
 import { Fetch } from "../../protocol/generated/fetch.ts";
 import { ListOffsets } from "../../protocol/generated/list-offsets.ts";
+import { ShareFetch } from "../../protocol/generated/share-fetch.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { consumerFetch, consumerPartition } from "../../protocol/testing/consumer-fetch.ts";
 import "../../src/broker/tiering.ts"; // a dynamic import takes real time, and the fake clock does not wait
@@ -110,6 +112,37 @@ describe("reads across both tiers", () => {
     await expect(MemoryNode.start({}, node.disk)).rejects.toThrow("before disabling tiered storage cluster-wide");
     const third = await start(store, node.disk);
     expect((await readAll(third)).equals(written)).toBe(true);
+  });
+
+  test("go on after the log has moved to another directory", async () => {
+    const { node, written } = await tiered({}, { "log.dirs": "/a,/b" });
+    const path = logOf(node).directory.startsWith("/a") ? "/b" : "/a";
+    await node.call(AlterReplicaLogDirs, 2, { dirs: [{ path, topics: [{ name: "t", partitions: [0] }] }] });
+    await until(node, () => logOf(node).directory.startsWith(path));
+    expect([logOf(node).logStartOffset, logOf(node).epochs.epochFor(0)]).toEqual([0, 0]);
+    expect((await readAll(node)).equals(written)).toBe(true);
+  });
+
+  test("serve a share group, which gets a retriable error while the store is down", async () => {
+    const { node, store, written } = await tiered({}, { "share.coordinator.state.topic.num.partitions": "1" });
+    const { topicId } = logOf(node);
+    const topics = [{ topicId, partitions: [{ partition: 0, stateEpoch: 0, startOffset: 0 }] }];
+    await node.until(node.broker.services.sharePersister.initialize({ groupId: "g", topics }));
+    const client = await node.connect();
+    const shareFetch = async (shareSessionEpoch: number) => {
+      const { responses } = await client.call(ShareFetch, 2, {
+        ...{ groupId: "g", memberId: "m", shareSessionEpoch, maxWaitMs: 5_000, minBytes: 1, maxBytes: 1 << 20 },
+        ...{ maxRecords: 500, batchSize: 500, shareAcquireMode: 0, isRenewAck: false, forgottenTopicsData: [] },
+        topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }],
+      });
+      return responses[0].partitions[0];
+    };
+    store.before = fail;
+    expect(errorName((await shareFetch(0)).errorCode)).toBe("KAFKA_STORAGE_ERROR");
+    store.before = () => {};
+    const parts = [];
+    for (let epoch = 1; epoch <= 7; epoch++) parts.push((await shareFetch(epoch)).records);
+    expect(Buffer.concat(parts).equals(written)).toBe(true);
   });
 
   test("ListOffsets finds the named places and every timestamp", async () => {

@@ -7,6 +7,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import type { LogRead } from "../../../storage/log/log-read.ts";
 import { whenAcknowledgedVisible } from "../../partition/acknowledged.ts";
 import { readableBytes, visibleEnd } from "../../partition/fetch.ts";
+import { isRemote } from "../../partition/remote-tier.ts";
 import type { Replica } from "../../partition/replica.ts";
 import type { DeadLetterTopics } from "../dead-letter-topics.ts";
 import type { SharePersister } from "../persister.ts";
@@ -15,6 +16,7 @@ import type { Acquired, AcquireRequest } from "./acquire.ts";
 import { DeadLetterQueue } from "./dead-letter-queue.ts";
 import { FetchedLog, type SentBytes } from "./fetched-log.ts";
 import type { Change, DeadLetters } from "./flights.ts";
+import { remoteLogRead } from "./remote-read.ts";
 import type { ShareRules } from "./rules.ts";
 import { SharePartition } from "./share-partition.ts";
 import { StateWriter } from "./state-writer.ts";
@@ -22,6 +24,8 @@ import { Turns } from "./turns.ts";
 
 /** Of one reading: the most that records of usual size fill. Apache slices as much as the client allows. */
 const READ_BYTES_MAX = 1 << 20;
+
+const REMOTE_LOOKUP_MS = 30_000;
 
 export interface LedPartitionOptions {
   readonly clock: Clock;
@@ -108,7 +112,7 @@ export class LedPartition {
       }
       const { startOffset, batches } = await this.writer.read();
       if (startOffset < 0) await whenAcknowledgedVisible(this.options.clock, [this.replica]); // "latest" is after them
-      const first = startOffset >= 0 ? startOffset : this.firstOffset();
+      const first = startOffset >= 0 ? startOffset : await this.firstOffset();
       this.state = new SharePartition(first, batches, this.options.rules());
       this.queueDeadLetters();
     } catch (cause) {
@@ -124,7 +128,7 @@ export class LedPartition {
   }
 
   /** @throws OFFSET_NOT_AVAILABLE */
-  private firstOffset(): number {
+  private async firstOffset(): Promise<number> {
     const { replica } = this;
     const { offsetReset } = this.options.rules();
     if (offsetReset === "earliest") return replica.log.logStartOffset;
@@ -133,7 +137,8 @@ export class LedPartition {
       return replica.highWatermark;
     }
     const timestamp = this.options.clock.nowMs() - offsetReset;
-    const found = replica.log.offsetForTimestamp(timestamp);
+    const found = await (replica.tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
+      replica.log.offsetForTimestamp(timestamp));
     if (found !== null) return found.offset;
     throw new KafkaError("OFFSET_NOT_AVAILABLE", `Offset for timestamp ${timestamp} not found for ${replica.name}`);
   }
@@ -152,7 +157,13 @@ export class LedPartition {
     const rules = this.options.rules();
     if (!state?.hasRoom(rules)) return null;
     const end = visibleEnd(this.replica, rules.readsCommitted ? "committed" : "highWatermark");
+    if (this.isRemote && state.nextFetchOffset < end) return READ_BYTES_MAX;
     return readableBytes(this.replica, state.nextFetchOffset, end);
+  }
+
+  /** Whether the next records exist only in tiered storage. */
+  get isRemote(): boolean {
+    return this.state !== null && isRemote(this.replica, this.state.nextFetchOffset);
   }
 
   /** The state as the log lets it be: the log may have lost its beginning. */
@@ -177,7 +188,16 @@ export class LedPartition {
     const end = visibleEnd(this.replica, rules.readsCommitted ? "committed" : "highWatermark");
     const { nextFetchOffset } = state;
     if (nextFetchOffset >= end) return null;
-    return this.replica.log.read(nextFetchOffset, Math.min(maxBytes, READ_BYTES_MAX), end, true);
+    const request = {
+      offset: nextFetchOffset,
+      maxBytes: Math.min(maxBytes, READ_BYTES_MAX),
+      upToOffset: end,
+      minOneBatch: true,
+    };
+    const tier = this.isRemote ? this.replica.tier : null;
+    if (tier !== null)
+      return remoteLogRead(this.options.clock, () => tier.read(this.replica, request, rules.readsCommitted));
+    return this.replica.log.read(nextFetchOffset, request.maxBytes, end, true);
   }
 
   /** Reads the log and gives the member what it may have. @throws KafkaError, DiskError */

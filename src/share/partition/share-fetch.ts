@@ -172,7 +172,9 @@ export class ShareFetch {
   /** Brings records into memory that are not there; null where all are. */
   private prepare(): Promise<unknown> | null {
     const readable = this.readable();
+    const hasLocal = readable.some(([led, available]) => available > 0 && !led.isRemote);
     const preparing = readable.flatMap(([led, available]) => {
+      if (led.isRemote && hasLocal) return []; // `take` starts its download; local records do not wait for that
       return available > 0 ? (this.prepareOne(led, this.bytesFor(readable.length)) ?? []) : [];
     });
     return preparing.length === 0 ? null : Promise.allSettled(preparing);
