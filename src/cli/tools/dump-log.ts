@@ -45,7 +45,7 @@ const FINDINGS_MAX = 1_000;
 
 export const command = tool({
   options: specs,
-  leftOut: { "remote-log-metadata-decoder": "Odradek has no tiered storage." },
+  leftOut: { "remote-log-metadata-decoder": "Use Apache Kafka's tool, which reads the same files." },
   async run(options, context) {
     const findings = new Map<string, string[]>();
     const decoder = decoderOf(options);
