@@ -231,6 +231,23 @@ describe.skipIf(!have).each([
     );
     await produce(`${at} --num-records 0 --throughput 1 --record-size 1`);
     await produce(`${at} --num-records 1 --throughput 1`);
+    const keyed = (line: string) =>
+      same(
+        "kafka-producer-perf-test",
+        `--topic keyed-% ${at} --num-records 4 --throughput -1 --payload-monotonic ${line}`,
+        "",
+        shape,
+      );
+    await keyed("--key-distribution range");
+    await keyed("--record-key-range 3");
+    await keyed("--key-distribution range --record-key-range 3");
+    await keyed("--key-distribution random --record-key-range 1 --random-seed 7");
+    for (const side of ["apache", "ours"]) {
+      const keys = await consume(
+        `--topic keyed-${side} --from-beginning --max-messages 8 --formatter-property print.key=true`,
+      );
+      expect(keys).toBe("0\t0\n1\t1\n2\t2\n0\t3\n0\t0\n0\t1\n0\t2\n0\t3\n");
+    }
     const committed = "--topic perf-ours --from-beginning --max-messages 100 --isolation-level read_committed";
     expect(await consume(committed)).toMatch(new RegExp(`^([A-Z]{10}\n){50}((abc|def)\n){20}${numbered(30)}$`));
     const totals = (text: string) =>

@@ -114,6 +114,7 @@ class Quorum {
     for (const { pattern, to } of rules) result = result.replace(pattern, to);
     return result
       .replace(/^(\d+\s+<uuid>\s+)\d+(\s+\d+\s+)-?\d+\s+-?\d+\s+/gm, "$1<n>$2<time> <time> ")
+      .replace(/adminclient-\d+/g, "adminclient-<n>")
       .replace(/\[ReplicaKey\([^\]]*\]/g, sortedKeys)
       .replace(/(CurrentObservers: +)(\[.*\])$/gm, (_, label, list) => label + sortedObservers(list))
       .replace(/^(\d+\s+<uuid>\s+<n>\s+)\d+/gm, "$1<lag>")
@@ -168,7 +169,8 @@ async function printed(quorum: Quorum, name: Script, args: readonly string[], un
     : ["--bootstrap-server", `localhost:${ports[0]}`];
   for (let tries = 0; ; tries++) {
     const words = filled.filter((word) => word !== "--controller");
-    const { exitCode, stdout, stderr } = await (host as ScriptHost).run(name, [...address, ...words]);
+    const line = name === "kafka-cluster" ? [...words, ...address] : [...address, ...words];
+    const { exitCode, stdout, stderr } = await (host as ScriptHost).run(name, line);
     const text = quorum.normalised(`exit ${exitCode}\n${stdout}\n--\n${stderr}`);
     if (until.test(text) || tries === 40) return text;
     await Bun.sleep(250);

@@ -3,6 +3,8 @@ import { operations, patternTypes, permissionTypes, resourceTypes } from "../../
 import { code } from "../../../protocol/errors.ts";
 import type { AclCreation } from "../../../protocol/generated/create-acls.ts";
 import type { DeleteAclsFilter } from "../../../protocol/generated/delete-acls.ts";
+import { applyRecords } from "../apply.ts";
+import { record } from "../records/record.ts";
 import { after, call, clusterImage, controllerState } from "../testing/controller-fixture.ts";
 import { createAcls, deleteAcls } from "./acls.ts";
 
@@ -32,6 +34,17 @@ test("a rule is written once, however often it is asked for", () => {
   expect(created.reply.results.map(({ errorCode }) => errorCode)).toEqual([0, 0]);
   expect(created.records).toHaveLength(1);
   expect(createAcls(after(state, created), { creations: [rule] }, enforced).records).toEqual([]);
+});
+
+test("a network as the host needs metadata.version 4.4-IV1", () => {
+  const creations = [{ ...rule, host: "10.0.0.0/8" }];
+  const codeAt = (featureLevel: number) => {
+    const image = applyRecords(clusterImage([]), [
+      record("FeatureLevelRecord", { name: "metadata.version", featureLevel }),
+    ]);
+    return createAcls(controllerState(image), { creations }, enforced).reply.results[0]?.errorCode;
+  };
+  expect([31, 32].map(codeAt)).toEqual([code("UNSUPPORTED_VERSION"), 0]);
 });
 
 test.each([

@@ -2,12 +2,14 @@ import { expect, test } from "bun:test";
 import { errorName } from "../../../protocol/errors.ts";
 import { applyRecords } from "../apply.ts";
 import { record } from "../records/record.ts";
-import { after, call, clusterImage, controllerState, topic } from "../testing/controller-fixture.ts";
+import { after, call, clusterImage, controllerState, directoryOf, topic } from "../testing/controller-fixture.ts";
+import { validateAssignment } from "./assignments.ts";
 import { electLeaders } from "./elections.ts";
 import { createPartitions } from "./partitions.ts";
 import { listReassignments } from "./reassignments.ts";
 import { createTopics } from "./topics.ts";
 import { unregisterBroker } from "./unregister-broker.ts";
+import { unregisterController } from "./unregister-controller.ts";
 import { updateFeatures } from "./update-features.ts";
 
 const three = controllerState(clusterImage([{ id: 1 }, { id: 2 }, { id: 3 }]));
@@ -124,6 +126,32 @@ test("an unregistered broker leaves every ISR, leads nothing, and is gone", () =
   expect(next.image.brokers.has(2)).toBe(false);
   expect(next.image.topicsById.get(topicId)!.partitions.get(0)).toMatchObject({ isr: [1, 3], leader: 1 });
   expect(() => unregisterBroker(next, { brokerId: 2 })).toThrow("Broker ID 2 is not currently registered");
+});
+
+test("a controller that is gone blocks feature upgrades until it is unregistered", () => {
+  const gone = { controllerId: 7, incarnationId: directoryOf(7), zkMigrationReady: false, endPoints: [], features: [] };
+  const blocked = controllerState(
+    applyRecords(state.image, [
+      record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 33 }),
+      record("RegisterControllerRecord", gone),
+    ]),
+  );
+  const featureUpdates = [{ feature: "share.version", maxVersionLevel: 2, upgradeType: 1, allowDowngrade: false }];
+  const upgrade = (on: typeof state) =>
+    updateFeatures(on, { featureUpdates, timeoutMs: 0, validateOnly: false }, call(2));
+  expect(upgrade(blocked).reply.errorMessage).toContain("Controller 7 does not support this feature");
+  const next = after(blocked, unregisterController(blocked, { controllerId: 7 }));
+  expect(upgrade(next).reply.errorCode).toBe(0);
+  expect(() => unregisterController(next, { controllerId: 7 })).toThrow("Controller ID 7 is not currently registered");
+});
+
+test("a manual assignment cannot name a broker whose log directories are all cordoned", () => {
+  const change = { brokerId: 3, brokerEpoch: 103, fenced: 0, inControlledShutdown: 0, logDirs: [] };
+  const image = applyRecords(state.image, [
+    record("BrokerRegistrationChangeRecord", { ...change, cordonedLogDirs: [directoryOf(3)] }, 3),
+  ]);
+  expect(() => validateAssignment(image, [1, 2], null)).not.toThrow();
+  expect(() => validateAssignment(image, [1, 3], null)).toThrow("broker 3, but all its log directories are cordoned");
 });
 
 test("reassignments are listed where replicas move", () => {
