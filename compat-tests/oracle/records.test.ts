@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
+import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { adminCases } from "./cases/admin.ts";
@@ -37,7 +38,7 @@ describe.skipIf(!have)("the records of the controller", () => {
   let brokers: [apache: Broker, odradek: Broker];
   let host: ScriptHost;
   beforeAll(async () => {
-    brokers = await Promise.all([startApache(), startOdradek()]);
+    brokers = await Promise.all([startApache(), startOdradek({ features: RELEASE })]);
     host = new ScriptHost();
   });
   afterAll(async () => {

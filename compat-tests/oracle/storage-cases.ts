@@ -83,7 +83,7 @@ export const cases: readonly (readonly string[])[] = [
     (release) => format("-s", "-r", release),
   ),
   format("-s", "-f", "metadata.version=25"),
-  format("-s", "-f", "metadata.version=31"),
+  format("-s", "-f", "metadata.version=34"),
   format("-s", "-f", "metadata.version=99"),
   format("-s", "-f", "metadata.version=25", "-r", "4.0"),
   format("-s", "-f", "kraft.version=0"),
@@ -149,7 +149,7 @@ export const cases: readonly (readonly string[])[] = [
   ["feature-dependencies", "-f", "transaction.version=2", "-f", "eligible.leader.replicas.version=1", "-f", "no=1"],
   ...[
     "metadata.version=22",
-    "metadata.version=31",
+    "metadata.version=34",
     "metadata.version=99",
     "kraft.version=9",
     "kraft.version",

@@ -54,7 +54,7 @@ export const brokerCases: readonly Case[] = [
       register(50, { fields: { isMigratingZkBroker: true } }),
       register(50, { features: { "metadata.version": null } }),
       register(50, { features: { "metadata.version": [1, 7] } }),
-      register(50, { features: { "metadata.version": [31, 40] } }),
+      register(50, { features: { "metadata.version": [90, 99] } }),
       register(50, { features: { "group.version": [0, 0] } }),
       register(50, { features: { "group.version": null } }),
       register(50, { features: { "metadata.version": [1, 7] }, fields: { logDirs: [] } }),

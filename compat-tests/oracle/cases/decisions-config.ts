@@ -285,9 +285,11 @@ export const settingDecisionCases: readonly Case[] = [
     title: "UpdateFeatures: up, down, and what depends on what",
     steps: [
       ...[SAFE, UNSAFE].flatMap((down) =>
-        [30, 29, 28, 27, 25, 20, 7, 6, 1, 0, -1].map((level) => feature([["metadata.version", level, down]], tried)),
+        [33, 32, 31, 30, 28, 25, 20, 7, 6, 1, 0, -1].map((level) =>
+          feature([["metadata.version", level, down]], tried),
+        ),
       ),
-      feature([["metadata.version", 31, UPGRADE]], tried),
+      feature([["metadata.version", 34, UPGRADE]], tried),
       feature([["metadata.version", 29, UPGRADE]], tried),
       ...[
         "transaction.version",
