@@ -106,7 +106,7 @@ describe.skipIf(!have)("what is not served", () => {
     expect(finished.filter((line) => /open|after$/.test(line))).toHaveLength(1);
     await broker.stop();
     const dumped = await dump(broker);
-    const [prepareAbort, completeAbort] = ['"transactionStatus":3', '"transactionStatus":5'];
+    const [prepareAbort, completeAbort] = ['"transactionStatus":"PrepareAbort"', '"transactionStatus":"CompleteAbort"'];
     const aborts = dumped.filter((line) => line.includes('"open"') && line.includes(prepareAbort));
     expect(aborts).toHaveLength(1);
     expect(dumped.filter((line) => line.includes(completeAbort)).length).toBeGreaterThan(0);

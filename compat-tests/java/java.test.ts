@@ -30,7 +30,7 @@ describe.each([PREVIOUS_RELEASE, RELEASE])("the Java clients of %s", (set) => {
   });
   afterAll(() => broker?.dispose());
 
-  test.skipIf(!available(`Java with the clients of ${version}`, libs !== null))(
+  test.skipIf(!available(`Java with the clients of ${set}`, libs !== null))(
     "administer, produce, consume and delete",
     async () => {
       const command = [...java(join(import.meta.dir, "Client.java"), { set }), broker.bootstrap];
