@@ -18,6 +18,8 @@ export class RecordCursor {
   offsetDelta = 0;
   /** Of the whole record, its length field included. */
   sizeBytes = 0;
+  /** Without its length field. */
+  bodyBytes = 0;
   /** Where what has no relation to the batch begins: key, value and headers with their lengths, up to `endAt`. */
   contentAt = 0;
   endAt = 0;
@@ -118,6 +120,7 @@ export class RecordCursor {
       throw invalid(`Invalid record size: expected to read ${body} bytes, but instead read ${this.at - bodyAt}`);
     }
     this.sizeBytes = this.at - start;
+    this.bodyBytes = body;
     this.endAt = this.at;
     this.left--;
     if (this.left === 0 && this.at !== this.end) {

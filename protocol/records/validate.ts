@@ -16,6 +16,8 @@ import { RecordCursor } from "./cursor.ts";
 export interface RecordRules {
   /** `max.message.bytes` */
   readonly maxMessageBytes: number;
+  /** `max.decompressed.message.bytes`: of one record of a compressed batch. */
+  readonly maxDecompressedRecordBytes?: number;
   /** Whether `cleanup.policy` contains `compact`: every record needs a key. */
   readonly compacted: boolean;
   /** `message.timestamp.type` */
@@ -125,10 +127,13 @@ export class RecordValidator {
     if (source !== "none") checkDensity(bytes, place);
     // Control records keep whatever form their coordinator gave them.
     const target = rules.codec === null || batch.isControl(bytes, 0) ? source : rules.codec;
-    const scanned = source === target ? acceptedWalk(scan, bytes, rules, place) : null;
+    const recordBytesMax = source === "none" ? Infinity : (rules.maxDecompressedRecordBytes ?? Infinity);
+    const isLimited = recordBytesMax < INFLATED_BYTES_MAX;
+    const scanned = source === target && !isLimited ? acceptedWalk(scan, bytes, rules, place) : null;
     if (scanned !== null) return placed(bytes, rules, place, scanned.maxTimestamp);
     try {
       this.open(bytes, rules);
+      if (isLimited) checkRecordSizes(this.cursor, recordBytesMax);
       const walk = acceptedWalk(this.cursor.scanOrdinary(), bytes, rules, place) ?? this.walk(bytes, rules, place);
       const inPlace = source === target && (source === "none" || walk.offsetsInSequence);
       return inPlace
@@ -288,6 +293,14 @@ function refusal({ timestamp, count, records }: FoundErrors): RecordValidationEr
     `One or more records have been rejected due to ${count} record errors in total, ` +
     `and only showing the first three errors at most: [${shown.join(", ")}]`;
   return new RecordValidationError("INVALID_RECORD", message, records);
+}
+
+function checkRecordSizes(cursor: RecordCursor, max: number): void {
+  while (cursor.next()) {
+    if (cursor.bodyBytes <= max) continue;
+    throw invalid(`Invalid record size: ${cursor.bodyBytes} exceeds the configured maximum record size of ${max}.`);
+  }
+  cursor.rewind();
 }
 
 function tooLarge(sizeBytes: number, rules: RecordRules, place: Placement): KafkaError {

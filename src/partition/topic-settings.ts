@@ -48,6 +48,7 @@ function rulesOf(topic: TopicConfig, nodeId: number): TopicRules {
   };
   return {
     maxMessageBytes: topic.get("max.message.bytes"),
+    maxDecompressedRecordBytes: topic.get("max.decompressed.message.bytes"),
     compacted: policy.includes("compact"),
     deletes: policy.includes("delete"),
     timestampType: topic.get("message.timestamp.type") === "LogAppendTime" ? "LogAppendTime" : "CreateTime",

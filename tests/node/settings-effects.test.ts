@@ -62,6 +62,14 @@ both("max.message.bytes", "message.max.bytes", "1000", async (node, topic, chang
   expect((await produce(node, topic, { records })).error).toBe("MESSAGE_TOO_LARGE");
 });
 
+both("max.decompressed.message.bytes", "max.decompressed.message.bytes", "1000", async (node, topic, change) => {
+  const records = [record(node, 10), record(node, 2000)];
+  expect((await produce(node, topic, { records, batch: { codec: "gzip" } })).error).toBe("NONE");
+  await change();
+  expect((await produce(node, topic, { records, batch: { codec: "gzip" } })).error).toBe("INVALID_RECORD");
+  expect((await produce(node, topic, { records })).error).toBe("NONE");
+});
+
 both("message.timestamp.type", "log.message.timestamp.type", "LogAppendTime", async (node, topic, change) => {
   expect((await produce(node, topic)).logAppendTimeMs).toBe(-1);
   await change();

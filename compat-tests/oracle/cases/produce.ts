@@ -213,6 +213,14 @@ export const produceCases: readonly Case[] = [
     ],
   },
   {
+    title: "Produce: the size of a decompressed record",
+    steps: [
+      ...createTopic("inflating", 1, { "max.decompressed.message.bytes": "200" }),
+      ...[189, 190, 191, 300].map((size) => produce("inflating", batch(["a", "x".repeat(size)], { codec: "gzip" }))),
+      produce("inflating", batch(["x".repeat(300)])),
+    ],
+  },
+  {
     title: "Produce: compression of topic and producer",
     steps: [
       ...["uncompressed", "gzip", "snappy", "lz4", "zstd", "producer"].flatMap((type) => [

@@ -26,7 +26,7 @@ export const logRows = [
     status: "works",
     doc: "The maximum size of a record batch, after compression." },
   { name: "max.decompressed.message.bytes", type: "int", default: 2_147_483_639, min: 1, max: 2_147_483_639,
-    importance: "medium", dynamic: "cluster-wide", status: "accepted",
+    importance: "medium", dynamic: "cluster-wide", status: "works",
     doc: "The maximum size of one produced record in a compressed batch, after decompression." },
   { name: "compression.type", type: "string", default: "producer",
     oneOf: ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], importance: "high", dynamic: "cluster-wide",

@@ -58,7 +58,7 @@ export const topicRows = [
     min: 1, importance: "medium", status: "works",
     doc: "The maximum time a record stays uncompacted, in milliseconds." },
   { name: "max.decompressed.message.bytes", type: "int", broker: "max.decompressed.message.bytes",
-    default: 2_147_483_639, min: 1, max: 2_147_483_639, importance: "medium", status: "accepted",
+    default: 2_147_483_639, min: 1, max: 2_147_483_639, importance: "medium", status: "works",
     doc: "The maximum size of one produced record in a compressed batch, after decompression." },
   { name: "max.message.bytes", type: "int", broker: "message.max.bytes", default: 1_048_588, min: 0,
     importance: "medium", status: "works",
