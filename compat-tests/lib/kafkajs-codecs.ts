@@ -3,7 +3,10 @@
  */
 import { createRequire } from "node:module";
 import { compressFrameSync, decompressFrameSync } from "lz4-napi";
-import { compressSync, uncompressSync } from "snappy";
+import { root } from "./place.ts";
+
+// The project's snappy: kafka-node brings an older one into compat-tests/node_modules, whose addon is not built.
+const { compressSync, uncompressSync }: typeof import("snappy") = createRequire(`${root}/`)("snappy");
 
 interface Codec {
   compress(encoder: { buffer: Buffer }): Promise<Buffer>;
