@@ -108,6 +108,7 @@ const onPurpose: readonly RegExp[] = [
   /^refused: .*: Class .* could not be found/,
   /^refused: Java classes cannot be loaded here/,
   /^refused: metadata\.log\.dir is empty/,
+  /^refused: remote\.log\.storage\.system\.enable=true needs odradek\.remote\.storage\.url/,
   /^refused: (sasl\.enabled\.mechanisms of listener|listener\.name\.\S+\.sasl\.jaas\.config is missing)/,
   /^refused: Invalid value 0x/, // not a number, whatever Java says
 ];

@@ -30,7 +30,7 @@ function loginFile(user: "admin" | "alice"): string {
 }
 
 /** Apache names a request by its insides. */
-const insides = /Request Request\(.*envelope=None\)/g;
+const insides = /Request Request\(.*envelope=(None|Optional\.empty)\)/g;
 const noise = /^\s+at |^\s*$|^\d\d:|^Warning:/;
 
 describe.skipIf(!haveJava)("rules by kafka-acls", () => {

@@ -7,8 +7,7 @@ import { type Broker, startOdradek } from "../lib/brokers.ts";
 import { startCluster } from "../lib/cluster.ts";
 import { RELEASE } from "../lib/java.ts";
 import { hasKdc, type Kdc, REALM, startKdc } from "../lib/kdc.ts";
-import { storageTool } from "../lib/launch.ts";
-import { available, has, jars } from "../lib/place.ts";
+import { available, has, jars, root } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 import { script } from "../lib/tools.ts";
 
@@ -49,7 +48,7 @@ const connection = (bootstrap: string, login: string | null, more = ""): string[
 };
 
 const odradek = (args: readonly string[], env: Record<string, string> = {}) =>
-  run([...storageTool("odradek").slice(0, -1), ...args], { env });
+  run([process.execPath, join(root, "src/main.ts"), ...args], { env });
 
 async function kcat(bootstrap: string, cache: string, args: readonly string[], input = "") {
   const sasl = ["security.protocol=SASL_PLAINTEXT", "sasl.kerberos.min.time.before.relogin=0"];
@@ -86,9 +85,11 @@ describe.skipIf(!canRun)("Kerberos", () => {
 
   test("the Java client writes and kcat reads, as the user that the rules name", async () => {
     const asBob = connection(broker.bootstrap, keytabLogin("BOB"));
-    await script("kafka-console-producer", [...asBob, "--topic", "events"], { input: "one\ntwo\n" });
+    const written = await script("kafka-console-producer", [...asBob, "--topic", "events"], { input: "one\ntwo\n" });
+    expect(written.exitCode, written.stderr).toBe(0);
     const read = ["-C", "-t", "events", "-e", "-q"];
-    expect((await kcat(broker.bootstrap, await kdc.kinit("BOB"), read)).stdout).toBe("one\ntwo\n");
+    const { stdout, stderr } = await kcat(broker.bootstrap, await kdc.kinit("BOB"), read);
+    expect(stdout, written.stderr + stderr + broker.output()).toBe("one\ntwo\n");
 
     const alice = await kdc.kinit("alice");
     expect((await kcat(broker.bootstrap, alice, read)).stderr).toContain("Topic authorization failed");
