@@ -10,9 +10,11 @@ export interface RecordScan {
 }
 
 export interface BatchScanner {
+  /** Whether such a batch is worth a thread. */
+  wants(sizeBytes: number, isCompressed: boolean): boolean;
   /**
-   * Returns null if the batch is not worth a thread or no thread is free. The promise never rejects; it resolves to
-   * null if the batch is invalid or the thread failed. After either null the caller validates the batch itself.
+   * Returns null if no thread is free. The promise never rejects; it resolves to null if the batch is invalid or the
+   * thread failed. After either null the caller validates the batch itself.
    */
-  scan(batch: Uint8Array, isCompressed: boolean): Promise<RecordScan | null> | null;
+  scan(batch: Uint8Array): Promise<RecordScan | null> | null;
 }

@@ -2,8 +2,9 @@
  * All that a node can do to the world, on one page. `src/runtime/` implements these doors with Bun, `src/sim/` with a
  * seeded simulator; nothing else names a clock, a socket, a file or a random number.
  */
-import type { Gssapi } from "./gssapi.ts";
 
+import type { BatchScanner } from "./batch-scanner.ts";
+import type { Gssapi } from "./gssapi.ts";
 import type { ObjectStore, StoreLocation } from "./object-store.ts";
 
 export type Cancel = () => void;
@@ -248,6 +249,8 @@ export interface Work {
   /** Collects garbage now, which takes tens of milliseconds. */
   reclaim(): void;
   crc32c(chunks: readonly Uint8Array[]): Promise<number>;
+  /** Without it, every batch is validated on the event loop. */
+  readonly scanner?: BatchScanner | undefined;
 }
 
 /** One line per thing an operator cares about. */

@@ -26,7 +26,7 @@ const PARTITION_BYTES = 96 << 20;
 const BLOCK_BYTES = 1 << 20;
 const INDEX_INTERVAL_BYTES = 4096;
 /** Both brokers compile their fetch path first, on a topic of its own. */
-const WARM_UP_MS = 2_000;
+const WARM_UP_MS = 4_000;
 const fetchShape = { partitionMaxBytes: 1 << 20, maxWaitMs: 0, minBytes: 0 };
 
 /** A topic whose partitions each hold one segment of equal batches. */

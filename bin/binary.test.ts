@@ -14,6 +14,7 @@ import { propertiesOf } from "../src/cli/nodes.ts";
 import { tools } from "../src/cli/tools/registry.ts";
 import { buildBinary, hostTarget, isTarget } from "../tools/build-binary.ts";
 import { acceptsConnections, consoleScript, freePorts, portOf, run, untilReady } from "./testing/launched.ts";
+import { checkWorkers, hasWorkers } from "./testing/workers.ts";
 
 describe.skipIf(!isTarget(hostTarget))("the executable", () => {
   const home = mkdtempSync(join(tmpdir(), "odradek-binary-"));
@@ -100,6 +101,12 @@ describe.skipIf(!isTarget(hostTarget))("the executable", () => {
     socket.destroy();
     expect(errorCodes).toEqual(codecs.map(() => 0));
   });
+
+  test.skipIf(!hasWorkers)("starts itself as a worker thread", () =>
+    checkWorkers(launch("start", "--log-level", "debug", ...freePorts), (bootstrap) => {
+      run(folder, binary, "topics", "--bootstrap-server", bootstrap, "--create", "--topic", "orders");
+    }),
+  );
 
   test("refuses to run if it cannot unpack its native addons", () => {
     const env = { TMPDIR: join(folder, "missing") };

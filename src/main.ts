@@ -76,13 +76,14 @@ async function startWith(
 
 /** What only a start needs is loaded only for a start. */
 async function startParts(args: Extract<Arguments, { command: "start" }>): Promise<StartParts> {
-  const [{ startBroker }, { httpSettings }, { machinePorts }, { lineLogger }] = await Promise.all([
+  const [{ startBroker }, { httpSettings }, { machinePorts, withWorkers }, { lineLogger }] = await Promise.all([
     import("./broker.ts"),
     import("./http/settings.ts"),
     import("./runtime/ports.ts"),
     import("./runtime/logger.ts"),
   ]);
-  const ports = machinePorts((clock) => lineLogger(args.logLevel ?? "info", clock, terminal.print));
+  const machine = machinePorts((clock) => lineLogger(args.logLevel ?? "info", clock, terminal.print));
+  const ports = withWorkers(machine, Bun.main);
   dieOfBugs((detail) => ports.logger.error(detail));
   const startNode: StartNode = async (options) => {
     const gateway = httpSettings(options.config, args.file === null && args.container === null);
@@ -144,7 +145,9 @@ function dieOfBugs(log: (detail: string) => void): void {
 }
 
 // No `await`, and no `import.meta` above: a package is started from a script that is made of this (tools/bundle.ts).
-void run().then(async (exitCode) => {
-  await console.flush();
-  process.exit(exitCode);
-});
+if (Bun.isMainThread) {
+  void run().then(async (exitCode) => {
+    await console.flush();
+    process.exit(exitCode);
+  });
+} else void import("./cli/worker.ts").then(({ runWorker }) => runWorker());

@@ -12,6 +12,7 @@
  * UNKNOWN_PRODUCER_ID; with acks=all REQUEST_TIMED_OUT. With acks=0 nothing is answered: an error closes the
  * connection.
  */
+import type { BatchScanner } from "../../base/batch-scanner.ts";
 import type { Names } from "../../base/name-map.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { code, type ErrorName, KafkaError } from "../../protocol/errors.ts";
@@ -36,8 +37,10 @@ import type { Replica } from "../partition/replica.ts";
 import { PendingOffsets } from "../partition/waiters.ts";
 import { allows, asked, forbidden, noNames } from "./access.ts";
 import { type Answer, api, closeConnection, noReply, type RequestContext } from "./api.ts";
+import type { AppendQueue } from "./append-queue.ts";
 import { addEndpoint, currentLeader } from "./leaders.ts";
 import { blankAnswer, distinctPartitions, hasError, refusedResponse, topicNamed } from "./produce-answers.ts";
+import { type Scans, startScans } from "./produce-scans.ts";
 import { checkOf, refuse } from "./produce-transaction.ts";
 import type { Services } from "./services.ts";
 import type { TransactionCheck } from "./transaction-check.ts";
@@ -64,7 +67,12 @@ export const produce = api({
   handle: (services, request, context) => {
     const transactional = isTransactional(services, request, context);
     const run = new ProduceRun(services, request, context);
-    const check = transactional ? checkOf(services, request, context.apiVersion, run.denied) : null;
+    const queue = context.appendQueue ?? null;
+    if (queue !== null) {
+      const scanning = run.startScans(queue.scanner);
+      if (scanning !== null || !queue.isEmpty) return appendedInOrder(run, queue, scanning, transactional);
+    }
+    const check = transactional ? run.transactionCheck() : null;
     const verdict = check?.verifyWithRetry() ?? null;
     return verdict === null && run.appendSome(check) ? run.answer() : appendedLater(run, check, verdict, context);
   },
@@ -83,6 +91,28 @@ async function appendedLater(
   } finally {
     goOn();
   }
+  return run.answer();
+}
+
+/** Later requests of the connection start meanwhile, so that their batches are scanned too. They queue behind it. */
+async function appendedInOrder(
+  run: ProduceRun,
+  queue: AppendQueue,
+  scanning: Promise<Scans> | null,
+  transactional: boolean,
+): Promise<Answer<ProduceResponse>> {
+  await queue.run(async () => {
+    run.scans = await scanning;
+    if (queue.reworkedBytes >= REWORKED_BYTES_A_TURN) {
+      queue.reworkedBytes = 0;
+      await run.nextTurn();
+    }
+    const check = transactional ? run.transactionCheck() : null;
+    const verdict = check?.verifyWithRetry() ?? null;
+    if (verdict !== null) await verdict;
+    while (!run.appendSome(check)) await run.nextTurn();
+    queue.reworkedBytes += run.reworkedBytes;
+  });
   return run.answer();
 }
 
@@ -111,6 +141,9 @@ class ProduceRun {
   private readonly image: MetadataImage;
   /** The topics that may not be written to. */
   readonly denied: Names;
+  scans: Scans | null = null;
+  /** Decompressed or rewritten for this request in its last turn. */
+  reworkedBytes = 0;
   private readonly topics: readonly TopicProduceData[];
   /** The topic whose partitions are being appended to. */
   private topicAt = 0;
@@ -130,6 +163,18 @@ class ProduceRun {
     this.topics = distinctPartitions(request.topicData);
   }
 
+  startScans(scanner: BatchScanner): Promise<Scans> | null {
+    if (this.context.usage) return null; // request quotas count only the time on the event loop
+    return startScans(scanner, this.topics, (topic, partition) => {
+      const name = topicNamed(this.image, topic)?.name;
+      return name === undefined || this.denied.has(name) ? undefined : this.services.replicas.get(name, partition);
+    });
+  }
+
+  transactionCheck(): TransactionCheck | null {
+    return checkOf(this.services, this.request, this.context.apiVersion, this.denied);
+  }
+
   nextTurn(): Promise<void> {
     return new Promise((resolve) => void this.services.clock.after(0, resolve));
   }
@@ -138,14 +183,14 @@ class ProduceRun {
   appendSome(transaction: TransactionCheck | null): boolean {
     this.transaction = transaction;
     const { validator } = this.services.replicas;
-    const reworkedBytesMax = validator.reworkedBytes + REWORKED_BYTES_A_TURN;
+    const reworkedBefore = validator.reworkedBytes;
     for (; this.topicAt < this.topics.length; this.topicAt++) {
       const topic = this.topics[this.topicAt] as TopicProduceData;
       const known = topicNamed(this.image, topic);
       const name = known?.name ?? topic.name;
       const { partitionResponses } = this.response.responses[this.topicAt] ?? this.begun(name, topic.topicId);
       while (partitionResponses.length < topic.partitionData.length) {
-        if (validator.reworkedBytes >= reworkedBytesMax) return false;
+        if (validator.reworkedBytes - reworkedBefore >= REWORKED_BYTES_A_TURN) return false;
         const { index, records } = topic.partitionData[partitionResponses.length] as PartitionProduceData;
         const answer = blankAnswer(index);
         partitionResponses.push(answer);
@@ -154,6 +199,7 @@ class ProduceRun {
         else this.appendTo(name, topic.topicId, index, records as Uint8Array, answer);
       }
     }
+    this.reworkedBytes = validator.reworkedBytes - reworkedBefore;
     return true;
   }
 
@@ -197,7 +243,8 @@ class ProduceRun {
       // The image that requests see may still have the topic of that name which was deleted.
       if (topicId !== ZERO_UUID && topicId !== replica.topicId) throw new KafkaError("UNKNOWN_TOPIC_ID");
       const facts = this.transaction?.factsOf(topic, partition);
-      const { firstOffset, lastOffset, logAppendTimeMs } = replica.append(records, acks, "client", facts);
+      const scan = this.scans?.get(records);
+      const { firstOffset, lastOffset, logAppendTimeMs } = replica.append(records, acks, "client", facts, scan);
       this.services.replicas.trafficOf(topic).appended(lastOffset - firstOffset + 1, records.length);
       answer.baseOffset = firstOffset;
       answer.logAppendTimeMs = logAppendTimeMs;

@@ -6,6 +6,7 @@ import type { Message } from "../../protocol/message.ts";
 import type { AuthMethod } from "../../protocol/principals.ts";
 import type { RequestUsage } from "../quota/request-usage.ts";
 import type { AccessRule } from "./access.ts";
+import type { AppendQueue } from "./append-queue.ts";
 import type { Services } from "./services.ts";
 
 /**
@@ -58,6 +59,8 @@ export interface RequestContext {
   disconnect(): void;
   /** For a Produce that waits before it appends: later requests of its connection start once the result is called. */
   holdNext(): () => void;
+  /** Of the connection, if the node has worker threads. */
+  readonly appendQueue?: AppendQueue | null;
   /** A Produce has appended all its records: their buffer can take another request while this one waits. */
   releaseRecords?(): void;
   /** Runs when the connection closes; returns the cancel. */

@@ -1,4 +1,5 @@
 /** Tasks on bytes that would hold up the loop: cut into slices, with the loop's other work between them. */
+import type { BatchScanner } from "../../base/batch-scanner.ts";
 import type { Work } from "../../base/ports.ts";
 
 /** About 0.2 ms with the native module, 0.5 ms without. */
@@ -7,7 +8,12 @@ const SLICE_BYTES = 1 << 20;
 type Continue = (bytes: Uint8Array, crc: number) => number;
 
 export class BunWork implements Work {
+  readonly scanner: BatchScanner | undefined;
   #continue: Promise<Continue> | null = null;
+
+  constructor(scanner?: BatchScanner) {
+    this.scanner = scanner;
+  }
 
   reclaim(): void {
     Bun.gc(true);

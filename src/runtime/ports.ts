@@ -7,6 +7,7 @@ import { loadSystemCalls } from "./bun-mmap.ts";
 import { BunNet } from "./bun-net.ts";
 import { BunRandom } from "./bun-random.ts";
 import { BunWork } from "./bun-work.ts";
+import { ScanPool } from "./scan-pool.ts";
 
 export interface MachinePorts extends Ports {
   readonly disk: BunDisk;
@@ -28,6 +29,12 @@ export function machinePorts(
     descriptorsMax: descriptorsMax(),
     openStore: async (location) => (await import("./object-store/open.ts")).openStore(location),
   };
+}
+
+/** Adds worker threads that run `program`, unless ODRADEK_WORKERS is "false". */
+export function withWorkers(ports: MachinePorts, program: string): MachinePorts {
+  if (process.env.ODRADEK_WORKERS === "false") return ports;
+  return { ...ports, work: new BunWork(new ScanPool({ program, clock: ports.clock, logger: ports.logger })) };
 }
 
 /** The soft limit, which Bun has raised to the hard one. Only Linux says it in a file. */

@@ -3,11 +3,13 @@
  * in the order of arrival, answered in that order); any other starts when every earlier reply has been written. What
  * cannot start waits here, and the socket is paused so that little can.
  */
+import type { BatchScanner } from "../../base/batch-scanner.ts";
 import type { Cancel, Clock, Link, LinkEvents, Logger } from "../../base/ports.ts";
 import { stackOf } from "../../base/stack.ts";
 import { type FrameBuffers, FrameCutter, FrameError } from "../../protocol/frame-cutter.ts";
 import { ANONYMOUS, type AuthMethod } from "../../protocol/principals.ts";
 import type { ListenerKind } from "../apis/api.ts";
+import { AppendQueue } from "../apis/append-queue.ts";
 import type { Counted } from "./connection-limits.ts";
 import { apiKeyOf, BadRequest, type Dispatch, type Outcome, PRODUCE_KEY } from "./dispatch.ts";
 import type { Garbage } from "./garbage.ts";
@@ -39,6 +41,7 @@ export interface ConnectionWorld {
   readonly turn: Turn;
   readonly gather: Uint8Array;
   readonly frameBuffers: FrameBuffers;
+  readonly scanner?: BatchScanner | undefined;
   /** The connection is gone. */
   closed(connection: Connection): void;
   /** A client sent what no client should: one line, not one per attempt. */
@@ -58,6 +61,7 @@ export interface Origin {
 export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Counted, Deferred, LoginConnection {
   readonly clientHost: string;
   readonly isProtected: boolean;
+  readonly appendQueue: AppendQueue | null;
   lastActiveMs: number;
   readonly #world: ConnectionWorld;
   readonly #link: Link;
@@ -95,6 +99,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Co
     this.#number = number;
     this.clientHost = javaHostText(link.remote.host);
     this.isProtected = isProtected;
+    this.appendQueue = world.scanner === undefined ? null : new AppendQueue(world.scanner);
     this.lastActiveMs = world.clock.ticksMs();
     this.#replies = new ReplyQueue(link, world.clock, world.gather, this);
     const { clock, dispatch } = world;

@@ -2,6 +2,7 @@
 import type { RequestHeader } from "../../protocol/frame.ts";
 import type { AuthMethod } from "../../protocol/principals.ts";
 import type { FileSource, ListenerKind } from "../apis/api.ts";
+import type { AppendQueue } from "../apis/append-queue.ts";
 import type { Call } from "../apis/invoke.ts";
 import type { RequestUsage } from "../quota/request-usage.ts";
 import type { ReplySlot } from "./reply-queue.ts";
@@ -18,6 +19,7 @@ export interface ConnectionFacts {
   readonly isEncrypted: boolean;
   /** The client is authenticated, or need not be. No quota applies before that. */
   readonly isKnown: boolean;
+  readonly appendQueue: AppendQueue | null;
   disconnect(): void;
   /** Nothing starts after the request of this slot until the result is called. */
   hold(slot: ReplySlot): () => void;
@@ -38,6 +40,7 @@ export class Request implements Call {
   readonly requestBytes: number;
   readonly quotaStartMs: number | null;
   readonly meter: ReplySlot;
+  readonly appendQueue: AppendQueue | null;
   readonly #connection: ConnectionFacts;
 
   constructor(
@@ -59,6 +62,7 @@ export class Request implements Call {
     this.listenerKind = connection.listenerKind;
     this.principal = connection.principal;
     this.authMethod = connection.authMethod;
+    this.appendQueue = connection.appendQueue;
     this.#connection = connection;
     this.meter = slot;
   }

@@ -83,6 +83,7 @@ export class Server {
       turn,
       gather: new Uint8Array(GATHER_BYTES),
       frameBuffers: new FrameBuffers(),
+      scanner: parts.work.scanner,
       closed: (connection) => this.#closed(connection),
       reportBadInput: (connection, reason) => this.#badInput.say(`Closing ${connection.id}: ${reason}`),
     };

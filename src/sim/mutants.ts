@@ -30,6 +30,12 @@ export const mutants: readonly Mutant[] = [
     replace: "Promise.resolve(),",
   },
   {
+    name: "a batch overtakes one that is being scanned",
+    file: "src/apis/00-produce.ts",
+    find: "scanning !== null || !queue.isEmpty",
+    replace: "scanning !== null",
+  },
+  {
     name: "acknowledged before the sync",
     file: "src/partition/replica.ts",
     find: "    if (!this.shared.flushBeforeAck()) {\n      if (this.notifier.hasWaiters) this.atTurnEnd();",

@@ -11,6 +11,7 @@ import { SimClock, WallClock } from "./clock.ts";
 import { type DiskOptions, SimDisk } from "./disk.ts";
 import { DiskDoor } from "./disk-door.ts";
 import type { Network } from "./network.ts";
+import { simScanner } from "./scanner.ts";
 import { Life, type World } from "./world.ts";
 
 export type Ending = "process" | "power";
@@ -152,13 +153,15 @@ export class SimNode {
   private ports(life: Life, disk: DiskDoor, number: number): Ports {
     const { world, host } = this;
     const label = `${host} ${number}`;
+    const clock = new SimClock(world, life, this.wall, world.dice(`clock ${label}`));
     return {
-      clock: new SimClock(world, life, this.wall, world.dice(`clock ${label}`)),
+      clock,
       random: world.dice(`random ${label}`),
       net: this.network.door(life, host),
       disk,
       work: {
         reclaim: () => {},
+        scanner: simScanner(clock, world.dice(`scanner ${label}`)),
         crc32c: async (chunks) => {
           const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
           let at = 0;
