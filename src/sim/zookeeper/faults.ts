@@ -55,7 +55,7 @@ export class EnsembleFaults {
     const leader = hosts.find(({ current }) => current?.server?.mode === "leader");
     const host = leader !== undefined && dice.chance(0.4) ? leader : dice.pick(hosts);
     const run = host.current;
-    const forMs = dice.pick([300, 3_000, 12_000]) * dice.unit();
+    const forMs = dice.pick([200, 2_000, 8_000]) * (0.5 + dice.unit());
     const link = network.connections.size === 0 ? null : dice.pick([...network.connections]);
     world.note(`fault ${kind}`);
     if (kind === "processCrash") host.end(false);

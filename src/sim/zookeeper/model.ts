@@ -15,6 +15,8 @@ export interface SessionRecord {
   /** The client has asked to close it, or has gone away. */
   isGivenUp: boolean;
   isClosing: boolean;
+  /** Its client knows all servers. */
+  readonly canMove: boolean;
   /** When its ephemeral znode was first seen to be gone. */
   endedMs: number;
   /** For each of its appends to LOG: whether it was sent on the same connection right after the one before. */
@@ -29,7 +31,7 @@ export class Model {
   /** The highest zxid of an acknowledged write, and of one to SHARED. */
   acknowledgedZxid = 0;
   sharedZxid = 0;
-  /** No session whose client runs may expire. */
+  /** No session whose client runs, and can move, may expire. */
   isCalm = false;
   private readonly world: World;
   private readonly appended = new Map<string, { readonly text: string; readonly zxid: number }>();
@@ -67,7 +69,8 @@ export class Model {
     const { nowMs } = this.world;
     if (session.endedMs < Infinity) return;
     session.endedMs = nowMs;
-    const isEarly = nowMs < session.startedMs + SESSION_TIMEOUT_MS || (this.isCalm && !session.isGivenUp);
+    const isEarly =
+      nowMs < session.startedMs + SESSION_TIMEOUT_MS || (this.isCalm && session.canMove && !session.isGivenUp);
     this.require(session.isClosing || !isEarly, "Z4 an ephemeral does not end before its session", name);
   }
 

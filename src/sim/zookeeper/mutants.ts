@@ -42,9 +42,9 @@ export const ensembleMutants: readonly Mutant[] = [
   },
   {
     name: "an isolated server keeps serving",
-    file: "src/zookeeper/server/clients.ts",
-    find: ".then((isAccepted) => {",
-    replace: ".then(() => {\nconst isAccepted = true;",
+    file: "src/zookeeper/quorum/replicated-log.ts",
+    find: "return (await this.forward([], activeSessions)) === true && this.driver.hearsLeader;",
+    replace: "void this.forward([], activeSessions); return true;",
     needs: ["isolate"],
   },
   {

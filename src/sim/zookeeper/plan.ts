@@ -37,7 +37,9 @@ export function drawEnsemblePlan(seed: number, without: ReadonlySet<EnsembleFaul
   const dice = new Dice(seed, "ensemble plan");
   const servers = dice.pick([1, 3, 3, 3, 5]);
   const isMild = servers > 1 && dice.chance(0.2);
-  const drawn = isMild ? mildFaults : ensembleFaults.filter(() => dice.chance(0.35));
+  // Many kinds at once hide each other: a crash ends what an isolation would have shown.
+  const share = dice.pick([0.12, 0.35]);
+  const drawn = isMild ? mildFaults : ensembleFaults.filter(() => dice.chance(share));
   const faults = drawn.map((kind) => [kind, dice.pick([1_500, 4_000, 10_000])] as const);
   return {
     servers,

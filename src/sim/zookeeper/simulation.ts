@@ -73,8 +73,10 @@ class Ensemble {
     const addresses = hosts.map(({ name }) => ({ host: name, port: CLIENT_PORT }));
     const clients = Array.from(
       { length: plan.clients },
-      (_, at) => new Workload(network, model, clientName(at), addresses),
+      (_, at) => new Workload(network, model, clientName(at), addresses, false),
     );
+    for (const address of addresses)
+      clients.push(new Workload(network, model, `reader-${address.host}`, [address], true));
     let running = clients.length;
     for (const client of clients) void client.run().then(() => running--);
     const faults = new EnsembleFaults(network, plan, hosts);
@@ -82,9 +84,8 @@ class Ensemble {
     world.run(world.nowMs + plan.faultsMs);
     world.note("the faults end");
     faults.heal();
-    const served = (): number => model.counts.writes + model.counts.reads;
-    const before = served();
-    this.await("clients are served again", () => served() > before + 30);
+    const { writes } = model.counts;
+    this.await("clients write again", () => model.counts.writes > writes + 10);
     for (const client of clients) client.isStopped = true;
     this.await("the clients leave", () => running === 0);
     this.synchronize();

@@ -19,14 +19,16 @@ export class Workload {
   private readonly dice: Dice;
   private readonly ports: Pick<Ports, "net" | "clock">;
   private readonly servers: readonly Address[];
+  private readonly isReader: boolean;
 
-  constructor(network: Network, model: Model, name: string, servers: readonly Address[]) {
+  constructor(network: Network, model: Model, name: string, servers: readonly Address[], isReader: boolean) {
     const { world } = network;
     const life = new Life(name);
     this.world = world;
     this.model = model;
     this.dice = world.dice(name);
     this.servers = servers;
+    this.isReader = isReader;
     const clock = new SimClock(world, life, new WallClock(world), world.dice(`clock ${name}`));
     this.ports = { clock, net: network.door(life, name) };
   }
@@ -34,7 +36,7 @@ export class Workload {
   async run(): Promise<void> {
     const { world, model, dice } = this;
     while (!this.isStopped) {
-      const session = new Session(world, model, dice);
+      const session = new Session(world, model, dice, this.isReader);
       const client = await ZooKeeperClient.connect({
         ports: this.ports,
         servers: dice.shuffled(this.servers),
@@ -46,6 +48,7 @@ export class Workload {
       const untilMs = world.nowMs + dice.exponential(15_000);
       while (!this.isStopped && world.nowMs < untilMs && client.state !== "expired") {
         if (client.state === "connected") session.burst(client);
+        if (this.isReader) await world.sleep(200);
         await world.sleep(dice.chance(0.02) ? dice.exponential(4_000) : dice.exponential(dice.pick([2, 150])));
       }
       await session.leave(client);
@@ -59,7 +62,7 @@ class Session {
   private readonly dice: Dice;
   private readonly record: SessionRecord;
   private readonly path: string;
-  /** It sends nothing through the log, so only its lease tells it of an isolated server. */
+  /** It stays with one server and sends nothing through the log, so only its lease ends it if that is isolated. */
   private readonly isReader: boolean;
   private hasEphemeral = false;
   private hasAppended = false;
@@ -69,13 +72,21 @@ class Session {
   private sharedZxid = 0;
   private isWatching = false;
 
-  constructor(world: World, model: Model, dice: Dice) {
+  constructor(world: World, model: Model, dice: Dice, isReader: boolean) {
     this.world = world;
     this.model = model;
     this.dice = dice;
-    this.isReader = dice.chance(0.25);
+    this.isReader = isReader;
     const name = `s${model.counts.sessions++}`;
-    this.record = { name, startedMs: world.nowMs, isGivenUp: false, isClosing: false, endedMs: Infinity, follows: [] };
+    this.record = {
+      name,
+      startedMs: world.nowMs,
+      isGivenUp: false,
+      canMove: !isReader,
+      isClosing: false,
+      endedMs: Infinity,
+      follows: [],
+    };
     this.path = `${SESSIONS}/${name}`;
     model.sessions.set(name, this.record);
   }

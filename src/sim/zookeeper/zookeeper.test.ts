@@ -1,0 +1,52 @@
+/** Fixed seeds of a ZooKeeper ensemble: every invariant holds, seeds replay, and mutants are found. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { isLong } from "../../../base/testing/long.ts";
+import mutantSeeds from "../../../tools/simulator/mutant-seeds.json";
+import { ensembleMutants } from "./mutants.ts";
+import { drawEnsemblePlan, ensembleFaults } from "./plan.ts";
+import { runEnsembleSeed } from "./simulation.ts";
+
+// A host that is lost in the middle of a turn throws into promises that are no longer awaited.
+process.on("unhandledRejection", (failure) => {
+  if (!(failure instanceof Error) || failure.name !== "HostGone") throw failure;
+});
+
+const root = join(import.meta.dir, "../../..");
+const seeds = Array.from({ length: isLong ? 300 : 12 }, (_, n) => 1 + n);
+
+test.each(seeds)("seed %d holds", (seed) => expect(runEnsembleSeed({ seed }).violation).toBeNull(), 60_000);
+
+test(
+  "a seed replays exactly",
+  () => expect(runEnsembleSeed({ seed: 1 })).toEqual(runEnsembleSeed({ seed: 1 })),
+  60_000,
+);
+
+test("the seeds have every kind of fault and every size of ensemble", () => {
+  const plans = seeds.map((seed) => drawEnsemblePlan(seed));
+  expect(new Set(plans.flatMap(({ faults }) => [...faults.keys()]))).toEqual(new Set(ensembleFaults));
+  expect(new Set(plans.map(({ servers }) => servers))).toEqual(new Set([1, 3, 5]));
+  expect(plans.some(({ isMild }) => isMild)).toBe(true);
+});
+
+test.each([...ensembleMutants])("$name: applies to the code", ({ file, find }) => {
+  expect(readFileSync(join(root, file), "utf8").split(find)).toHaveLength(2);
+});
+
+const quick = [
+  "the leader counts itself before its fsync",
+  "ephemerals outlive their session",
+  "an isolated server keeps serving",
+];
+
+test.each(isLong ? ensembleMutants.map(({ name }) => name) : quick)(
+  "%s: is found",
+  (name) => {
+    const args = ["tools/sim.ts", "--zookeeper", "--mutant", name, "--seed", String(mutantSeeds.zookeeper[name])];
+    const { stdout } = Bun.spawnSync([process.execPath, ...args], { cwd: root });
+    expect(stdout.toString()).toContain('"violation":"Z');
+  },
+  300_000,
+);
