@@ -14,6 +14,7 @@ import { run } from "../compat-tests/lib/process.ts";
 import { backlogRows } from "./backlog-rows.ts";
 import { commandRows } from "./command-rows.ts";
 import { consoleRows } from "./console-rows.ts";
+import { coresRows } from "./cores-rows.ts";
 import { defaultRows } from "./default-rows.ts";
 import { gate } from "./gate.ts";
 import { httpRows } from "./http-rows.ts";
@@ -30,10 +31,12 @@ import { storageRows } from "./storage-rows.ts";
 import { testKitRows } from "./test-kit-rows.ts";
 import { tieredMetadataRows } from "./tiered-metadata-rows.ts";
 import { tieredRows } from "./tiered-rows.ts";
+import { zooKeeperRows } from "./zookeeper-rows.ts";
 
 const rows: readonly Row[] = [
   ...defaultRows,
   ...backlogRows,
+  ...coresRows,
   ...loadRows,
   ...latencyRows,
   ...stockRows,
@@ -45,6 +48,7 @@ const rows: readonly Row[] = [
   ...httpRows,
   ...tieredRows,
   ...tieredMetadataRows,
+  ...zooKeeperRows,
 ];
 const ROUNDS = 3;
 /** The rest of ten minutes is for starting and stopping. */

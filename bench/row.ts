@@ -55,7 +55,20 @@ export interface DeploymentRow extends RowPlan {
   measureFloor?(): Promise<Figures>;
 }
 
-export type Row = SharedRow | OwnRow | DeploymentRow;
+/** A running system that is not a Kafka broker. */
+export interface Service {
+  readonly label: string;
+  warmUp(): Promise<unknown>;
+  measure(): Promise<Figures>;
+  dispose(): Promise<void>;
+}
+
+/** Measured on services that run through all of its rounds. */
+export interface ServiceRow extends RowPlan {
+  readonly services: readonly ((warmUpSeconds: number) => Promise<Service>)[];
+}
+
+export type Row = SharedRow | OwnRow | DeploymentRow | ServiceRow;
 
 export interface Measured {
   readonly row: RowFacts;

@@ -5,7 +5,7 @@
  */
 import type { Broker } from "../compat-tests/lib/brokers.ts";
 import { Deployments } from "./deployment.ts";
-import type { DeploymentRow, Figures, Measured, OwnRow, Row, SharedRow } from "./row.ts";
+import type { DeploymentRow, Figures, Measured, OwnRow, Row, Service, ServiceRow, SharedRow } from "./row.ts";
 import {
   type LimitProcess,
   type Subject,
@@ -38,6 +38,7 @@ export class BenchRun {
   private deployments: Deployments | null = null;
   private own: Broker | null = null;
   private limits: LimitProcess[] = [];
+  private readonly services: Service[] = [];
 
   constructor(plan: Plan, rows: readonly Row[]) {
     this.plan = plan;
@@ -52,6 +53,7 @@ export class BenchRun {
     this.own = null;
     this.limits = [];
     for (const limit of limits) limit.dispose();
+    await Promise.all(this.services.splice(0).map((service) => service.dispose()));
     await Promise.all([subjects?.dispose(), deployments?.dispose(), own?.dispose()]);
   }
 
@@ -61,6 +63,12 @@ export class BenchRun {
       if (deployed.length === 0) continue;
       await this.deploy(deployed).catch(() => this.dispose()); // the row tries again, and says what failed
       for (const row of deployed) await this.row(row, (round) => this.deployedRound(row, round, deployed));
+      await this.dispose();
+    }
+    for (const row of rows) {
+      if (!("services" in row)) continue;
+      await this.startServices(row).catch(() => this.dispose()); // the row tries again, and says what failed
+      await this.row(row, () => this.serviceRound(row));
       await this.dispose();
     }
     for (const row of rows) if ("measureOwn" in row) await this.row(row, () => this.ownRound(row));
@@ -126,6 +134,19 @@ export class BenchRun {
       yield [label, await within(row, label, row.measureDeployed(deployment, `${row.name}-${i}-${round}`))];
     }
     if (row.measureFloor !== undefined) yield ["floor", await within(row, "floor", row.measureFloor())];
+  }
+
+  private async startServices(row: ServiceRow): Promise<void> {
+    for (const start of row.services) {
+      const service = await start(this.plan.warmUpSeconds);
+      this.services.push(service);
+      await within(row, service.label, service.warmUp());
+    }
+  }
+
+  private async *serviceRound(row: ServiceRow): AsyncGenerator<[string, Figures]> {
+    if (this.services.length === 0) await this.startServices(row);
+    for (const { label, measure } of this.services) yield [label, await within(row, label, measure())];
   }
 
   private async warmSubjects(sync: SyncMode): Promise<Subjects> {
