@@ -127,7 +127,13 @@ function* steps(seed, root) {
   for (let step = 0; step < STEPS; step++) {
     const kind = rarely(50, pick("reopen", "absence"), "pipeline");
     const length = kind === "absence" ? 20 : pick(1, 1, 2, 8);
-    yield { kind, index: pick(0, 1, 2), requests: Array.from({ length }, request) };
+    const index = pick(0, 1, 2);
+    const requests = Array.from({ length }, request);
+    // Until a setACL has committed, ZooKeeper checks later writes against the old ACL; we always use the new one.
+    while (requests.length > 0) {
+      const end = kind === "pipeline" ? requests.findIndex(({ op }) => op === "setACL") + 1 : 0;
+      yield { kind, index, requests: requests.splice(0, end || requests.length) };
+    }
   }
 }
 
