@@ -145,6 +145,7 @@ test("writes are authorized as User:ANONYMOUS", async () => {
   await broker.command(
     "acls --add --deny-principal User:ANONYMOUS --operation All --topic locked --resource-pattern-type prefixed",
   );
+  await broker.command("acls --add --allow-principal User:ANONYMOUS --operation All --topic open");
   const onCluster = "--operation ClusterAction --operation Describe --operation DescribeConfigs";
   await broker.command(`acls --add --allow-principal User:ANONYMOUS ${onCluster} --cluster`);
   const outcomes = [
@@ -157,7 +158,6 @@ test("writes are authorized as User:ANONYMOUS", async () => {
     await zk.create("/config/clients/c", config({ consumer_byte_rate: "1" })),
   ];
   expect(outcomes).toEqual(outcomes.map(() => "NOAUTH"));
-  await broker.command("acls --add --allow-principal User:ANONYMOUS --operation All --topic open");
   expect(await zk.create("/brokers/topics/open", assignment([1]))).toBe("OK");
 });
 
