@@ -250,6 +250,22 @@ test("a reader whose epochs diverge is told where, without records", async () =>
   expect((await diverging(3, 3))?.records?.length).toBe(0);
 });
 
+test("a follower with a stale high watermark keeps the records that the leader has only in the remote tier", async () => {
+  const { plane, id } = await planeWith();
+  const { log, role } = plane.replicas.get("orders", 0);
+  await append(plane, 0, 2);
+  await plane.changePartition("orders", 0, { leaderEpoch: 5, replicas: [role.leader, 7] });
+  log.roll();
+  await append(plane, 0, 2);
+  log.tiered.applyLocalRetention({ retentionBytes: 1, retentionMs: -1 }, 2, NOW);
+  expect([log.logStartOffset, log.localLogStartOffset]).toEqual([0, 2]);
+  const target = partition(0, 2, { lastFetchedEpoch: 0, highWatermark: 0 });
+  const follower = { replicaState: { replicaId: 7, replicaEpoch: 1 }, maxWaitMs: 0 };
+  const [data] = partitionsOf(await plane.call(fetch, request([target], follower, id), 18));
+  expect(data).toMatchObject({ errorCode: 0, divergingEpoch: { epoch: -1, endOffset: -1 } });
+  expect(offsetsIn(data)).toEqual([2]);
+});
+
 test("below the log start is out of range after records were deleted", async () => {
   const { plane } = await planeWith();
   await append(plane, 0, 5);

@@ -381,7 +381,9 @@ function divergence(replica: Replica, target: FetchTarget, ofFollower: boolean):
  * before. What the follower has in that gap was either replaced by later records or never committed: it keeps only
  * what it knows to be committed. One that does not tell its high watermark keeps all (ADR 0020).
  */
-function certainEnd({ log }: Replica, endOffset: number, { highWatermark, fetchOffset }: FetchTarget): number {
+function certainEnd(replica: Replica, endOffset: number, { highWatermark, fetchOffset }: FetchTarget): number {
+  const { log } = replica;
   if (endOffset === log.logEndOffset || highWatermark >= Math.min(endOffset, fetchOffset)) return endOffset;
+  if (isRemote(replica, endOffset - 1)) return endOffset; // no local segment has these records, but they are no gap
   return Math.min(endOffset, Math.max(highWatermark, log.compaction.startOfGapBefore(endOffset)));
 }
