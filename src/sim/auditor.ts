@@ -56,7 +56,7 @@ export class Auditor {
     for (const { log, highWatermark } of services.replicas.all()) {
       // Compaction rewrites all segments but the last, and moves the batches in them.
       const { settings, active } = log.compaction;
-      const from = settings.cleanupCompact ? active.baseOffset : log.logStartOffset;
+      const from = settings.cleanupCompact ? active.baseOffset : log.localLogStartOffset;
       if (settings.cleanupCompact && this.cursors.get(log.directory)?.base !== from) this.cursors.delete(log.directory);
       this.check("P1", log.directory, from, highWatermark);
       if (this.damaged.has(log.directory)) continue;

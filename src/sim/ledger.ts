@@ -38,7 +38,7 @@ export class Ledger {
     const { scenario } = this;
     const { era } = scenario;
     if (this.madeIn === era) return;
-    const configs = scenario.plan.compacts ? compacted(scenario) : [];
+    const configs = scenario.plan.compacts ? compacted(scenario) : (scenario.plan.tiering?.ledgerConfigs ?? []);
     await createTopic(scenario, client, { name: LEDGER, partitions: LEDGER_PARTITIONS, configs });
     this.madeIn = era;
   }

@@ -12,6 +12,7 @@ import { type DiskOptions, SimDisk } from "./disk.ts";
 import { DiskDoor } from "./disk-door.ts";
 import type { Network } from "./network.ts";
 import { simScanner } from "./scanner.ts";
+import type { SimStore } from "./tiered/store.ts";
 import { Life, type World } from "./world.ts";
 
 export type Ending = "process" | "power";
@@ -19,6 +20,7 @@ export type Ending = "process" | "power";
 export interface NodeOptions {
   readonly host: string;
   readonly disk: DiskOptions;
+  readonly store: SimStore | null;
   /** `log.dirs`, the metadata in the first of them. */
   readonly directories?: readonly string[];
   /** Comes before every start: formats an empty disk, where the node does not do it itself. */
@@ -62,6 +64,7 @@ export class SimNode {
   private readonly network: Network;
   private readonly events: NodeEvents;
   private readonly config: StaticConfig;
+  private readonly store: SimStore | null;
   private readonly prepare: NonNullable<NodeOptions["prepare"]> | null;
 
   constructor(world: World, network: Network, options: NodeOptions, events: NodeEvents) {
@@ -71,6 +74,7 @@ export class SimNode {
     this.host = options.host;
     this.disk = new SimDisk(world, options.host, options.disk);
     this.wall = new WallClock(world);
+    this.store = options.store;
     this.prepare = options.prepare ?? null;
     const file = options.settings === undefined ? null : new Map(options.settings);
     const listeners = `PLAINTEXT://${this.host}:${PORT},CONTROLLER://${this.host}:${PORT + 1}`;
@@ -151,7 +155,7 @@ export class SimNode {
   }
 
   private ports(life: Life, disk: DiskDoor, number: number): Ports {
-    const { world, host } = this;
+    const { world, host, store } = this;
     const label = `${host} ${number}`;
     const clock = new SimClock(world, life, this.wall, world.dice(`clock ${label}`));
     return {
@@ -174,6 +178,7 @@ export class SimNode {
       },
       logger: this.logger(life),
       descriptorsMax: Infinity,
+      ...(store === null ? {} : { openStore: async () => store.open(life) }),
     };
   }
 

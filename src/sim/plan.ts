@@ -8,6 +8,7 @@ import type { NetworkSettings } from "./network.ts";
 import { SESSION_MS } from "./ownership.ts";
 import { drawShares, SHARE_GROUPS, type SharePlan } from "./share/plan.ts";
 import { drawStreams, STREAMS_GROUPS, type StreamsPlan } from "./streams/plan.ts";
+import type { StoreFault, TieringPlan } from "./tiered/plan.ts";
 
 /** Kind of fault → mean time between two of them in an ordinary world. */
 const meanMs = {
@@ -73,7 +74,12 @@ export interface ProducerPlan {
 export type GroupProtocol = "classic" | "consumer" | "mixed";
 /** A run can do without it as without a kind of fault: then all groups are classic. */
 export const CONSUMER_PROTOCOL = "consumerProtocol";
-export type Omissible<Fault> = Fault | typeof CONSUMER_PROTOCOL | typeof SHARE_GROUPS | typeof STREAMS_GROUPS;
+export type Omissible<Fault> =
+  | Fault
+  | StoreFault
+  | typeof CONSUMER_PROTOCOL
+  | typeof SHARE_GROUPS
+  | typeof STREAMS_GROUPS;
 /** Of a topic whose replicas may lead although they lack records. */
 export const UNCLEAN = "unclean.leader.election.enable";
 
@@ -101,6 +107,7 @@ export interface Workload {
   readonly deletesRecords: boolean;
   /** The ledger and the internal topics are compacted while faults come. */
   readonly compacts: boolean;
+  readonly tiering?: TieringPlan;
 }
 
 export interface Plan extends Workload {
@@ -253,6 +260,7 @@ export function omissible<Fault>(plan: Workload & { faults: ReadonlyMap<Fault, n
     ...(hasNewer ? ([CONSUMER_PROTOCOL] as const) : []),
     ...(hasShares ? ([SHARE_GROUPS] as const) : []),
     ...(hasStreams ? ([STREAMS_GROUPS] as const) : []),
+    ...(plan.tiering?.faults ?? []),
   ];
 }
 

@@ -17,6 +17,7 @@ import { World } from "./world.ts";
 export interface RunOptions<Fault> {
   readonly seed: number;
   readonly without?: ReadonlySet<Fault>;
+  readonly tiering?: boolean;
   readonly print?: (line: string) => void;
 }
 

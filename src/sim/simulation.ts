@@ -15,19 +15,23 @@ import { drawPlan, type FaultKind, type Omissible, omissible, type Plan } from "
 import { Clients, type RunOptions, type RunResult, readAll, runWorld, verifyFiles, within } from "./run.ts";
 import { Scenario } from "./scenario.ts";
 import { TABLE, Table } from "./table.ts";
+import { withTiering } from "./tiered/plan.ts";
+import { SimStore } from "./tiered/store.ts";
 import type { World } from "./world.ts";
 
 export function runSeed(options: RunOptions<Omissible<FaultKind>>): RunResult<Omissible<FaultKind>> {
-  const plan = drawPlan(options.seed, options.without);
+  const drawn = drawPlan(options.seed, options.without);
+  const plan = options.tiering ? withTiering(drawn, options.without) : drawn;
   return runWorld(options, omissible(plan), (world) => {
     const simulation = new Simulation(world, plan);
     simulation.run();
-    return simulation.scenario.counts;
+    return { ...simulation.scenario.counts, ...simulation.store?.counts };
   });
 }
 
 class Simulation {
   readonly scenario: Scenario;
+  readonly store: SimStore | null;
   private readonly world: World;
   private readonly plan: Plan;
   private readonly operator = new Operator();
@@ -40,9 +44,10 @@ class Simulation {
   constructor(world: World, plan: Plan) {
     this.world = world;
     this.plan = plan;
+    this.store = plan.tiering === undefined ? null : new SimStore(world, plan.tiering);
     const { operator } = this;
     const network = new Network(world, plan.network);
-    const options = { host: "10.0.0.1", disk: plan.disk, overrides: plan.settings };
+    const options = { host: "10.0.0.1", disk: plan.disk, store: this.store, overrides: plan.settings };
     const node = new SimNode(world, network, options, operator);
     const scenario = new Scenario(world, network, node, plan);
     const weather = new DiskWeather(world, world.dice("weather"));
@@ -71,6 +76,7 @@ class Simulation {
     if (world.violation !== null) return;
     world.note("the world heals");
     this.faults.heal();
+    this.store?.heal();
     this.operator.start();
     within(world, "the node serves again", () => scenario.node.isUp && scenario.node.current?.disk.failures === 0);
     within(world, "topics exist", () => this.admin.isDone);

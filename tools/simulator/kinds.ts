@@ -2,6 +2,7 @@
 import { clusterMutants } from "../../src/sim/cluster/mutants.ts";
 import { type Mutant, mutants } from "../../src/sim/mutants.ts";
 import { raftMutants } from "../../src/sim/raft/mutants.ts";
+import { tieredMutants } from "../../src/sim/tiered/mutants.ts";
 import { ensembleMutants } from "../../src/sim/zookeeper/mutants.ts";
 
 export interface RunResult {
@@ -16,6 +17,7 @@ export interface RunResult {
 interface RunOptions {
   readonly seed: number;
   readonly without: ReadonlySet<never>;
+  readonly tiering?: boolean;
   readonly print?: (line: string) => void;
 }
 
@@ -49,6 +51,18 @@ export const cluster: Kind = {
     return omissible((await import("../../src/sim/cluster/plan.ts")).drawClusterPlan(seed));
   },
 };
+
+/** A node or a cluster with tiered storage. */
+export const tiered = (kind: Kind): Kind => ({
+  name: `tiered ${kind.name}`,
+  flags: [...kind.flags, "--tiering"],
+  mutants: tieredMutants,
+  run: (options) => kind.run({ ...options, tiering: true }),
+  faultsOf: async (seed) => {
+    const { drawStoreFaults } = await import("../../src/sim/tiered/plan.ts");
+    return [...(await kind.faultsOf(seed)), ...drawStoreFaults(seed)];
+  },
+});
 
 export const raft: Kind = {
   name: "raft",

@@ -93,7 +93,7 @@ function compareRows(cluster: Cluster, one: Replica, other: Replica, where: stri
 }
 
 function compareBytes(cluster: Cluster, one: Replica, other: Replica, where: string): void {
-  const from = Math.max(one.log.logStartOffset, other.log.logStartOffset);
+  const from = Math.max(one.log.localLogStartOffset, other.log.localLogStartOffset);
   const [left, right] = [contentFrom(one, from), contentFrom(other, from)];
   for (const [offset, bytes] of left) {
     const same = right.get(offset);

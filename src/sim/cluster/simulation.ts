@@ -21,6 +21,8 @@ import {
   within,
 } from "../run.ts";
 import { Table } from "../table.ts";
+import { withTiering } from "../tiered/plan.ts";
+import { SimStore } from "../tiered/store.ts";
 import type { World } from "../world.ts";
 import { leave } from "./absence.ts";
 import { ClusterAdmin } from "./admin.ts";
@@ -35,16 +37,18 @@ import { checkMetadataLogs, checkReplicas, unrest } from "./replicas-check.ts";
 const REST_EVERY_MS = 5;
 
 export function runClusterSeed(options: RunOptions<Omissible<ClusterFault>>): RunResult<Omissible<ClusterFault>> {
-  const plan = drawClusterPlan(options.seed, options.without);
+  const drawn = drawClusterPlan(options.seed, options.without);
+  const plan = options.tiering ? withTiering(drawn, options.without) : drawn;
   return runWorld(options, omissible(plan), (world) => {
     const simulation = new ClusterSimulation(world, plan);
     simulation.run();
-    return simulation.cluster.counts;
+    return { ...simulation.cluster.counts, ...simulation.store?.counts };
   });
 }
 
 class ClusterSimulation {
   readonly cluster: Cluster;
+  readonly store: SimStore | null;
   private readonly world: World;
   private readonly plan: ClusterPlan;
   private readonly observer: Observer;
@@ -57,6 +61,7 @@ class ClusterSimulation {
   constructor(world: World, plan: ClusterPlan) {
     this.world = world;
     this.plan = plan;
+    this.store = plan.tiering === undefined ? null : new SimStore(world, plan.tiering);
     const network = new Network(world, plan.network);
     const watches: NodeWatch[] = [];
     const members = plan.nodes.map((node) => this.member(network, node, watches));
@@ -87,6 +92,7 @@ class ClusterSimulation {
       {
         host: hostOf(plan.id),
         disk: this.plan.disk,
+        store: this.store,
         directories: directoriesOf(this.plan, plan),
         settings: settingsOf(this.plan, plan),
         prepare: (ports) => formatNode(this.plan, plan, this.disks.get(plan.id) ?? 1, ports),
@@ -150,6 +156,7 @@ class ClusterSimulation {
     if (world.violation !== null) return;
     world.note("the world heals");
     this.faults.heal();
+    this.store?.heal();
     void this.admin.pickCopies();
     within(world, "all that was damaged is repaired", () => !this.faults.isDamaged);
     within(world, "every node serves", () => cluster.members.every(({ node }) => node.isUp));

@@ -30,7 +30,7 @@ function leaderWith(leaderEpoch: number, batches: readonly Appended[], heldOffse
   const firstOf = new Map<number, number>();
   for (const [offset, { epoch }] of batches.entries()) if (!firstOf.has(epoch)) firstOf.set(epoch, offset);
   const entries = () => [...firstOf].map(([epoch, startOffset]) => ({ epoch, startOffset }));
-  const log = { logStartOffset: 0, readCopy: () => logOf(batches), epochs: { entries } };
+  const log = { localLogStartOffset: 0, readCopy: () => logOf(batches), epochs: { entries } };
   return { leaderEpoch, heldOffset, log } as unknown as Replica;
 }
 

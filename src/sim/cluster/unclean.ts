@@ -95,7 +95,7 @@ function sharedEnd(epochs: readonly EpochEntry[], had: Content): number {
 /** What of earlier epochs a replica has on its device, or in its memory where that counts; up to damage. */
 function contentBefore({ log, heldOffset }: Replica, epoch: number): Content {
   const batches = new Map<number, string>();
-  const from = log.logStartOffset;
+  const from = log.localLogStartOffset;
   let end = from;
   for (let at = from; at < heldOffset; ) {
     const before = at;
