@@ -42,7 +42,7 @@ export class DeadLetterQueue {
     if (!this.isBusy) this.idle = this.writeAll();
   }
 
-  /** Pending letters stay archiving at the share coordinator: whoever loads the state next writes them. */
+  /** Pending letters stay archiving at the share coordinator: the next leader that loads the state writes them. */
   stop(): void {
     this.isStopped = true;
     this.endBackoff?.();

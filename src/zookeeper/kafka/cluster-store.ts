@@ -89,7 +89,7 @@ export class ClusterStore {
     return node === null ? null : textOf(node.data);
   }
 
-  /** With its parents. Resolves once this server can read the znode, whoever created it. */
+  /** With its parents. Resolves once this server can read the znode, even if another client created it. */
   private async createOnce(path: string, text: string | null): Promise<void> {
     if (this.tree.read(path) !== null) return;
     await this.createOnce(parentOf(path), null);

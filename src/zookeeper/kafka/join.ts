@@ -179,7 +179,7 @@ function checkCluster({ input, endpoint, cluster, stored }: Attempt): void {
   }
 }
 
-/** The controller decides forwarded requests, and whoever reaches an open controller bypasses the broker. */
+/** The controller decides forwarded requests, and a client of an open controller bypasses the broker. */
 function checkSecurity(config: StaticConfig, cluster: ClusterDescription): void {
   const refuse = (has: string, remedy: string): never => {
     throw new ConfigError(
