@@ -322,3 +322,14 @@ test("what ends a controller of Apache's changes nothing here: another leader of
   expect(heard.values).toEqual(["a"]);
   expect(quorum.fatal).toEqual([]);
 });
+
+test("the only voter's recovery point after close covers a record that was appended just before", async () => {
+  const quorum = new Quorum();
+  const driver = await quorum.open();
+  await quorum.settle();
+  const last = driver.append(1, [bytes("a")]);
+  const closed = driver.close();
+  await quorum.settle();
+  await closed;
+  expect(driver.recoveryPoint).toBe(last + 1);
+});

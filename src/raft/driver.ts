@@ -204,7 +204,9 @@ export class RaftDriver {
   }
   /** What the checkpoint may say: synced, and never truncated again. */
   get recoveryPoint(): number {
-    return Math.max(this.options.recoveryPoint ?? 0, Math.min(this.log.recoveryPoint, this.highWatermark));
+    // The last fsync of a shutdown moves no high watermark, but no other leader can truncate the only voter's log.
+    const kept = this.closed && isOnlyVoter(this.state) ? this.log.logEndOffset : this.highWatermark;
+    return Math.max(this.options.recoveryPoint ?? 0, Math.min(this.log.recoveryPoint, kept));
   }
   get endOffset(): number {
     return this.state.log.offset;
