@@ -29,8 +29,11 @@ test.skipIf(!mustRun)(
       const done = await run(["sh", "-c", step], { cwd: join(path, "app"), timeoutMs: 300_000 });
       expect([step, done.exitCode]).toEqual([step, 0]);
     }
-    const [, from, to] = /^--from=build \/odradek\/(\S+) (\S+)$/.exec(instructions("COPY").at(-1) ?? "") ?? [];
-    cpSync(join(path, "app", from), join(path, "image", to));
+    // The first one fills the build stage. The image's working directory is its root here.
+    for (const instruction of instructions("COPY").slice(1)) {
+      const [from, to] = instruction.replace("--from=build /odradek/", "").split(" ");
+      cpSync(join(path, "app", from), join(path, "image", to), { recursive: true });
+    }
     rmSync(join(path, "app"), { recursive: true });
     const command = (JSON.parse(instructions("CMD")[0] ?? "[]") as string[]).map((word) =>
       word
