@@ -47,7 +47,7 @@ function isMet({ aim, against = "Apache" }: Column, own: Compared["bySubject"], 
   return "atLeast" in aim ? value >= aim.atLeast : value <= aim.atMost;
 }
 
-function aimText({ aim, against }: Column): string {
+export function aimText({ aim, against }: Column): string {
   if (aim === undefined) return "";
   const bound = "atLeast" in aim ? `≥ ${short(aim.atLeast)}` : `≤ ${short(aim.atMost)}`;
   if (against === undefined) return bound;

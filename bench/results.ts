@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { docTable, picksByDocument } from "./doc-tables.ts";
+import { docTable, layouts, picksByDocument } from "./doc-tables.ts";
 import { plot } from "./plot.ts";
 import { rowTable, summary } from "./report.ts";
 import type { Figures, Measured, RowFacts } from "./row.ts";
@@ -67,10 +67,14 @@ export function derivedFiles(): Map<string, string> {
     [join(folder, "results.svg"), plot(all)],
     [join(folder, "results.md"), `${details.join("\n")}\n`],
   ]);
-  for (const [path, picks] of Object.entries(picksByDocument)) {
+  for (const [path, tables] of Object.entries(picksByDocument)) {
     const file = join(root, path);
-    const shown = rows.filter(({ name }) => picks.some(([row]) => row === name));
-    files.set(file, withTable(readFileSync(file, "utf8"), [...docTable(all, picks), "", environmentOf(shown)]));
+    let text = readFileSync(file, "utf8");
+    for (const [name, picks] of Object.entries(tables)) {
+      text = withSection(text, name, docTable(all, picks, layouts[name as keyof typeof layouts]));
+    }
+    const picked = new Set(Object.values(tables).flatMap((picks) => picks.map(([row]) => row)));
+    files.set(file, withSection(text, "machine", [environmentOf(rows.filter(({ name }) => picked.has(name)))]));
   }
   return files;
 }
@@ -84,8 +88,8 @@ export function writeTables(): string[] {
 }
 
 function environmentOf(rows: readonly Kept[]): string {
-  const distinct = (key: "machine" | "versions") => [...new Set(rows.map(({ run }) => run[key]))].join(" or ");
-  return `${distinct("versions")}; cores: ${distinct("machine")}. Compare within a row only.`;
+  const distinct = (key: "machine" | "versions" | "commit") => [...new Set(rows.map(({ run }) => run[key]))].join(" or ");
+  return `${distinct("versions")}, commit ${distinct("commit")}; cores: ${distinct("machine")}.`;
 }
 
 /** One line for each run that a row comes from. */
@@ -104,8 +108,8 @@ function runsOf(rows: readonly Kept[]): string[] {
   });
 }
 
-const withTable = (document: string, lines: readonly string[]): string =>
-  document.replace(
-    /(<!-- bench -->\n)[\s\S]*?(<!-- \/bench -->)/,
-    (_, open, close) => `${open}${lines.join("\n")}\n${close}`,
-  );
+function withSection(document: string, name: string, lines: readonly string[]): string {
+  const section = new RegExp(`(<!-- bench ${name} -->\\n)[\\s\\S]*?(<!-- /bench -->)`);
+  if (!section.test(document)) throw new Error(`a document lacks the mark <!-- bench ${name} -->`);
+  return document.replace(section, (_, open, close) => `${open}${lines.join("\n")}\n${close}`);
+}
