@@ -103,7 +103,7 @@ export const commandRows: readonly SharedRow[] = [
     name: "topics-list",
     title: `kafka-topics --list, each system's own script, median of ${RUNS} runs`,
     sync: "page cache",
-    headline: false,
+    headline: true,
     roundsMax: 3,
     columns: [{ key: "wall", title: "wall time ms", aim: atMost(0.2) }],
     measure: listTopics,
@@ -112,7 +112,7 @@ export const commandRows: readonly SharedRow[] = [
     name: "console-lines",
     title: "kafka-console-producer, then kafka-console-consumer, each system's own scripts, 1,000,000 lines of 100 B",
     sync: "page cache",
-    headline: false,
+    headline: true,
     roundsMax: 3,
     columns: [
       { key: "produceWall", title: "produce wall time ms", aim: atMost(1) },

@@ -63,7 +63,9 @@ export const consoleRows: readonly OwnRow[] = [
   {
     name: "http-console",
     title: "produce batches of ten 100 B records, acks=1, while the console's overview polls at ten times its rate",
-    headline: false,
+    headline: true,
+    withoutApache: true,
+    roundsMax: 1,
     sync: "page cache",
     columns: [
       { key: "share", title: "records/s, open ÷ closed", aim: atLeast(0.95), against: "itself" },
@@ -71,7 +73,6 @@ export const consoleRows: readonly OwnRow[] = [
       { key: "open", title: "records/s, open" },
     ],
     measureOwn: async (given, keep) => {
-      if (given.kind === "apache") return {};
       const { bootstrap, origin } = await replaceWithGateway(given, keep);
       return measure(bootstrap, origin);
     },

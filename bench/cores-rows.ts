@@ -88,12 +88,12 @@ export const coresRows: readonly OwnRow[] = [
   {
     name: "cores",
     title: "produce compressed 64 KB batches on one core and on all",
-    headline: false,
+    headline: true,
+    withoutApache: true,
+    roundsMax: 1,
     sync: "synced",
-    roundsMax: 2,
     columns,
     async measureOwn(broker, keep) {
-      if (broker.kind === "apache") return {}; // its JVM needs the long warm-up of the headline rows
       const onAll = await measureCodecs(broker, "all");
       const pinned = await restartOnOneCore(broker);
       keep(pinned);

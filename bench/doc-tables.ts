@@ -46,6 +46,12 @@ const others: readonly Pick[] = [
   ["test-kit", "ms", "A new test broker, until a group has its first record (ms)"],
   ["http-produce", "share", "HTTP produce in batches of 100 ÷ kafkajs"],
   ["http-console", "share", "Produce with the console polling at ten times its rate ÷ without"],
+  ["zookeeper-1", "oneAtATime", "ZooKeeper endpoint beside ZooKeeper 3.9, 10 reads per write (requests/s)"],
+  ["tiered-io", "readShare", "Tiered read ÷ plain download, MinIO on the same cores and disk"],
+  ["tiered-io", "produceShare", "Produce with tiering ÷ without"],
+  ["tiered-io", "p99Share", "Produce p99 during tiered reads ÷ without"],
+  ["cores", "lz4-8", "Computed ceiling of one node on 8 cores, lz4 (records/s)"],
+  ["cores", "lz4-32", "The same on 32 cores"],
 ];
 
 const rounded = (value: number): number => Number(value.toPrecision(3));
@@ -65,17 +71,19 @@ interface Line {
 /** Heading → cell. */
 export type Layout = Readonly<Record<string, (line: Line) => string>>;
 
+const theirs = ({ measured, of }: Line): number => of(measured.bySubject.has("ZooKeeper") ? "ZooKeeper" : "Apache");
+
 const against: Layout = {
   Odradek: ({ of }) => figure(of(OURS)),
-  Apache: ({ of }) => figure(of("Apache")),
-  Ratio: ({ of }) => ratio(of(OURS), of("Apache")),
+  Apache: (line) => figure(theirs(line)),
+  Ratio: (line) => ratio(line.of(OURS), theirs(line)),
 };
 const aim = ({ measured, pick }: Line): string => {
   const column = measured.row.columns.find(({ key }) => key === pick[1]);
   return column === undefined ? "" : aimText(column);
 };
 const both = (column: string) => (line: Line) =>
-  [OURS, "Apache"].map((subject) => figure(line.of(subject, column))).join(" / ");
+  [OURS, "Apache"].map((subject) => figure(line.of(subject, column))).join("/");
 
 export const layouts = {
   headline: against,

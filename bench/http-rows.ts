@@ -34,7 +34,9 @@ export const httpRows: readonly OwnRow[] = [
   {
     name: "http-produce",
     title: "produce batches of 100 keyed records of 100 B, 5 in flight, acks=all, 6 partitions: HTTP beside kafkajs",
-    headline: false,
+    headline: true,
+    withoutApache: true,
+    roundsMax: 1,
     sync: "page cache",
     columns: [
       { key: "share", title: "records/s, HTTP ÷ kafkajs", aim: atLeast(0.5), against: "itself" },
@@ -42,7 +44,6 @@ export const httpRows: readonly OwnRow[] = [
       { key: "kafkajs", title: "records/s, kafkajs" },
     ],
     measureOwn: async (given, keep) => {
-      if (given.kind === "apache") return {};
       const { bootstrap, origin } = await replaceWithGateway(given, keep);
       const rates = { http: 0, kafkajs: 0 };
       for (const [index, client] of phases.entries()) {

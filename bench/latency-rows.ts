@@ -23,13 +23,13 @@ const columns: readonly Column[] = [
 
 type Tail = Omit<TailJob, "bootstrap" | "topic" | "seconds">;
 
-function tailRow(name: string, title: string, tail: Tail, headline: boolean, sync: SyncMode = "page cache"): SharedRow {
+function tailRow(name: string, title: string, tail: Tail, sync: SyncMode = "page cache"): SharedRow {
   const against = sync === "synced" ? { against: "Apache, flush.messages=1" } : {};
   const all = columns.map((column) => ({ ...column, ...against }));
   return {
     name,
     title,
-    headline,
+    headline: false,
     sync,
     limits: ["relay"],
     columns: all,
@@ -230,10 +230,10 @@ const slowDisk: OwnRow = {
 };
 
 export const latencyRows: readonly Row[] = [
-  tailRow("tail", "100 consumers at the end of 10 partitions, 500 records/s", { ...many, acks: 1 }, true),
-  tailRow("e2e", "end to end, 1,000 records/s, acks=1", { ...one, acks: 1 }, true),
-  tailRow("e2e-all", "end to end, 1,000 records/s, acks=all", { ...one, acks: -1 }, true),
-  tailRow("e2e-synced", "end to end, 1,000 records/s, acks=all", { ...one, acks: -1 }, false, "synced"),
+  tailRow("tail", "100 consumers at the end of 10 partitions, 500 records/s", { ...many, acks: 1 }),
+  tailRow("e2e", "end to end, 1,000 records/s, acks=1", { ...one, acks: 1 }),
+  tailRow("e2e-all", "end to end, 1,000 records/s, acks=all", { ...one, acks: -1 }),
+  tailRow("e2e-synced", "end to end, 1,000 records/s, acks=all", { ...one, acks: -1 }, "synced"),
   coldReads,
   slowDisk,
 ];

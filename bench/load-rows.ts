@@ -45,26 +45,25 @@ interface LoadRow {
   readonly title: string;
   readonly load: Load;
   readonly columns: readonly Column[];
-  readonly headline?: true;
   readonly sync?: SyncMode;
   /** Topics are filled with this much per partition first. */
   readonly fillMb?: number;
   readonly limits?: readonly Limit[];
 }
 
-function batchRow(name: string, acks: number, partitions: number, headline?: true): LoadRow {
+function batchRow(name: string, acks: number, partitions: number): LoadRow {
   const title = `produce 16 KB batches of 100 B records, acks=${acks === 1 ? "1" : "all"}, ${partitions} partition(s)`;
   const load = { ...batch16k, acks, partitions };
-  return { name, title, load, limits: ["floor"], columns: batchColumns, ...(headline ? { headline } : {}) };
+  return { name, title, load, limits: ["floor"], columns: batchColumns };
 }
 
 function smallRow(name: string, connections: number): LoadRow {
   const load = { ...small, connections, partitions: Math.min(connections, 10) };
   const title = `produce one 100 B record per request, ${connections} connection(s)`;
-  return { name, title, load, columns: smallColumns, headline: true, limits: ["floor"] };
+  return { name, title, load, columns: smallColumns, limits: ["floor"] };
 }
 
-function syncedRow(name: string, title: string, load: Load, headline?: true): LoadRow {
+function syncedRow(name: string, title: string, load: Load): LoadRow {
   const against = (column: Column): Column => ({ ...column, against: flushed });
   const aimed = load.records === 1 ? [requestsAim, p99Aim] : [recordsAim, halfTheCpu];
   const all = columns(...aimed.map(against));
@@ -76,21 +75,19 @@ function syncedRow(name: string, title: string, load: Load, headline?: true): Lo
     limits,
     columns: all,
     sync: "synced",
-    ...(headline ? { headline } : {}),
   };
 }
 
 const table: readonly LoadRow[] = [
-  batchRow("produce-16k", 1, 1, true),
+  batchRow("produce-16k", 1, 1),
   batchRow("produce-16k-all", -1, 1),
   batchRow("produce-16k-12", 1, 12),
-  batchRow("produce-16k-12-all", -1, 12, true),
+  batchRow("produce-16k-12-all", -1, 12),
   {
     name: "produce-1m",
     title: "produce 950 KB batches, acks=1",
     load: { ...megabyte, acks: 1, partitions: 2 },
     columns: columns({ key: "mbPerSecond", title: "MB/s", aim: atLeast(0.7), against: "plain socket" }),
-    headline: true,
     limits: ["plain socket", "floor"],
   },
   smallRow("produce-small-1", 1),
@@ -105,7 +102,6 @@ const table: readonly LoadRow[] = [
       { key: "mbPerCpuSecond", title: "MB per broker CPU s", aim: atLeast(1.2) },
     ),
     fillMb: 128,
-    headline: true,
     limits: ["mapped"],
   },
   {
@@ -115,7 +111,7 @@ const table: readonly LoadRow[] = [
     columns: columns(),
     fillMb: 32,
   },
-  syncedRow("synced-16k", "produce 16 KB batches, 12 partitions", { ...batch16k, acks: -1, partitions: 12 }, true),
+  syncedRow("synced-16k", "produce 16 KB batches, 12 partitions", { ...batch16k, acks: -1, partitions: 12 }),
   ...[200, 1000].map((partitions) =>
     syncedRow(`synced-16k-${partitions}`, `produce 16 KB batches, ${partitions} partitions`, {
       ...{ ...batch16k, connections: 10 },
@@ -126,17 +122,17 @@ const table: readonly LoadRow[] = [
     ...{ ...small, acks: -1 },
     ...{ connections: 1, partitions: 1 },
   }),
-  syncedRow(
-    "synced-small-100",
-    "one 100 B record per request, 100 connections",
-    { ...small, acks: -1, connections: 100, partitions: 10 },
-    true,
-  ),
+  syncedRow("synced-small-100", "one 100 B record per request, 100 connections", {
+    ...small,
+    acks: -1,
+    connections: 100,
+    partitions: 10,
+  }),
 ];
 
-export const loadRows: readonly SharedRow[] = table.map(({ load, fillMb, headline, sync, ...row }) => ({
+export const loadRows: readonly SharedRow[] = table.map(({ load, fillMb, sync, ...row }) => ({
   ...row,
-  headline: headline ?? false,
+  headline: false,
   sync: sync ?? "page cache",
   measure: (subject, topic) => measure(subject, topic, load, fillMb ?? null),
 }));

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- [ROW…] [--full] [--rounds N] [--minutes N] [--write]`: side-by-side measurements, both systems in
- * one run, in turn. Without a row the headline ones, in ten minutes; a name is also the beginning of one. `--write`
+ * one run, in turn. Without a row the published ones, in 15 minutes; a name is also the beginning of one. `--write`
  * keeps what was found in bench/results/ and puts its tables into README.md and docs/performance.md; `--tables` does
  * only that, from what was kept. `--gate` instead holds the hot paths to their budget of allocations, `--profile` says
  * where their time goes.
@@ -51,8 +51,8 @@ const rows: readonly Row[] = [
   ...zooKeeperRows,
 ];
 const ROUNDS = 3;
-/** The rest of ten minutes is for starting and stopping. */
-const HEADLINE_MINUTES = 9;
+/** The rest of 15 minutes is for the last rows, which get one round however late it is. */
+const HEADLINE_MINUTES = 13;
 
 const flag = { type: "boolean", default: false } as const;
 const { values: options, positionals: names } = parseArgs({

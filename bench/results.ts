@@ -88,7 +88,8 @@ export function writeTables(): string[] {
 }
 
 function environmentOf(rows: readonly Kept[]): string {
-  const distinct = (key: "machine" | "versions" | "commit") => [...new Set(rows.map(({ run }) => run[key]))].join(" or ");
+  const distinct = (key: "machine" | "versions" | "commit") =>
+    [...new Set(rows.map(({ run }) => run[key]))].join(" or ");
   return `${distinct("versions")}, commit ${distinct("commit")}; cores: ${distinct("machine")}.`;
 }
 

@@ -161,6 +161,7 @@ export class BenchRun {
       ["Apache", startPeer],
       ["Odradek", () => startOurs(row.sync)],
     ] as const) {
+      if (label === "Apache" && row.withoutApache) continue;
       let over = false;
       this.own = await start();
       const keep = (restarted: Broker): void => {

@@ -23,7 +23,7 @@ export const testKitRows: readonly OwnRow[] = [
   {
     name: "test-kit",
     title: "a new broker, until a kafkajs consumer group has its first record",
-    headline: false,
+    headline: true,
     sync: "page cache",
     roundsMax: 3,
     columns: [{ key: "ms", title: "ms", aim: atMost(0.1) }],

@@ -26,21 +26,24 @@ async function grow({ bootstrap }: Broker, from: number, count: number): Promise
   const { topics } = await data.send(Metadata, { ...request, ...operations }, 12);
   const topicId = topics.find(({ name }) => name === TOPIC)?.topicId as string;
   const owner: PartitionId = { topic: TOPIC, topicId, partition: 0 };
+  const { leaderEpoch: epoch } = await eventually(() => data.offsetAt(places.latest));
   const nowMs = Date.now();
   const author = { brokerId: 1, eventTimestampMs: nowMs };
   const recordOf = (value: Uint8Array | null) => ({ timestamp: nowMs, key: null, value });
   for (let first = from; first < count; first += SEGMENTS_A_BATCH) {
-    await eventually(() => data.produce(buildBatch(Array(SEGMENTS_A_BATCH).fill(recordOf(null)))));
     const values = Array.from({ length: SEGMENTS_A_BATCH }, (_, n) => first + n).flatMap((offset) => {
       const segment: RemoteSegment = {
         ...{ owner, id: newId(), startOffset: offset, endOffset: offset, maxTimestamp: nowMs - 60_000, sizeBytes: 1e9 },
-        ...{ epochs: [{ epoch: 0, startOffset: offset }], hasAborted: false, state: states.copyStarted },
+        ...{ epochs: [{ epoch, startOffset: offset }], hasAborted: false, state: states.copyStarted },
         checks: { isRegular: true, crcs: [0, 0, 0, 0, 0] },
       };
       return [startRecord(segment, author), updateRecord(segment, states.copyFinished, author)];
     });
     await eventually(() => metadata.produce(buildBatch(values.map(recordOf))));
+    await eventually(() => data.produce(buildBatch(Array(SEGMENTS_A_BATCH).fill(recordOf(null)))));
   }
+  // Each batch is a local segment. All but the last count as uploaded, and are deleted.
+  await eventually(async () => (await data.offsetAt(places.earliestLocal)).offset === count - SEGMENTS_A_BATCH);
   for (const client of [data, metadata]) client.close();
   return nowMs;
 }
@@ -75,7 +78,8 @@ async function measure(first: Broker, keep: (restarted: Broker) => void): Promis
     keep(next);
   };
   const client = new TopicClient(broker.bootstrap, TOPIC);
-  await client.create({ "remote.storage.enable": "true", "retention.ms": "-1" }).finally(() => client.close());
+  const limits = { "retention.ms": "-1", "local.retention.bytes": "1", "internal.segment.bytes": "12000" };
+  await client.create({ "remote.storage.enable": "true", ...limits }).finally(() => client.close());
   const figures: Record<string, number> = {};
   for (const [n, count] of counts.entries()) {
     const timestamp = await grow(broker, counts[n - 1] ?? 0, count);
@@ -94,15 +98,15 @@ export const tieredMetadataRows: readonly OwnRow[] = [
   {
     name: "tiered-metadata",
     title: "tiered storage: the metadata of 5,000 and of 50,000 segments in one partition",
-    headline: false,
-    sync: "synced",
+    headline: true,
+    withoutApache: true,
     roundsMax: 1,
+    sync: "synced",
     columns: Object.entries(costs).flatMap(([key, title]): Column[] => [
       ...counts.map((count) => ({ key: `${key}${count}`, title: `${title}: ${count.toLocaleString("en")}` })),
       { key, title: `${title}: growth`, aim: atMost(counts[1] / counts[0]), against: "itself" },
     ]),
     measureOwn: async (given, keep) => {
-      if (given.kind === "apache") return {};
       const store = temporary("store");
       const broker = await replaceWithTiered(given, {
         "odradek.remote.storage.url": `file://${store.path}`,

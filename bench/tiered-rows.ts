@@ -1,6 +1,6 @@
 /** Tiered storage against MinIO on the same machine, which therefore shares the cores and the disk with the broker. */
 import { type Broker, startOdradek } from "../compat-tests/lib/brokers.ts";
-import { type Minio, startMinio } from "../compat-tests/lib/minio.ts";
+import { isMinioInstalled, type Minio, startMinio } from "../compat-tests/lib/minio.ts";
 import { eventually, places, TopicClient } from "../compat-tests/tiered/topic-client.ts";
 import { createTopic, deleteTopic } from "./admin.ts";
 import type { Job, Result } from "./load.ts";
@@ -115,9 +115,10 @@ export const tieredRows: readonly OwnRow[] = [
   {
     name: "tiered-io",
     title: "tiered storage on MinIO: 16 KB batches, 32 MiB segments",
-    headline: false,
-    sync: "synced",
+    headline: isMinioInstalled(),
+    withoutApache: true,
     roundsMax: 1,
+    sync: "synced",
     limitSeconds: 240,
     columns: [
       { key: "readShare", title: "sequential read ÷ plain download", aim: atLeast(0.7), against: "itself" },
@@ -131,7 +132,6 @@ export const tieredRows: readonly OwnRow[] = [
       { key: "p99Base", title: "produce p99 alone, ms" },
     ],
     measureOwn: async (given, keep) => {
-      if (given.kind === "apache") return {};
       const minio = await startMinio();
       try {
         Object.assign(process.env, minio.credentials, { AWS_SESSION_TOKEN: "", AWS_REGION: "us-east-1" });
