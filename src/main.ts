@@ -4,7 +4,7 @@ import { type Arguments, parseArguments, usage } from "./cli/arguments.ts";
 import { sentenceOf } from "./cli/failure.ts";
 import type { StartNode, StartParts, Terminal } from "./cli/start.ts";
 import { findTool, toolSummaries } from "./cli/tools/registry.ts";
-import { serverArguments } from "./cli/tools/server-arguments.ts";
+import { isZkServerStart, serverArguments } from "./cli/tools/server-arguments.ts";
 import { BunConsole } from "./runtime/bun-console.ts";
 
 /** The launcher starts Bun in our own folder, so that no settings of another project apply to it. */
@@ -28,7 +28,9 @@ const terminal: Terminal = {
 };
 
 async function run(): Promise<number> {
-  const argv = serverArguments(process.argv.slice(2), { env: process.env, workingDirectory });
+  const given = process.argv.slice(2);
+  const zooKeeper = isZkServerStart(given) ? await import("./cli/tools/zookeeper/config-path.ts") : null;
+  const argv = zooKeeper?.zkServerArguments(given, { env: process.env, workingDirectory }) ?? serverArguments(given);
   const [word = "", ...rest] = argv;
   if (findTool(word) !== undefined) return toolWith(word, rest);
   if (word === "start" && rest.includes("--test") && !rest.includes("--help")) {

@@ -56,7 +56,7 @@ function asker(node: MemoryNode, groupId = "g") {
       only(
         persister.write(
           of({
-            ...{ partition: 0, stateEpoch: 1, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: 1 },
+            ...{ partition: 0, stateEpoch: 1, leaderEpoch: 0, startOffset: 5, deliveryCompleteCount: 1 },
             stateBatches: [batch(firstOffset, lastOffset)],
           }),
         ),

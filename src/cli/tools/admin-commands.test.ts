@@ -116,7 +116,7 @@ test.each([
   ["topics --list --bootstrap-server localhost", "host:port"],
   ["topics --list --command-config gone", "Cannot read gone: no such file"],
   ["kafka-topics.sh --list", "--bootstrap-server is required"],
-  ["cluster", "cluster-id, unregister, list-endpoints"],
+  ["cluster", "cluster-id, unregister, unregister-controller, list-endpoints, api-versions"],
   ["features upgrade --bootstrap x", "ambiguous"],
   ["consumer-groups --describe --group gone", "not found"],
   ["delete-records --offset-json-file topics.json", 'needs "partitions" as a list'],

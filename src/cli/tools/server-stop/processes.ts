@@ -3,7 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";
 import type { Installation } from "../common/installation.ts";
-import { serverArguments } from "../server-arguments.ts";
+import { isZkServerStart, serverArguments } from "../server-arguments.ts";
+import { zkServerArguments } from "../zookeeper/config-path.ts";
 
 export interface Process {
   readonly pid: number;
@@ -21,7 +22,8 @@ export function serversAmong(processes: readonly Process[], installation: Instal
   return processes.flatMap((candidate) => {
     // Another process's directory is not known, and matters only for the path of a zoo.cfg.
     const place = { env: {}, workingDirectory: "/" };
-    const [word, ...args] = serverArguments(programArguments(candidate, installation) ?? [], place);
+    const given = programArguments(candidate, installation) ?? [];
+    const [word, ...args] = isZkServerStart(given) ? zkServerArguments(given, place) : serverArguments(given);
     return word === "start" ? [{ pid: candidate.pid, args }] : [];
   });
 }

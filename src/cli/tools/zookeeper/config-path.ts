@@ -14,3 +14,8 @@ export function zooConfigPath(given: string | undefined, io: ScriptPlace): strin
   if (given === undefined || (!given.includes("/") && existsSync(inDirectory))) return inDirectory;
   return resolve(io.workingDirectory, given);
 }
+
+/** `zkServer.sh start-foreground [FILE] …` as a start. */
+export function zkServerArguments([, , file, ...rest]: readonly string[], place: ScriptPlace): readonly string[] {
+  return ["start", "--zookeeper", zooConfigPath(file, place), ...rest];
+}

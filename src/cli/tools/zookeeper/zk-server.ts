@@ -1,4 +1,4 @@
-/** zkServer.sh, with the messages of ZooKeeper's script. `serverArguments` turns `start-foreground` into a start. */
+/** zkServer.sh, with the messages of ZooKeeper's script. `zkServerArguments` turns `start-foreground` into a start. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Address } from "../../../../base/ports.ts";
