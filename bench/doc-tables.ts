@@ -115,7 +115,7 @@ export const picksByDocument: Readonly<Record<string, Partial<Record<keyof typeo
   "README.md": {
     headline: [
       ...[record, serial, batches16k, batches900k, lz4, tlsProduce, partitions, fetches],
-      ...[replicatedRecord, replicated16k, restart, memory],
+      ...[restart, memory],
     ],
   },
   "docs/performance.md": { throughput, backlog, durability: [record, serial, batches16k, batches900k], others },
