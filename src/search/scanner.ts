@@ -85,7 +85,7 @@ export class Scanner {
   readonly #query: ScanQuery;
   readonly #decoder: Decoder;
   readonly #filter: RecordFilter | null;
-  readonly #rulesOut: FetchedRecords["isIrrelevant"];
+  readonly #rulesOut: FetchedRecords["rulesOut"];
   readonly #options: ScannerOptions;
   #sliceEndMs = 0;
 
@@ -142,7 +142,7 @@ export class Scanner {
   ): Promise<void> {
     const { clock, sliceMs } = this.#options;
     const producerOf = producersOf(fetched);
-    fetched.isIrrelevant = this.#rulesOut;
+    fetched.rulesOut = this.#rulesOut;
     const run: Run = { fetched, to, step, records: [], index: 0, found: [], countMax: Infinity, loading: null };
     for (let isOver = false; !isOver; ) {
       if (keeps === "first") run.countMax = countMax - kept.matches.length;

@@ -53,8 +53,8 @@ export class FetchedRecords {
   leaderEpoch: number = batch.NO_LEADER_EPOCH;
   isExhausted = false;
   limits = defaultLimits;
-  /** The records that it accepts are returned without key, value and headers, whose views cost more than the rest. */
-  isIrrelevant: ((record: RecordCursor) => boolean) | null = null;
+  /** A record that it rules out is returned without key, value and headers, whose views cost more than the rest. */
+  rulesOut: ((record: RecordCursor) => boolean) | null = null;
 
   private readonly fetched: FetchedPartition;
   private readonly cursor = new RecordCursor();
@@ -117,8 +117,8 @@ export class FetchedRecords {
     if (isTooLarge && offset >= this.nextOffset) {
       throw this.tooLarge(offset, `has more than ${this.limits.headers} headers`);
     }
-    // One that is too large is before the fetch offset, so `read` drops it.
-    if (isTooLarge || this.isIrrelevant?.(cursor)) {
+    // Neither needs its fields: a record that is too large is before the fetch offset here, so `read` drops it.
+    if (isTooLarge || this.rulesOut?.(cursor)) {
       return { topic, partition, offset, timestamp, timestampType, key: null, value: null, headers: noHeaders };
     }
     const headers = cursor.headersCount === 0 ? noHeaders : cursor.headers();

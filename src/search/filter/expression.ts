@@ -115,6 +115,7 @@ function meteredEnvironment(budget: Budget, regexes: readonly ((text: string) =>
 
 class MeteredPrinter {
   readonly regexes: ((text: string) => boolean)[] = [];
+  /** See `Uses`. */
   readonly uses = new Map<string, string[] | null>();
   readonly #source: string;
   readonly #budget: Budget;
@@ -158,7 +159,7 @@ class MeteredPrinter {
         throw invalidFilter("The filter uses optional syntax, which is not available.");
       default: {
         const [left, right] = node.args;
-        // Comparing with a literal reads no more than the literal has.
+        // Comparing with a literal reads no more than the literal has, and the first entries of a collection.
         const isBounded = comparisons.has(node.op) && (left.op === "value" || right.op === "value");
         const operands = [left, right].map((each) => (isBounded ? this.print(each) : this.#read(each)));
         return `(${operands.join(` ${node.op} `)})`;

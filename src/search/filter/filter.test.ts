@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
 import { RecordCursor } from "../../../protocol/records/cursor.ts";
@@ -37,6 +37,8 @@ test.each([
   ['value.items[0].sku.matches(r"^x-\\d$") && value.country.lowerAscii().contains("d")', true],
   ["value.items[0].sku.split('-')[1] == '1' && value.country.matches('(?i)de')", true],
   ['value.constructor.name == "n"', true],
+  ['value.items[0] == {"sku": "x-1", "n": 2.0} && {"name": "n"} == value.constructor', true],
+  ['value.items[0] in value.items && value.items[0] != value.items[1] && "n" in value.items[0]', true],
   ["value.count == 4 && size(value) == 8", true],
   ["size(value) == 8 && value.count == 4", true],
   ["value.count == 4 && value.items.exists(value, value.n == 5)", true],
@@ -103,6 +105,37 @@ test.each([
   if (!filters.filter?.startsWith("[")) expect(filter(recordOf({ value: '{"a":[],"s":""}' }))).toBeBoolean();
 });
 
+test.each([
+  "value.a.filter(x, value.wide != null).size() > 0",
+  "value.a.all(x, size(value.wide) > 0)",
+  "value.a.exists(x, value.wide && true)",
+  "value.a.exists(x, value.list[0] ? true : false)",
+])("%s enumerates an object of a record once, and not in each iteration", async (filter) => {
+  const evaluate = await compile({ filter });
+  const wide = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [1_000_000 + 1_000 * n, 0]));
+  const value = JSON.stringify({ a: Array(100).fill(0), wide, list: [wide] });
+  let enumerations = 0;
+  const { parse } = JSON;
+  const counted = (object) => new Proxy(object, { ownKeys: () => ++enumerations && Reflect.ownKeys(object) });
+  const spy = spyOn(JSON, "parse").mockImplementation((text) =>
+    parse(text, (_, each) => (each?.[1_000_000] === 0 ? counted(each) : each)),
+  );
+  try {
+    evaluate(recordOf({ value }));
+  } finally {
+    spy.mockRestore();
+  }
+  expect(enumerations).toBe(1);
+});
+
+test("a record is skipped if its JSON is nested too deeply for an expression", async () => {
+  const nested = (depth) => ({ value: `{"a":${"[".repeat(depth - 1)}${"]".repeat(depth - 1)},"b":1}` });
+  expect(await run({ filter: "value.b == 1 && value.a != null" }, nested(100))).toBe(true);
+  for (const depth of [101, 50_000]) {
+    await expect(run({ filter: "value.a != null" }, nested(depth))).rejects.toThrow("more than 100 levels");
+  }
+});
+
 const int64 = (value) => Buffer.from(BigInt.asUintN(64, value).toString(16).padStart(16, "0"), "hex");
 
 test.each([
@@ -116,6 +149,10 @@ test.each([
   [{ text: "4711" }, { key: int64(4711n) }, true],
   [{ text: "x" }, {}, false],
   [{ text: "KÖLN" }, { value: '{"city": "K\\u00f6ln"}' }, true],
+  [{ text: "bob@x.org" }, { value: '{"to":"\\u0042ob\\u0040x.org"}' }, true],
+  [{ text: "bob@x.org" }, { headers: { h: '"bob\\u0040x.org"' } }, true],
+  [{ text: "300k" }, { value: "300\u212a" }, true],
+  [{ text: "300k" }, { headers: { h: "300\u212a" } }, true],
   [{ text: "u00f6" }, { value: '{"city": "K\\u00f6ln"}' }, true],
   [{ text: "😀" }, { key: '"\\uD83D\\uDE00"' }, true],
   [{ text: "a.b/c" }, { value: '["é","http:\\/\\/a.b\\/c"]' }, true],
@@ -147,7 +184,7 @@ test("text is found as String.includes finds it, also if it is longer than the f
     const finder = new TextFinder(wanted, { ignoresCase: true });
     const isFound = finder.inBytes(Buffer.from(text));
     expect(isFound, `${wanted} in ${text}`).toBe(text.toLowerCase().includes(wanted.toLowerCase()));
-    if (!isFound) expect(finder.wasPlainAscii).toBe(!text.includes("\x01"));
+    if (!isFound) expect(finder.wasLiteral).toBe(!text.includes("\x01"));
     found.add(`${isFound} ${wanted.length > 32}`);
   }
   expect(found.size).toBe(4);
@@ -161,6 +198,8 @@ test.each([
   [{ text: "42" }, { value: "none", headers: { h: "42" } }, false],
   [{ text: "42" }, { key: Buffer.of(0, 0, 0, 0, 0, 0, 0, 42), value: "none" }, false],
   [{ text: "a/b" }, { value: '"a\\/b"' }, false],
+  [{ text: "a@b" }, { value: '"a\\u0040b"' }, false],
+  [{ text: "ö" }, { value: "none" }, true],
   [{ text: "70", valueAs: "int64" }, { value: "aaaaaaaa" }, false],
   [{ exactKey: "k" }, { key: "k" }, false],
 ])("%j rules out %j from its bytes: %p", async (filters, fields, isRuledOut) => {

@@ -5,7 +5,7 @@ import { type Decoder, isPlainAscii, utf8Of } from "../decode/decoder.ts";
 import { invalidFilter, searchLimits } from "../limits.ts";
 import type { Decoded, Filters } from "../types.ts";
 import { Budget } from "./budget.ts";
-import { hasBackslash, mayBeEscaped, withoutEscapes } from "./json-escapes.ts";
+import { hasShortEscape, withoutEscapes } from "./json-escapes.ts";
 import { TextFinder } from "./text.ts";
 
 /** A string is the reason why the expression has no result for the record. @throws RecordSkipped, SchemaPending */
@@ -35,7 +35,7 @@ export async function compileFilter(filters: Filters, decoder: Decoder): Promise
   return tests.reduce((first, second) => (record) => first(record) && second(record));
 }
 
-/** A scanner reads several records in one step, and views are a small part of the cost of a larger one. */
+/** A scanner rules out many records between two looks at the clock, so this bounds the length of a slice. */
 const RULED_OUT_BYTES_MAX = 512;
 
 /**
@@ -43,7 +43,7 @@ const RULED_OUT_BYTES_MAX = 512;
  * and value. Null if the query has no text, or if plain ASCII may decode to something else.
  */
 export function compileRuleOut({ text }: Filters, decoder: Decoder): ((record: RecordCursor) => boolean) | null {
-  if (!text || !decoder.isAutomatic || mayBeEscaped(text)) return null;
+  if (!text || !decoder.isAutomatic) return null;
   const finder = new TextFinder(text, { ignoresCase: true });
   return ({ bytes, sizeBytes, headersCount, keyAt, keyLength, valueAt, valueLength }) =>
     headersCount === 0 &&
@@ -78,22 +78,23 @@ function hasHeader(header: string): RecordFilter {
 
 function hasText(text: string, decoder: Decoder): RecordFilter {
   const finder = new TextFinder(text, { ignoresCase: true });
-  const checksEscapes = mayBeEscaped(text);
-  const needsDecoding = (bytes: Uint8Array | null): boolean =>
-    !(decoder.isAutomatic && finder.wasPlainAscii) || (checksEscapes && hasBackslash(bytes));
-  const inUnescaped = (json: string): boolean => checksEscapes && finder.inText(withoutEscapes(json) ?? "");
+  const escapeStart = hasShortEscape(text) ? "\\" : "\\u";
+  const needsDecoding = (): boolean => !(decoder.isAutomatic && finder.wasLiteral);
+  const inUnescaped = (json: string): boolean =>
+    json.includes(escapeStart) && finder.inText(withoutEscapes(json) ?? "");
   const inDecoded = (decoded: Decoded | null): boolean =>
     decoded !== null &&
-    ((!(finder.isAscii && decoded.format === "text") && finder.inText(decoded.text)) || inUnescaped(decoded.text));
+    (((decoded.format !== "text" || finder.needsFolding(decoded.text)) && finder.inText(decoded.text)) ||
+      inUnescaped(decoded.text));
   const inHeader = ({ key, value }: ConsumerRecord["headers"][number]): boolean =>
     finder.inBytes(value) ||
-    finder.inText(key) ||
-    (value !== null && checksEscapes && inDecoded({ format: "text", text: utf8Of(value) ?? "" }));
+    (value !== null && !finder.wasLiteral && inDecoded({ format: "text", text: utf8Of(value) ?? "" })) ||
+    finder.inText(key);
   return (record) =>
     finder.inBytes(record.value) ||
-    (needsDecoding(record.value) && inDecoded(decoder.value(record))) ||
+    (needsDecoding() && inDecoded(decoder.value(record))) ||
     finder.inBytes(record.key) ||
-    (needsDecoding(record.key) && inDecoded(decoder.key(record))) ||
+    (needsDecoding() && inDecoded(decoder.key(record))) ||
     record.headers.some(inHeader);
 }
 

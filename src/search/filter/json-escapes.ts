@@ -6,10 +6,8 @@ const LETTER_U = 0x75;
 const escaped = new Map(Array.from('"\\/bfnrt', (each) => [each.charCodeAt(0), JSON.parse(`"\\${each}"`) as string]));
 const unitsText = new TextDecoder("utf-16le", { ignoreBOM: true });
 
-export const hasBackslash = (bytes: Uint8Array | null): boolean => bytes?.includes(BACKSLASH) ?? false;
-
-/** False for the characters that no common writer escapes, so that a search for those pays nothing. */
-export const mayBeEscaped = (text: string): boolean => /[^\w .,:@-]/.test(text);
+/** Whether a character of the text has an escape of its own, such as \n. Any character can be written with \u. */
+export const hasShortEscape = (text: string): boolean => [...escaped.values()].some((each) => text.includes(each));
 
 /** Null unless the text begins like a JSON object, array or string, and has a backslash. */
 export function withoutEscapes(json: string): string | null {

@@ -56,7 +56,7 @@ function parseValue(text: string, at: number, end: number, parse: (json: string)
   return (first === MINUS || isDigit(first)) && json.length <= EXACT_DIGITS ? Number(json) : parse(json);
 }
 
-/** Zero behind the end, which is valid nowhere. Reading there would deoptimize the caller. */
+/** Zero past the end, which is valid nowhere. Reading there would deoptimize the caller. */
 const unitAt = (text: string, at: number): number => (at < text.length ? text.charCodeAt(at) : 0);
 
 const isDigit = (unit: number): boolean => unit >= ZERO && unit <= ZERO + 9;

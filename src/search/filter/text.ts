@@ -4,10 +4,13 @@
  */
 import { isPlainAscii } from "../decode/decoder.ts";
 
-/** The first pass looks for so many bytes of the text, one in each bit of its state. */
+/** The first pass looks for this many bytes of the text, one in each bit of its state. */
 const PREFIX_BYTES = 24;
 /** Above those bits. It is only ever shifted away from them. */
-const NOT_PLAIN = 1 << 30;
+const NOT_LITERAL = 1 << 30;
+const BACKSLASH = 0x5c;
+/** The Kelvin sign and the dotted capital I. */
+const lowersToAscii = /[\u212a\u0130]/;
 /** By byte: what to compare. */
 const same = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 const asciiLowerCase = same.map((byte) => (byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte));
@@ -16,13 +19,12 @@ const asciiLowerCase = same.map((byte) => (byte >= 0x41 && byte <= 0x5a ? byte +
 const folded = (text: string): Buffer => Buffer.from(text.toLowerCase().replaceAll("ς", "σ"));
 
 export class TextFinder {
-  /** `inBytes` ignores the case of ASCII letters only. */
-  readonly isAscii: boolean;
-  /** The bytes in which `inBytes` last found nothing were all plain ASCII. It saves a second pass over them. */
-  wasPlainAscii = true;
+  /** The bytes in which `inBytes` last found nothing were plain ASCII without a backslash: decoding changes nothing. */
+  wasLiteral = true;
+  readonly #isAscii: boolean;
   readonly #wanted: Uint8Array;
   readonly #fold: Uint8Array;
-  /** By byte: a bit for each position of the prefix that has another byte, and NOT_PLAIN. */
+  /** By byte: a bit for each position of the prefix that has another byte, and NOT_LITERAL. */
   readonly #mismatches: Int32Array;
   readonly #lastBit: number;
   /** By the length of a partial match: the length that still matches after a mismatch. */
@@ -30,7 +32,7 @@ export class TextFinder {
 
   constructor(text: string, { ignoresCase }: { readonly ignoresCase: boolean }) {
     const wanted = ignoresCase ? folded(text) : Buffer.from(text);
-    this.isAscii = wanted.every((byte) => byte < 0x80);
+    this.#isAscii = wanted.every((byte) => byte < 0x80);
     this.#wanted = wanted;
     this.#fold = ignoresCase ? asciiLowerCase : same;
     const prefix = wanted.subarray(0, PREFIX_BYTES);
@@ -38,7 +40,7 @@ export class TextFinder {
     this.#mismatches = Int32Array.from(this.#fold, (byte) =>
       prefix.reduce(
         (bits, each, at) => (each === byte ? bits : bits | (1 << at)),
-        isPlainAscii(Uint8Array.of(byte)) ? 0 : NOT_PLAIN,
+        isPlainAscii(Uint8Array.of(byte)) && byte !== BACKSLASH ? 0 : NOT_LITERAL,
       ),
     );
     this.#fallback = new Int32Array(wanted.length + 1);
@@ -49,15 +51,16 @@ export class TextFinder {
     }
   }
 
+  /** Ignores the case of ASCII letters only. */
   inBytes(bytes: Uint8Array | null): boolean {
     if (this.#wanted.length === 0) return true;
-    this.wasPlainAscii = true;
+    this.wasLiteral = true;
     return bytes !== null && this.#hasPrefix(bytes, 0, bytes.length) && this.#hasWhole(bytes);
   }
 
-  /** True only if the range is plain ASCII and lacks the text. */
+  /** True only if the range is plain ASCII without a backslash, and lacks the text. */
   rulesOut(bytes: Uint8Array, from: number, end: number): boolean {
-    return !this.#hasPrefix(bytes, from, end) && this.wasPlainAscii;
+    return !this.#hasPrefix(bytes, from, end) && this.wasLiteral;
   }
 
   #hasPrefix(bytes: Uint8Array, from: number, end: number): boolean {
@@ -71,7 +74,7 @@ export class TextFinder {
       always &= state;
       seen |= bits;
     }
-    this.wasPlainAscii = (seen & NOT_PLAIN) === 0;
+    this.wasLiteral = (seen & NOT_LITERAL) === 0;
     return (always & this.#lastBit) === 0;
   }
 
@@ -85,6 +88,11 @@ export class TextFinder {
       if (byte === wanted[length] && ++length === wanted.length) return true;
     }
     return false;
+  }
+
+  /** Whether `inText` may find something in a text in whose UTF-8 bytes `inBytes` found nothing. */
+  needsFolding(text: string): boolean {
+    return !this.#isAscii || lowersToAscii.test(text);
   }
 
   /** In any case. */

@@ -1,5 +1,5 @@
 /**
- * Knows whether producers write, and makes searches rest between their fetches meanwhile. Resting is for a machine with
+ * Tracks produce activity, and makes searches rest between their fetches during it. Resting is for a machine with
  * few cores, where the search thread takes one that a produce request needs for the event loop or its fsync.
  */
 import type { Clock } from "../../../base/ports.ts";

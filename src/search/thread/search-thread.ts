@@ -209,7 +209,7 @@ export class SearchThread {
     this.#cancelWatch = this.#options.clock.after(PERIOD_MS, () => {
       if (!this.#wasUsed) this.#stop();
       else if (this.#hasResponded) this.#watch();
-      else this.#fail(`no response for ${PERIOD_MS / 1_000} s, as when a filter takes that long for one record`);
+      else this.#fail(`no response for at least ${PERIOD_MS / 1_000} s`);
     });
   }
 

@@ -10,7 +10,7 @@ import { type Call, errorOf, type FromThread, failureOf, type Job, type Outcome,
 /** How long a step runs before it yields: to other steps, to a cancellation, and to threads that wait for its core. */
 const SLICE_MS = 0.1;
 /** Each fetch costs two messages and a request. The event loop makes it smaller while producers write. */
-const FETCH_BYTES = 1 << 20;
+const THREAD_FETCH_BYTES = 1 << 20;
 /** Of the schemas whose codecs are kept. */
 const SCHEMA_CHARACTERS_MAX = 2 << 20;
 
@@ -75,7 +75,13 @@ export class StepRunner {
       find: async (schemaKey) => this.#schemaOf(await this.#call({ searchId, schemaKey })),
     };
     const schemas = schemaDecoders(async () => source);
-    const options = { clock: this.#clock, schemas, sliceMs: SLICE_MS, fetchBytes: FETCH_BYTES, signal: closed.signal };
+    const options = {
+      clock: this.#clock,
+      schemas,
+      sliceMs: SLICE_MS,
+      fetchBytes: THREAD_FETCH_BYTES,
+      signal: closed.signal,
+    };
     const search = { scanner: Scanner.create(topic, query, options), closed };
     this.#searches.set(searchId, search);
     return search;
