@@ -1,7 +1,9 @@
 /**
  * Every field of every mutating API gets invalid values of each kind, on Apache Kafka and on Odradek. The responses and
  * what is stored must be equal. Then Apache Kafka starts on Odradek's directory, and must load all that was accepted.
+ * Apache's responses to the variants are recorded.
  */
+import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { apis } from "../../src/apis/registry.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
@@ -9,15 +11,21 @@ import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { coordinated } from "./cases/share-groups.ts";
 import { createTopic } from "./cases/steps.ts";
+import { timelessSettings } from "./fixed-time.ts";
 import { settings, subjects } from "./invalid/all.ts";
 import { inventory } from "./invalid/inventory.ts";
 import { compare, errorsOf, type Results, send, titleOf, VALID, variants } from "./invalid/run.ts";
+import type { Subject } from "./invalid/subject.ts";
 import { scalarPaths } from "./invalid/variants.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf } from "./raw/judge.ts";
+import { condensed } from "./raw/recorded.ts";
 import { runCase } from "./raw/run.ts";
+import { RecordedResponses } from "./recorded-responses.ts";
 
 const have = apacheAvailable() && loadDefinitions();
+
+const recording = new RecordedResponses("invalid-input", ["oracle/invalid/**"]);
 
 /** They change nothing that outlives a connection or a fetch session. A new API is mutating until it matches. */
 const readOnly =
@@ -55,17 +63,27 @@ async function logOnlyFaults(apache: Broker): Promise<void> {
 }
 
 describe.skipIf(!have)("invalid input", () => {
-  let apache: Broker;
+  let apache: Broker | undefined;
   let odradek: Broker;
   beforeAll(async () => {
-    const options = { features: RELEASE, settings };
-    [apache, odradek] = await Promise.all([startApache(options), startOdradek(options)]);
-    await logOnlyFaults(apache);
+    const options = { features: RELEASE, settings: { ...timelessSettings, ...settings } };
+    [apache, odradek] = await Promise.all([recording.isLive ? startApache(options) : undefined, startOdradek(options)]);
+    if (apache !== undefined) await logOnlyFaults(apache);
   });
   afterAll(async () => {
     await apache?.dispose();
     await odradek?.dispose();
+    recording.save();
   });
+
+  /** In the recording, each response's step is the label of its variant. */
+  async function ofApache(subject: Subject, number: number): Promise<Results> {
+    const responses = await recording.of(`${number} ${titleOf(subject)}`, async () => {
+      const results = await send(apache as Broker, subject, number);
+      return [...results].flatMap(([step, each]) => each.map((response) => ({ ...response, step })));
+    });
+    return Map.groupBy(responses, ({ step }) => step);
+  }
 
   test("every field of every mutating API is varied", () => {
     const varied = new Set(
@@ -79,7 +97,8 @@ describe.skipIf(!have)("invalid input", () => {
 
   for (const [index, subject] of subjects.entries()) {
     test(titleOf(subject), async () => {
-      const [theirs, ours] = await Promise.all([send(apache, subject, index + 1), send(odradek, subject, index + 1)]);
+      const [theirs, ours] = await Promise.all([ofApache(subject, index + 1), send(odradek, subject, index + 1)]);
+      for (const [label, responses] of ours) ours.set(label, responses.map(condensed));
       expect(errorOf(theirs, VALID), "the unchanged request").toBe(subject.error ?? 0);
       const { otherwise = {}, breaksApache } = subject;
       const found = compare(theirs, ours);
@@ -94,12 +113,12 @@ describe.skipIf(!have)("invalid input", () => {
   }
 
   test("no variant has made Apache's controller resign, or failed an assertion of Odradek", () => {
-    expect(linesOf(apache, /Encountered .*fault/)).toEqual([]);
+    if (apache !== undefined) expect(linesOf(apache, /Encountered .*fault/)).toEqual([]);
     expect(linesOf(odradek, /AssertionError|TypeError|RangeError|DecodeError/)).toEqual([]);
   });
 
   test("Apache Kafka loads all that Odradek has stored", async () => {
-    await apache.dispose();
+    await apache?.dispose();
     // The share coordinator lists nothing, but responds only once it has loaded its partition.
     const loaded = [...createTopic("last"), ...coordinated("last", "last", 1)];
     const read = async () => {

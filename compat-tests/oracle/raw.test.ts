@@ -9,29 +9,23 @@ import { ApiVersions, type ApiVersionsResponse } from "../../protocol/generated/
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";
-import { Recording } from "../lib/recording.ts";
+import { timelessSettings as settings } from "./fixed-time.ts";
 import { masks, sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
 import { allHaveLearned } from "./raw/learned.ts";
-import { condensed, fromRecorded, type RecordedStep, toRecorded } from "./raw/recorded.ts";
+import { condensed } from "./raw/recorded.ts";
 import { type Answered, runCase } from "./raw/run.ts";
 import { type AnyMessage, Wire } from "./raw/wire.ts";
 import known from "./raw.known.json";
+import { RecordedResponses } from "./recorded-responses.ts";
 
-// Responses contain record timestamps. A recording needs the same ones every day, and no retention or roll by time.
-process.env.ORACLE_BASE_TIME = String(Date.UTC(2026, 0));
-const { cases } = await import("./cases/all.ts");
-const settings = {
-  "log.retention.hours": "1000000",
-  "log.roll.hours": "1000000",
-  "producer.id.expiration.ms": "2147483647",
-};
+const { cases } = await import("./cases/all.ts"); // after fixed-time.ts
 
 const have = apacheAvailable() && loadDefinitions();
 const reasons = new Map(Object.entries(known as Record<string, string>));
 
-const recording = new Recording<RecordedStep[]>("raw", ["oracle/cases/**", "oracle/raw/*.ts", "oracle/masks.ts"]);
+const recording = new RecordedResponses("raw");
 
 /** The keys of the APIs that a listener serves, in the shape of a case's responses. */
 async function apiKeysAt(address: string): Promise<Answered[]> {
@@ -57,13 +51,8 @@ describe.skipIf(!have)("raw requests", () => {
     recording.save();
   });
 
-  async function ofApache(key: string, request: (broker: Broker) => Promise<Answered[]>): Promise<Answered[]> {
-    if (apache === undefined) return fromRecorded(recording.get(key));
-    const responses = (await request(apache)).map(condensed);
-    const recorded = recording.put(key, toRecorded(responses));
-    if (recorded) expect(differencesOf(responses, fromRecorded(recorded)), "the recording is right").toEqual([]);
-    return responses;
-  }
+  const ofApache = (key: string, request: (broker: Broker) => Promise<Answered[]>) =>
+    recording.of(key, () => request(apache as Broker));
 
   for (const one of cases) {
     test(one.title, async () => {

@@ -4,6 +4,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
   "long recordings": [
     "compat-tests/admin/scripts.test.ts",
     "compat-tests/oracle/group-scripts.test.ts",
+    "compat-tests/oracle/invalid-input.test.ts",
     "compat-tests/oracle/raw.test.ts",
     "compat-tests/oracle/scripts.test.ts",
   ],
