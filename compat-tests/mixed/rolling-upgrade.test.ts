@@ -6,7 +6,7 @@ import { RELEASE } from "../lib/java.ts";
 import { odradekProgram } from "../lib/launch.ts";
 import { apacheAvailable, temporary } from "../lib/place.ts";
 import { checkOut, hasCommit, RELEASED_COMMITS } from "../lib/releases.ts";
-import { script } from "../lib/tools.ts";
+import { ScriptHost } from "../lib/script-host.ts";
 import { until } from "../lib/wait.ts";
 import { Scenario } from "./scenario.ts";
 import { metadataVersionOn } from "./views.ts";
@@ -14,7 +14,7 @@ import { metadataVersionOn } from "./views.ts";
 /** Both releases format a cluster with it. */
 const RELEASED_METADATA_VERSION = 30;
 
-async function upgradeUnderLoad(on: Scenario, lacksNewFeatures: boolean): Promise<void> {
+async function upgradeUnderLoad(on: Scenario, host: ScriptHost, lacksNewFeatures: boolean): Promise<void> {
   const { nodes, bootstrap } = on.cluster;
   const replace = async (id: number, program?: string) => {
     expect(await on.cluster.node(id).stop()).toBe(0);
@@ -25,13 +25,13 @@ async function upgradeUnderLoad(on: Scenario, lacksNewFeatures: boolean): Promis
     await on.progress();
   };
   const upgradeFeatures = (...flags: string[]) =>
-    script("kafka-features", ["--bootstrap-server", bootstrap, "upgrade", "--release-version", RELEASE, ...flags]);
+    host.run("kafka-features", ["--bootstrap-server", bootstrap, "upgrade", "--release-version", RELEASE, ...flags]);
   // After a restart or an election, a static voter reports its directory id and versions within a fetch timeout.
   const votersHaveReported = () =>
     until(async () => {
       const { stdout, stderr } = await upgradeFeatures("--dry-run");
       return !/Directory id must be known|not all of the voters|Controller \d only supports/.test(stdout + stderr);
-    });
+    }, 250);
 
   await replace(1, odradekProgram);
   await replace(1); // a rollback
@@ -60,12 +60,13 @@ for (const commit of RELEASED_COMMITS) {
     `a rolling upgrade from ${commit} loses nothing, and keeps the feature levels until they are upgraded`,
     async () => {
       const { path, remove } = temporary("released");
+      const host = new ScriptHost();
       let on: Scenario | undefined;
       try {
         on = await Scenario.start(new LoadTool(), [], 3, { program: await checkOut(commit, path) });
-        await upgradeUnderLoad(on, commit === "56436a6");
+        await upgradeUnderLoad(on, host, commit === "56436a6");
       } finally {
-        await on?.dispose();
+        await Promise.all([on?.dispose(), host.stop()]);
         remove();
       }
     },
