@@ -2,7 +2,8 @@
 import { expect } from "bun:test";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 
-export const chromiumPath = Bun.which("chromium");
+/** The whole browser starts processes for its own user interface with each page, which the headless shell lacks. */
+export const chromiumPath = Bun.which("chromium-headless-shell") ?? Bun.which("chromium");
 
 const flags = [
   "--disable-background-networking",

@@ -147,13 +147,20 @@ const systemPackages: Readonly<Record<string, boolean>> = {
   postgresql: findPostgres() !== null || !canUseApt,
 };
 
+/** Optional, because not every distribution has it. The console's tests take less CPU time with it. */
+const HEADLESS_SHELL = "chromium-headless-shell";
+
 async function fetchSystemPackages(): Promise<boolean> {
   const missing = Object.keys(systemPackages).filter((name) => !systemPackages[name]);
-  if (missing.length === 0) return true;
-  if (!canUseApt) return false;
-  const install = ["apt-get", "install", "-y", "-qq", "--no-install-recommends", ...missing];
-  const done =
-    (await run(["apt-get", "update", "-qq"])) && (await run(install, root, { DEBIAN_FRONTEND: "noninteractive" }));
+  if (!canUseApt) return missing.length === 0;
+  if (missing.length === 0 && has(HEADLESS_SHELL)) return true;
+  const install = (...names: string[]): Promise<boolean> =>
+    run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", ...names], root, {
+      DEBIAN_FRONTEND: "noninteractive",
+    });
+  const isUpdated = await run(["apt-get", "update", "-qq"]);
+  const done = missing.length === 0 || (isUpdated && (await install(...missing)));
+  if (isUpdated && !has(HEADLESS_SHELL)) await install(HEADLESS_SHELL);
   // The tests start a KDC and a database of their own, so the services that these packages enable are not needed.
   const services = missing.filter((name) => name.startsWith("krb5-") || name === "postgresql");
   if (done && services.length > 0 && has("systemctl")) await run(["systemctl", "disable", "--now", ...services]);
