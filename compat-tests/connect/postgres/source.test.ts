@@ -184,6 +184,20 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
     expect(await slot(db)).toBeUndefined();
   });
 
+  test("with when_needed, a crash early in the new snapshot leads to another one, also with trust_slot", async () => {
+    const db = await database();
+    const offset = await prepare(db);
+    await db.query("INSERT INTO t VALUES (1)");
+    // What the crash leaves: a new slot, and the old offset.
+    await db.query("SELECT pg_drop_replication_slot(current_database())");
+    await db.query("SELECT pg_create_logical_replication_slot(current_database(), 'pgoutput')");
+    await db.query("INSERT INTO t VALUES (2)");
+    const source = start(db, { "snapshot.mode": "when_needed", "offset.mismatch.strategy": "trust_slot" }, offset);
+    const first = (await source.take(1)).map(summary);
+    await db.query("INSERT INTO t VALUES (3)");
+    expect([...first, ...(await source.through("c t 3"))]).toEqual(["c t 2", "r t 1", "r t 2", "c t 3"]);
+  });
+
   test("changes made while the publication did not exist are an error", async () => {
     const db = await database();
     const offset = await prepare(db);

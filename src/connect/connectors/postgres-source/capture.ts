@@ -309,7 +309,9 @@ export class Capture {
       throw new RetriableError("The stored offset has changed");
     }
     const cause = `Replication slot ${name} is at ${formatLsn(slotLsn)}, past the offset ${formatLsn(lsn)}`;
-    if (this.config["offset.mismatch.strategy"] === "trust_offset") throw new PositionLostError(cause);
+    // A crash early in a recovery snapshot leaves a new slot and the old offset. Skipping would lose that snapshot.
+    const maySkip = this.config["offset.mismatch.strategy"] !== "trust_offset" && !this.recoversWithSnapshot;
+    if (!maySkip) throw new PositionLostError(cause);
     this.context.log("warn", `${cause}; skipping the changes between them`);
     return offsetAt(slotLsn, Date.now() * 1000);
   }

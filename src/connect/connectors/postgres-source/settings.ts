@@ -42,7 +42,7 @@ export const SETTINGS = {
     type: "string",
     default: "trust_offset",
     oneOf: ["trust_offset", "trust_slot", "trust_greater_lsn", "no_validation"],
-    doc: "With trust_offset, a slot that is past the stored offset fails the task. Otherwise it continues at the slot.",
+    doc: "With trust_offset, a slot that is past the stored offset fails the task. Otherwise it continues at the slot, unless snapshot.mode asks for a new snapshot.",
   },
   "publication.name": { type: "string", default: "dbz_publication", doc: "The publication to stream." },
   "publication.autocreate.mode": {
