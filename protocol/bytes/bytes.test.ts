@@ -149,3 +149,10 @@ test("a reader with a bound on elements refuses what nested arrays announce toge
   from.elementsMax = 7;
   expect(readAll).toThrow("more than 7 array elements");
 });
+
+test("a message may have 128 MiB of copied bytes, and no more", () => {
+  const to = new Writer();
+  const piece = new Uint8Array(4_096 - 4); // with its length
+  for (let n = 0; n < (128 << 20) / 4_096; n++) to.bytes(piece);
+  expect(() => to.bool(true)).toThrow("message larger than 134217728 bytes");
+});

@@ -95,10 +95,15 @@ interface FullDescription {
   readonly indexes: ReadonlyMap<string, number>;
 }
 
+/** How many configs the repeats of resources may add to a response, whose encoding blocks the event loop. */
+const REPEATED_CONFIGS_MAX = 50_000;
+
 /** Describes a repeated resource only once, because six request bytes can select hundreds of configs. */
 class Describer {
   private readonly times = new NameMap<number>();
   private readonly descriptions = new NameMap<FullDescription>();
+  private readonly seen = new NameMap<true>();
+  private repeatedConfigs = 0;
   private readonly run: Describe;
 
   constructor(resources: readonly DescribeConfigsResource[], run: Describe) {
@@ -109,6 +114,18 @@ class Describer {
   describe(resource: DescribeConfigsResource): DescribeConfigsResult {
     const keys = resource.configurationKeys?.length ? resource.configurationKeys : null;
     if (this.times.get(nameOf(resource)) === 1) return this.run(resource, keys);
+    const result = this.select(resource, keys);
+    if (!this.seen.has(nameOf(resource))) {
+      this.seen.set(nameOf(resource), true);
+      return result;
+    }
+    this.repeatedConfigs += result.configs.length;
+    if (this.repeatedConfigs <= REPEATED_CONFIGS_MAX) return result;
+    const errorMessage = "The resource is repeated too often.";
+    return { ...identity(resource), errorCode: code("INVALID_REQUEST"), errorMessage, configs: [] };
+  }
+
+  private select(resource: DescribeConfigsResource, keys: readonly string[] | null): DescribeConfigsResult {
     const { result, indexes } = this.whole(resource, keys !== null);
     if (keys === null) return result;
     const wanted = distinct(keys)

@@ -150,6 +150,21 @@ test("a repeated resource with different keys gets the same results as in separa
   expect(alone.map((each) => each?.configs.length).slice(0, 3)).toEqual([1, 2, 0]);
 });
 
+test("repeats of a resource are rejected once they have added 50,000 configs to the response", async () => {
+  const resource = { resourceType: configResourceTypes.broker, resourceName: "1", configurationKeys: null };
+  const other = { ...resource, resourceType: configResourceTypes.group, resourceName: "g" };
+  const request = {
+    resources: [...Array(1_000).fill(resource), other],
+    includeSynonyms: true,
+    includeDocumentation: true,
+  };
+  const { results } = (await describeConfigs.handle(node(), request, context)) as DescribeConfigsResponse;
+  const described = results.findIndex(({ errorCode }) => errorCode !== 0);
+  expect(described).toBe(1 + Math.floor(50_000 / results[0].configs.length));
+  expect(results[999]).toMatchObject({ errorMessage: "The resource is repeated too often.", configs: [] });
+  expect([errorName(results[999].errorCode), results[1_000].errorCode]).toEqual(["INVALID_REQUEST", 0]);
+});
+
 const operations = ["SET", "DELETE", "APPEND", "SUBTRACT"];
 
 test.each(answers.alterations as [string, string, string | null][])("%s: %s", async (line, error, message) => {
