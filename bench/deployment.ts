@@ -129,8 +129,12 @@ const syncFileSystem = (): Promise<unknown> => run(["sync", "--file-system", tmp
  * Runs a load while the file system is synced again and again, and returns how long the disk needs for the rest. The
  * kernel starts its own writeback only after gigabytes, so a short load would otherwise measure the page cache.
  */
-export async function sustained<Result>(load: Promise<Result>): Promise<{ result: Result; syncSeconds: number }> {
+export async function sustained<Result>(
+  load: Promise<Result>,
+  syncsMeanwhile = true,
+): Promise<{ result: Result; syncSeconds: number }> {
   const ended = load.then(() => performance.now());
+  if (!syncsMeanwhile) await ended;
   while ((await Promise.race([ended, Bun.sleep(SYNC_PAUSE_MS)])) === undefined) await syncFileSystem();
   await syncFileSystem();
   return { result: await load, syncSeconds: (performance.now() - (await ended)) / 1_000 };

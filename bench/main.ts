@@ -21,7 +21,7 @@ import { backlogRows } from "./rows/backlog.ts";
 import { commandRows } from "./rows/command.ts";
 import { consoleRows } from "./rows/console.ts";
 import { coresRows } from "./rows/cores.ts";
-import { defaultRows } from "./rows/default.ts";
+import { defaultRows, sustainedRows } from "./rows/default.ts";
 import { httpRows } from "./rows/http.ts";
 import { latencyRows } from "./rows/latency.ts";
 import { loadRows } from "./rows/load.ts";
@@ -38,6 +38,7 @@ import { runScale } from "./scale/main.ts";
 
 const rows: readonly Row[] = [
   ...defaultRows,
+  ...sustainedRows,
   ...steadyRows,
   perfTestRow,
   ...backlogRows,

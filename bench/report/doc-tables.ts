@@ -31,6 +31,14 @@ const throughput: readonly Pick[] = [
   ...[rate("replicated-16k", "Three replicas: 16 KB batches"), rate("replicated-lz4", "Three replicas: lz4")],
 ];
 
+const sustained = Object.entries({
+  "16k": "16 KB batches",
+  "wide-16k": "16 KB batches, 25 of 100 partitions a request",
+  "900k": "900 KB batches",
+  lz4: "64 KB batches, lz4",
+  zstd: "64 KB batches, zstd",
+}).map(([name, label]) => rate(`sustained-${name}`, label));
+
 const latency = Object.entries({
   "default-steady": "10,000 records/s",
   "replicated-steady": "Three replicas, 4,000 records/s",
@@ -115,6 +123,7 @@ const limit = ({ of }: Line): string => figure(of("floor"));
 export const layouts = {
   headline: bothDurabilities,
   throughput: { ...bothDurabilities, Limit: limit },
+  sustained: { ...against, Limit: limit, "Final sync, s": both("syncSeconds") },
   latency: against,
   fetch: { ...against, Limit: limit, "CPU s/GB": both("cpuPerGb") },
   backlog: {
@@ -135,6 +144,7 @@ export const picksByDocument: Readonly<Record<string, Partial<Record<keyof typeo
   "README.md": { headline },
   "docs/performance.md": {
     throughput,
+    sustained,
     latency,
     durability: [wide, record, serial, batches16k],
     fetch,

@@ -15,6 +15,7 @@ import { FLUSHED, generate, UNFLUSHED } from "../subject.ts";
 type Load = Omit<Job, "bootstrap" | "topic" | "seconds">;
 
 const SECONDS = 2;
+const SUSTAINED_SECONDS = 45;
 const FLOOR_WARM_UP_SECONDS = 0.25;
 /** What a fetch row reads again and again: this many seconds of 16 KB batches. */
 const FILL_SECONDS = 0.25;
@@ -33,6 +34,8 @@ interface Plan {
   readonly load: Load;
   readonly aim: number | null;
   readonly tls?: true;
+  /** Long enough for the kernel's own writeback, so the file system is synced only at the end. */
+  readonly isLong?: true;
   /** By default a produce is also measured on Apache with an fsync. */
   readonly variants?: readonly string[];
 }
@@ -114,12 +117,26 @@ export const defaultRows: readonly DeploymentRow[] = [
   ...threeNodes.map((plan) => rowOf(plan, 3)),
 ];
 
-async function measure(deployment: Deployment, topic: string, { load, tls }: Plan): Promise<Figures> {
+/** Each run writes up to 30 GB, and deletes it. */
+export const sustainedRows: readonly DeploymentRow[] = oneNode
+  .filter(({ name }) => ["16k", "wide-16k", "900k", "lz4", "zstd"].includes(name))
+  .map((plan) => ({
+    ...rowOf({ ...plan, isLong: true, variants: [] }, 1),
+    name: `sustained-${plan.name}`,
+    title: `${plan.title}, for ${SUSTAINED_SECONDS} s`,
+    headline: false,
+    roundsMax: 1,
+  }));
+
+const secondsOf = ({ isLong }: Plan): number => (isLong ? SUSTAINED_SECONDS : SECONDS);
+
+async function measure(deployment: Deployment, topic: string, plan: Plan): Promise<Figures> {
+  const { load, tls } = plan;
   const { brokers, tlsBrokers, ca, pids, topicConfigs, warmUpSeconds } = deployment;
   const isWarmingUp = warmUpSeconds !== undefined;
   const partitions = isWarmingUp ? Math.min(load.partitions, manyPartitions.partitions) : load.partitions;
   await createReplicatedTopic(brokers, topic, partitions, topicConfigs);
-  const plain: Job = { ...load, partitions, topic, bootstrap: "", leaders: brokers, seconds: SECONDS };
+  const plain: Job = { ...load, partitions, topic, bootstrap: "", leaders: brokers, seconds: secondsOf(plan) };
   const job: Job = {
     ...plain,
     ...(tls && { leaders: tlsBrokers, ca }),
@@ -132,19 +149,20 @@ async function measure(deployment: Deployment, topic: string, { load, tls }: Pla
     const seconds = partitions > manyPartitions.partitions ? SECONDS : FILL_SECONDS;
     acknowledged += (await checked({ ...plain, ...first, seconds })).records;
   }
-  const { result, figures } = await timed(job, pids);
+  const { result, figures } = await timed(job, pids, plan);
   if (load.kind === "produce") acknowledged += result.records;
   await checkRecordCount(deployment, topic, partitions, acknowledged);
   await discardTopic(deployment, topic);
   return figures;
 }
 
-async function measureFloor({ load, tls }: Plan, replicas: number): Promise<Figures> {
+async function measureFloor(plan: Plan, replicas: number): Promise<Figures> {
+  const { load, tls } = plan;
   const { leaders, ca, pids, dispose } = await startFloor(load, replicas, tls === true);
-  const job: Job = { ...load, topic: "floor", bootstrap: "", leaders, ca, seconds: SECONDS };
+  const job: Job = { ...load, topic: "floor", bootstrap: "", leaders, ca, seconds: secondsOf(plan) };
   try {
     await checked({ ...job, seconds: FLOOR_WARM_UP_SECONDS });
-    return (await timed(job, pids)).figures;
+    return (await timed(job, pids, plan)).figures;
   } finally {
     await dispose();
   }
@@ -157,12 +175,16 @@ async function checked(job: Job): Promise<Result> {
 }
 
 /** A produce counts the time until the disk has its records. */
-async function timed(job: Job, pids: readonly number[]): Promise<{ result: Result; figures: Figures }> {
+async function timed(
+  job: Job,
+  pids: readonly number[],
+  { isLong }: Plan,
+): Promise<{ result: Result; figures: Figures }> {
   const sum = (of: (pid: number) => number) => pids.reduce((total, pid) => total + of(pid), 0);
   const cpuNow = () => sum((pid) => usageOf(pid).userSeconds + usageOf(pid).systemSeconds);
   const [before, loopBefore] = [cpuNow(), sum(mainThreadSeconds)];
   const { result, syncSeconds } =
-    job.kind === "produce" ? await sustained(checked(job)) : { result: await checked(job), syncSeconds: 0 };
+    job.kind === "produce" ? await sustained(checked(job), !isLong) : { result: await checked(job), syncSeconds: 0 };
   const cpuSeconds = cpuNow() - before;
   const { records, bytes, p50Ms, p99Ms } = result;
   const seconds = result.seconds + syncSeconds;
