@@ -13,13 +13,13 @@ const PARTITIONS_OF_TOPIC = 900;
 const WARM_UP_MS = 15_000;
 /** Creating topics makes it compile some code again. */
 const SETTLE_MS = 4_000;
-const LOAD_MS = 5_000;
+const LOAD_MS = 8_000;
+const TURN_MS = 1_000;
 /** Bun runs one full collection 10 s after a load has ended. */
 const BEFORE_IDLE_MS = 12_000;
 /** The period of the ISR check and of the log cleaner, and three of the high watermark checkpoint. */
 const IDLE_MS = 15_000;
-/** The smallest size that is also measured idle. */
-const IDLE_PARTITIONS_MIN = 2_000;
+const SMALL_PARTITIONS = 200;
 const TRIES = { odradek: 6, apache: 1 };
 
 const brokersOf = (cluster: Cluster): string[] => cluster.nodes.map(({ bootstrap }) => bootstrap);
@@ -30,38 +30,82 @@ async function produceFor(producer: SteadyProducer, ms: number): Promise<number>
   return records;
 }
 
-async function measureOneActive(run: ScenarioRun): Promise<void> {
+/** What the active partition has cost so far. */
+interface Cost {
+  records: number;
+  ms: number;
+  leaderMs: number;
+  followerMs: number;
+}
+
+const noCost = (): Cost => ({ records: 0, ms: 0, leaderMs: 0, followerMs: 0 });
+
+interface ActiveCluster {
+  readonly leader: Pick<ClusterNode, "bootstrap" | "pid">;
+  growTo(partitions: number): Promise<void>;
+  /** Adds to `cost`. */
+  produce(ms: number, cost?: Cost): Promise<void>;
+}
+
+async function startActive(run: ScenarioRun): Promise<ActiveCluster> {
   const cluster = await run.cluster({ nodes: 3, settings: { "min.insync.replicas": "2" } });
   const brokers = brokersOf(cluster);
   const [leader, follower] = cluster.nodes as [ClusterNode, ClusterNode];
-  const node = { bootstrap: leader.bootstrap, pid: leader.pid };
   await createReplicatedTopic(brokers, "active", 1, []);
   const producer = new SteadyProducer(brokers, "active", 0);
   run.defer(() => producer.close());
   await produceFor(producer, WARM_UP_MS);
   let partitions = 1;
+  return {
+    leader: { bootstrap: leader.bootstrap, pid: leader.pid },
+    async growTo(size) {
+      while (partitions < size) {
+        const more = Math.min(PARTITIONS_OF_TOPIC, size - partitions);
+        await createReplicatedTopic(brokers, `idle-${partitions}`, more, []);
+        partitions += more;
+      }
+    },
+    async produce(ms, cost = noCost()) {
+      const [leaderBefore, followerBefore] = [cpuSecondsOf(leader.pid), cpuSecondsOf(follower.pid)];
+      const beganMs = performance.now();
+      cost.records += await produceFor(producer, ms);
+      cost.ms += performance.now() - beganMs;
+      cost.leaderMs += (cpuSecondsOf(leader.pid) - leaderBefore) * 1_000;
+      cost.followerMs += (cpuSecondsOf(follower.pid) - followerBefore) * 1_000;
+    },
+  };
+}
+
+async function measureOneActive(run: ScenarioRun): Promise<void> {
+  const cluster = await startActive(run);
+  // A shared machine's speed drifts by more than the sizes differ, so a cluster that stays small is measured in turn.
+  const small = run.kind === "odradek" ? await startActive(run) : null;
+  await small?.growTo(SMALL_PARTITIONS);
   // Apache needs more file descriptors for 20,000 partitions than the usual limits allow.
-  for (const size of run.kind === "odradek" ? [200, 2_000, 20_000] : [200, 2_000]) {
-    while (partitions < size) {
-      const more = Math.min(PARTITIONS_OF_TOPIC, size - partitions);
-      await createReplicatedTopic(brokers, `idle-${partitions}`, more, []);
-      partitions += more;
-    }
+  for (const size of [SMALL_PARTITIONS, 2_000, ...(run.kind === "odradek" ? [20_000] : [])]) {
+    await cluster.growTo(size);
     const load = `3 nodes, ${count(size)} partitions: one acks=all record at a time`;
+    await small?.produce(SETTLE_MS);
     // The probe runs only at first: its requests would count as the leader's CPU time.
-    const { stallMs } = await run.observe(node, () => produceFor(producer, SETTLE_MS));
-    const [leaderBefore, followerBefore] = [cpuSecondsOf(leader.pid), cpuSecondsOf(follower.pid)];
-    const beganMs = performance.now();
-    const records = await produceFor(producer, LOAD_MS);
-    const msEach = (pid: number, before: number): number => ((cpuSecondsOf(pid) - before) * 1_000) / records;
-    run.record({ load, unit: "records/s", value: (records * 1_000) / (performance.now() - beganMs), stallMs });
-    run.record({ load, unit: "ms of leader CPU each", value: msEach(leader.pid, leaderBefore) });
-    run.record({ load, unit: "ms of follower CPU each", value: msEach(follower.pid, followerBefore) });
-    if (size < IDLE_PARTITIONS_MIN) continue;
+    const { stallMs } = await run.observe(cluster.leader, () => cluster.produce(SETTLE_MS));
+    const [cost, smallCost] = [noCost(), noCost()];
+    while (cost.ms < LOAD_MS) {
+      await cluster.produce(TURN_MS, cost);
+      await small?.produce(TURN_MS, smallCost);
+    }
+    const leaderMs = cost.leaderMs / cost.records;
+    run.record({ load, unit: "records/s", value: (cost.records * 1_000) / cost.ms, stallMs });
+    run.record({ load, unit: "ms of leader CPU each", value: leaderMs });
+    if (small !== null) {
+      const value = leaderMs / (smallCost.leaderMs / smallCost.records);
+      run.record({ load, unit: `that ÷ a second cluster of ${SMALL_PARTITIONS}`, value });
+    }
+    run.record({ load, unit: "ms of follower CPU each", value: cost.followerMs / cost.records });
+    if (size === SMALL_PARTITIONS) continue;
     await Bun.sleep(BEFORE_IDLE_MS);
-    const idleBefore = cpuSecondsOf(leader.pid);
+    const idleBefore = cpuSecondsOf(cluster.leader.pid);
     await Bun.sleep(IDLE_MS);
-    const value = ((cpuSecondsOf(leader.pid) - idleBefore) * 100_000) / IDLE_MS;
+    const value = ((cpuSecondsOf(cluster.leader.pid) - idleBefore) * 100_000) / IDLE_MS;
     run.record({ load: `3 nodes, ${count(size)} partitions: idle`, unit: "% of a core", value });
   }
 }
