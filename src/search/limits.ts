@@ -9,8 +9,6 @@ export const searchLimits = {
   regexInstructions: 500,
   /** What an expression or a regular expression may spend on one record. `filter/budget.ts` has the prices. */
   recordCost: 1_000_000,
-  /** Of a key or value that an expression reads. */
-  jsonDepth: 100,
   /** Of a key or value in a binary format. */
   decodedBytes: 1 << 20,
   decodedDepth: 32,

@@ -87,6 +87,7 @@ function meteredEnvironment(budget: Budget, regexes: readonly ((text: string) =>
     "_loop(dyn, int): dyn": (range: object | null, nodes: bigint) => {
       const isObject = typeof range === "object" && range !== null && !(range instanceof Uint8Array);
       if (!isObject) throw new Error("A macro needs a list or a map");
+      budget.spend(0); // before the keys are listed: an outer macro goes on after the budget's error
       const size = Array.isArray(range) ? range.length : range instanceof Map ? range.size : Object.keys(range).length;
       budget.spend(size * Number(nodes) * prices.node);
       return range;
@@ -110,7 +111,27 @@ function meteredEnvironment(budget: Budget, regexes: readonly ((text: string) =>
     limits: { maxAstNodes: 4 * searchLimits.expressionNodes, maxDepth: 4 * searchLimits.expressionNodes },
   });
   for (const [signature, handler] of Object.entries(functions)) environment.registerFunction(signature, handler);
+  useShallowTypes(environment);
   return environment;
+}
+
+/** The library's evaluator, which its functions get as `this`. */
+interface Evaluator {
+  debugType(value: unknown): unknown;
+  debugTypeDeep(value: unknown): unknown;
+}
+
+/**
+ * The library derives the type of each operand from its first entry, at every level, outside the budget. That lists all
+ * keys of an object, and caches a type for each new nesting until the process ends. Overloads need only the outer type.
+ * The library has no option for this, so a method of this environment's evaluator is replaced. Its version is pinned.
+ */
+function useShallowTypes(environment: Environment): void {
+  environment.registerFunction("_useShallowTypes(): bool", function (this: Evaluator) {
+    this.debugTypeDeep = this.debugType;
+    return true;
+  });
+  environment.evaluate("_useShallowTypes()");
 }
 
 class MeteredPrinter {
@@ -159,7 +180,7 @@ class MeteredPrinter {
         throw invalidFilter("The filter uses optional syntax, which is not available.");
       default: {
         const [left, right] = node.args;
-        // Comparing with a literal reads no more than the literal has, and the first entries of a collection.
+        // Comparing with a literal reads no more than the literal has.
         const isBounded = comparisons.has(node.op) && (left.op === "value" || right.op === "value");
         const operands = [left, right].map((each) => (isBounded ? this.print(each) : this.#read(each)));
         return `(${operands.join(` ${node.op} `)})`;

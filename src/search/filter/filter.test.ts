@@ -105,15 +105,9 @@ test.each([
   if (!filters.filter?.startsWith("[")) expect(filter(recordOf({ value: '{"a":[],"s":""}' }))).toBeBoolean();
 });
 
-test.each([
-  "value.a.filter(x, value.wide != null).size() > 0",
-  "value.a.all(x, size(value.wide) > 0)",
-  "value.a.exists(x, value.wide && true)",
-  "value.a.exists(x, value.list[0] ? true : false)",
-])("%s enumerates an object of a record once, and not in each iteration", async (filter) => {
+/** How often an expression lists the keys of the objects that have the key 1000000. */
+async function enumerationsBy(filter, json) {
   const evaluate = await compile({ filter });
-  const wide = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [1_000_000 + 1_000 * n, 0]));
-  const value = JSON.stringify({ a: Array(100).fill(0), wide, list: [wide] });
   let enumerations = 0;
   const { parse } = JSON;
   const counted = (object) => new Proxy(object, { ownKeys: () => ++enumerations && Reflect.ownKeys(object) });
@@ -121,19 +115,29 @@ test.each([
     parse(text, (_, each) => (each?.[1_000_000] === 0 ? counted(each) : each)),
   );
   try {
-    evaluate(recordOf({ value }));
+    evaluate(recordOf({ value: JSON.stringify(json) }));
+  } catch (error) {
+    if (!(error instanceof RecordSkipped)) throw error;
   } finally {
     spy.mockRestore();
   }
-  expect(enumerations).toBe(1);
+  return enumerations;
+}
+
+test.each([
+  ["value.a.filter(x, value.wide != null).size() > 0", 0],
+  ["value.a.exists(x, value.wide && true)", 0],
+  ["value.a.exists(x, value.list ? true : false)", 0],
+  ["value.a.all(x, value.list != null)", 0],
+  ["value.a.all(x, value.wide.exists(k, false || false))", 1],
+])("%s looks into an operand only at a price: %d times", async (filter, times) => {
+  const wide = Object.fromEntries(Array.from({ length: 6_000 }, (_, n) => [1_000_000 + n, 0]));
+  expect(await enumerationsBy(filter, { a: Array(20).fill(0), wide, list: [[wide]] })).toBe(times);
 });
 
-test("a record is skipped if its JSON is nested too deeply for an expression", async () => {
-  const nested = (depth) => ({ value: `{"a":${"[".repeat(depth - 1)}${"]".repeat(depth - 1)},"b":1}` });
-  expect(await run({ filter: "value.b == 1 && value.a != null" }, nested(100))).toBe(true);
-  for (const depth of [101, 50_000]) {
-    await expect(run({ filter: "value.a != null" }, nested(depth))).rejects.toThrow("more than 100 levels");
-  }
+test("a field beside deeply nested JSON is found", async () => {
+  const value = `{"a":${"[".repeat(5_000)}${"]".repeat(5_000)},"b":1}`;
+  expect(await run({ filter: "value.b == 1 && value.a != null" }, { value })).toBe(true);
 });
 
 const int64 = (value) => Buffer.from(BigInt.asUintN(64, value).toString(16).padStart(16, "0"), "hex");
@@ -151,6 +155,7 @@ test.each([
   [{ text: "KÖLN" }, { value: '{"city": "K\\u00f6ln"}' }, true],
   [{ text: "bob@x.org" }, { value: '{"to":"\\u0042ob\\u0040x.org"}' }, true],
   [{ text: "bob@x.org" }, { headers: { h: '"bob\\u0040x.org"' } }, true],
+  [{ text: "ali" }, { value: "ALİ" }, true],
   [{ text: "300k" }, { value: "300\u212a" }, true],
   [{ text: "300k" }, { headers: { h: "300\u212a" } }, true],
   [{ text: "u00f6" }, { value: '{"city": "K\\u00f6ln"}' }, true],

@@ -9,7 +9,7 @@ const PREFIX_BYTES = 24;
 /** Above those bits. It is only ever shifted away from them. */
 const NOT_LITERAL = 1 << 30;
 const BACKSLASH = 0x5c;
-/** The Kelvin sign and the dotted capital I. */
+/** The Kelvin sign becomes k, and the dotted capital I becomes i with a combining dot. */
 const lowersToAscii = /[\u212a\u0130]/;
 /** By byte: what to compare. */
 const same = Uint8Array.from({ length: 256 }, (_, byte) => byte);

@@ -1,7 +1,6 @@
 /** A record as the variables of a CEL expression. */
 import type { ConsumerRecord } from "../../client/consumer/fetched-records.ts";
 import { type Decoder, isJsonFormat, utf8Of } from "../decode/decoder.ts";
-import { RecordSkipped, searchLimits } from "../limits.ts";
 import type { Decoded } from "../types.ts";
 import { jsonFields } from "./json-fields.ts";
 
@@ -19,7 +18,7 @@ type Variables = { [Name in keyof typeof variableTypes]: unknown };
 /** By identifier: the fields that an expression selects from it, or null if it also uses it whole. */
 export type Uses = ReadonlyMap<string, readonly string[] | null>;
 
-/** Computes only what is used. The result throws SchemaPending and RecordSkipped. */
+/** Computes only what is used. The result throws SchemaPending. */
 export function variablesOf(decoder: Decoder, uses: Uses): (record: ConsumerRecord) => Variables {
   const [key, value, headers, partition, offset, timestamp] = Object.keys(variableTypes).map((name) => uses.has(name));
   const [keyFields = null, valueFields = null] = [uses.get("key"), uses.get("value")];
@@ -46,33 +45,19 @@ function fieldValue(bytes: Uint8Array | null, decoded: Decoded | null, fields: r
   if (!isJsonFormat(decoded) && !/^\s*[{[]/.test(text)) return text;
   try {
     return parseJson(text);
-  } catch (error) {
-    if (error instanceof RangeError) throw tooDeep(); // the reviver ran out of stack
-    if (!(error instanceof SyntaxError)) throw error;
+  } catch {
     return text;
   }
 }
 
 const parseJson = (text: string): unknown =>
-  withMaps(/\d{16}/.test(text) ? JSON.parse(text, exact) : JSON.parse(text), 1);
+  /\d{16}|"constructor"/.test(text) ? JSON.parse(text, exact) : JSON.parse(text);
 
-/** Keeps all digits of a 64-bit integer. */
+/** Keeps all digits of a 64-bit integer. The library takes an object's `constructor` for its type. */
 function exact(_: string, value: unknown, context?: { readonly source?: string }): unknown {
-  const isRounded = typeof value === "number" && !Number.isSafeInteger(value);
-  return isRounded && /^-?\d{1,20}$/.test(context?.source ?? "") ? BigInt(context?.source as string) : value;
+  if (typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d{1,20}$/.test(context?.source ?? "")) {
+    return BigInt(context?.source as string);
+  }
+  const hidesType = typeof value === "object" && value !== null && Object.hasOwn(value, "constructor");
+  return hidesType ? new Map(Object.entries(value)) : value;
 }
-
-/**
- * The library finds the type of each operand from its first entry, at every level, and the budget does not count that.
- * For an object it would enumerate all keys, and take a `constructor` field for the type. @throws RecordSkipped
- */
-function withMaps(value: unknown, depth: number): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  if (depth > searchLimits.jsonDepth) throw tooDeep();
-  if (Array.isArray(value)) return value.map((each) => withMaps(each, depth + 1));
-  const map = new Map<string, unknown>();
-  for (const name in value) map.set(name, withMaps((value as Record<string, unknown>)[name], depth + 1));
-  return map;
-}
-
-const tooDeep = (): RecordSkipped => new RecordSkipped(`its JSON has more than ${searchLimits.jsonDepth} levels`);
