@@ -98,7 +98,7 @@ async function measureOneActive(run: ScenarioRun): Promise<void> {
     run.record({ load, unit: "ms of leader CPU each", value: leaderMs });
     if (small !== null) {
       const value = leaderMs / (smallCost.leaderMs / smallCost.records);
-      run.record({ load, unit: `that ÷ a second cluster of ${SMALL_PARTITIONS}`, value });
+      run.record({ load, unit: `leader CPU, relative to ${SMALL_PARTITIONS} partitions`, value });
     }
     run.record({ load, unit: "ms of follower CPU each", value: cost.followerMs / cost.records });
     if (size === SMALL_PARTITIONS) continue;

@@ -42,7 +42,7 @@ export const SETTINGS = {
     type: "string",
     default: "trust_offset",
     oneOf: ["trust_offset", "trust_slot", "trust_greater_lsn", "no_validation"],
-    doc: "With trust_offset, a slot that is past the stored offset fails the task. Otherwise it continues at the slot, unless snapshot.mode asks for a new snapshot.",
+    doc: "If the slot is past the stored offset and snapshot.mode takes no new snapshot, trust_offset fails the task. The others continue at the slot.",
   },
   "publication.name": { type: "string", default: "dbz_publication", doc: "The publication to stream." },
   "publication.autocreate.mode": {
