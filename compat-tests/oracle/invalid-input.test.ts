@@ -5,6 +5,7 @@
  */
 import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { LONG_ONLY } from "../../base/testing/long.ts";
 import { apis } from "../../src/apis/registry.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { RELEASE } from "../lib/java.ts";
@@ -112,8 +113,11 @@ describe.skipIf(!have)("invalid input", () => {
     });
   }
 
-  test("no variant has made Apache's controller resign, or failed an assertion of Odradek", () => {
-    if (apache !== undefined) expect(linesOf(apache, /Encountered .*fault/)).toEqual([]);
+  test.skipIf(!recording.isLive)(`no variant has made Apache's controller resign ${LONG_ONLY}`, () => {
+    expect(linesOf(apache as Broker, /Encountered .*fault/)).toEqual([]);
+  });
+
+  test("no variant has failed an assertion of Odradek", () => {
     expect(linesOf(odradek, /AssertionError|TypeError|RangeError|DecodeError/)).toEqual([]);
   });
 
