@@ -32,3 +32,10 @@ export class SearchAborted extends KafkaError {
     super("UNKNOWN_SERVER_ERROR", message);
   }
 }
+
+/** @throws RecordSkipped if the error is a stack overflow */
+export function skipIfTooDeep(error: unknown): void {
+  if (error instanceof RangeError && error.message.includes("call stack")) {
+    throw new RecordSkipped("its JSON is nested too deeply");
+  }
+}

@@ -5,7 +5,7 @@
 import { type ASTNode, Environment } from "@marcbachmann/cel-js";
 import type { ConsumerRecord } from "../../client/consumer/fetched-records.ts";
 import type { Decoder } from "../decode/decoder.ts";
-import { invalidFilter, searchLimits } from "../limits.ts";
+import { invalidFilter, searchLimits, skipIfTooDeep } from "../limits.ts";
 import { Budget, prices } from "./budget.ts";
 import { compileRegex } from "./regex.ts";
 import { variablesOf, variableTypes } from "./variables.ts";
@@ -62,6 +62,7 @@ export function compileExpression(source: string, decoder: Decoder): Expression 
       const value = evaluate(context);
       result = typeof value === "boolean" ? value : "The result is not true or false";
     } catch (failure) {
+      skipIfTooDeep(failure);
       result = (failure as { summary?: string }).summary ?? String(failure);
     }
     // CEL can absorb the budget's error.

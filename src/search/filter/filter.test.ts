@@ -140,6 +140,18 @@ test("a field beside deeply nested JSON is found", async () => {
   expect(await run({ filter: "value.b == 1 && value.a != null" }, { value })).toBe(true);
 });
 
+test("an escaped key named constructor does not hide a record", async () => {
+  expect(await run({ filter: "value.id == 1" }, { value: '{"\\u0063onstructor":"F","id":1}' })).toBe(true);
+});
+
+test.each([
+  ["value.id == 1", "1234567890123456"],
+  ["size(value) > 0", "1"],
+])("%s skips a record whose nesting overflows the stack", async (filter, number) => {
+  const value = `{"id":1,"t":${number},"x":${"[".repeat(400_000)}${"]".repeat(400_000)}}`;
+  await expect(run({ filter }, { value })).rejects.toBeInstanceOf(RecordSkipped);
+});
+
 const int64 = (value) => Buffer.from(BigInt.asUintN(64, value).toString(16).padStart(16, "0"), "hex");
 
 test.each([

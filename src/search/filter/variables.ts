@@ -1,6 +1,7 @@
 /** A record as the variables of a CEL expression. */
 import type { ConsumerRecord } from "../../client/consumer/fetched-records.ts";
 import { type Decoder, isJsonFormat, utf8Of } from "../decode/decoder.ts";
+import { skipIfTooDeep } from "../limits.ts";
 import type { Decoded } from "../types.ts";
 import { jsonFields } from "./json-fields.ts";
 
@@ -18,7 +19,7 @@ type Variables = { [Name in keyof typeof variableTypes]: unknown };
 /** By identifier: the fields that an expression selects from it, or null if it also uses it whole. */
 export type Uses = ReadonlyMap<string, readonly string[] | null>;
 
-/** Computes only what is used. The result throws SchemaPending. */
+/** Computes only what is used. The result throws SchemaPending and RecordSkipped. */
 export function variablesOf(decoder: Decoder, uses: Uses): (record: ConsumerRecord) => Variables {
   const [key, value, headers, partition, offset, timestamp] = Object.keys(variableTypes).map((name) => uses.has(name));
   const [keyFields = null, valueFields = null] = [uses.get("key"), uses.get("value")];
@@ -45,13 +46,15 @@ function fieldValue(bytes: Uint8Array | null, decoded: Decoded | null, fields: r
   if (!isJsonFormat(decoded) && !/^\s*[{[]/.test(text)) return text;
   try {
     return parseJson(text);
-  } catch {
+  } catch (error) {
+    skipIfTooDeep(error);
     return text;
   }
 }
 
+/** A letter of "constructor" may be written as an escape. */
 const parseJson = (text: string): unknown =>
-  /\d{16}|"constructor"/.test(text) ? JSON.parse(text, exact) : JSON.parse(text);
+  /\d{16}|"constructor"|\\u00[67]/.test(text) ? JSON.parse(text, exact) : JSON.parse(text);
 
 /** Keeps all digits of a 64-bit integer. The library takes an object's `constructor` for its type. */
 function exact(_: string, value: unknown, context?: { readonly source?: string }): unknown {
