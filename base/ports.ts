@@ -138,6 +138,8 @@ export interface Link {
   readonly local: Address;
   /** Only on an encrypted link. This process reads what it writes there, so that must never be a mapped view. */
   readonly tls?: TlsPeer;
+  /** The socket, for `Disk.sendFile`; null unless it is plaintext and takes writes. Valid only in this turn. */
+  readonly descriptor?: number | null;
   /**
    * Hands bytes to the system and returns how many it took. If it took fewer, keep the rest and wait for `drain`.
    * When this returns, the bytes that were taken may be changed or released.
@@ -256,6 +258,11 @@ export interface Disk {
   sync(file: FileId): Promise<void>;
   /** No copy; the range must lie within the file. */
   view(file: FileId, position: number, length: number): FileView;
+  /**
+   * Sends the range to a `Link.descriptor` without a copy, and returns how many bytes that took: 0 if it is full, and
+   * after any failure. No `drain` follows. The socket refers to the file's pages until the peer has them.
+   */
+  readonly sendFile?: ((file: FileId, position: number, length: number, socket: number) => number) | undefined;
   /** True: reading the range will not wait for the device. */
   cached(file: FileId, position: number, length: number): boolean;
   /** Brings the range into memory, off the loop. */

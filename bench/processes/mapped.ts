@@ -1,15 +1,16 @@
 /**
- * The limit of a fetch of hot data on Bun, which has no sendfile: a process that answers each request with the
- * next megabyte of a mapped file, which the socket takes by reference: one copy, in the kernel.
+ * The limit of a fetch of hot data on Bun: a process that responds to each request with the next megabyte of a file,
+ * by sendfile. With TLS, and where the socket is full, it writes from a map of the file.
  * `bun bench/processes/mapped.ts [OPTIONS]`, as JSON; prints its port.
  */
-import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { responseFrame } from "../../protocol/frame.ts";
 import { FrameCutter } from "../../protocol/frame-cutter.ts";
 import { Fetch } from "../../protocol/generated/fetch.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
+import { loadSystemCalls } from "../../src/runtime/disk/bun-mmap.ts";
 import type { FloorOptions } from "../floors.ts";
 import { fetchedFrom, fetchVersion, sender } from "../frames.ts";
 
@@ -40,11 +41,19 @@ const answers = Array.from({ length: MEGABYTES }, (_, n) => {
   const records = mapped.subarray(n * piece.length, (n + 1) * piece.length);
   return responseFrame(Fetch, fetchedFrom(0, 0, records), fetchVersion, sender.correlationId);
 });
+const file = openSync(path, "r");
+const sendFile = tls ? undefined : loadSystemCalls()?.sendFile;
 let turn = 0;
+
+function write(socket: Bun.Socket<Client>, chunk: Uint8Array): number {
+  const { fd } = socket as unknown as { fd: number };
+  const sent = chunk.buffer === mapped.buffer ? (sendFile?.(file, chunk.byteOffset, chunk.length, fd) ?? 0) : 0;
+  return sent === chunk.length ? sent : sent + Math.max(0, socket.write(chunk.subarray(sent)));
+}
 
 function send(socket: Bun.Socket<Client>, all: readonly Uint8Array[]): void {
   for (const [i, chunk] of all.entries()) {
-    const taken = Math.max(0, socket.write(chunk));
+    const taken = write(socket, chunk);
     if (taken === chunk.length) continue;
     socket.data.rest = [chunk.subarray(taken), ...all.slice(i + 1)];
     return;

@@ -1,5 +1,6 @@
 /** Fetch through the wire's codecs over real logs in memory: limits, long polls, sessions, epochs, errors. */
 import { expect, test } from "bun:test";
+import { isStandIn, STAND_IN_BYTES_MAX } from "../../base/stand-in.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { errorName } from "../../protocol/errors.ts";
 import type { FetchPartition, FetchRequest, FetchResponse, PartitionData } from "../../protocol/generated/fetch.ts";
@@ -101,6 +102,45 @@ test("large reads are sent as views, and released after the response", async () 
   expect(batch.isValid(records, 0)).toBe(true);
   plane.sent();
   expect(batch.isValid(records, 0)).toBe(false); // the memory disk poisons what was released
+});
+
+/** Fetches one large batch on a connection that offers `hook`. */
+async function fetchWith(hook, { size = 100_000, canSend = true, replicaId = -1 } = {}) {
+  const { plane } = await planeWith();
+  await plane.configure("orders", { "max.message.bytes": `${2 * size}` });
+  await plane.changePartition("orders", 0, { replicas: [plane.replicas.get("orders", 0).role.leader, 7] });
+  await append(plane, 0, 1, size);
+  const sent = [];
+  if (canSend) plane.disk.sendFile = (_, ...range) => sent.push(range);
+  let sources = new Map();
+  const context = { ...plane.context(fetch, 12), [hook]: (given) => (sources = given) };
+  const response = await fetch.handle(plane.services, request([partition(0, 0)], { replicaId }), context);
+  const [{ records }] = partitionsOf(response);
+  return { records, source: sources.get(records), sent };
+}
+
+test.each(["readsFiles", "sendsFiles"])("a connection with %s gets a stand-in and its file", async (hook) => {
+  const { records, source, sent } = await fetchWith(hook);
+  expect(isStandIn(records)).toBe(true);
+  const bytes = new Uint8Array(records.length);
+  source.readInto(0, bytes);
+  expect(batch.isValid(bytes, 0)).toBe(true);
+  source.sendTo(7, 100, 200);
+  expect(sent).toEqual([[100, 200, 7]]);
+});
+
+test.each([
+  ["the disk has no sendfile", { canSend: false }],
+  ["it is a follower's, whose records may be truncated", { replicaId: 7 }],
+])("a socket gets a view if %s", async (_, options) => {
+  const { records, source } = await fetchWith("sendsFiles", options);
+  expect([batch.isValid(records, 0), source]).toEqual([true, undefined]);
+});
+
+test("records beyond the size of a stand-in are sent from their file too", async () => {
+  const { records, source } = await fetchWith("sendsFiles", { size: STAND_IN_BYTES_MAX });
+  expect(records.length).toBeGreaterThan(STAND_IN_BYTES_MAX);
+  expect(source.canSend).toBe(true);
 });
 
 test.each([100, 100_000])("%d cold bytes are loaded before they are sent", async (size) => {

@@ -23,6 +23,7 @@ import {
 import { supports } from "../metadata/features.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import {
+  type Delivery,
   type FetchedPartition,
   type FetchLimits,
   type FetchPass,
@@ -100,6 +101,15 @@ function deniedTopics(
   return forbidden(services, context, "READ", "TOPIC", targets, topicOf);
 }
 
+/**
+ * A socket refers to the pages that `sendfile` gave it until the peer has them, so a truncation can still change them.
+ * A follower reads beyond the high watermark, where truncations are routine, and therefore gets a copy.
+ */
+function deliveryOf(context: RequestContext, replicaId: number): Delivery {
+  if (context.readsFiles !== undefined) return "read";
+  return context.sendsFiles !== undefined && replicaId < 0 ? "sendFile" : "view";
+}
+
 class FetchRun {
   private readonly services: Services;
   private readonly request: FetchRequest;
@@ -138,6 +148,7 @@ class FetchRun {
       leaderOnly: replicaId >= 0 || version < 11,
       quota: services.replicas.leaderQuota,
       selector: replicaId < 0 ? this.selector() : null,
+      delivery: deliveryOf(context, replicaId),
       allocate: context.allocate,
     };
     const { brokerEpoch, isolation, selector } = this.limits;
@@ -285,7 +296,7 @@ class FetchRun {
   /** The views stay valid until the response is sent. */
   private send(pass: FetchPass): FetchResponse {
     pass.heldBy(this.context);
-    this.context.readsFiles?.(pass.sources());
+    if (pass.sources !== null) (this.context.readsFiles ?? this.context.sendsFiles)?.(pass.sources);
     this.context.afterSent(() => pass.release());
     if (this.limits.replicaId >= 0) this.sentToFollower(pass);
     const { apiVersion } = this.context;

@@ -142,6 +142,10 @@ export class Connection
     return this.#link.tls !== undefined;
   }
 
+  get hasDescriptor(): boolean {
+    return this.#link.descriptor !== undefined && !this.isEncrypted;
+  }
+
   get isAuthenticated(): boolean {
     return this.#login?.isComplete ?? true;
   }

@@ -5,6 +5,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { type Clock, DiskError, type Link } from "../../base/ports.ts";
+import { isStandIn } from "../../base/stand-in.ts";
 import { WRITE_BYTES_MIN } from "../../protocol/bytes/writer.ts";
 import type { FileSource } from "../apis/handler/api.ts";
 import type { RequestTimes } from "../apis/handler/request-metrics.ts";
@@ -27,6 +28,9 @@ const IDLE_DRAINS_MAX = 16;
  */
 export const TURN_WRITE_BYTES = 768 << 10;
 
+/** The same for files that the kernel sends. It is lower because a turn costs them little more than the system call. */
+export const TURN_SEND_FILE_BYTES = 192 << 10;
+
 const settled = Promise.resolve();
 
 /** Reserves the position of one request's response. */
@@ -36,7 +40,7 @@ export class ReplySlot {
   /** How much has been sent: the chunks before `next`, and `offset` bytes of that one. */
   next = 0;
   offset = 0;
-  /** On an encrypted connection: the chunks that must not be read themselves, with the files to read instead. */
+  /** The chunks that must not be read themselves, with the files to take their bytes from. */
   sources: ReadonlyMap<Uint8Array, FileSource> | null = null;
   /** When this slot is next, the connection closes instead of sending a reply. */
   closes = false;
@@ -96,8 +100,8 @@ export class ReplyQueue {
   #rest: Uint8Array | null = null;
   #gathered = 0;
   #writtenBytes = 0;
-  /** The value of `#writtenBytes` at which the current flush yields. */
-  #yieldAtBytes = 0;
+  /** The value of `#writtenBytes` when the current flush began. */
+  #flushedBytes = 0;
   /** The number of slots whose requests may not overlap with others. */
   #exclusive = 0;
   #blocked = false;
@@ -226,7 +230,7 @@ export class ReplyQueue {
   /** Writes as many ready bytes as the socket accepts. Returns false if it accepted none. */
   #flush(): boolean {
     const before = this.#writtenBytes;
-    this.#yieldAtBytes = before + Math.max(TURN_WRITE_BYTES, 2 * this.#turn.lastRequestBytes);
+    this.#flushedBytes = before;
     if (this.#writeRest()) this.#writeSlots();
     return this.#writtenBytes > before;
   }
@@ -281,18 +285,36 @@ export class ReplyQueue {
         this.#gathered += chunk.length;
         continue;
       }
-      if (!this.#writeGathered()) return false;
-      const source = slot.sources?.get(chunk);
-      while (slot.offset < chunk.length) {
-        if (this.#writtenBytes >= this.#yieldAtBytes) return this.#yield();
-        const end = Math.min(chunk.length, slot.offset + 2 * TURN_WRITE_BYTES);
-        if (source !== undefined) slot.offset += this.#writeFrom(source, slot.offset, end);
-        else slot.offset += this.#write(end - slot.offset === chunk.length ? chunk : chunk.subarray(slot.offset, end));
-        if (this.#blocked) return false;
-      }
-      slot.offset = 0;
+      if (!this.#writeGathered() || !this.#writeLarge(slot, chunk)) return false;
     }
     return true;
+  }
+
+  /** Returns true once the whole chunk is written. */
+  #writeLarge(slot: ReplySlot, chunk: Uint8Array): boolean {
+    const source = slot.sources?.get(chunk);
+    assert(source !== undefined || !isStandIn(chunk), "a stand-in has a source");
+    const sendsFile = source?.sendTo !== undefined && this.#link.tls === undefined;
+    const turnBytes = sendsFile ? TURN_SEND_FILE_BYTES : TURN_WRITE_BYTES;
+    const yieldAtBytes = this.#flushedBytes + Math.max(turnBytes, 2 * this.#turn.lastRequestBytes);
+    while (slot.offset < chunk.length) {
+      if (this.#writtenBytes >= yieldAtBytes) return this.#yield();
+      const end = Math.min(chunk.length, slot.offset + 2 * turnBytes);
+      if (sendsFile) slot.offset += this.#sendFrom(source, slot.offset, end);
+      else if (source !== undefined) slot.offset += this.#writeFrom(source, slot.offset, end);
+      else slot.offset += this.#write(end - slot.offset === chunk.length ? chunk : chunk.subarray(slot.offset, end));
+      if (this.#blocked) return false;
+    }
+    slot.offset = 0;
+    return true;
+  }
+
+  /** If the kernel takes nothing, an ordinary write follows: it asks for the drain event, or reveals the failure. */
+  #sendFrom(source: FileSource, from: number, end: number): number {
+    const socket = this.#link.descriptor ?? null;
+    const taken = socket === null ? 0 : (source.sendTo?.(socket, from, end - from) ?? 0);
+    this.#writtenBytes += taken;
+    return taken > 0 ? taken : this.#writeFrom(source, from, Math.min(end, from + WRITE_BYTES_MIN));
   }
 
   /** Treats the socket as full until the end of the turn. */

@@ -17,6 +17,8 @@ export interface ConnectionFacts {
   readonly principal: string;
   readonly authMethod: AuthMethod;
   readonly isEncrypted: boolean;
+  /** Whether the link is a plaintext socket of the system, open or not. */
+  readonly hasDescriptor: boolean;
   /** Whether the client is authenticated or needs no authentication. Quotas apply only then. */
   readonly isAuthenticated: boolean;
   readonly appendQueue: AppendQueue | null;
@@ -87,8 +89,15 @@ export class Request implements Call {
     this.meter.afterSent(run);
   }
 
-  get readsFiles(): ((sources: ReadonlyMap<Uint8Array, FileSource>) => void) | undefined {
-    if (!this.#connection.isEncrypted) return undefined;
+  get readsFiles(): Call["readsFiles"] {
+    return this.#connection.isEncrypted ? this.#takesSources() : undefined;
+  }
+
+  get sendsFiles(): Call["sendsFiles"] {
+    return this.#connection.hasDescriptor ? this.#takesSources() : undefined;
+  }
+
+  #takesSources(): (sources: ReadonlyMap<Uint8Array, FileSource>) => void {
     return (sources) => {
       this.meter.sources = sources;
     };

@@ -19,11 +19,17 @@ export interface LogRead {
   readonly view: FileView | null;
   /** The bytes of the view, null until it has been opened. */
   readonly mapped: Uint8Array | null;
+  /** Keeps the range in its file until `release`, as opening the view does, but maps nothing. */
+  hold(): void;
   /**
-   * Reads from the file instead of the mapping, starting `at` bytes into the view. The view must be held.
+   * Reads from the file instead of the mapping, starting `at` bytes into the range, which must be held.
    * @throws DiskError
    */
   readInto(at: number, into: Uint8Array): void;
+  /** Whether the disk has `sendFile`. */
+  readonly canSend: boolean;
+  /** As `Disk.sendFile`, starting `at` bytes into the range, which must be held. */
+  sendTo(socket: number, at: number, length: number): number;
   /** Returns a copy that JavaScript may read, which may be in `into`, of `sizeBytes`. @throws CORRUPT_MESSAGE */
   copy(into?: Uint8Array): Uint8Array;
   /** True if the first batch is larger than `maxBytes`: only a part of it is here or, with `minOneBatch`, all of it. */
@@ -40,7 +46,7 @@ export interface LogRead {
   aborted(): AbortedTransaction[];
   /** Set while the bytes are being sent to a peer. */
   holder: ViewHolder | null;
-  /** Releases the view if it was opened. Call it only once. */
+  /** Releases the range if it is held. Call it only once. */
   release(): void;
 }
 
@@ -50,7 +56,10 @@ export function emptyRead(startOffset: number): LogRead {
     sizeBytes: 0,
     view: null,
     mapped: null,
+    hold: () => {},
     readInto: () => {},
+    canSend: false,
+    sendTo: () => 0,
     copy: () => new Uint8Array(0),
     firstBatchIncomplete: false,
     prepare: () => null,

@@ -343,6 +343,21 @@ describe("a log", () => {
     expect(log.bytesBetween(0, 100)).toBe(2 * batchAt(0).length);
   });
 
+  test("a truncation waits for a held range as for a view", async () => {
+    const made = fixture();
+    const log = await opened(made);
+    for (let i = 0; i < 4; i++) append(log);
+    const read = log.read(0, 1 << 20, 4, true);
+    read.hold();
+    let done = false;
+    const truncation = log.truncateTo(2).then(() => (done = true));
+    await settle(made.clock);
+    expect([done, read.mapped]).toEqual([false, null]);
+    read.release();
+    await truncation;
+    expect(() => read.release()).toThrow("released once");
+  });
+
   test("a truncation waits a second for a stalled peer, then disconnects it", async () => {
     const made = fixture();
     const log = await opened(made);

@@ -86,10 +86,24 @@ export class Reads {
     });
   }
 
-  viewOf({ segment, position, length }: Range, read: LogRead): FileView {
-    const view = this.guard(() => this.deps.disk.view(segment.fileUpTo(position + length), position, length));
+  viewOf({ segment, position, length }: Range): FileView {
+    return this.guard(() => this.deps.disk.view(segment.fileUpTo(position + length), position, length));
+  }
+
+  /** Opens the file with the whole range in it. */
+  hold({ segment, position, length }: Range, read: LogRead): void {
+    this.guard(() => segment.fileUpTo(position + length));
     segment.viewOpened(read, position + length);
-    return view;
+  }
+
+  get canSend(): boolean {
+    return this.deps.disk.sendFile !== undefined;
+  }
+
+  sendTo(socket: number, { segment, position }: Range, at: number, length: number): number {
+    const { id } = segment.file;
+    assert(id !== null, "a view keeps its file open");
+    return this.deps.disk.sendFile?.(id, position + at, length, socket) ?? 0;
   }
 
   /**
@@ -347,6 +361,7 @@ class RangeRead implements LogRead {
   private readonly offset: number;
   private readonly range: Range;
   private opened: FileView | null = null;
+  private state: "new" | "held" | "released" = "new";
   holder: ViewHolder | null = null;
 
   constructor(reads: Reads, offset: number, range: Range) {
@@ -359,8 +374,23 @@ class RangeRead implements LogRead {
   }
 
   get view(): FileView {
-    this.opened ??= this.reads.viewOf(this.range, this);
+    this.opened ??= this.reads.viewOf(this.range);
+    this.hold();
     return this.opened;
+  }
+
+  hold(): void {
+    if (this.state !== "new") return;
+    this.reads.hold(this.range, this);
+    this.state = "held";
+  }
+
+  get canSend(): boolean {
+    return this.reads.canSend;
+  }
+
+  sendTo(socket: number, at: number, length: number): number {
+    return this.reads.sendTo(socket, this.range, at, length);
   }
 
   get mapped(): Uint8Array | null {
@@ -388,8 +418,10 @@ class RangeRead implements LogRead {
   }
 
   release(): void {
-    if (this.opened === null) return;
-    this.opened.release();
+    if (this.state === "new") return;
+    assert(this.state === "held", "a read is released once");
+    this.state = "released";
+    this.opened?.release();
     this.range.segment.viewReleased(this);
   }
 }

@@ -18,10 +18,12 @@ export const ELEMENTS_MAX = 500_000;
 
 export type ListenerKind = "broker" | "controller";
 
-/** The file behind a view of mapped bytes. */
+/** The file behind a view of mapped bytes, or behind a stand-in for them. */
 export interface FileSource {
   /** Fills `into` from position `at` of the view. @throws DiskError */
   readInto(at: number, into: Uint8Array): void;
+  /** As `Disk.sendFile`, from position `at` of the view. */
+  sendTo?(socket: number, at: number, length: number): number;
 }
 
 /** The connection and the request header, as a handler sees them. */
@@ -56,6 +58,8 @@ export interface RequestContext {
    * connection reads from those files as the client consumes the response.
    */
   readonly readsFiles?: ((sources: ReadonlyMap<Uint8Array, FileSource>) => void) | undefined;
+  /** The same for a plaintext socket, where it is optional. The kernel sends the files that the handler names. */
+  readonly sendsFiles?: RequestContext["readsFiles"];
   /** Only for a Fetch of one partition from inside the process: provides the memory that its records are read into. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
   /** Closes the connection immediately, and drops pending responses. */

@@ -1,10 +1,11 @@
 /**
  * Reads the partitions of a Fetch request, like Apache's ReplicaManager.readFromLog. The response has at least one
- * batch; beyond that the request and partition limits apply. Records are views of mapped segments, which the caller
- * releases once the response is sent.
+ * batch; beyond that the request and partition limits apply. Larger records stay in their segments, which the
+ * caller releases once the response is sent.
  */
 import { DiskError } from "../../../base/ports.ts";
 import { eachStep, inSlices, type SliceClock } from "../../../base/slices.ts";
+import { STAND_IN_BYTES_MAX, standIn } from "../../../base/stand-in.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { WRITE_BYTES_MIN } from "../../../protocol/bytes/writer.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
@@ -22,6 +23,9 @@ import type { FetchTarget, PartitionRead } from "./sessions.ts";
 /** How far a fetch may see: the high watermark, the last stable offset, or (replicas) the log end. */
 export type FetchIsolation = "highWatermark" | "committed" | "logEnd";
 
+/** How the connection gets larger records: it writes a mapped view, reads the file, or has the kernel send the file. */
+export type Delivery = "view" | "read" | "sendFile";
+
 export interface FetchLimits {
   /** A broker id, or negative for a consumer. */
   readonly replicaId: number;
@@ -38,6 +42,7 @@ export interface FetchLimits {
   readonly quota: ReplicationQuota;
   /** Selects the preferred read replica (KIP-392); null if consumers are not redirected. */
   readonly selector: RackSelector | null;
+  readonly delivery: Delivery;
   /** Provides memory to read the records into. A mapped view would count toward the next garbage collection. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
 }
@@ -75,6 +80,8 @@ export class FetchPass {
   rest: Promise<void> | null = null;
   /** False once the pages have been prefetched and validated. Any that were not are then read synchronously. */
   readonly mayBeCold: boolean;
+  /** The records that the connection must take from their files: see `RequestContext.readsFiles`. */
+  sources: Map<Uint8Array, LogRead> | null = null;
   private readonly reads: LogRead[] = [];
   private readonly preparing: Promise<void>[] = [];
 
@@ -92,11 +99,18 @@ export class FetchPass {
     for (const read of this.reads) read.holder = holder;
   }
 
-  /** Maps each mapped buffer to its read, for callers that must not touch it: see `RequestContext.readsFiles`. */
-  sources(): Map<Uint8Array, LogRead> {
-    const sources = new Map<Uint8Array, LogRead>();
-    for (const read of this.reads) if (read.mapped !== null) sources.set(read.mapped, read);
-    return sources;
+  /** Holds the range, and returns what takes its place in the response. Reads nothing of it. */
+  inResponse(read: LogRead, delivery: Delivery): Uint8Array {
+    if (delivery === "view" || (delivery === "sendFile" && !read.canSend)) return read.view?.bytes ?? noRecords;
+    read.hold();
+    const bytes = read.sizeBytes > STAND_IN_BYTES_MAX ? (read.view?.bytes ?? noRecords) : standIn(read.sizeBytes);
+    this.takeFrom(read, bytes);
+    return bytes;
+  }
+
+  takeFrom(read: LogRead, bytes: Uint8Array): void {
+    this.sources ??= new Map();
+    this.sources.set(bytes, read);
   }
 
   release(): void {
@@ -238,7 +252,7 @@ function readTarget(
 function readRemote(
   replica: Replica,
   target: FetchTarget,
-  { replicaId, isolation }: FetchLimits,
+  { replicaId, isolation, delivery }: FetchLimits,
   maxBytes: number,
   minOneBatch: boolean,
   pass: FetchPass,
@@ -255,7 +269,9 @@ function readRemote(
   const request = { offset: target.fetchOffset, maxBytes, upToOffset: visibleEnd(replica, isolation), minOneBatch };
   const read = tier.read(replica, request, isCommitted);
   if ("records" in read) {
-    pass.keep(logReadOf(read), null);
+    const held = logReadOf(read);
+    pass.keep(held, null);
+    if (delivery === "read") pass.takeFrom(held, read.records); // their memory is reused after the release
     if (read.records.length > 0) pass.urgent = true; // nothing that is appended later can add to them
     const abortedTransactions = isCommitted ? abortedOf(read.aborted) : null;
     return { ...empty, records: read.records, abortedTransactions };
@@ -366,7 +382,7 @@ function readRecords(
   replica: Replica,
   offset: number,
   maxBytes: number,
-  { isolation, allocate }: FetchLimits,
+  { isolation, delivery, allocate }: FetchLimits,
   minOneBatch: boolean,
   pass: FetchPass,
 ): ReadResult {
@@ -387,19 +403,13 @@ function readRecords(
     const into = allocate(read.sizeBytes);
     return { records: preparing === null ? read.copy(into) : into, aborted };
   }
-  return { records: preparing === null ? recordsOf(read) : placeholder(read), aborted };
-}
-
-/** JavaScript must not touch mapped bytes, so records that the response queue would copy are read from the file. */
-function recordsOf(read: LogRead): Uint8Array {
-  if (read.sizeBytes < WRITE_BYTES_MIN) return read.copy();
-  read.check();
-  return read.view?.bytes ?? noRecords;
-}
-
-/** A buffer of the right size, which the next pass replaces. Reading cold pages now would block the event loop. */
-function placeholder(read: LogRead): Uint8Array {
-  return read.sizeBytes < WRITE_BYTES_MIN ? new Uint8Array(read.sizeBytes) : (read.view?.bytes ?? noRecords);
+  // The response queue copies small chunks, and JavaScript must not touch mapped bytes. While pages are cold only the
+  // size counts: the next pass replaces this one.
+  if (read.sizeBytes < WRITE_BYTES_MIN) {
+    return { records: preparing === null ? read.copy() : new Uint8Array(read.sizeBytes), aborted };
+  }
+  if (preparing === null) read.check();
+  return { records: pass.inResponse(read, delivery), aborted };
 }
 
 /** The index has them by last offset. The protocol allows any order, but kafkajs needs them by first offset. */

@@ -56,6 +56,7 @@ interface OpenFile {
 }
 
 export class BunDisk implements Disk {
+  readonly sendFile: Disk["sendFile"];
   readonly #files = new Map<FileId, OpenFile>();
   readonly #fsyncs = new Fsyncs();
   readonly #loads = new Limiter(LOADS_MAX);
@@ -68,6 +69,7 @@ export class BunDisk implements Disk {
 
   constructor(system: SystemCalls | null, mapsMax?: number) {
     this.#system = system;
+    this.sendFile = system?.sendFile;
     this.#maps = system === null ? null : new MappedFiles(system, mapsMax);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The system calls that neither Bun nor node:fs offers: mmap, munmap, mincore, lockf, posix_fadvise and macOS's
- * F_FULLFSYNC. Bun marks `bun:ffi` as experimental, so every caller works without it.
+ * The system calls that neither Bun nor node:fs offers: mmap, munmap, mincore, lockf, posix_fadvise, sendfile and
+ * macOS's F_FULLFSYNC. Bun marks `bun:ffi` as experimental, so every caller works without it.
  */
 import { dlopen, type Pointer, ptr, read, toArrayBuffer } from "bun:ffi";
 import { errnoFunction, errnoName, libraries, systemError } from "../libc.ts";
@@ -25,12 +25,16 @@ const signatures = {
 /** Loaded separately, because macOS does not have it. */
 const adviceSignature = { posix_fadvise: { args: ["i32", "i64", "i64", "i32"], returns: "i32" } } as const;
 
+/** Linux's; the one of macOS has other arguments. */
+const sendSignature = { sendfile: { args: ["i32", "i32", "ptr", "u64"], returns: "i64" } } as const;
+
 /** Null where the C library cannot be loaded. */
 export function loadSystemCalls(): SystemCalls | null {
   for (const library of libraries) {
     try {
       const writer = process.env.ODRADEK_WORKERS === "false" ? undefined : new WriterThread(library);
       const calls = { ...wrap(dlopen(library, signatures).symbols, loadErrno(library), loadForget(library)), writer };
+      if (process.platform === "linux") return { ...calls, sendFile: loadSendFile(library) };
       if (process.platform !== "darwin") return calls;
       const cache = new DriveCache(library, F_FULLFSYNC);
       return { ...calls, flushDrive: (fd) => cache.flush(fd) };
@@ -54,6 +58,16 @@ function loadForget(library: string): (fd: number) => void {
   } catch {
     return () => {};
   }
+}
+
+/** Bun ignores SIGPIPE, and its sockets do not block. */
+function loadSendFile(library: string): SystemCalls["sendFile"] {
+  const { sendfile } = dlopen(library, sendSignature).symbols;
+  const offset = new BigInt64Array(1);
+  return (fd, position, length, socket) => {
+    offset[0] = BigInt(position);
+    return Math.max(0, Number(sendfile(socket, fd, offset, length)));
+  };
 }
 
 type Symbols = ReturnType<typeof dlopen<typeof signatures>>["symbols"];

@@ -1,5 +1,5 @@
 /** What a disk needs beyond node:fs. `bun-mmap.ts` implements it; this file also compiles without Bun. */
-import type { FileWrite } from "../../../base/ports.ts";
+import type { Disk, FileWrite } from "../../../base/ports.ts";
 
 export interface SystemCalls {
   /** Maps the file for reading, also beyond its present end; null where the system refuses. */
@@ -19,6 +19,8 @@ export interface SystemCalls {
   forget(fd: number): void;
   /** Flushes the drive's write cache after an fsync of the file. Present only where fsync does not do so (macOS). */
   readonly flushDrive?: (fd: number) => Promise<void>;
+  /** As `Disk.sendFile`. Present only on Linux. */
+  readonly sendFile?: Disk["sendFile"];
   /** Where the bytes lie in memory: direct I/O needs them aligned. */
   readonly addressOf?: (bytes: Uint8Array) => number;
   /** Absent if threads are turned off. */

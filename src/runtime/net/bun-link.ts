@@ -28,9 +28,16 @@ export class BunLink implements Link {
   local: Address = { host: "", port: 0 };
   #socket: Socket | null = null;
   #closed = false;
+  #isEnding = false;
 
   get isClosed(): boolean {
     return this.#closed;
+  }
+
+  get descriptor(): number | null {
+    if (this.#socket === null || this.#closed || this.#isEnding || "tls" in this) return null;
+    const { fd } = this.#socket as unknown as { fd: number };
+    return fd >= 0 ? fd : null;
   }
 
   /** `like`: of another one, taken where it is the same. False where the link was destroyed before it opened. */
@@ -73,6 +80,7 @@ export class BunLink implements Link {
   }
 
   end(): void {
+    this.#isEnding = true;
     if (this.#socket === null) this.ended();
     else if (!this.#closed) this.#socket.end();
   }
