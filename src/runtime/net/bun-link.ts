@@ -29,6 +29,8 @@ export class BunLink implements Link {
   #socket: Socket | null = null;
   #closed = false;
   #isEnding = false;
+  #isPaused = false;
+  #isPeerGone = false;
 
   get isClosed(): boolean {
     return this.#closed;
@@ -63,7 +65,16 @@ export class BunLink implements Link {
 
   write(bytes: Uint8Array): number {
     if (this.#socket === null || this.#closed) return 0;
-    return Math.max(0, this.#socket.write(bytes)); // -1: the peer is gone, `closed` is on its way
+    const taken = this.#socket.write(bytes);
+    if (taken >= 0) return taken;
+    this.#isPeerGone ||= !this.#isEnding;
+    this.#closeIfStranded();
+    return 0;
+  }
+
+  /** Once a write has consumed the socket's error, Bun notices the peer's end only by reading. */
+  #closeIfStranded(): void {
+    if (this.#isPeerGone && this.#isPaused) setImmediate(() => this.#isPaused && this.destroy());
   }
 
   /** Left to the collector, each large chunk would take fresh pages, whose faults cost more than the copy. */
@@ -72,10 +83,13 @@ export class BunLink implements Link {
   }
 
   pause(): void {
+    this.#isPaused = true;
     if (!this.#closed) this.#socket?.pause();
+    this.#closeIfStranded();
   }
 
   resume(): void {
+    this.#isPaused = false;
     if (!this.#closed) this.#socket?.resume();
   }
 

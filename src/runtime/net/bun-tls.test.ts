@@ -315,3 +315,25 @@ test("connections leave nothing behind", async () => {
   for (let i = 0; i < 100; i++) await greet(address, client);
   expect(descriptors()).toBeLessThanOrEqual(before);
 });
+
+test.each([
+  ["plaintext", "before"],
+  ["plaintext", "after"],
+  ["TLS", "before"],
+  ["TLS", "after"],
+])("a %s link that is paused %s a write finds its peer gone is closed", async (kind, when) => {
+  const closed = Promise.withResolvers<string>();
+  const { address } = await echo(kind === "TLS" ? () => server : undefined, (link) => ({
+    data() {
+      if (when === "before") link.pause();
+      peer.destroy();
+      const bytes = new Uint8Array(50_000);
+      while (link.write(bytes) === bytes.length);
+      if (when === "after") link.pause();
+    },
+    closed: () => closed.resolve("closed"),
+  }));
+  const events = (link) => ({ opened: () => link.write(Uint8Array.of(1)), data() {}, drain() {}, closed() {} });
+  const peer = net.connect(address, events, kind === "TLS" ? client : undefined);
+  expect(await closed.promise).toBe("closed");
+});
