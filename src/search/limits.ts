@@ -9,6 +9,8 @@ export const searchLimits = {
   regexInstructions: 500,
   /** What an expression or a regular expression may spend on one record. `filter/budget.ts` has the prices. */
   recordCost: 1_000_000,
+  /** Of a value that an operator or function gets. The library compares such values by recursion. */
+  operandDepth: 500,
   /** Of a key or value in a binary format. */
   decodedBytes: 1 << 20,
   decodedDepth: 32,
@@ -33,9 +35,9 @@ export class SearchAborted extends KafkaError {
   }
 }
 
+export const tooDeep = (): RecordSkipped => new RecordSkipped("its JSON is nested too deeply");
+
 /** @throws RecordSkipped if the error is a stack overflow */
 export function skipIfTooDeep(error: unknown): void {
-  if (error instanceof RangeError && error.message.includes("call stack")) {
-    throw new RecordSkipped("its JSON is nested too deeply");
-  }
+  if (error instanceof RangeError && error.message.includes("call stack")) throw tooDeep();
 }

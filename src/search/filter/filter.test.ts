@@ -3,7 +3,7 @@ import { Prng } from "../../../base/prng.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
 import { RecordCursor } from "../../../protocol/records/cursor.ts";
 import { Decoder } from "../decode/decoder.ts";
-import { RecordSkipped } from "../limits.ts";
+import { RecordSkipped, searchLimits } from "../limits.ts";
 import { compileFilter, compileRuleOut } from "./filter.ts";
 import { TextFinder } from "./text.ts";
 
@@ -144,9 +144,27 @@ test("an escaped key named constructor does not hide a record", async () => {
   expect(await run({ filter: "value.id == 1" }, { value: '{"\\u0063onstructor":"F","id":1}' })).toBe(true);
 });
 
+test("another escape beside deeply nested JSON does not skip the record", async () => {
+  const value = `{"id":1,"s":"\\u0061","x":${"[".repeat(400_000)}${"]".repeat(400_000)}}`;
+  expect(await run({ filter: "value.id == 1" }, { value })).toBe(true);
+});
+
+test.each(["[_]", '{"a":_}'])("operands of %s are compared up to the limit of their depth", async (level) => {
+  const [open, close] = level.split("_");
+  const filter = "value.x == value.y || value.nope == 1";
+  const pair = (depth) => {
+    const nested = `${open.repeat(depth)}1${close.repeat(depth)}`;
+    return { value: `{"x":${nested},"y":${nested}}` };
+  };
+  expect(await run({ filter }, pair(searchLimits.operandDepth))).toBe(true);
+  await expect(run({ filter }, pair(searchLimits.operandDepth + 1))).rejects.toThrow("nested too deeply");
+});
+
 test.each([
   ["value.id == 1", "1234567890123456"],
   ["size(value) > 0", "1"],
+  ["size(value.x) > 0 || value.nope == 1", "1"],
+  ["[1, 2].exists(i, i == 2 ? size(value.x) > 0 : value.nope == 1)", "1"],
 ])("%s skips a record whose nesting overflows the stack", async (filter, number) => {
   const value = `{"id":1,"t":${number},"x":${"[".repeat(400_000)}${"]".repeat(400_000)}}`;
   await expect(run({ filter }, { value })).rejects.toBeInstanceOf(RecordSkipped);

@@ -52,9 +52,10 @@ function fieldValue(bytes: Uint8Array | null, decoded: Decoded | null, fields: r
   }
 }
 
-/** A letter of "constructor" may be written as an escape. */
-const parseJson = (text: string): unknown =>
-  /\d{16}|"constructor"|\\u00[67]/.test(text) ? JSON.parse(text, exact) : JSON.parse(text);
+const letterOrEscape = (letter: string): string => `(?:${letter}|\\\\u00${letter.charCodeAt(0).toString(16)})`;
+const needsReviver = new RegExp(`\\d{16}|"${Array.from("constructor", letterOrEscape).join("")}"`, "i");
+
+const parseJson = (text: string): unknown => (needsReviver.test(text) ? JSON.parse(text, exact) : JSON.parse(text));
 
 /** Keeps all digits of a 64-bit integer. The library takes an object's `constructor` for its type. */
 function exact(_: string, value: unknown, context?: { readonly source?: string }): unknown {
