@@ -10,10 +10,14 @@ export const RELEASE = KAFKA_RELEASE;
 /** Its directories and nodes are tested too, and Connect and MirrorMaker come from it. */
 export const PREVIOUS_RELEASE = "4.3.1";
 
-/** The C1 compiler alone, the serial collector, and no bytecode verification of released jars. */
 export const FAST_STARTUP = [
-  ...["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"],
-  ...["-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"],
+  // The C1 compiler alone, with little inlining.
+  ...["-XX:TieredStopAtLevel=1", "-XX:C1MaxInlineSize=10"],
+  // The serial collector, and no full collections while the heap and the loaded classes grow.
+  ...["-XX:+UseSerialGC", "-Xms256m", "-Xmx256m", "-XX:MetaspaceSize=128m"],
+  // No bytecode verification of released jars, and the class archive at the address that it was written for.
+  ...["-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:ArchiveRelocationMode=0"],
+  "-XX:-UsePerfData",
 ];
 
 export interface JavaOptions {
