@@ -31,11 +31,13 @@ function laneOf(file: string): string {
 }
 
 /**
- * Unit tests are short, so a folder shares one process. So do the package's tests, which all write dist/. Every other
- * file has its own.
+ * Tests that run the product inside their own process share one for each folder, so that its code is loaded and
+ * compiled once. So do the package's tests, which all write dist/. Files that start JVMs, and long forms, run alone.
  */
-function jobNameOf(file: string): string {
-  if (!["unit", "package"].includes(laneOf(file))) return file;
+function jobNameOf(file: string, isLong: boolean): string {
+  const runsAlone = file.startsWith("compat-tests/") || file.startsWith("tests/comparison/");
+  if (runsAlone || (isLong && laneOf(file) !== "unit" && longLaneOf(file) !== undefined)) return file;
+  if (file.startsWith("src/sim/cluster/")) return "src/sim/cluster/"; // as long as the rest of the simulator's
   const folders = file.split("/").slice(0, -1);
   return `${folders.slice(0, ["src", "storage", "tests"].includes(folders[0] as string) ? 2 : 1).join("/")}/`;
 }
@@ -57,7 +59,7 @@ export function planJobs(
   const lanesOf = (file: string): string[] => [(isLong && longLaneOf(file)) || laneOf(file), laneOf(file)];
   const chosen = files.filter((file) => lanesOf(file).some((lane) => isChosen(words, lane, file))).sort();
   const expected = ({ name }: Job): number => seconds[name] ?? 20;
-  return [...Map.groupBy(chosen, jobNameOf)]
+  return [...Map.groupBy(chosen, (file) => jobNameOf(file, isLong))]
     .map(([name, files]) => ({ name, lane: lanesOf(files[0] as string)[0] as string, files }))
     .sort((a, b) => expected(b) - expected(a));
 }

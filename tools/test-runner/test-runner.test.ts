@@ -33,19 +33,33 @@ describe("jobs", () => {
 
   test("words choose lanes, and paths choose files", () => {
     expect(names(["unit"])).toEqual(["base/", "src/raft/"]);
-    expect(names(["sim"])).toEqual(["src/sim/a.test.ts"]);
-    expect(names(["new", "fau"])).toEqual([files[1], files[2], files[6]]);
+    expect(names(["sim"])).toEqual(["src/sim/"]);
+    expect(names(["new", "fau"])).toEqual([files[1], files[2], "tests/faults/"]);
     expect(planJobs(files, ["./src/raft/driver"], {})).toEqual([
       { name: "src/raft/", lane: "unit", files: [files[4]] },
     ]);
     expect(names(["aults"])).toEqual([]);
   });
 
+  test("a folder shares a process unless its files start JVMs", () => {
+    const pairs = ["tests/node", "tests/comparison", "src/sim/raft", "src/sim/cluster"].flatMap((folder) => [
+      `${folder}/a.test.ts`,
+      `${folder}/b.test.ts`,
+    ]);
+    expect(planJobs(pairs, [], {}).map(({ name, files }) => `${name} ${files.length}`)).toEqual([
+      "src/sim/cluster/ 2",
+      "src/sim/ 2",
+      "tests/comparison/a.test.ts 1",
+      "tests/comparison/b.test.ts 1",
+      "tests/node/ 2",
+    ]);
+  });
+
   test("a long run chooses its own lanes, and the usual ones too", () => {
     const all = [...files, "src/sim/sim.test.ts"];
     const lanes = (words) => planJobs(all, words, {}, true).map(({ name, lane }) => `${lane}: ${name}`);
     expect(lanes(["long"])).toEqual(["long seeds: src/sim/sim.test.ts"]);
-    expect(lanes(["simulator"])).toEqual(["simulator: src/sim/a.test.ts", "long seeds: src/sim/sim.test.ts"]);
+    expect(lanes(["simulator"])).toEqual(["simulator: src/sim/", "long seeds: src/sim/sim.test.ts"]);
     expect(planJobs(all, ["long"], {})).toEqual([]);
   });
 
@@ -68,11 +82,7 @@ describe("jobs", () => {
   });
 
   test("long jobs start first, then those without a recorded time", () => {
-    expect(names(["unit", "sim"], { "base/": 1, "src/sim/a.test.ts": 90 })).toEqual([
-      "src/sim/a.test.ts",
-      "src/raft/",
-      "base/",
-    ]);
+    expect(names(["unit", "sim"], { "base/": 1, "src/sim/": 90 })).toEqual(["src/sim/", "src/raft/", "base/"]);
   });
 });
 
