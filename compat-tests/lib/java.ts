@@ -17,7 +17,6 @@ export const FAST_STARTUP = [
   ...["-XX:+UseSerialGC", "-Xms256m", "-Xmx256m", "-XX:MetaspaceSize=128m"],
   // No bytecode verification of released jars, and the class archive at the address that it was written for.
   ...["-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:ArchiveRelocationMode=0"],
-  "-XX:-UsePerfData",
 ];
 
 export interface JavaOptions {
