@@ -10,7 +10,8 @@ export class RecordedResponses {
 
   /** `inputs` are the files that define the requests, besides the shared cases. */
   constructor(name: string, inputs: readonly string[] = []) {
-    this.recording = new Recording(name, ["oracle/cases/**", "oracle/raw/*.ts", "oracle/masks.ts", ...inputs]);
+    const shared = ["oracle/cases/**", "oracle/raw/*.ts", "oracle/masks.ts", "oracle/fixed-time.ts"];
+    this.recording = new Recording(name, [...shared, ...inputs]);
   }
 
   /** Whether the test must start Apache Kafka. */
