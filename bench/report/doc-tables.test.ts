@@ -26,6 +26,12 @@ test("a published figure names its durability mode, and Apache's columns hold on
   expect(line(measured("synced", all), "durability")).toBe("| Produce | 1,200 | 3.00 |");
 });
 
+test("the ceiling is the rate for each second of the event loop's CPU time", () => {
+  const figures = { rate: 1_000, mbPerSecond: 200, cpuPerGb: 5, loopShare: 50 };
+  const row = { ...measured("synced", {}), bySubject: new Map([["Odradek", [figures]]]) };
+  expect(line(row, "ceiling")).toBe("| Produce | 50 | 2,000 | 400 |");
+});
+
 test("the published tables are those of the recorded results (npm run bench -- --tables)", () => {
   for (const [path, content] of derivedFiles()) expect(readFileSync(path, "utf8")).toBe(content);
 });

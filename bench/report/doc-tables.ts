@@ -14,6 +14,7 @@ const record = rate("default-record", "One record a request");
 const serial = rate("default-serial", "One record a request, one at a time");
 const batches16k = rate("default-16k", "16 KB batches");
 const wide16k = rate("default-wide-16k", "16 KB batches, 25 of 100 partitions a request");
+const batches900k = rate("default-900k", "900 KB batches");
 const lz4 = rate("default-lz4", "64 KB batches, lz4");
 const perfTest = rate("default-perf-test", "Apache's `kafka-producer-perf-test.sh`, 1 KB records");
 const fetches = rate("default-fetch", "Fetch cached records");
@@ -22,7 +23,7 @@ const restart: Pick = ["startup", "cleanMs", "Restart (ms)"];
 const memory: Pick = ["startup", "idleMb", "Idle memory (MB)"];
 
 const throughput: readonly Pick[] = [
-  ...[wide, record, serial, batches16k, wide16k, rate("default-900k", "900 KB batches"), lz4],
+  ...[wide, record, serial, batches16k, wide16k, batches900k, lz4],
   ...["zstd", "gzip", "snappy"].map((codec) => rate(`default-${codec}`, `64 KB batches, ${codec}`)),
   rate("default-tls-produce", "16 KB batches over TLS"),
   rate("default-partitions", "16 KB batches, 1,000 partitions in turn"),
@@ -119,6 +120,9 @@ const bothDurabilities: Layout = {
   "Ratio at equal durability": ({ of }) => ratio(of(OURS), of(FLUSHED)),
 };
 const limit = ({ of }: Line): string => figure(of("floor"));
+/** The CPU seconds that the event loop takes in a second of the load. */
+const loopBusy = ({ of }: Line): number =>
+  (of(OURS, "mbPerSecond") / 1_000) * of(OURS, "cpuPerGb") * (of(OURS, "loopShare") / 100);
 
 export const layouts = {
   headline: bothDurabilities,
@@ -136,6 +140,11 @@ export const layouts = {
     "Odradek without fsync": ({ of }) => figure(of(UNFLUSHED)),
     "÷ Apache": ({ of }) => ratio(of(UNFLUSHED), of("Apache")),
   },
+  ceiling: {
+    "Event loop busy, %": (line) => figure(Math.round(100 * loopBusy(line))),
+    "Records per second of its CPU time": (line) => figure(line.of(OURS) / loopBusy(line)),
+    "MB per second of it": (line) => figure(line.of(OURS, "mbPerSecond") / loopBusy(line)),
+  },
   others: { "Odradek's durability": ({ measured }) => durability(measured.row.sync), ...against },
 } satisfies Record<string, Layout>;
 
@@ -149,6 +158,7 @@ export const picksByDocument: Readonly<Record<string, Partial<Record<keyof typeo
     durability: [wide, record, serial, batches16k],
     fetch,
     backlog,
+    ceiling: [wide, record, batches16k, wide16k, batches900k, lz4, fetches],
     others,
   },
 };
