@@ -1,6 +1,6 @@
 /** Exact arithmetic on JSON numbers, and the two's-complement form in which Avro and Confluent store a decimal. */
 import { ExactNumber, isNumber, type JsonValue, mismatch, NUMBER_CHARACTERS_MAX } from "./json-value.ts";
-import { PayloadError } from "./payload-error.ts";
+import { PayloadLimitError } from "./payload-error.ts";
 
 /** `unscaled` × 10^-`scale` */
 export interface Decimal {
@@ -60,7 +60,8 @@ export function decimalValue({ unscaled, scale }: Decimal): ExactNumber {
 
 /** Big-endian. @throws PayloadError */
 export function fromTwosComplement(bytes: Uint8Array, start = 0, end = bytes.length): bigint {
-  if (end - start > DECIMAL_BYTES_MAX) throw new PayloadError(`the decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
+  if (end - start > DECIMAL_BYTES_MAX)
+    throw new PayloadLimitError(`the decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
   if (start === end) return 0n;
   if (end - start > 6) {
     const hex = Buffer.from(bytes.subarray(start, end)).toString("hex");

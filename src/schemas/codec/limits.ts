@@ -1,5 +1,5 @@
 /** What one key or value may cost. A few bytes can declare billions of nulls, or select 2^n subschemas. */
-import { PayloadError } from "./payload-error.ts";
+import { type PayloadError, PayloadLimitError } from "./payload-error.ts";
 
 export const PAYLOAD_BYTES_MAX = 16 << 20;
 /** Of Avro records, arrays and maps, and of Protobuf messages. Protobuf's own parsers have the same limit. */
@@ -28,14 +28,15 @@ export class Budget {
   spend(steps: number): void {
     this.#left -= steps;
     if (this.#left < 0)
-      throw new PayloadError(`the data takes more than the ${this.#total} steps allowed for its size`);
+      throw new PayloadLimitError(`the data takes more than the ${this.#total} steps allowed for its size`);
   }
 }
 
 export function checkSize(payloadBytes: number): void {
-  if (payloadBytes > PAYLOAD_BYTES_MAX) throw new PayloadError(`the data is larger than ${PAYLOAD_BYTES_MAX} bytes`);
+  if (payloadBytes > PAYLOAD_BYTES_MAX)
+    throw new PayloadLimitError(`the data is larger than ${PAYLOAD_BYTES_MAX} bytes`);
 }
 
 export function tooDeep(depthMax: number): PayloadError {
-  return new PayloadError(`the data is nested deeper than ${depthMax} levels`);
+  return new PayloadLimitError(`the data is nested deeper than ${depthMax} levels`);
 }

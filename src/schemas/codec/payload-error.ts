@@ -21,6 +21,9 @@ export class PayloadError extends Error {
   }
 }
 
+/** The data may match its schema, but is too large or too deep to tell. */
+export class PayloadLimitError extends PayloadError {}
+
 /** For a `catch` around a nested value: returns the cause, with one more step in its path. */
 export function within(cause: unknown, step: string | number): unknown {
   if (cause instanceof PayloadError) {

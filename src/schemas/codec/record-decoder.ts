@@ -10,7 +10,7 @@ import {
 } from "./framing.ts";
 import type { JsonValue } from "./json-value.ts";
 import type { JsonStyle } from "./payload-codec.ts";
-import { explain, UnusableSchemaError } from "./payload-error.ts";
+import { explain, PayloadLimitError, UnusableSchemaError } from "./payload-error.ts";
 import { codecOf } from "./schema-codec.ts";
 import type { RegisteredSchema, SchemaSource } from "./schema-source.ts";
 
@@ -27,6 +27,8 @@ export interface Undecodable {
   readonly error: string;
   /** Also for other binary data that starts like a prefix. */
   readonly isUnknownSchema: boolean;
+  /** The limit that ended the decoding, if one did. The data may then match its schema. */
+  readonly limit?: string;
 }
 
 const SCHEMAS_MAX = 1_000;
@@ -73,7 +75,8 @@ export class RecordDecoder {
       const value = codec.decode(bytes, this.#frame.payloadStart, bytes.length, this.#style);
       return { error: null, schemaId, schemaType, name: codec.name, value };
     } catch (cause) {
-      return { error: `the ${part} ${explain(cause, describeKey(key))}`, isUnknownSchema: false };
+      const error = `the ${part} ${explain(cause, describeKey(key))}`;
+      return { error, isUnknownSchema: false, ...(cause instanceof PayloadLimitError && { limit: cause.reason }) };
     }
   }
 

@@ -47,6 +47,7 @@ export function schemaDecoders(openSource: () => Promise<Pick<SchemaSource, "fin
       const decoded = decoder.decode(record, part);
       if (decoded === null) return null;
       if (decoded.error === null) return asDecoded(decoded);
+      if (decoded.limit !== undefined) throw new RecordSkipped(decoded.limit);
       if (!decoded.isUnknownSchema) return null;
       if (Date.now() >= retryAtMs) {
         decoder.forgetUnknown();
