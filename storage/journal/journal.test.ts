@@ -120,6 +120,20 @@ describe("a commit round", () => {
     expect(logs.map(({ name }) => recovered.logs.get(name).logEndOffset)).toEqual(Array(count).fill(2));
   });
 
+  test("opens no segment file: the appends have done that, in the slices of their requests", async () => {
+    const { clock, disk, logs } = await bed(40, { openFilesMax: 32 });
+    const opened = [];
+    disk.fault = (operation, path) => {
+      if (operation === "open" && path.endsWith(SEGMENT)) opened.push(path);
+      return null;
+    };
+    const closed = logs.filter((log) => log.compaction.active.file.id === null).slice(0, 4);
+    for (const log of closed) gather(log);
+    expect(opened.splice(0)).toHaveLength(4);
+    await finish(clock, Promise.all(closed.map((log) => log.persist())));
+    expect(opened).toEqual([]);
+  });
+
   test("serves its records from memory, until the next round needs that", async () => {
     const { clock, disk, logs } = await bed(2);
     const bytes = gather(logs[0]);

@@ -39,6 +39,9 @@ export class FilePool {
   readonly pinnedMax: number;
   private readonly openMax: number;
   private readonly open = new Set<PooledFile>();
+  /** The least recently used files as of `candidatesAsOf` uses, the oldest last. */
+  private candidates: PooledFile[] = [];
+  private candidatesAsOf = 0;
   private checkBytes: Uint8Array | null = null;
   private uses = 0;
   private indexes = 0;
@@ -72,7 +75,7 @@ export class FilePool {
   use(file: PooledFile): FileId {
     file.usedAt = ++this.uses;
     if (file.id !== null) return file.id;
-    if (this.open.size >= this.openMax) this.closeOldest();
+    while (this.open.size >= this.openMax && this.closeOldest());
     file.id = this.disk.open(file.path);
     this.open.add(file);
     return file.id;
@@ -119,10 +122,20 @@ export class FilePool {
     this.disk.close(id);
   }
 
-  /** Closes a quarter of the files, to amortize the sort. */
-  private closeOldest(): void {
-    const idle = [...this.open].filter((file) => file.pins === 0).sort((a, b) => a.usedAt - b.usedAt);
-    for (const file of idle.slice(0, Math.ceil(this.openMax / 4))) this.forget(file);
+  /** Returns false if every file is pinned. One sort finds the candidates for a quarter of the pool. */
+  private closeOldest(): boolean {
+    for (;;) {
+      if (this.candidates.length === 0) {
+        const idle = [...this.open].filter((file) => file.pins === 0).sort((a, b) => b.usedAt - a.usedAt);
+        this.candidates = idle.slice(-Math.ceil(this.openMax / 4));
+        this.candidatesAsOf = this.uses;
+      }
+      const file = this.candidates.pop();
+      if (file === undefined) return false;
+      if (file.id === null || file.pins > 0 || file.usedAt > this.candidatesAsOf) continue;
+      this.forget(file);
+      return true;
+    }
   }
 }
 

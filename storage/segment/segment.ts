@@ -164,8 +164,10 @@ export class Segment {
     this.largest ??= this.readLargestTimestamp(); // before the write: `note` adds the new batches
     let position = this.sizeBytes;
     if (this.gathered.isBlocked) this.gathered.write();
-    if (isGathered) this.gathered.add(position, bytes);
-    else this.write(position, bytes);
+    if (isGathered) {
+      this.file.getAsWritten(); // opened here, where requests are sliced: a round would open hundreds in one turn
+      this.gathered.add(position, bytes);
+    } else this.write(position, bytes);
     this.sizeBytes += bytes.length;
     this.checked.add(position, this.sizeBytes);
     const { indexIntervalBytes } = this.settings;
