@@ -98,3 +98,31 @@ test("a journal write passes the fsyncs that wait for the pool", async () => {
   for (const done of held) done(null);
   await Promise.all(waiting);
 });
+
+test("callers whose fsyncs keep finishing run for about 2 ms in each turn", async () => {
+  const { state, run } = bed();
+  const finished = [];
+  const callsByTurn = [];
+  const caller = async () => {
+    for (let n = 0; n < 10; n++) {
+      await run({ inPool: (done) => finished.push(done) });
+      state.nowMs += 1;
+      callsByTurn[callsByTurn.length - 1]++;
+    }
+  };
+  let isDone = false;
+  void Promise.all(Array.from({ length: 8 }, caller)).then(() => {
+    isDone = true;
+  });
+  // As Bun does: one result after the other, each with its microtasks, until there are no more.
+  while (!isDone) {
+    callsByTurn.push(0);
+    for (let done = finished.shift(); done !== undefined; done = finished.shift()) {
+      done(null);
+      for (let n = 0; n < 20; n++) await null;
+    }
+    await new Promise(setImmediate);
+  }
+  expect(callsByTurn.reduce((sum, calls) => sum + calls)).toBe(80);
+  expect(Math.max(...callsByTurn)).toBeLessThanOrEqual(6);
+});

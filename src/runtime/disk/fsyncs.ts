@@ -13,6 +13,8 @@ const PROOF_FSYNCS = 128;
 const PENALTY_FSYNCS = 16;
 /** After an fsync this slow, the proof starts again. */
 const STALL_MS = 20;
+/** How long the callers of finished fsyncs may run in one turn of the event loop. */
+const COMPLETIONS_MS_MAX = 2;
 
 /** The two forms of one system call. */
 export interface DiskCall {
@@ -29,6 +31,8 @@ export class Fsyncs {
   #running = 0;
   #proof = 0;
   #endedMs = 0;
+  /** When the first of overlapping fsyncs finished in this turn; null if none has. */
+  #completionsBeganMs: number | null = null;
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs;
@@ -45,7 +49,7 @@ export class Fsyncs {
         try {
           if (mayBlock && this.#running === 1) call.onLoop?.();
           else if (call.isUrgent) await settle(call.inPool);
-          else await this.#pool.run(() => settle(call.inPool));
+          else await this.#pool.run(() => this.#inPool(call));
           return;
         } catch (failure) {
           if ((failure as { code?: unknown }).code !== "EINTR") throw failure;
@@ -58,6 +62,25 @@ export class Fsyncs {
       const change = tookMs < FAST_MS ? 1 : tookMs < STALL_MS ? -PENALTY_FSYNCS : Number.NEGATIVE_INFINITY;
       this.#proof = Math.max(0, Math.min(this.#proof + change, 2 * PROOF_FSYNCS));
     }
+  }
+
+  /**
+   * Bun polls no socket and runs no timer while results of the thread pool keep arriving. Callers that create a file
+   * and fsync it take longer than a fast disk does, so a few of them would hold the loop until all their work is done.
+   */
+  async #inPool(call: DiskCall): Promise<void> {
+    await settle(call.inPool);
+    while (this.#isTurnOver()) await new Promise(setImmediate);
+  }
+
+  #isTurnOver(): boolean {
+    if (this.#completionsBeganMs !== null) return this.#nowMs() - this.#completionsBeganMs > COMPLETIONS_MS_MAX;
+    if (this.#running === 1) return false;
+    this.#completionsBeganMs = this.#nowMs();
+    setImmediate(() => {
+      this.#completionsBeganMs = null;
+    });
+    return false;
   }
 }
 
