@@ -1,9 +1,11 @@
 import { expect, test } from "bun:test";
+import { MemoryDisk } from "../../../base/testing/memory-disk.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import type { VoterSet } from "../state.ts";
 import { decodeBatches, decodeControl, encodeEntries } from "./batches.ts";
 import { electionText, parseElection } from "./quorum-store.ts";
 import { decodeSnapshot, encodeSnapshot, parseSnapshotName, snapshotFileName } from "./snapshot.ts";
+import { writeSnapshot } from "./snapshots.ts";
 
 const hex = (text: string): Uint8Array => Uint8Array.fromHex(text);
 
@@ -128,4 +130,23 @@ test("quorum-state is Apache's line, with and without directory ids", () => {
   expect(parseElection(old, "x").votedFor).toEqual({ id: 2, directoryId: "AAAAAAAAAAAAAAAAAAAAAA" });
   expect(() => parseElection('{"data_version":2}', "x")).toThrow("data_version 2");
   expect(() => parseElection("", "x")).toThrow("cannot be parsed");
+});
+
+test("writing a snapshot encodes a few hundred partition records in each turn", async () => {
+  const recordsByTurn = [0];
+  function* records() {
+    for (let n = 0; n < 10_000; n++) {
+      recordsByTurn[recordsByTurn.length - 1]++;
+      yield new Uint8Array(60);
+    }
+  }
+  const content = { epoch: 1, lastContainedLogTimeMs: 0, kraftVersion: 1, voters, records: records(), nowMs: 0 };
+  const [disk, id] = [new MemoryDisk(), { offset: 5, epoch: 1 }];
+  disk.makeDirectory("/log");
+  const sizeBytes = await writeSnapshot(disk, "/log", id, encodeSnapshot(content), async () => {
+    recordsByTurn.push(0);
+  });
+  expect(Math.max(...recordsByTurn)).toBeLessThan(300);
+  const bytes = disk.read(disk.open(`/log/${snapshotFileName(id)}`), 0, sizeBytes);
+  expect(decodeSnapshot(bytes, "").records).toHaveLength(10_000);
 });

@@ -14,8 +14,11 @@ import { decodeBatches, decodeControl, encodeControl } from "./batches.ts";
 export const SNAPSHOT_SUFFIX = ".checkpoint";
 export const bootstrapSnapshotId: OffsetAndEpoch = { offset: 0, epoch: 0 };
 
-/** Apache Kafka uses 8 MiB. This size takes about 10 ms to encode, which limits event loop stalls. */
-export const SNAPSHOT_BATCH_BYTES_MAX = 256 * 1024;
+/**
+ * Apache Kafka uses 8 MiB. A batch is encoded in one turn of the event loop, and snapshots are too rare for that code
+ * to be compiled: 250 partition records then take about 4 ms.
+ */
+export const SNAPSHOT_BATCH_BYTES_MAX = 16 * 1024;
 
 export function snapshotFileName({ offset, epoch }: OffsetAndEpoch): string {
   return `${String(offset).padStart(20, "0")}-${String(epoch).padStart(10, "0")}${SNAPSHOT_SUFFIX}`;
