@@ -3,6 +3,7 @@
  * is used only while the files that define its requests are unchanged; otherwise the test runs against the real broker.
  * `npm run test:long` always does, and also checks the recording. UPDATE_FACTS=1 rewrites it.
  */
+import { deepStrictEqual } from "node:assert";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isLong } from "../../base/testing/long.ts";
@@ -30,6 +31,7 @@ export class Recording<T> {
   private readonly fingerprint: string;
   private readonly recorded = new Map<string, T>();
   private readonly live = new Map<string, T>();
+  private readonly repetitions = new Map<string, number>();
 
   /** `inputs` are glob patterns, relative to compat-tests/, of the files that define and normalize the requests. */
   constructor(name: string, inputs: readonly string[]) {
@@ -53,6 +55,21 @@ export class Recording<T> {
   put(key: string, response: T): T | undefined {
     this.live.set(key, response);
     return this.recorded.size === 0 ? undefined : this.get(key);
+  }
+
+  /** `request` is called only if `isLive`. Its result must then equal the recorded one. */
+  async of(key: string, request: () => Promise<T>): Promise<T> {
+    if (!this.isLive) return this.get(key);
+    const response = await request();
+    deepStrictEqual(response, this.put(key, response) ?? response);
+    return response;
+  }
+
+  /** A key for a request that is made several times, in a fixed order. */
+  nextKey(title: string): string {
+    const repetition = (this.repetitions.get(title) ?? 0) + 1;
+    this.repetitions.set(title, repetition);
+    return `${title} #${repetition}`;
   }
 
   save(): void {

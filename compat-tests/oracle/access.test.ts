@@ -2,8 +2,9 @@
  * ACLs: the same rules and the same requests to Apache Kafka with its StandardAuthorizer and to Odradek, every
  * API, with nothing allowed, with all but one permission, and with exactly what is needed; the answers are equal field
  * by field. Everybody is User:ANONYMOUS here: clients are told apart by the address that they come from.
+ * Apache's responses are recorded.
  */
-
+import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -14,14 +15,18 @@ import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { questions } from "./cases/access.ts";
 import type { Question, Rule } from "./cases/access-steps.ts";
+import { timelessSettings } from "./fixed-time.ts";
 import { sorts } from "./masks.ts";
 import type { Ask, Own } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
 import { allHavePublished } from "./raw/learned.ts";
-import { runCase } from "./raw/run.ts";
+import { type Answered, runCase } from "./raw/run.ts";
+import { RecordedResponses } from "./recorded-responses.ts";
 
 const have = apacheAvailable() && loadDefinitions();
+
+const recording = new RecordedResponses("access", ["oracle/access.test.ts"]);
 
 const authorizer = { "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer" };
 const superUsers = "super.users";
@@ -72,7 +77,10 @@ const everything: readonly Rule[] = [
 
 /** With the rules of all questions; from its second start on nobody is a super user. */
 async function prepared(start: typeof startApache): Promise<Broker> {
-  const broker = await start({ features: RELEASE, settings: { ...authorizer, [superUsers]: "User:ANONYMOUS" } });
+  const broker = await start({
+    features: RELEASE,
+    settings: { ...timelessSettings, ...authorizer, [superUsers]: "User:ANONYMOUS" },
+  });
   const creations = [
     ...[ADMIN, "0:0:0:0:0:0:0:1"].flatMap((host) => everything.map((rule) => acl(host, rule))),
     ...questions.flatMap((question, n) => clientsOf(question, n).flatMap(({ acls }) => acls)),
@@ -89,27 +97,32 @@ async function prepared(start: typeof startApache): Promise<Broker> {
 }
 
 describe.skipIf(!have)("access", () => {
-  let apache: Broker;
+  let apache: Broker | undefined;
   let odradek: Broker;
   beforeAll(async () => {
-    [apache, odradek] = await Promise.all([prepared(startApache), prepared(startOdradek)]);
+    [apache, odradek] = await Promise.all([
+      recording.isLive ? prepared(startApache) : undefined,
+      prepared(startOdradek),
+    ]);
   });
   afterAll(async () => {
     await apache?.dispose();
     await odradek?.dispose();
+    recording.save();
   });
+
+  const both = (title: string, run: (broker: Broker) => Promise<Answered[]>) =>
+    Promise.all([recording.next(title, () => run(apache as Broker)), run(odradek)]);
 
   questions.forEach((question, number) => {
     test(question.title, async () => {
       const known = new Map([apache, odradek].map((broker) => [broker, new Map() as Own]));
       const run = (steps: readonly Ask[], from?: string) =>
-        Promise.all(
-          [apache, odradek].map((broker) => {
-            const own = known.get(broker) as Own;
-            const kept = steps.map((step) => ({ ...step, ...(from && { from }) }));
-            return runCase(broker, { title: question.title, steps: kept }, [...sorts, ...unordered], [], { own });
-          }),
-        );
+        both(question.title, (broker) => {
+          const own = known.get(broker) as Own;
+          const kept = steps.map((step) => ({ ...step, ...(from && { from }) }));
+          return runCase(broker, { title: question.title, steps: kept }, [...sorts, ...unordered], [], { own });
+        });
       await run(question.prepare ?? []);
       const found: string[] = [];
       for (const { who, host } of clientsOf(question, number)) {
@@ -133,7 +146,7 @@ describe.skipIf(!have)("access", () => {
       ...odd.map((host) => acl(host, describes)),
     ];
     const topics = [{ name: "networks" }];
-    const answers = [apache, odradek].map(async (broker) => {
+    const [theirs, ours] = await both("networks", async (broker) => {
       const created = await runCase(
         broker,
         { title: "create", steps: [{ api: "CreateAcls", request: { creations } }] },
@@ -145,7 +158,6 @@ describe.skipIf(!have)("access", () => {
       });
       return [...created, ...(await runCase(broker, { title: "ask", steps }, []))];
     });
-    const [theirs = [], ours = []] = await Promise.all(answers);
     expect(differencesOf(theirs, ours)).toEqual([]);
     const codes = ours
       .slice(1)

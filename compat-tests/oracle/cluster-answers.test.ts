@@ -2,8 +2,9 @@
  * A new leader that does not know yet how far its records are committed (KIP-207), and brokers without a controller:
  * raw answers of Apache Kafka and of Odradek, compared field by field. Most of what a broker passes on to the
  * controller is answered after a minute; COMPAT_PATIENCE_MS=75000 waits for that.
+ * Apache's responses are recorded.
  */
-
+import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { code } from "../../protocol/errors.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
@@ -22,38 +23,47 @@ import {
   uncommitted,
   withoutController,
 } from "./cases/cluster-answers.ts";
+import { timelessSettings } from "./fixed-time.ts";
 import { sorts } from "./masks.ts";
 import type { Case } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
 import { runCase } from "./raw/run.ts";
+import { RecordedResponses } from "./recorded-responses.ts";
 
 setDefaultTimeout(240_000);
 
 const have = apacheAvailable() && loadDefinitions();
 
 const patienceMs = Number(process.env.COMPAT_PATIENCE_MS ?? 3_000);
+
+/** Another patience has no recording, and so runs against Apache Kafka. */
+const recording = new RecordedResponses(`cluster-answers-${patienceMs}`, ["oracle/cluster-answers.test.ts"]);
+
 const start = (kind: Cluster["kind"]) =>
   startCluster({
     kind,
     features: RELEASE,
     nodes: { controllers: 1, brokers: 3 },
     // Who is stopped stays a member, and in sync.
-    settings: { "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000" },
+    settings: { ...timelessSettings, "broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000" },
   });
 
 describe.skipIf(!have)("answers of a cluster", () => {
-  let clusters: [apache: Cluster, odradek: Cluster];
+  /** Odradek's, and Apache's if it runs. */
+  let clusters: Cluster[] = [];
   beforeAll(async () => {
-    clusters = await Promise.all([start("apache"), start("odradek")]);
+    clusters = await Promise.all([start("odradek"), ...(recording.isLive ? [start("apache")] : [])]);
   });
-  afterAll(() => Promise.all((clusters ?? []).map((cluster) => cluster.dispose())));
+  afterAll(async () => {
+    await Promise.all(clusters.map((cluster) => cluster.dispose()));
+    recording.save();
+  });
 
   /** Returns the error codes that both have answered. */
   async function alike(one: Case, node: number): Promise<string[]> {
-    const [theirs = [], ours = []] = await Promise.all(
-      clusters.map((cluster) => runCase(cluster.node(node), one, sorts)),
-    );
+    const run = (side: number) => runCase(clusters[side].node(node), one, sorts);
+    const [theirs, ours] = await Promise.all([recording.next(one.title, () => run(1)), run(0)]);
     expect(differencesOf(theirs, ours), one.title).toEqual([...(one.otherwise ?? [])]);
     const isCompared = theirs.some(({ quiet }) => !quiet);
     expect(!isCompared || noticesMutation(theirs), `${one.title}: a mutation is noticed`).toBe(true);

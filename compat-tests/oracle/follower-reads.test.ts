@@ -2,8 +2,9 @@
  * Follower reads (KIP-392) and fetch sessions on two nodes of Apache Kafka and on two of Odradek, in two racks,
  * with the selector that knows racks: raw answers of leader and follower are compared field by field, and Java's
  * consumer goes where its rack is.
+ * Apache's responses are recorded.
  */
-
+import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
@@ -21,37 +22,48 @@ import {
   setUp,
   TOPIC,
 } from "./cases/follower-reads.ts";
+import { timelessSettings } from "./fixed-time.ts";
 import { sorts } from "./masks.ts";
 import type { Case } from "./raw/case.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
 import { runCase } from "./raw/run.ts";
+import { RecordedResponses } from "./recorded-responses.ts";
 
 setDefaultTimeout(120_000);
 
 const have = apacheAvailable() && loadDefinitions();
 
+const recording = new RecordedResponses("follower-reads", ["oracle/follower-reads.test.ts"]);
+
 const start = (kind: Cluster["kind"]) =>
   startCluster({
     kind,
     nodes: 2,
-    settings: { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" },
+    settings: {
+      ...timelessSettings,
+      "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    },
     own: [{ "broker.rack": "near" }, { "broker.rack": "far" }],
   });
 
 describe.skipIf(!have)("follower reads", () => {
-  let clusters: [apache: Cluster, odradek: Cluster];
+  /** Odradek's, and Apache's if it runs. */
+  let clusters: Cluster[] = [];
   beforeAll(async () => {
-    clusters = await Promise.all([start("apache"), start("odradek")]);
+    clusters = await Promise.all([start("odradek"), ...(recording.isLive ? [start("apache")] : [])]);
   });
-  afterAll(() => Promise.all((clusters ?? []).map((cluster) => cluster.dispose())));
+  afterAll(async () => {
+    await Promise.all(clusters.map((cluster) => cluster.dispose()));
+    recording.save();
+  });
 
   async function alike(one: Case, node: number, leader = 1): Promise<void> {
-    const runs = clusters.map((cluster) => {
+    const runOn = (cluster: Cluster) => {
       const leaderPort = Number(cluster.node(leader).bootstrap.split(":")[1]);
       return runCase(cluster.node(node), one, sorts, [["leader's port", leaderPort]]);
-    });
-    const [theirs = [], ours = []] = await Promise.all(runs);
+    };
+    const [theirs, ours] = await Promise.all([recording.next(one.title, () => runOn(clusters[1])), runOn(clusters[0])]);
     expect(differencesOf(theirs, ours)).toEqual([]);
     expect(noticesMutation(theirs), "a mutation is noticed").toBe(true);
   }
@@ -68,7 +80,7 @@ describe.skipIf(!have)("follower reads", () => {
     });
     const values = "a b c d e f";
     const expected = [`near: ${values} from the leader`, `far: ${values} from 2`, `lost: ${values} from the leader`];
-    expect(await Promise.all(outputs)).toEqual([expected, expected]);
+    expect(await Promise.all(outputs)).toEqual(clusters.map(() => expected));
   });
 
   test(deletion.title, () => alike(deletion, 1));

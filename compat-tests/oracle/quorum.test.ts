@@ -1,7 +1,8 @@
 /**
  * A quorum that changes (KIP-853), by Apache's own scripts: a node alone is formatted with --standalone, two
  * controllers come with --no-initial-controllers, are made voters and taken out again. Once with Apache's nodes and
- * once with ours: every printed line is compared. The nodes of ours are formatted by our own tool.
+ * once with ours: every printed line is compared. The nodes of ours are formatted by our own tool. What is
+ * printed of Apache's nodes is recorded.
  */
 
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
@@ -12,6 +13,7 @@ import { RELEASE } from "../lib/java.ts";
 import { freePorts, type Kind, type Launched, launch, storageTool } from "../lib/launch.ts";
 import { apacheAvailable, temporary } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
+import { Recording } from "../lib/recording.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { type Script, script } from "../lib/tools.ts";
 import { TIMEOUT_MS } from "../lib/wait.ts";
@@ -21,7 +23,8 @@ import { highWatermark } from "./raw/learned.ts";
 setDefaultTimeout(180_000);
 
 const have = apacheAvailable();
-const kinds = ["apache", "odradek"] as const;
+const recording = new Recording<string | string[]>("quorum", ["oracle/quorum.test.ts", "oracle/normalise.ts"]);
+const kinds: readonly Kind[] = recording.isLive ? ["odradek", "apache"] : ["odradek"];
 
 interface Node {
   readonly id: number;
@@ -144,6 +147,7 @@ const opened: Quorum[] = [];
 afterAll(async () => {
   await Promise.all(opened.map((quorum) => quorum.dispose()));
   await host?.stop();
+  recording.save();
 });
 
 async function both(count: number, format: (id: number) => readonly string[], more = ""): Promise<Quorum[]> {
@@ -180,18 +184,20 @@ async function printed(quorum: Quorum, name: Script, args: readonly string[], un
   }
 }
 
-async function alike(
-  quorums: readonly Quorum[],
-  name: Script,
-  args: readonly string[],
-  until?: RegExp,
-): Promise<string> {
-  const [apache = "", odradek = ""] = [
-    await printed(quorums[0] as Quorum, name, args, until),
-    await printed(quorums[1] as Quorum, name, args, until),
-  ];
-  expect(odradek).toBe(apache);
-  return odradek;
+/** Requires the same view of both sides, and returns it. */
+async function same<View extends string | string[]>(
+  [odradek, apache]: readonly Quorum[],
+  title: string,
+  viewOf: (side: Quorum) => Promise<View>,
+): Promise<View> {
+  const theirs = await recording.of(recording.nextKey(title), () => viewOf(apache));
+  const ours = await viewOf(odradek);
+  expect(ours).toEqual(theirs);
+  return ours;
+}
+
+function alike(sides: readonly Quorum[], name: Script, args: readonly string[], until?: RegExp): Promise<string> {
+  return same(sides, [name, ...args].join(" "), (side) => printed(side, name, args, until));
 }
 
 function directoryId({ directory }: Node): string {
@@ -284,7 +290,7 @@ describe.skipIf(!have)("a quorum that changes", () => {
       snapshotOf(side.node(2)),
     ];
     for (const at of [0, 1]) {
-      const dumps = sides.map(async (side) => {
+      const dumped = await same(sides, "kafka-dump-log", async (side) => {
         const { stdout } = await script("kafka-dump-log", [
           "--cluster-metadata-decoder",
           "--files",
@@ -294,14 +300,12 @@ describe.skipIf(!have)("a quorum that changes", () => {
         // When a snapshot is written is a matter of bytes and of the moment: it may know one voter or all.
         return at === 0 ? records : records.map((record) => record.replace(/^(KRaftVoters .*"voters":)\[.*\]/, "$1"));
       });
-      const [apache, odradek] = await Promise.all(dumps);
-      expect(odradek).toEqual(apache);
-      expect(odradek?.length).toBeGreaterThan(8);
+      expect(dumped.length).toBeGreaterThan(8);
     }
   });
 
   test("kafka-metadata-shell shows a snapshot as it shows Apache's, quotas too", async () => {
-    const trees = sides.map(async (side) => {
+    const tree = await same(sides, "kafka-metadata-shell", async (side) => {
       // The shell takes the lock of the directory that a snapshot lies in.
       const { directory } = side.node(2);
       const copy = join(directory, "copy", basename(snapshotOf(side.node(2))));
@@ -314,14 +318,12 @@ describe.skipIf(!have)("a quorum that changes", () => {
         .split("\n")
         .sort();
     });
-    const [apache, odradek] = await Promise.all(trees);
-    expect(odradek).toEqual(apache);
-    expect(odradek?.join("\n")).toMatch(/alice/);
-    expect(odradek?.length).toBeGreaterThan(20);
+    expect(tree.join("\n")).toMatch(/alice/);
+    expect(tree.length).toBeGreaterThan(20);
   });
 
   test("the leader is taken out too: it hands over, and goes on as an observer", async () => {
-    const [, odradek] = sides as [Quorum, Quorum];
+    const [odradek] = sides;
     expect(await printed(odradek, quorum, removal(1, 1))).toContain("exit 0");
     const text = await printed(odradek, quorum, ["describe", "--status"], observers([1, 3]));
     expect(text).toMatch(/LeaderId: 2$/m);

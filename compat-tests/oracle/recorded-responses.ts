@@ -5,13 +5,15 @@ import { differencesOf } from "./raw/judge.ts";
 import { condensed, fromRecorded, type RecordedStep, toRecorded } from "./raw/recorded.ts";
 import type { Answered } from "./raw/run.ts";
 
+/** The files that define and normalize the raw cases. */
+export const SHARED_INPUTS = ["oracle/cases/**", "oracle/raw/*.ts", "oracle/masks.ts", "oracle/fixed-time.ts"];
+
 export class RecordedResponses {
   private readonly recording: Recording<RecordedStep[]>;
 
   /** `inputs` are the files that define the requests, besides the shared cases. */
   constructor(name: string, inputs: readonly string[] = []) {
-    const shared = ["oracle/cases/**", "oracle/raw/*.ts", "oracle/masks.ts", "oracle/fixed-time.ts"];
-    this.recording = new Recording(name, [...shared, ...inputs]);
+    this.recording = new Recording(name, [...SHARED_INPUTS, ...inputs]);
   }
 
   /** Whether the test must start Apache Kafka. */
@@ -26,6 +28,11 @@ export class RecordedResponses {
     const recorded = this.recording.put(key, toRecorded(responses));
     if (recorded) expect(differencesOf(responses, fromRecorded(recorded)), "the recording is right").toEqual([]);
     return responses;
+  }
+
+  /** As `of`, for a title that may occur several times in a fixed order. */
+  next(title: string, request: () => Promise<Answered[]>): Promise<Answered[]> {
+    return this.of(this.recording.nextKey(title), request);
   }
 
   save(): void {

@@ -1,24 +1,30 @@
 /**
  * What both controllers write for the same requests: type, version and every field of the records in the metadata log,
- * as Apache's `kafka-dump-log` reads them, subject by subject (a topic, a resource, a broker).
+ * as Apache's `kafka-dump-log` reads them, subject by subject (a topic, a resource, a broker). Apache's are recorded.
  */
+import "./fixed-time.ts";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";
+import { Recording } from "../lib/recording.ts";
 import { ScriptHost } from "../lib/script-host.ts";
 import { adminCases } from "./cases/admin.ts";
 import { brokerCases } from "./cases/brokers.ts";
 import { decisionCases } from "./cases/decisions.ts";
 import { moreDecisionCases } from "./cases/decisions-more.ts";
 import { topicCases } from "./cases/topics.ts";
+import { timelessSettings as settings } from "./fixed-time.ts";
 import { sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { runCase } from "./raw/run.ts";
+import { SHARED_INPUTS } from "./recorded-responses.ts";
 
 const have = apacheAvailable() && loadDefinitions();
+
+const recording = new Recording<Subjects>("records", [...SHARED_INPUTS, "oracle/records.test.ts"]);
 
 const cases = [...topicCases, ...decisionCases, ...adminCases, ...moreDecisionCases, ...brokerCases].filter(
   ({ otherwise }) => otherwise === undefined,
@@ -35,15 +41,20 @@ interface Line {
 const own = new Set(["brokerEpoch", "nextProducerId", "port", "incarnationId"]);
 
 describe.skipIf(!have)("the records of the controller", () => {
-  let brokers: [apache: Broker, odradek: Broker];
+  /** Odradek, and Apache Kafka if it runs. */
+  let brokers: Broker[] = [];
   let host: ScriptHost;
   beforeAll(async () => {
-    brokers = await Promise.all([startApache(), startOdradek({ features: RELEASE })]);
+    brokers = await Promise.all([
+      startOdradek({ features: RELEASE, settings }),
+      ...(recording.isLive ? [startApache({ settings })] : []),
+    ]);
     host = new ScriptHost();
   });
   afterAll(async () => {
     await host?.stop();
-    await Promise.all((brokers ?? []).map((broker) => broker.dispose()));
+    await Promise.all(brokers.map((broker) => broker.dispose()));
+    recording.save();
   });
 
   async function linesOf({ directory }: Broker): Promise<Line[]> {
@@ -56,11 +67,14 @@ describe.skipIf(!have)("the records of the controller", () => {
 
   test("are Apache's, whoever is asked", async () => {
     for (const one of cases) await Promise.all(brokers.map((broker) => runCase(broker, one, sorts)));
-    const [theirs, ours] = (await Promise.all(brokers.map(linesOf))).map(bySubject) as [Subjects, Subjects];
+    const [ours, live] = (await Promise.all(brokers.map(linesOf))).map(bySubject);
+    const theirs = await recording.of("records", async () => live);
     expect(Object.keys(theirs).length).toBeGreaterThan(50);
     expect(ours).toEqual(theirs);
   }, 300_000);
 });
+
+const SUBJECT_LENGTH_MAX = 20_000;
 
 type Subjects = Readonly<Record<string, readonly string[]>>;
 
@@ -80,7 +94,14 @@ function bySubject(lines: readonly Line[]): Subjects {
   }
   // Java's maps have an order of their own: so have the settings, quotas and users of one request.
   const inOrder = (subject: string) => /^(id of|broker) /.test(subject);
-  return Object.fromEntries([...subjects].sort().map(([key, all]) => [key, inOrder(key) ? all : all.sort()]));
+  const sorted = [...subjects].sort().map(([key, all]) => [key, condensed(inOrder(key) ? all : all.sort())]);
+  return Object.fromEntries(sorted);
+}
+
+/** Records that are too many or too long to store are compared by their hash. */
+function condensed(records: readonly string[]): readonly string[] {
+  const text = records.join("\n");
+  return text.length <= SUBJECT_LENGTH_MAX ? records : [`${records.length} records, ${Bun.SHA256.hash(text, "hex")}`];
 }
 
 /** Null: what the node itself has to say at its start is compared in files.test.ts. */
