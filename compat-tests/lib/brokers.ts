@@ -102,6 +102,9 @@ export async function startApache(options: StartOptions = {}): Promise<Broker> {
   const { asInProduction = false, release = RELEASE } = options;
   const at = { ...(await place("apache")), asInProduction, release };
   writeFileSync(propertiesFile(at), properties(at, options.settings ?? {}));
+  if (release === RELEASE && !asInProduction && options.program === undefined) {
+    return launchOn("apache", at, formatArguments(at, options.features));
+  }
   await formatBy("apache", at, options.features);
   return launchOn("apache", { ...at, ...(options.program && { program: options.program }) });
 }
@@ -122,17 +125,20 @@ export async function startFormattedBy(tool: Broker["kind"], kind: Broker["kind"
   return launchOn(kind, at);
 }
 
-async function formatBy(tool: Broker["kind"], at: Place, features?: string): Promise<void> {
+function formatArguments(at: Place, features?: string): string[] {
   const args = ["format", "--standalone", "-t", newClusterId(), "-c", propertiesFile(at)];
-  if (features !== undefined) args.push("--release-version", features);
-  const formatted = await run([...storageTool(tool, at.release), ...args]);
+  return features === undefined ? args : [...args, "--release-version", features];
+}
+
+async function formatBy(tool: Broker["kind"], at: Place, features?: string): Promise<void> {
+  const formatted = await run([...storageTool(tool, at.release), ...formatArguments(at, features)]);
   if (formatted.exitCode !== 0) throw new Error(`format failed: ${formatted.stderr}${formatted.stdout}`);
 }
 
-async function launchOn(kind: Broker["kind"], at: Place): Promise<Broker> {
+async function launchOn(kind: Broker["kind"], at: Place, format?: readonly string[]): Promise<Broker> {
   const { directory, asInProduction = false, program, release = RELEASE } = at;
   const spec = { kind, file: propertiesFile(at), directory, asInProduction, release, ...(program && { program }) };
-  return handle(spec, at, await launch(spec));
+  return handle(spec, at, await launch({ ...spec, ...(format && { format }) }));
 }
 
 function handle(spec: LaunchSpec, at: Place, launched: Launched): Broker {

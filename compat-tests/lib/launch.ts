@@ -27,6 +27,8 @@ export interface LaunchSpec {
   readonly asInProduction: boolean;
   /** In front of the command, such as `ip netns exec NAME`. */
   readonly prefix?: readonly string[];
+  /** Arguments for Apache's `kafka-storage`, which then runs first in the broker's JVM. */
+  readonly format?: readonly string[];
 }
 
 export interface Launched {
@@ -60,10 +62,12 @@ export function startCommand({
   file,
   asInProduction,
   prefix = [],
+  format,
 }: LaunchSpec): string[] {
   if (kind === "odradek") return [...prefix, process.execPath, program ?? odradekProgram, "start", file];
   if (asInProduction) return [...prefix, ...javaInProduction, "-cp", classPath(release), "kafka.Kafka", file];
-  return [...prefix, ...java(program ?? "kafka.Kafka", { set: release, flags: nodeFlags }), file];
+  const main = format === undefined ? (program ?? "kafka.Kafka") : join(import.meta.dir, "FormatAndStart.java");
+  return [...prefix, ...java(main, { set: release, flags: nodeFlags }), ...(format ?? []), file];
 }
 
 const readyLine = { apache: /Kafka Server started/, odradek: /is ready: node/ };
