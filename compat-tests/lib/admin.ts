@@ -1,5 +1,6 @@
 /** An administrator of kafkajs, connected for as long as it is used. */
-import { type Admin, type ITopicConfig, type Kafka, KafkaJSProtocolError } from "kafkajs";
+import { type Admin, type ITopicConfig, type Kafka, KafkaJSBrokerNotFound, KafkaJSProtocolError } from "kafkajs";
+import { until } from "./wait.ts";
 
 export async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<T>): Promise<T> {
   const admin = kafka.admin();
@@ -8,11 +9,28 @@ export async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<
 }
 
 /**
+ * Creates topics without waiting for their leaders. Apache Kafka reads the brokers and the controller of a Metadata
+ * response from two images, so while a broker is unfenced it can name one that it does not list. kafkajs then gives up
+ * before it has sent anything.
+ */
+export async function requestTopics(admin: Admin, topics: ITopicConfig[]): Promise<void> {
+  await until(async () => {
+    try {
+      await admin.createTopics({ topics, waitForLeaders: false });
+      return true;
+    } catch (cause) {
+      if (cause instanceof KafkaJSBrokerNotFound) return false;
+      throw cause;
+    }
+  });
+}
+
+/**
  * Resolves when a broker names their leaders. Apache's learns of a topic a moment after it has answered for it, and the
  * `waitForLeaders` of kafkajs gives up where it comes too early.
  */
 export async function createTopics(admin: Admin, topics: ITopicConfig[]): Promise<void> {
-  await admin.createTopics({ topics, waitForLeaders: false });
+  await requestTopics(admin, topics);
   await heardOf(() => admin.fetchTopicMetadata({ topics: topics.map(({ topic }) => topic) }));
 }
 

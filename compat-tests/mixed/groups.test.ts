@@ -11,6 +11,7 @@ import {
   type ConsumerGroupHeartbeatResponse,
 } from "../../protocol/generated/consumer-group-heartbeat.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { requestTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { reservePort } from "../lib/ports.ts";
@@ -46,7 +47,7 @@ describe.skipIf(!have)("a consumer group", () => {
       replicaAssignment: [{ partition: 0, replicas: [APACHE, ODRADEK] }],
       configEntries: [{ name: "cleanup.policy", value: "compact" }],
     };
-    await admin.createTopics({ waitForLeaders: false, topics: [{ topic, numPartitions: 6 }, offsets] });
+    await requestTopics(admin, [{ topic, numPartitions: 6 }, offsets]);
     for (const id of [ODRADEK, APACHE]) wires.set(id, await Wire.open(cluster.node(id).bootstrap));
   });
   afterAll(async () => {

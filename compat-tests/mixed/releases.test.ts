@@ -7,7 +7,7 @@ import { afterEach, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { DEFAULT_METADATA_VERSION, LATEST_METADATA_VERSION } from "../../src/metadata/features.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
 import { LoadTool } from "../cluster/load.ts";
-import { heardOf } from "../lib/admin.ts";
+import { heardOf, requestTopics } from "../lib/admin.ts";
 import type { ClusterNode } from "../lib/cluster.ts";
 import { PREVIOUS_RELEASE, RELEASE } from "../lib/java.ts";
 import { apacheAvailable, available, jars } from "../lib/place.ts";
@@ -39,7 +39,7 @@ describe.skipIf(!have)("earlier releases", () => {
     const admin = clientOf(cluster).admin();
     await admin.connect();
     const topics = ["staying", "going"].map((topic) => ({ topic, numPartitions: 2, replicationFactor: 1 }));
-    await admin.createTopics({ topics, waitForLeaders: false });
+    await requestTopics(admin, topics);
     await heardOf(() => admin.createPartitions({ topicPartitions: [{ topic: "staying", count: 4 }] }));
     const configEntries = [{ name: "retention.ms", value: "1000000" }];
     await admin.alterConfigs({ validateOnly: false, resources: [{ type: 2, name: "staying", configEntries }] });

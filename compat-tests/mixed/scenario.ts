@@ -9,6 +9,7 @@ import { judge } from "../cluster/history.ts";
 import { clientOf, KafkajsConsumer } from "../cluster/kafkajs-load.ts";
 import type { LoadTool, Producer, Target } from "../cluster/load.ts";
 import { isrFull, partitionsOf } from "../cluster/partitions.ts";
+import { requestTopics } from "../lib/admin.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "../lib/cluster.ts";
 import type { Kind } from "../lib/launch.ts";
 import { differenceOf, electPreferred, type QuorumLeader, quorumLeader } from "./views.ts";
@@ -69,7 +70,7 @@ export class Scenario {
     const replicas = Math.min(3, cluster.brokers.length);
     const configEntries = [{ name: "min.insync.replicas", value: `${Math.max(1, replicas - 1)}` }];
     const topic = { topic: target.topic, numPartitions: PARTITIONS, replicationFactor: replicas, configEntries };
-    await admin.createTopics({ topics: [topic], waitForLeaders: false });
+    await requestTopics(admin, [topic]);
     const scenario = new Scenario(cluster, tool, target, admin, perSecond);
     await scenario.progress();
     await scenario.consumer.start();

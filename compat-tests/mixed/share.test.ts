@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import type { Admin, Producer } from "kafkajs";
 import { IncrementalAlterConfigs } from "../../protocol/generated/incremental-alter-configs.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { requestTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { Wire } from "../oracle/raw/wire.ts";
@@ -47,7 +48,7 @@ describe.skipIf(!have).each([
       topic("__consumer_offsets", [LEADER], "compact"),
       topic(STATES, [KEEPER, LEADER]),
     ];
-    await admin.createTopics({ waitForLeaders: false, topics });
+    await requestTopics(admin, topics);
     const wire = await Wire.open(cluster.node(KEEPER).bootstrap);
     const configs = [{ name: "share.auto.offset.reset", configOperation: 0, value: "earliest" }];
     const resources = [{ resourceType: GROUP, resourceName: "crew", configs }];

@@ -17,6 +17,7 @@ import { TxnOffsetCommit } from "../../protocol/generated/txn-offset-commit.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
 import { clientOf } from "../cluster/kafkajs-load.ts";
+import { requestTopics } from "../lib/admin.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { script } from "../lib/tools.ts";
@@ -48,7 +49,7 @@ describe.skipIf(!have)("a transaction of Apache's coordinator", () => {
       configEntries: name.startsWith("__") ? [{ name: "cleanup.policy", value: "compact" }] : [],
     });
     const all = [...topics.map((name) => topic(name, [APACHE, ODRADEK])), topic("__transaction_state", [APACHE])];
-    await admin.createTopics({ waitForLeaders: false, topics: all });
+    await requestTopics(admin, all);
     ours = await Wire.open(cluster.node(ODRADEK).bootstrap);
     theirs = await Wire.open(cluster.node(APACHE).bootstrap);
   });
