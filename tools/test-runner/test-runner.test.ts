@@ -140,7 +140,8 @@ describe("a run", () => {
   test.each([
     ["simulator", 2],
     ["tests node", 1],
-    ["compat node", 0],
+    ["compat node", 1],
+    ["compat hostile", 0],
     ["package", 0],
     ["long seeds", 0],
   ])("in the lane %s sets %i options of the engine, and Bun accepts them", async (lane, count) => {
