@@ -214,6 +214,12 @@ export class SimDisk {
     return entry instanceof FileImage ? entry.durableContent(from) : null;
   }
 
+  /** Empty if there is no such directory. */
+  names(path: string): Iterable<string> {
+    const directory = this.find(path);
+    return directory instanceof Directory ? directory.entries.keys() : [];
+  }
+
   durableNames(path: string): string[] {
     const directory = this.durable(path);
     return directory instanceof Directory ? [...directory.durable.keys()] : [];

@@ -1,6 +1,7 @@
 /** Reads a log directly from the simulated disk: either the page cache, or only what survives a power loss. */
 import * as batch from "../../protocol/records/batch.ts";
 import { forEachBatch, readRecords } from "../../protocol/records/cursor.ts";
+import { LOG_SUFFIX, logName } from "../../storage/files.ts";
 import { decodeBatches, decodeControl } from "../raft/driver/batches.ts";
 import { compareSnapshots, decodeSnapshot, parseSnapshotName } from "../raft/driver/snapshot.ts";
 import type { VoterSet } from "../raft/state.ts";
@@ -12,23 +13,18 @@ const utf8 = new TextDecoder();
 export const isValidBatch = (bytes: Uint8Array, at: number, sizeBytes: number): boolean =>
   sizeBytes >= batch.HEADER_SIZE && batch.isValid(bytes.subarray(at, at + sizeBytes), 0);
 
-interface Segment {
-  readonly path: string;
-  readonly baseOffset: number;
-  readonly read: () => Uint8Array;
+/** The base offsets of the segments in order, from the page cache or (`durable`) as fsynced. */
+function baseOffsetsOf(disk: SimDisk, directory: string, durable: boolean): number[] {
+  const bases: number[] = [];
+  for (const name of durable ? disk.durableNames(directory) : disk.names(directory)) {
+    if (name.endsWith(LOG_SUFFIX)) bases.push(Number(name.slice(0, -LOG_SUFFIX.length)));
+  }
+  return bases.sort((a, b) => a - b);
 }
 
-/** The segments in offset order, from the page cache or (`durable`) as fsynced. */
-function segmentFiles(disk: SimDisk, directory: string, durable: boolean): Segment[] {
-  if (!durable && disk.info(directory) === null) return [];
-  const segments: Segment[] = [];
-  for (const [path, file] of durable ? disk.durableFiles(directory) : disk.filesBelow(directory)) {
-    if (!path.endsWith(".log")) continue;
-    const baseOffset = Number(path.slice(directory.length + 1, -".log".length));
-    const read = () => (durable ? durableSegment(disk, directory, baseOffset) : file.read(0, file.sizeBytes));
-    segments.push({ path, baseOffset, read });
-  }
-  return segments.sort((a, b) => (a.path < b.path ? -1 : 1));
+function segmentAt(disk: SimDisk, directory: string, durable: boolean, baseOffset: number): Uint8Array {
+  if (durable) return durableSegment(disk, directory, baseOffset);
+  return disk.contentOf(`${directory}/${logName(baseOffset)}`) as Uint8Array;
 }
 
 /** The path and content of each segment. */
@@ -37,7 +33,9 @@ export function segmentsOf(
   directory: string,
   durable: boolean,
 ): (readonly [path: string, bytes: Uint8Array])[] {
-  return segmentFiles(disk, directory, durable).map(({ path, read }) => [path, read()] as const);
+  return baseOffsetsOf(disk, directory, durable).map(
+    (base) => [`${directory}/${logName(base)}`, segmentAt(disk, directory, durable, base)] as const,
+  );
 }
 
 /** The durable log end offset, including offsets that a metadata snapshot covers. */
@@ -76,11 +74,10 @@ export function holdsBatch(
   offset: number,
   crc: number | null,
 ): boolean {
-  const segments = segmentFiles(disk, directory, durable);
-  const [first] = segments;
-  if (first === undefined) return false;
-  if (first.baseOffset > offset) return true;
-  const found = batchAt(segments, offset);
+  const bases = baseOffsetsOf(disk, directory, durable);
+  const base = bases.findLast((each) => each <= offset);
+  if (base === undefined) return bases.length > 0;
+  const found = batchAt(segmentAt(disk, directory, durable, base), offset);
   return found !== null && (crc === null || batch.crc(found, 0) === crc);
 }
 
@@ -97,15 +94,14 @@ export function hasGap(disk: SimDisk, directory: string, from: number, to: numbe
 
 /** The leader epoch of the batch at the offset; null unless that batch has this id. */
 export function epochOfBatch(disk: SimDisk, directory: string, offset: number, id: string): number | null {
-  const found = batchAt(segmentFiles(disk, directory, false), offset);
+  const base = baseOffsetsOf(disk, directory, false).findLast((each) => each <= offset);
+  const found = base === undefined ? null : batchAt(segmentAt(disk, directory, false, base), offset);
   return found === null || batchId(found) !== id ? null : batch.partitionLeaderEpoch(found, 0);
 }
 
 /** The valid batch that starts at the offset. */
-function batchAt(segments: readonly Segment[], offset: number): Uint8Array | null {
-  const bytes = segments.findLast(({ baseOffset }) => baseOffset <= offset)?.read();
+function batchAt(bytes: Uint8Array, offset: number): Uint8Array | null {
   let found: Uint8Array | null = null;
-  if (bytes === undefined) return null;
   forEachBatch(bytes, (at, sizeBytes) => {
     if (found === null && batch.baseOffset(bytes, at) === offset && isValidBatch(bytes, at, sizeBytes)) {
       found = bytes.subarray(at, at + sizeBytes);

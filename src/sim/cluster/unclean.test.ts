@@ -218,6 +218,8 @@ describe("detecting unclean elections", () => {
     // A replica joined the ISR, and was then elected.
     const joined = { ...sole, isr: [3], leader: 3, leaderEpoch: 6, partitionEpoch: 9 };
     expect(uncleanEpochs(sole, joined, () => [change(1, [1, 3]), change(3, [3])])).toEqual([]);
-    expect([...changesBetween({ info: () => null } as never, emptyImage(), emptyImage(), "", 0)]).toEqual([]);
+    expect([
+      ...changesBetween({ info: () => null, names: () => [] } as never, emptyImage(), emptyImage(), "", 0),
+    ]).toEqual([]);
   });
 });
