@@ -99,7 +99,7 @@ test("a journal write passes the fsyncs that wait for the pool", async () => {
   await Promise.all(waiting);
 });
 
-test("callers whose fsyncs keep finishing run for about 2 ms in each turn", async () => {
+test("callers whose fsyncs keep finishing run for about 5 ms in each turn", async () => {
   const { state, run } = bed();
   const finished = [];
   const callsByTurn = [];
@@ -124,5 +124,5 @@ test("callers whose fsyncs keep finishing run for about 2 ms in each turn", asyn
     await new Promise(setImmediate);
   }
   expect(callsByTurn.reduce((sum, calls) => sum + calls)).toBe(80);
-  expect(Math.max(...callsByTurn)).toBeLessThanOrEqual(6);
+  expect(Math.max(...callsByTurn)).toBeLessThanOrEqual(12);
 });

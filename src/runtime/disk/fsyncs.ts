@@ -14,7 +14,7 @@ const PENALTY_FSYNCS = 16;
 /** After an fsync this slow, the proof starts again. */
 const STALL_MS = 20;
 /** How long the callers of finished fsyncs may run in one turn of the event loop. */
-const COMPLETIONS_MS_MAX = 2;
+const COMPLETIONS_MS_MAX = 5;
 
 /** The two forms of one system call. */
 export interface DiskCall {
@@ -49,7 +49,10 @@ export class Fsyncs {
         try {
           if (mayBlock && this.#running === 1) call.onLoop?.();
           else if (call.isUrgent) await settle(call.inPool);
-          else await this.#pool.run(() => this.#inPool(call));
+          else {
+            await this.#pool.run(() => settle(call.inPool));
+            while (this.#isTurnOver()) await new Promise(setImmediate);
+          }
           return;
         } catch (failure) {
           if ((failure as { code?: unknown }).code !== "EINTR") throw failure;
@@ -68,11 +71,6 @@ export class Fsyncs {
    * Bun polls no socket and runs no timer while results of the thread pool keep arriving. Callers that create a file
    * and fsync it take longer than a fast disk does, so a few of them would hold the loop until all their work is done.
    */
-  async #inPool(call: DiskCall): Promise<void> {
-    await settle(call.inPool);
-    while (this.#isTurnOver()) await new Promise(setImmediate);
-  }
-
   #isTurnOver(): boolean {
     if (this.#completionsBeganMs !== null) return this.#nowMs() - this.#completionsBeganMs > COMPLETIONS_MS_MAX;
     if (this.#running === 1) return false;
