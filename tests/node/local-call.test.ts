@@ -52,3 +52,11 @@ test("it is throttled by the quota of its principal", async () => {
   expect(await send("User:bob", 12_000)).toEqual({ error: "NONE", throttleMs: 0 });
   expect(await send("User:alice", 12_000)).toEqual({ error: "NONE", throttleMs: 2_000 });
 });
+
+test("it names its API, in case it blocks the event loop", async () => {
+  node = await MemoryNode.start();
+  const names = [];
+  node.clock.loop = { working: (name) => names.push(name) };
+  await call(describeLogDirs, { topics: null }, "User:bob");
+  expect(names).toContain("DescribeLogDirs");
+});

@@ -37,6 +37,7 @@ export async function invokeAs<Request, Response, Result>(
   const meter: Meter = { usage: null, times: null };
   const releases: (() => void)[] = [];
   const call = localCall(services, caller, meter, releases, { version: api.versions[1], ...options }, api.message.name);
+  clock.loop?.working(api.message.name);
   try {
     return await invoke(services, api, request, call, {
       arrivedMs: () => clock.ticksMs(),
