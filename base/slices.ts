@@ -35,6 +35,13 @@ export class Slices {
     return this.#steps >= SLICE_STEPS || this.#clock.ticksMs() - this.#beganMs >= SLICE_MS;
   }
 
+  /** Runs steps until they are done or the task must pause. */
+  run<Result>(steps: Steps<Result>): IteratorResult<void, Result> {
+    let step = steps.next();
+    while (!step.done && !this.isOver()) step = steps.next();
+    return step;
+  }
+
   /** Resolves when the next slice begins. Concurrent callers share that slice. */
   next(): Promise<void> {
     this.#next ??= ownTurn(this.#clock).then(() => {
@@ -50,19 +57,14 @@ export class Slices {
 /** The first slice runs at once, so work that fits into it returns no promise. */
 export function inSlices<Result>(clock: SliceClock, work: string, steps: Steps<Result>): Result | Promise<Result> {
   const slices = new Slices(clock, work);
-  const runSlice = (): IteratorResult<void, Result> => {
-    let step = steps.next();
-    while (!step.done && !slices.isOver()) step = steps.next();
-    return step;
-  };
   const runRest = async (): Promise<Result> => {
     for (;;) {
       await slices.next();
-      const step = runSlice();
+      const step = slices.run(steps);
       if (step.done) return step.value;
     }
   };
-  const first = runSlice();
+  const first = slices.run(steps);
   return first.done ? first.value : runRest();
 }
 

@@ -1,8 +1,9 @@
-/** What the requests of the console's pages cost a node with many partitions and groups. */
+/** What the console's pages and the admin requests cost a node with many partitions and groups. */
 import { until } from "../../compat-tests/lib/wait.ts";
 import type { Wire } from "../../compat-tests/oracle/raw/wire.ts";
 import { CreateTopics } from "../../protocol/generated/create-topics.ts";
 import { FindCoordinator } from "../../protocol/generated/find-coordinator.ts";
+import { measureAdminRequests } from "./admin-requests.ts";
 import { count, gateway, oneRecord, produce, send } from "./requests.ts";
 import type { Scenario, ScenarioRun } from "./scenario.ts";
 import { commit, connectMany, numbers, PARTITIONS_OF_GROUP, spread } from "./state.ts";
@@ -62,6 +63,11 @@ async function measure(run: ScenarioRun): Promise<void> {
       stallMs,
     });
   }
+  await measureAdminRequests(run, node, wire, {
+    topics: numbers(TOPICS).map((n) => `topic-${n}`),
+    partitions: numbers(PARTITIONS_OF_GROUP),
+    groups: numbers(GROUPS).map((n) => `group-${n}`),
+  });
 }
 
 export const consoleScenario: Scenario = { name: "console", kinds: ["odradek"], limitSeconds: 240, measure };

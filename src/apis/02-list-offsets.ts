@@ -9,6 +9,7 @@
  */
 
 import { NameMap, NameSet, type Names } from "../../base/name-map.ts";
+import { atOnce, type Steps } from "../../base/slices.ts";
 import { code, type ErrorName } from "../../protocol/errors.ts";
 import {
   ListOffsets,
@@ -29,6 +30,7 @@ import type { Replica } from "../partition/replica.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { forbidden, inHandler, only, without } from "./security/access.ts";
 
 const LATEST = -1;
@@ -51,6 +53,7 @@ const specialTimestampSince: ReadonlyMap<number, number> = new Map([
 const CONSUMER = -1;
 const DEBUGGING = -2;
 const READ_COMMITTED = 1;
+const PARTITIONS_PER_STEP = 256;
 
 export const listOffsets = api({
   message: ListOffsets,
@@ -62,7 +65,7 @@ export const listOffsets = api({
     topics: errorTopics(request.topics, errorCode),
   }),
   handle: (services, request, context) =>
-    authorized(services, request, context, (allowed) => lookUp(services, allowed, context.apiVersion)),
+    authorized(services, request, context, (allowed) => lookUp(services, allowed, context)),
   forward: authorized,
 });
 
@@ -78,11 +81,16 @@ function authorized(
   return andThen(found, ({ topics }) => ({ throttleTimeMs: 0, topics: [...topics, ...rejected] }));
 }
 
-function lookUp(services: Services, request: ListOffsetsRequest, version: number): MaybePromise<ListOffsetsResponse> {
-  const respond = (prepared: Prepared) => ({
-    throttleTimeMs: 0,
-    topics: topicResponses(services, request, version, prepared),
-  });
+function lookUp(
+  services: Services,
+  request: ListOffsetsRequest,
+  context: RequestContext,
+): MaybePromise<ListOffsetsResponse> {
+  const respond = (prepared: Prepared): MaybePromise<ListOffsetsResponse> => {
+    const steps = responseOf(services, request, context.apiVersion, prepared);
+    // During a pause, local retention could delete records that a remote search has not covered.
+    return prepared.remote.size > 0 ? atOnce(steps) : respondInSlices(services.clock, context, steps);
+  };
   const prepareAndRespond = () => {
     const preparations = preparationsFor(services, request);
     const prepared: Prepared = { failures: new Map(), remote: new Map() };
@@ -109,17 +117,20 @@ interface Prepared {
   readonly remote: Map<ListOffsetsPartition, TimestampedOffset | null>;
 }
 
-function topicResponses(
+function* responseOf(
   { replicas }: Services,
   request: ListOffsetsRequest,
   version: number,
   { failures, remote }: Prepared,
-): ListOffsetsTopicResponse[] {
-  const duplicates = duplicatePartitions(request);
-  return request.topics.map(({ name, partitions }) => {
+): Steps<ListOffsetsResponse> {
+  const duplicates = yield* duplicatePartitions(request);
+  const topics: ListOffsetsTopicResponse[] = [];
+  let visited = 0;
+  for (const { name, partitions } of request.topics) {
     const seen = new NameSet<number>();
     const results: ListOffsetsPartitionResponse[] = [];
     for (const partition of partitions) {
+      if (++visited % PARTITIONS_PER_STEP === 0) yield;
       const { partitionIndex: index } = partition;
       if (seen.has(index)) continue;
       seen.add(index);
@@ -131,8 +142,9 @@ function topicResponses(
       else if (!isServed(partition.timestamp, version)) results.push(unknown(index, "UNSUPPORTED_VERSION"));
       else results.push(resultOrError(replicaOf, request, partition, version, remote.get(partition) ?? null));
     }
-    return { name, partitions: results };
-  });
+    topics.push({ name, partitions: results });
+  }
+  return { throttleTimeMs: 0, topics };
 }
 
 /** What must be loaded before a lookup by timestamp: the max timestamps of local segments, or remote batches. */
@@ -197,13 +209,15 @@ const isServed = (timestamp: number, version: number): boolean =>
   timestamp >= 0 || (specialTimestampSince.get(timestamp) ?? Number.POSITIVE_INFINITY) <= version;
 
 /** By topic, the partitions that the request names more than once. */
-function duplicatePartitions(request: ListOffsetsRequest): ReadonlyMap<string, Names<number>> {
+function* duplicatePartitions(request: ListOffsetsRequest): Steps<ReadonlyMap<string, Names<number>>> {
+  let visited = 0;
   const seen = new NameMap<NameSet<number>>();
   const duplicates = new NameMap<NameSet<number>>();
   for (const { name, partitions } of request.topics) {
     const ofTopic = seen.get(name) ?? new NameSet<number>();
     seen.set(name, ofTopic);
     for (const { partitionIndex } of partitions) {
+      if (++visited % PARTITIONS_PER_STEP === 0) yield;
       if (!ofTopic.has(partitionIndex)) ofTopic.add(partitionIndex);
       else duplicates.set(name, (duplicates.get(name) ?? new NameSet<number>()).add(partitionIndex));
     }

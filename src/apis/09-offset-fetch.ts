@@ -6,6 +6,7 @@
  * partition UNKNOWN_TOPIC_ID, UNSTABLE_OFFSET_COMMIT. An unknown group has no offsets, and is not an error.
  */
 
+import type { Steps } from "../../base/slices.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { code, type ErrorName, KafkaError } from "../../protocol/errors.ts";
 import {
@@ -15,16 +16,23 @@ import {
   type OffsetFetchRequestTopics,
   type OffsetFetchResponse,
   type OffsetFetchResponseGroup,
+  writeOffsetFetchResponseGroup,
 } from "../../protocol/generated/offset-fetch.ts";
 import { notFound } from "../groups/offsets/fetch.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
+import { encodeAhead, orEncoded } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { allows, inHandler } from "./security/access.ts";
 
 export const offsetFetch = api({
-  message: OffsetFetch,
+  message: {
+    ...OffsetFetch,
+    writeResponse: (to, response, version) =>
+      OffsetFetch.writeResponse(to, { ...response, groups: orEncoded(to, response.groups) }, version),
+  } as typeof OffsetFetch,
   versions: [1, 10],
   listeners: ["broker"],
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
@@ -55,10 +63,42 @@ function authorized(
   context: RequestContext,
   next: FetchOffsets,
 ): MaybePromise<OffsetFetchResponse> {
-  const version = context.apiVersion;
-  const fetched = groupsOf(request, version).map((group) => fetchGroup(services, group, context, next));
-  if (fetched.every(isReady)) return responseFrom(fetched, version);
-  return Promise.all(fetched).then((groups) => responseFrom(groups, version));
+  const { clock } = services;
+  const outcome = respondInSlices(clock, context, fetchGroups(services, request, context, next));
+  const complete = (result: OffsetFetchResponse | PendingGroups): MaybePromise<OffsetFetchResponse> =>
+    Array.isArray(result)
+      ? Promise.all(result).then((groups) =>
+          respondInSlices(clock, context, encodedResponse(groups, context.apiVersion)),
+        )
+      : result;
+  return isReady(outcome) ? complete(outcome) : outcome.then(complete);
+}
+
+/** Some of them wait for a commit, or for another node. */
+type PendingGroups = MaybePromise<OffsetFetchResponseGroup>[];
+
+const GROUPS_PER_STEP = 32;
+
+function* fetchGroups(
+  services: Services,
+  request: OffsetFetchRequest,
+  context: RequestContext,
+  next: FetchOffsets,
+): Steps<OffsetFetchResponse | PendingGroups> {
+  const fetched: PendingGroups = [];
+  for (const group of groupsOf(request, context.apiVersion)) {
+    const result = fetchGroup(services, group, context, next);
+    if (!isReady(result)) result.catch(() => {}); // it may fail during a pause; the response reports that
+    if (fetched.push(result) % GROUPS_PER_STEP === 0) yield;
+  }
+  return fetched.every(isReady) ? yield* encodedResponse(fetched, context.apiVersion) : fetched;
+}
+
+function* encodedResponse(groups: OffsetFetchResponseGroup[], version: number): Steps<OffsetFetchResponse> {
+  if (groups.length > GROUPS_PER_STEP) {
+    yield* encodeAhead(groups, GROUPS_PER_STEP, (to, group) => writeOffsetFetchResponseGroup(to, group, version));
+  }
+  return responseFrom(groups, version);
 }
 
 /** Before v8 a request is about one group. */

@@ -12,11 +12,11 @@ import {
   type DescribeGroupsResponse,
 } from "../../protocol/generated/describe-groups.ts";
 import { describeError } from "../groups/describe.ts";
+import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
-import { inCoordinatorOrder } from "./responses/response-order.ts";
 import { forbidden, inHandler, itself, only, without } from "./security/access.ts";
 import { operationsOn } from "./security/authorized-operations.ts";
 
@@ -30,10 +30,9 @@ export const describeGroups = api({
     groups: request.groups.map((groupId) => describeError(groupId, errorCode)),
   }),
   handle: (services, request, context) =>
-    authorized(services, request, context, (allowed) => {
-      const described = services.groups.describeGroups(inCoordinatorOrder(services, allowed.groups), context);
-      return andThen(described, (groups) => ({ throttleTimeMs: 0, groups }));
-    }),
+    authorized(services, request, context, ({ groups }) =>
+      describeInSlices(services, context, groups, (some) => services.groups.describeGroups(some, context)),
+    ),
   forward: authorized,
 });
 

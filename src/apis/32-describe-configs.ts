@@ -5,14 +5,18 @@
  * them), INVALID_TOPIC_EXCEPTION, UNKNOWN_TOPIC_OR_PARTITION, INVALID_REQUEST.
  */
 import { distinct, NameMap } from "../../base/name-map.ts";
+import type { Steps } from "../../base/slices.ts";
 import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { configResourceTypes } from "../../protocol/config-resources.ts";
 import { code, type ErrorName, errorName, errors, KafkaError } from "../../protocol/errors.ts";
 import {
   DescribeConfigs,
+  type DescribeConfigsRequest,
   type DescribeConfigsResource,
   type DescribeConfigsResourceResult,
+  type DescribeConfigsResponse,
   type DescribeConfigsResult,
+  writeDescribeConfigsResult,
 } from "../../protocol/generated/describe-configs.ts";
 import { javaInt } from "../config/changes.ts";
 import {
@@ -30,12 +34,18 @@ import type { MetadataImage } from "../metadata/image.ts";
 import { topicNameProblem } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
+import { encodeAhead, orEncoded } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { allows, authorizationErrors, inHandler } from "./security/access.ts";
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceTypes));
 
 export const describeConfigs = api({
-  message: DescribeConfigs,
+  message: {
+    ...DescribeConfigs,
+    writeResponse: (to, response, version) =>
+      DescribeConfigs.writeResponse(to, { ...response, results: orEncoded(to, response.results) }, version),
+  } as typeof DescribeConfigs,
   versions: [1, 4],
   listeners: ["broker", "controller"],
   access: [
@@ -48,30 +58,11 @@ export const describeConfigs = api({
     const results = resources.map((resource) => ({ ...identity(resource), errorCode, errorMessage, configs: [] }));
     return { throttleTimeMs: 0, results };
   },
-  handle: (services, { resources, includeSynonyms, includeDocumentation }, context) => {
-    const { config, image } = services;
-    if (resources.some((resource) => !knownTypes.has(resource.resourceType))) {
+  handle: (services, request, context) => {
+    if (request.resources.some((resource) => !knownTypes.has(resource.resourceType))) {
       throw new KafkaError("INVALID_REQUEST");
     }
-    const describer = new Describer(resources, (resource, keys, own = false) => {
-      const options = { keys, own, synonyms: includeSynonyms, documentation: includeDocumentation };
-      return result(config, image(), resource, options);
-    });
-    const rejected: DescribeConfigsResult[] = [];
-    const results = resources.flatMap((resource) => {
-      const denied = authorizationError(services, context, resource);
-      if (denied !== null) {
-        rejected.push({
-          ...identity(resource),
-          errorCode: code(denied),
-          errorMessage: errors[denied].message,
-          configs: [],
-        });
-        return [];
-      }
-      return describer.describe(resource);
-    });
-    return { throttleTimeMs: 0, results: rejected.length === 0 ? results : [...results, ...rejected] };
+    return respondInSlices(services.clock, context, describeAll(services, request, context));
   },
   forward(services, request, context, send) {
     // Any node serves the other resources itself.
@@ -82,6 +73,38 @@ export const describeConfigs = api({
     return send(request);
   },
 });
+
+/** A topic has about 40 configs. */
+const RESOURCES_PER_STEP = 8;
+
+function* describeAll(
+  services: Services,
+  { resources, includeSynonyms, includeDocumentation }: DescribeConfigsRequest,
+  context: RequestContext,
+): Steps<DescribeConfigsResponse> {
+  const describer = new Describer(resources, (resource, keys, own = false) => {
+    const options = { keys, own, synonyms: includeSynonyms, documentation: includeDocumentation };
+    return result(services.config, services.image(), resource, options);
+  });
+  const described: DescribeConfigsResult[] = [];
+  const rejected: DescribeConfigsResult[] = [];
+  for (const [n, resource] of resources.entries()) {
+    if (n > 0 && n % RESOURCES_PER_STEP === 0) yield;
+    const denied = authorizationError(services, context, resource);
+    if (denied === null) described.push(describer.describe(resource));
+    else {
+      const errorMessage = errors[denied].message;
+      rejected.push({ ...identity(resource), errorCode: code(denied), errorMessage, configs: [] });
+    }
+  }
+  const results = [...described, ...rejected];
+  if (results.length > RESOURCES_PER_STEP) {
+    yield* encodeAhead(results, RESOURCES_PER_STEP, (to, each) =>
+      writeDescribeConfigsResult(to, each, context.apiVersion),
+    );
+  }
+  return { throttleTimeMs: 0, results };
+}
 
 type Describe = (
   resource: DescribeConfigsResource,
@@ -95,7 +118,7 @@ interface FullDescription {
   readonly indexes: ReadonlyMap<string, number>;
 }
 
-/** How many configs the repeats of resources may add to a response, whose encoding blocks the event loop. */
+/** How many configs the repeats of resources may add to a response. */
 const REPEATED_CONFIGS_MAX = 50_000;
 
 /** Describes a repeated resource only once, because six request bytes can select hundreds of configs. */

@@ -3,22 +3,27 @@
  * v5 cordoned (KIP-1066). The result of a failed directory is KAFKA_STORAGE_ERROR.
  */
 import { javaHash } from "../../base/java-hash.ts";
-import { distinct, NameMap, NameSet, type Names } from "../../base/name-map.ts";
+import { NameMap, NameSet, type Names } from "../../base/name-map.ts";
 import { hashTrieOrder } from "../../base/scala-order.ts";
+import type { Steps } from "../../base/slices.ts";
 import { code } from "../../protocol/errors.ts";
 import {
   DescribeLogDirs,
+  type DescribeLogDirsPartition,
   type DescribeLogDirsRequest,
+  type DescribeLogDirsResponse,
   type DescribeLogDirsResult,
-  type DescribeLogDirsTopic,
 } from "../../protocol/generated/describe-log-dirs.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";
+import { LOGS_PER_STEP } from "../../storage/log-dir/open-logs.ts";
 import { isCordoned } from "../config/cordoned.ts";
 import { supports } from "../metadata/features.ts";
 import { errorCodeOf } from "../partition/error-codes.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import { api } from "./handler/api.ts";
+import type { Services } from "./handler/services.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { onCluster } from "./security/access.ts";
 
 export const describeLogDirs = api({
@@ -27,15 +32,7 @@ export const describeLogDirs = api({
   listeners: ["broker"],
   access: [onCluster("DESCRIBE")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, results: [] }),
-  handle: ({ replicas, config, image }, request) => {
-    const wanted = wantedPartitions(request);
-    const canCordon = supports.cordonedDirectories(image().features.metadataVersion ?? 0);
-    const results = replicas.directories.map((directory) => {
-      const result = describe(replicas, directory, wanted);
-      return { ...result, isCordoned: canCordon && result.errorCode === 0 && isCordoned(config, directory.path) };
-    });
-    return { throttleTimeMs: 0, errorCode: 0, results };
-  },
+  handle: (services, request, context) => respondInSlices(services.clock, context, describeAll(services, request)),
   forward: (_, request, __, send) => send(request),
 });
 
@@ -51,52 +48,69 @@ function wantedPartitions({ topics }: DescribeLogDirsRequest): ReadonlyMap<strin
   return wanted;
 }
 
-function describe(
+/** A directory's replicas at the time of the request, so that one that moves meanwhile is listed all the same. */
+interface Contents {
+  readonly directory: LogDirectory;
+  readonly logs: readonly Log[];
+  readonly futures: readonly (readonly [topic: string, DescribeLogDirsPartition])[];
+}
+
+function contentsOf(replicas: ReplicaManager, directory: LogDirectory): Contents {
+  const futures = replicas.moves.into(directory).map(({ topic, partition: partitionIndex, lag: offsetLag, future }) => {
+    return [topic, { partitionIndex, partitionSize: future?.sizeBytes ?? 0, offsetLag, isFutureKey: true }] as const;
+  });
+  return { directory, logs: directory.logList, futures };
+}
+
+function* describeAll(
+  { replicas, config, image }: Services,
+  request: DescribeLogDirsRequest,
+): Steps<DescribeLogDirsResponse> {
+  const wanted = wantedPartitions(request);
+  const canCordon = supports.cordonedDirectories(image().features.metadataVersion ?? 0);
+  const results: DescribeLogDirsResult[] = [];
+  for (const contents of replicas.directories.map((directory) => contentsOf(replicas, directory))) {
+    const result = yield* describe(replicas, contents, wanted);
+    results.push({ ...result, isCordoned: canCordon && result.errorCode === 0 && isCordoned(config, result.logDir) });
+  }
+  return { throttleTimeMs: 0, errorCode: 0, results };
+}
+
+function* describe(
   replicas: ReplicaManager,
-  directory: LogDirectory,
+  { directory, logs, futures }: Contents,
   wanted: ReadonlyMap<string, Names<number>> | null,
-): DescribeLogDirsResult {
+): Steps<DescribeLogDirsResult> {
   if (directory.offline !== null) return failed(directory, code("KAFKA_STORAGE_ERROR"));
   try {
     const { totalBytes, usableBytes } = directory.space();
-    const topics = new NameMap<DescribeLogDirsTopic>();
-    for (const log of inOrder(directory.logs.values())) {
-      if (wanted !== null && !wanted.get(log.topic)?.has(log.partition)) continue;
-      let topic = topics.get(log.topic);
-      if (topic === undefined) {
-        topic = { name: log.topic, partitions: [] };
-        topics.set(log.topic, topic);
-      }
-      topic.partitions.push({
-        partitionIndex: log.partition,
-        partitionSize: log.sizeBytes,
-        offsetLag: lagOf(replicas, log),
-        isFutureKey: false,
-      });
-    }
-    for (const move of replicas.moves.into(directory)) {
-      if (wanted !== null && !wanted.get(move.topic)?.has(move.partition)) continue;
-      const topic = topics.get(move.topic) ?? { name: move.topic, partitions: [] };
-      topics.set(move.topic, topic);
-      const { partition: partitionIndex, lag: offsetLag, future } = move;
-      topic.partitions.push({ partitionIndex, partitionSize: future?.sizeBytes ?? 0, offsetLag, isFutureKey: true });
-    }
     // Apache orders all topics of the directory and filters afterwards.
-    const names = [...Array.from(directory.logs.values(), ({ topic }) => topic), ...topics.keys()];
-    return {
-      errorCode: 0,
-      logDir: directory.path,
-      topics: hashTrieOrder(distinct(names), javaHash).flatMap((name) => topics.get(name) ?? []),
-      totalBytes,
-      usableBytes,
-      isCordoned: false,
-    };
+    const byTopic = new NameMap<DescribeLogDirsPartition[]>();
+    const partitionsOf = (topic: string): DescribeLogDirsPartition[] =>
+      byTopic.get(topic) ?? byTopic.getOrInsert(topic, []);
+    const isWanted = (topic: string, partition: number): boolean =>
+      wanted === null || wanted.get(topic)?.has(partition) === true;
+    for (const [n, log] of logs.entries()) {
+      const partitions = partitionsOf(log.topic);
+      if (isWanted(log.topic, log.partition)) {
+        const offsetLag = lagOf(replicas, log);
+        partitions.push({ partitionIndex: log.partition, partitionSize: log.sizeBytes, offsetLag, isFutureKey: false });
+      }
+      if ((n + 1) % LOGS_PER_STEP === 0) yield;
+    }
+    for (const partitions of byTopic.values()) partitions.sort((a, b) => a.partitionIndex - b.partitionIndex);
+    for (const [topic, future] of futures) if (isWanted(topic, future.partitionIndex)) partitionsOf(topic).push(future);
+    if (logs.length >= LOGS_PER_STEP) yield;
+    const topics = hashTrieOrder([...byTopic.keys()], javaHash)
+      .map((name) => ({ name, partitions: partitionsOf(name) }))
+      .filter(({ partitions }) => partitions.length > 0);
+    if (logs.length >= LOGS_PER_STEP) yield;
+    if (directory.offline !== null) return failed(directory, code("KAFKA_STORAGE_ERROR"));
+    return { errorCode: 0, logDir: directory.path, topics, totalBytes, usableBytes, isCordoned: false };
   } catch (cause) {
     return failed(directory, errorCodeOf(cause));
   }
 }
-
-const inOrder = (logs: Iterable<Log>): Log[] => [...logs].sort((a, b) => a.partition - b.partition);
 
 /** How far the log is behind the high watermark; -1 where no replica uses it. */
 function lagOf(replicas: ReplicaManager, log: Log): number {

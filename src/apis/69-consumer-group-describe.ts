@@ -15,11 +15,11 @@ import {
 } from "../../protocol/generated/consumer-group-describe.ts";
 import { describeConsumerError } from "../groups/consumer/describe.ts";
 import { servesConsumerGroups } from "./groups/consumer-groups.ts";
+import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
-import { inCoordinatorOrder } from "./responses/response-order.ts";
 import { allows, forbidden, inHandler, itself, only, without } from "./security/access.ts";
 import { operationsOn } from "./security/authorized-operations.ts";
 
@@ -31,10 +31,9 @@ export const consumerGroupDescribe = api({
   errorResponse: (request, errorCode) => errorResponseOf(request, errorName(errorCode)),
   handle(services, request, context) {
     if (!servesConsumerGroups(services)) return errorResponseOf(request, "UNSUPPORTED_VERSION");
-    return authorized(services, request, context, ({ groupIds }) => {
-      const described = services.groups.describeConsumerGroups(inCoordinatorOrder(services, groupIds));
-      return andThen(described, (groups) => ({ throttleTimeMs: 0, groups }));
-    });
+    return authorized(services, request, context, ({ groupIds }) =>
+      describeInSlices(services, context, groupIds, (some) => services.groups.describeConsumerGroups(some)),
+    );
   },
   forward: authorized,
 });

@@ -13,11 +13,11 @@ import {
   type ShareGroupDescribeResponse,
 } from "../../protocol/generated/share-group-describe.ts";
 import { describeShareError } from "../groups/share/describe.ts";
+import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
-import { inCoordinatorOrder } from "./responses/response-order.ts";
 import { allows, forbidden, inHandler, itself, only, without } from "./security/access.ts";
 import { operationsOn } from "./security/authorized-operations.ts";
 import { requireShareGroups } from "./share/share-groups.ts";
@@ -33,10 +33,9 @@ export const shareGroupDescribe = api({
   }),
   handle(services, request, context) {
     requireShareGroups(services);
-    return authorized(services, request, context, ({ groupIds }) => ({
-      throttleTimeMs: 0,
-      groups: services.groups.share.describe(inCoordinatorOrder(services, groupIds)),
-    }));
+    return authorized(services, request, context, ({ groupIds }) =>
+      describeInSlices(services, context, groupIds, (some) => services.groups.share.describe(some)),
+    );
   },
   forward: authorized,
 });

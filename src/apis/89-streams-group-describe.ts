@@ -13,12 +13,12 @@ import {
   type StreamsGroupDescribeResponse,
 } from "../../protocol/generated/streams-group-describe.ts";
 import { describeStreamsError } from "../groups/streams/describe.ts";
+import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { servesStreamsGroups, topicsOf } from "./groups/streams-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
-import { inCoordinatorOrder } from "./responses/response-order.ts";
 import { allows, forbidden, inHandler, itself, only, without } from "./security/access.ts";
 import { operationsOn } from "./security/authorized-operations.ts";
 
@@ -30,10 +30,11 @@ export const streamsGroupDescribe = api({
   errorResponse: (request, errorCode) => errorResponseOf(request, errorName(errorCode)),
   handle(services, request, context) {
     if (!servesStreamsGroups(services)) return errorResponseOf(request, "UNSUPPORTED_VERSION");
-    return authorized(services, request, context, ({ groupIds, includeTopologyDescription }) => ({
-      throttleTimeMs: 0,
-      groups: services.groups.streams.describe(inCoordinatorOrder(services, groupIds), includeTopologyDescription),
-    }));
+    return authorized(services, request, context, ({ groupIds, includeTopologyDescription }) =>
+      describeInSlices(services, context, groupIds, (some) =>
+        services.groups.streams.describe(some, includeTopologyDescription),
+      ),
+    );
   },
   forward: authorized,
 });

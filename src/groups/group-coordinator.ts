@@ -54,8 +54,8 @@ export interface GroupRequests {
     caller: Caller,
   ): MaybePromise<OffsetFetchResponseGroup>;
   deleteOffsets(request: OffsetDeleteRequest): MaybePromise<OffsetDeleteResponse>;
-  describeGroups(groupIds: readonly string[], caller: Caller): MaybePromise<DescribedGroup[]>;
-  describeConsumerGroups(groupIds: readonly string[]): MaybePromise<DescribedConsumerGroup[]>;
+  describeGroups(groupIds: readonly string[], caller: Caller): DescribedGroup[];
+  describeConsumerGroups(groupIds: readonly string[]): DescribedConsumerGroup[];
   listGroups(request: ListGroupsRequest): MaybePromise<ListGroupsResponse>;
   deleteGroups(groupIds: readonly string[]): MaybePromise<DeletableGroupResult[]>;
 }
