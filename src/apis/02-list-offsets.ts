@@ -88,8 +88,8 @@ function lookUp(
 ): MaybePromise<ListOffsetsResponse> {
   const respond = (prepared: Prepared): MaybePromise<ListOffsetsResponse> => {
     const steps = responseOf(services, request, context.apiVersion, prepared);
-    // During a pause, local retention could delete records that a remote search has not covered.
-    return prepared.remote.size > 0 ? atOnce(steps) : respondInSlices(services.clock, context, steps);
+    // During a pause, local retention could delete records that no remote search has covered.
+    return searchesTieredLog(services, request) ? atOnce(steps) : respondInSlices(services.clock, context, steps);
   };
   const prepareAndRespond = () => {
     const preparations = preparationsFor(services, request);
@@ -100,6 +100,14 @@ function lookUp(
   };
   const syncs = whenAcknowledgedVisible(services.clock, readToHighWatermark(services, request));
   return syncs === null ? prepareAndRespond() : syncs.then(prepareAndRespond);
+}
+
+function searchesTieredLog({ replicas }: Services, { topics }: ListOffsetsRequest): boolean {
+  return topics.some(({ name, partitions }) =>
+    partitions.some(
+      ({ timestamp, partitionIndex }) => timestamp >= 0 && Boolean(replicas.get(name, partitionIndex)?.tier),
+    ),
+  );
 }
 
 /** The partitions for which the response depends on the high watermark. */

@@ -77,7 +77,13 @@ function authorized(
 /** Some of them wait for a commit, or for another node. */
 type PendingGroups = MaybePromise<OffsetFetchResponseGroup>[];
 
-const GROUPS_PER_STEP = 32;
+/** A step has whole groups, so it ends with the one that reaches this size. */
+const OFFSETS_PER_STEP = 512;
+/** What a group costs beside its offsets. */
+const OFFSETS_OF_GROUP = 16;
+
+const sizeOf = ({ topics }: OffsetFetchResponseGroup): number =>
+  topics.reduce((sum, { partitions }) => sum + partitions.length, OFFSETS_OF_GROUP);
 
 function* fetchGroups(
   services: Services,
@@ -86,17 +92,25 @@ function* fetchGroups(
   next: FetchOffsets,
 ): Steps<OffsetFetchResponse | PendingGroups> {
   const fetched: PendingGroups = [];
+  let inStep = 0;
   for (const group of groupsOf(request, context.apiVersion)) {
+    if (inStep >= OFFSETS_PER_STEP) {
+      inStep = 0;
+      yield;
+    }
     const result = fetchGroup(services, group, context, next);
     if (!isReady(result)) result.catch(() => {}); // it may fail during a pause; the response reports that
-    if (fetched.push(result) % GROUPS_PER_STEP === 0) yield;
+    fetched.push(result);
+    inStep += isReady(result) ? sizeOf(result) : OFFSETS_OF_GROUP;
   }
   return fetched.every(isReady) ? yield* encodedResponse(fetched, context.apiVersion) : fetched;
 }
 
 function* encodedResponse(groups: OffsetFetchResponseGroup[], version: number): Steps<OffsetFetchResponse> {
-  if (groups.length > GROUPS_PER_STEP) {
-    yield* encodeAhead(groups, GROUPS_PER_STEP, (to, group) => writeOffsetFetchResponseGroup(to, group, version));
+  const size = groups.length > 1 ? groups.reduce((sum, group) => sum + sizeOf(group), 0) : 0;
+  if (size > OFFSETS_PER_STEP) {
+    const perStep = Math.ceil((groups.length * OFFSETS_PER_STEP) / size);
+    yield* encodeAhead(groups, perStep, (to, group) => writeOffsetFetchResponseGroup(to, group, version));
   }
   return responseFrom(groups, version);
 }

@@ -18,7 +18,7 @@ function bed() {
     return name;
   }
   const respond = (name, count, context = {}) =>
-    respondInSlices(clock, { apiName: "A", usage: null, ...context }, steps(name, count));
+    respondInSlices(clock, { apiName: "A", usage: null, onClose: () => () => {}, ...context }, steps(name, count));
   const finish = async () => {
     for (let turn = 0; turn < 20; turn++) await clock.run(1);
     return trace.join("");
@@ -55,4 +55,20 @@ test("the request quota is charged for the later slices, and not for the wait be
   void respond("b", 7, { usage: { charge: (ms) => charges.push(ms) } });
   await finish();
   expect(charges).toEqual([2, 2, 1]);
+});
+
+test("the work ends when the client disconnects, whether it runs or waits", async () => {
+  const { respond, finish } = bed();
+  const watching = new Set();
+  const onClose = (run) => {
+    watching.add(run);
+    return () => watching.delete(run);
+  };
+  const abandoned = [respond("a", 6, { onClose }), respond("b", 6, { onClose })];
+  for (const close of watching) close();
+  const outcomes = Promise.allSettled([...abandoned, respond("c", 6, { onClose })]);
+  expect(await finish()).toBe("aabbcccccc");
+  const results = (await outcomes).map(({ reason, value }) => value ?? reason.error);
+  expect(results).toEqual(["REQUEST_TIMED_OUT", "REQUEST_TIMED_OUT", "c"]);
+  expect(watching.size).toBe(0);
 });
