@@ -13,6 +13,7 @@ import { ShareGroupDescribe } from "../../protocol/generated/share-group-describ
 import { StreamsGroupDescribe } from "../../protocol/generated/streams-group-describe.ts";
 import { createTopic, produce } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
+import { tiered } from "./support/tiered-node.ts";
 
 const numbers = (length) => Array.from({ length }, (_, n) => n);
 const topics = numbers(40).map((n) => `topic-${n}`);
@@ -37,9 +38,9 @@ beforeAll(async () => {
 afterAll(() => node.stop());
 
 /** Every reading of the clock takes 0.7 ms, so a slice has three steps. Returns the response and the pauses. */
-async function onSlowNode(message, version, request) {
-  const { clock } = node;
-  const client = await node.connect();
+async function onSlowNode(message, version, request, on = node) {
+  const { clock } = on;
+  const client = await on.connect();
   const startMs = clock.ticksMs();
   let readings = 0;
   const ticks = spyOn(clock, "ticksMs").mockImplementation(() => startMs + 0.7 * readings++);
@@ -131,4 +132,20 @@ test("a small request does not pause", async () => {
   const request = { resources, includeSynonyms: false, includeDocumentation: false };
   expect((await onSlowNode(DescribeConfigs, 4, request)).pauses).toBe(0);
   expect((await onSlowNode(DescribeGroups, 5, { groups: ["group-0"], ...plain })).pauses).toBe(0);
+});
+
+test("ListOffsets with a timestamp for a tiered partition does not pause, so local retention cannot overtake it", async () => {
+  const { node: tieredNode } = await tiered();
+  const slicedStepsFor = async (timestamp) => {
+    const named = numbers(1_000).map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: -1, timestamp }));
+    const request = { replicaId: -1, isolationLevel: 0, timeoutMs: 0, topics: [{ name: "t", partitions: named }] };
+    const { clock } = tieredNode;
+    const working = [];
+    clock.loop = { working: (name) => working.push(name) };
+    await onSlowNode(ListOffsets, 7, request, tieredNode);
+    return working.filter((name) => name === "ListOffsets").length - 1; // the dispatcher names it once
+  };
+  expect(await slicedStepsFor(-1)).toBeGreaterThan(0);
+  expect(await slicedStepsFor(0)).toBe(0);
+  await tieredNode.stop();
 });
