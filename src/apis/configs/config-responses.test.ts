@@ -3,6 +3,7 @@
  * src/config/testdata/answers.json, which compat-tests/oracle/config-answers.test.ts compares with a real broker.
  */
 import { expect, test } from "bun:test";
+import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { errorName, errors } from "../../../protocol/errors.ts";
 import type { DescribeConfigsResponse, DescribeConfigsResult } from "../../../protocol/generated/describe-configs.ts";
@@ -94,7 +95,7 @@ function node(): Services {
     send: async (_: unknown, request: unknown) =>
       alterOnController({ image, nodeId: 1, isForwarded: true }, request as never, configRules(config)).reply,
   };
-  return { config, image: () => image, controller } as unknown as Services;
+  return { clock: new FakeClock(), config, image: () => image, controller } as unknown as Services;
 }
 
 const context = { apiVersion: 4, listenerKind: "broker", listener: "PLAINTEXT" } as unknown as RequestContext;

@@ -21,7 +21,13 @@ async function answers(featureLevel: number, protocols: string): Promise<string[
   const config = new LiveConfig(parseStatic({ file: null, overrides, workingDirectory: "/work" }), { warn: () => {} });
   const features = { ...world.image.features, finalized: new Map([[GROUP_VERSION, featureLevel]]) };
   const image = { ...world.image, features };
-  const services = { groups: world.groups, config, image: () => image, authorizer: null } as unknown as Services;
+  const services = {
+    clock: world.clock,
+    groups: world.groups,
+    config,
+    image: () => image,
+    authorizer: null,
+  } as unknown as Services;
   const context = { apiVersion: 1, clientId: "client", clientHost: "10.0.0.1" } as RequestContext;
   const joins = {
     ...{ groupId: "g", memberId: "m", memberEpoch: 0, instanceId: null, rackId: null, rebalanceTimeoutMs: 1000 },

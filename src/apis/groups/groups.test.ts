@@ -67,6 +67,7 @@ beforeEach(async () => {
   created = [];
   shareKeys = [];
   services = {
+    clock: world.clock,
     groups: world.groups,
     image: () => image,
     shareState: {

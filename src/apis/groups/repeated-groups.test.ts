@@ -17,7 +17,13 @@ test("a group is described a few times at most, however often a request names it
   });
   const finalized = new Map([GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION].map((name) => [name, 1]));
   const image = { ...world.image, features: { ...world.image.features, finalized } };
-  const services = { groups: world.groups, config, image: () => image, authorizer: null } as unknown as Services;
+  const services = {
+    clock: world.clock,
+    groups: world.groups,
+    config,
+    image: () => image,
+    authorizer: null,
+  } as unknown as Services;
   const context = { apiVersion: 0, clientId: "client", clientHost: "10.0.0.1" } as RequestContext;
   const groupIds = ["a", "b", "b", ...Array<string>(1000).fill("a")];
   const asked = { groupIds, groups: groupIds, includeAuthorizedOperations: false };

@@ -35,7 +35,12 @@ test.each([
   world.putTopic("t", 1);
   await new ShareClient(world, "m1").beat();
   const image = { ...world.image, features: { ...world.image.features, finalized: new Map([[SHARE_VERSION, level]]) } };
-  const services = { groups: world.groups, image: () => image, authorizer: null } as unknown as Services;
+  const services = {
+    clock: world.clock,
+    groups: world.groups,
+    image: () => image,
+    authorizer: null,
+  } as unknown as Services;
   const context = { apiVersion: 1, clientId: "client", clientHost: "10.0.0.1" } as RequestContext;
   const member = { groupId: "g", memberId: "m1", memberEpoch: 0, rackId: null, subscribedTopicNames: ["t"] };
   const described = { groupIds: ["g"], includeAuthorizedOperations: false };
