@@ -7,6 +7,7 @@ import type { Client } from "../client/client.ts";
 import type { ConsumerRecord } from "../client/consumer/fetched-records.ts";
 import { ClientError } from "../client/errors.ts";
 import { offsetTimes, sendListOffsets } from "../client/requests/list-offsets.ts";
+import { PARTITION } from "../client/table/leader-writer.ts";
 import { ReplayedTopic } from "../client/table/replayed-topic.ts";
 import { asNode, nodeClient } from "../internode/node-client.ts";
 import type { Peers } from "../internode/peers.ts";
@@ -20,7 +21,6 @@ import { dependenciesOf } from "./references.ts";
 import { RegistryState, representative, type StoredVersion } from "./state.ts";
 import { qualified } from "./subjects.ts";
 
-export const PARTITION = 0;
 const WARNINGS_MAX = 20;
 
 export class SchemaStore implements SchemaReader {

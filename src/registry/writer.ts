@@ -1,18 +1,17 @@
 /**
- * The only writer of `_schemas`: the leader of its partition. Commands run one at a time, each after the leader has
- * applied its whole log. A command therefore sees every earlier one, also those of former leaders and those that timed
- * out and were committed later, and no id is given twice.
+ * Writes commands to `_schemas`, on the leader of its partition. Each command sees every earlier one (`LeaderWriter`),
+ * so no id is given twice.
  */
 import { inSlices } from "../../base/slices.ts";
 import { errors, KafkaError } from "../../protocol/errors.ts";
 import type { NewRecord } from "../../protocol/records/builder.ts";
-import { offsetTimes, sendListOffsets } from "../client/requests/list-offsets.ts";
+import { LeaderWriter, type LogEnd } from "../client/table/leader-writer.ts";
 import { type Command, decide } from "./commands.ts";
 import { errorCodes, RegistryError, registryErrorOf } from "./errors.ts";
 import { ownHeader } from "./foreign-writes.ts";
 import { limits } from "./limits.ts";
 import { encodeJson, highestIdsRecord, SCHEMAS_TOPIC, type StoredRecord } from "./records.ts";
-import { PARTITION, type SchemaStore } from "./store.ts";
+import type { SchemaStore } from "./store.ts";
 import { requireSoleWriter } from "./write-guard.ts";
 import type { WriteOutcome } from "./write-message.ts";
 
@@ -21,18 +20,20 @@ const BATCH_BYTES = 256 << 10;
 
 type EncodedRecord = Pick<NewRecord, "key" | "value">;
 
-interface Leadership {
-  readonly topicId: string;
-  readonly leaderEpoch: number;
-}
-
 export class Writer {
   readonly #store: SchemaStore;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #leader: LeaderWriter;
   #waiting = 0;
 
   constructor(store: SchemaStore) {
+    const { log, client, services } = store;
     this.#store = store;
+    this.#leader = new LeaderWriter(log, {
+      client,
+      name: SCHEMAS_TOPIC,
+      nodeId: services.nodeId,
+      metadata: () => store.topic,
+    });
   }
 
   async write(command: Command): Promise<WriteOutcome> {
@@ -42,9 +43,7 @@ export class Writer {
     }
     const deadlineMs = this.#store.services.clock.ticksMs() + limits.writeMs;
     this.#waiting++;
-    const outcome = this.#last.then(() => this.#attempt(command, deadlineMs));
-    this.#last = outcome.catch(() => {}).then(() => this.#waiting--);
-    return outcome;
+    return this.#leader.enqueue(() => this.#attempt(command, deadlineMs)).finally(() => this.#waiting--);
   }
 
   async #attempt(command: Command, deadlineMs: number): Promise<WriteOutcome> {
@@ -53,15 +52,13 @@ export class Writer {
     let mayBeWritten = false;
     try {
       if (clock.ticksMs() > deadlineMs) throw new KafkaError("REQUEST_TIMED_OUT", "Earlier writes took too long.");
-      const leadership = this.#leadership();
-      let offset = await this.#readToLogEnd(leadership);
+      let end = await this.#leader.readToLogEnd();
       const { records, result } = await inSlices(clock, "schema registry", decide(store.state, command));
       if (records.length > 0) await requireSoleWriter(store);
       for (const batch of batchesOf(records, this.#highestIdsAfter(records))) {
-        // From this check to the append nothing is awaited.
-        this.#leadership(leadership);
+        this.#leader.ensureLeader(end); // if it fails here, this batch is certainly not written
         mayBeWritten = true;
-        offset = await this.#append(batch, offset);
+        end = await this.#append(batch, end);
       }
       return { type: "done", result };
     } catch (cause) {
@@ -72,43 +69,25 @@ export class Writer {
     }
   }
 
-  /** @throws NOT_LEADER_OR_FOLLOWER unless this broker leads, in the expected epoch if there is one */
-  #leadership(expected?: Leadership): Leadership {
-    const { topic, services } = this.#store;
-    const { leader, leaderEpoch = -1 } = topic?.partitions.get(PARTITION) ?? {};
-    const isSame = expected === undefined || (expected.topicId === topic?.id && expected.leaderEpoch === leaderEpoch);
-    if (topic !== undefined && leader === services.nodeId && isSame) return { topicId: topic.id, leaderEpoch };
-    throw new KafkaError("NOT_LEADER_OR_FOLLOWER", `Broker ${services.nodeId} is not the leader of ${SCHEMAS_TOPIC}.`);
-  }
-
-  async #readToLogEnd({ topicId, leaderEpoch }: Leadership): Promise<number> {
-    const { client, services, log } = this.#store;
-    const query = { topic: SCHEMAS_TOPIC, partition: PARTITION, leaderEpoch, timestamp: offsetTimes.latest };
-    const endOffset = (await sendListOffsets(client, services.nodeId, [query], { toLogEnd: true }))[0]?.[1];
-    if (typeof endOffset !== "number") throw endOffset ?? new KafkaError("UNKNOWN_SERVER_ERROR");
-    await log.reached(topicId, PARTITION, endOffset);
-    return endOffset;
-  }
-
   #highestIdsAfter(records: readonly StoredRecord[]): StoredRecord[] {
     const { needsHighestIds, highestIds } = this.#store.state;
     const removes = records.some(({ key, value }) => value === null || key.keytype === "CLEAR_SUBJECT");
     return highestIds.size > 0 && (needsHighestIds || removes) ? [highestIdsRecord(highestIds)] : [];
   }
 
-  /** Resolves with the next offset, when the records are committed and applied. */
-  async #append(records: readonly EncodedRecord[], offset: number): Promise<number> {
-    const store = this.#store;
+  /** Resolves with the new end, when the records are committed and applied. */
+  async #append(records: readonly EncodedRecord[], end: LogEnd): Promise<LogEnd> {
     const collision = (): RegistryError =>
       new RegistryError(
         "store",
         `Another producer wrote to ${SCHEMAS_TOPIC} during this write. Stop it, and check the subject.`,
       );
-    if ((store.foreignWrites.last?.offset ?? -1) >= offset) throw collision();
-    const headers = [ownHeader(offset)];
+    if ((this.#store.foreignWrites.last?.offset ?? -1) >= end.offset) throw collision();
+    const headers = [ownHeader(end.offset)];
     const batch = records.map((record) => ({ ...record, headers }));
-    if ((await store.log.append(PARTITION, batch)) !== offset) throw collision();
-    return offset + records.length;
+    const next = await this.#leader.append(end, batch);
+    if (next === null) throw collision();
+    return next;
   }
 }
 

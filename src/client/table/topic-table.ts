@@ -1,18 +1,10 @@
-/**
- * A compacted internal topic of one partition as a table. Every broker reads it; only the partition's leader writes.
- *
- * Updates run one at a time, each after the leader has applied its whole log. An update therefore sees every earlier
- * one: those of former leaders, and those that timed out and were committed later.
- */
+/** A compacted internal topic of one partition as a table. Every broker reads it; only its leader writes. */
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { ConsumerRecord } from "../consumer/fetched-records.ts";
-import { offsetTimes, sendListOffsets } from "../requests/list-offsets.ts";
+import { LeaderWriter, type LeaderWriterOptions, PARTITION } from "./leader-writer.ts";
 import { ReplayedTopic, type ReplayedTopicOptions } from "./replayed-topic.ts";
 
-export interface TopicTableOptions extends Omit<ReplayedTopicOptions, "apply"> {
-  /** The broker in which the client runs. */
-  readonly nodeId: number;
-}
+export type TopicTableOptions = Omit<ReplayedTopicOptions, "apply"> & LeaderWriterOptions;
 
 /** Keys are UTF-8 text. */
 export type Rows = ReadonlyMap<string, Uint8Array>;
@@ -20,19 +12,18 @@ export type Rows = ReadonlyMap<string, Uint8Array>;
 /** A null value deletes the key. */
 export type Change = readonly [key: string, value: Uint8Array | null];
 
-const PARTITION = 0;
-
 export class TopicTable {
   readonly #options: TopicTableOptions;
   readonly #topic: ReplayedTopic;
+  readonly #writer: LeaderWriter;
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   #state = { topicId: "", rows: new Map<string, Uint8Array>() };
-  #lastUpdate: Promise<unknown> = Promise.resolve();
 
   constructor(options: TopicTableOptions) {
     this.#options = options;
     this.#topic = new ReplayedTopic({ ...options, apply: (record, topicId) => this.#apply(record, topicId) });
+    this.#writer = new LeaderWriter(this.#topic, options);
   }
 
   /** Call at startup, and whenever the topic's metadata changes. */
@@ -59,38 +50,15 @@ export class TopicTable {
    * @throws NOT_LEADER_OR_FOLLOWER on another broker. After any KafkaError the changes may still be committed.
    */
   update(decide: (rows: Rows) => readonly Change[]): Promise<void> {
-    const updated = this.#lastUpdate.then(() => this.#update(decide));
-    this.#lastUpdate = updated.catch(() => {});
-    return updated;
-  }
-
-  async #update(decide: (rows: Rows) => readonly Change[]): Promise<void> {
-    const { client, name, nodeId } = this.#options;
-    const { topicId, leaderEpoch } = this.#leadership();
-    const query = { topic: name, partition: PARTITION, leaderEpoch, timestamp: offsetTimes.latest };
-    const endOffset = (await sendListOffsets(client, nodeId, [query], { toLogEnd: true }))[0]?.[1];
-    if (typeof endOffset !== "number") throw endOffset ?? new KafkaError("UNKNOWN_SERVER_ERROR");
-    await this.#topic.reached(topicId, PARTITION, endOffset);
-    // From this check to the append nothing is awaited.
-    const now = this.#leadership();
-    if (now.topicId !== topicId || now.leaderEpoch !== leaderEpoch) throw this.#notLeader();
-    const records = decide(this.#currentRows()).map(([key, value]) => ({ key: this.#encoder.encode(key), value }));
-    if (records.length === 0) return;
-    if ((await this.#topic.append(PARTITION, records)) !== endOffset) {
-      throw new KafkaError("INVALID_RECORD", `Another producer wrote to ${name} during an update.`);
-    }
-  }
-
-  #leadership(): { readonly topicId: string; readonly leaderEpoch: number } {
-    const topic = this.#options.metadata();
-    const partition = topic?.partitions.get(PARTITION);
-    if (topic === undefined || partition?.leader !== this.#options.nodeId) throw this.#notLeader();
-    return { topicId: topic.id, leaderEpoch: partition.leaderEpoch };
-  }
-
-  #notLeader(): KafkaError {
-    const { nodeId, name } = this.#options;
-    return new KafkaError("NOT_LEADER_OR_FOLLOWER", `Broker ${nodeId} is not the leader of ${name}-${PARTITION}.`);
+    const writer = this.#writer;
+    return writer.enqueue(async () => {
+      const end = await writer.readToLogEnd();
+      writer.ensureLeader(end); // `decide` must not see the rows of a deposed leader
+      const records = decide(this.#currentRows()).map(([key, value]) => ({ key: this.#encoder.encode(key), value }));
+      if (records.length > 0 && (await writer.append(end, records)) === null) {
+        throw new KafkaError("INVALID_RECORD", `Another producer wrote to ${this.#options.name} during an update.`);
+      }
+    });
   }
 
   /** A topic that was deleted and created again starts empty. */
