@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { build } from "./bundle.ts";
 import { findTestFiles, isChosen, planJobs } from "./test-runner/jobs.ts";
+import { longLaneOf } from "./test-runner/long-lanes.ts";
 import { counts, failuresOf, summary, times } from "./test-runner/report.ts";
 import { type Result, runCheck, runJob } from "./test-runner/run.ts";
 import { machineCapacity, schedule } from "./test-runner/schedule.ts";
@@ -96,5 +97,6 @@ if (record && !long) {
   const seconds = Object.fromEntries([...kept, ...measured].sort(([a], [b]) => a.localeCompare(b)));
   writeFileSync(join(import.meta.dir, "test-runner/seconds.json"), `${JSON.stringify(seconds, null, 2)}\n`);
 }
-console.log(summary(results, (performance.now() - started) / 1000));
+const shortForms = long ? [] : jobs.flatMap(({ files }) => files).filter((file) => longLaneOf(file) !== undefined);
+console.log(summary(results, (performance.now() - started) / 1000, shortForms.length));
 process.exitCode = results.every(({ failed }) => failed === 0) && results.some(({ passed }) => passed > 0) ? 0 : 1;

@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
 import { Authority } from "../../src/security/testing/certificates.ts";
-import { root } from "../lib/place.ts";
+import { available, root } from "../lib/place.ts";
 import { type Finished, run } from "../lib/process.ts";
 import { ControlPlane } from "./cluster/control-plane.ts";
 import { PodRunner } from "./cluster/pod-runner.ts";
@@ -16,9 +16,9 @@ import { type Container, Sandbox } from "./cluster/sandbox.ts";
 import { CHART, HELM, isInstalled, KUBERNETES, program } from "./programs.ts";
 import { ALERTS, alertQueries, dashboardQueries } from "./queries.ts";
 
-const canRun =
-  isLong && process.platform === "linux" && process.getuid() === 0 && [HELM, KUBERNETES].every(isInstalled);
-if (isLong && !canRun) console.log("NOT RUN: Kubernetes needs Linux, root and `npm run compat:setup -- --long`");
+const isPossible = () =>
+  process.platform === "linux" && process.getuid() === 0 && [HELM, KUBERNETES].every(isInstalled);
+const canRun = isLong && available("Kubernetes (--long), as root on Linux,", isPossible());
 
 const TIMEOUT_MS = 400_000;
 const PARTITIONS = 15;

@@ -34,11 +34,14 @@ export function failuresOf({ name, output }: Result): string[] {
   return failures.map((failure) => `── FAILED ${name}\n${failure.slice(-LINES_PER_FAILURE).join("\n")}\n`);
 }
 
-function notesOf(results: readonly Result[]): string[] {
+function notesOf(results: readonly Result[], shortForms: number): string[] {
   const longOnly = sum(results, "longOnly");
   return [
     ...results.flatMap(({ output }) => output.match(NOTE) ?? []),
     ...(longOnly === 0 ? [] : [`${longOnly} of the skipped tests run only in \`npm run test:long\``]),
+    ...(shortForms === 0
+      ? []
+      : [`${shortForms} test files run again in \`npm run test:long\`, with more seeds, load and live comparisons`]),
   ];
 }
 
@@ -56,7 +59,8 @@ function lastLine(results: readonly Result[]): string {
   );
 }
 
-export function summary(results: readonly Result[], seconds: number): string {
+/** `shortForms`: how many of the files are in a long lane, and ran without their long form. */
+export function summary(results: readonly Result[], seconds: number, shortForms: number = 0): string {
   const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_JOBS);
   const lanes = [...Map.groupBy(results, ({ lane }) => lane)].sort(([a], [b]) => a.localeCompare(b));
   return [
@@ -66,7 +70,7 @@ export function summary(results: readonly Result[], seconds: number): string {
     "Lanes:",
     ...lanes.map(([lane, ofLane]) => `  ${lane.padEnd(24)} ${counts(ofLane)} (${times(ofLane)})`),
     `${seconds.toFixed(0)} s in all, ${sum(results, "cpuSeconds").toFixed(0)} s CPU`,
-    ...notesOf(results),
+    ...notesOf(results, shortForms),
     "",
     lastLine(results),
   ].join("\n");

@@ -168,9 +168,10 @@ describe("a run", () => {
   test("counts the tests that only a long run has, and repeats notes", async () => {
     const suite = `describe.skip("big [long only]", () => { beforeAll(() => {}); test.each([1, 2])("%i", () => {}); });`;
     const result = await run("g.test.ts", `${suite}\ntest("runs", () => console.log("NOTE: look here"));`);
-    expect(summary([result], 1).split("\n").slice(-4)).toEqual([
+    expect(summary([result], 1, 3).split("\n").slice(-5)).toEqual([
       "NOTE: look here",
       "2 of the skipped tests run only in `npm run test:long`",
+      "3 test files run again in `npm run test:long`, with more seeds, load and live comparisons",
       "",
       "1 passed, 0 failed, 2 skipped",
     ]);
