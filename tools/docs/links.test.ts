@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import manifest from "../../package.json";
 import { brokenReferences } from "./links.ts";
 
@@ -17,9 +18,14 @@ test("every relative link, path and npm script in the documentation exists", () 
   expect(pages.flatMap((page) => brokenReferences(page))).toEqual([]);
 });
 
-test("the package contains every file that the README links to", async () => {
-  const readme = await Bun.file(join(import.meta.dir, "../../README.md")).text();
-  const targets = [...readme.matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(([, target]) => target);
+test("the package contains every file that its pages link to", () => {
+  const cwd = join(import.meta.dir, "../..");
+  const pages = ["*.md", "docs/**/*.md"].flatMap((glob) => [...new Bun.Glob(glob).scanSync({ cwd })]);
+  const targets = pages.flatMap((page) =>
+    [...readFileSync(join(cwd, page), "utf8").matchAll(/\]\(([^)\s:#]+)[)#]/g)].map(([, to]) =>
+      join(dirname(page), to),
+    ),
+  );
   expect(targets).toContain("docs/console.png");
   expect(targets.filter((target) => !manifest.files.includes(target.split("/")[0]))).toEqual([]);
 });
