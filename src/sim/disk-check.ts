@@ -35,7 +35,7 @@ export async function verifyStopped(world: World, disk: SimDisk, directory: stri
   const report = await verifyDirectory(directory, { disk: processDisk, clock, columns: null });
   const corruption = report.findings.find(({ severity }) => severity === "damage");
   if (corruption !== undefined)
-    world.fail("a stopped node's files are sound", `${corruption.path}: ${corruption.message}`);
+    world.fail("a stopped node's files are valid", `${corruption.path}: ${corruption.message}`);
 }
 
 /** The leader epoch in a `quorum-state` file; 0 if there is no file. */

@@ -14,7 +14,7 @@ test.each(mutants.map((mutant) => [mutant.name, mutant] as const))("%s: the muta
 });
 
 test("detects an fsync that does nothing", () => {
-  const args = ["tools/sim.ts", "--mutant", "a sync that syncs nothing", "--seeds", "40"];
+  const args = ["tools/sim.ts", "--mutant", "the active segment is not fsynced", "--seeds", "40"];
   const { stdout, exitCode } = Bun.spawnSync([process.execPath, ...args], { cwd: root });
   expect(exitCode).toBe(0);
   expect(stdout.toString()).toContain('"violation"');

@@ -1,21 +1,21 @@
 /**
- * Bugs planted in the real code, one at a time, to show that the simulator would find them. A mutant is a change of
- * text that a loader makes (tools/sim.ts); the sources never hold one.
+ * Mutants of a single node. A mutant is a deliberate bug that the simulator must detect. A loader patches one mutant at
+ * a time into the source text (tools/simulator/mutants.ts); the files on disk never change.
  */
 import { shareMutants } from "./share/mutants.ts";
 import { streamsMutants } from "./streams/mutants.ts";
 
 export interface Mutant extends Change {
   readonly name: string;
-  /** Where several layers keep a promise, each of them alone: only without all it is broken. */
+  /** Further patches, for a guarantee that several layers enforce independently: it breaks only without all of them. */
   readonly also?: Change | readonly Change[];
-  /** The search passes over worlds that lack one of these kinds of fault. */
+  /** The search skips seeds that do not inject all of these faults. */
   readonly needs?: readonly string[];
 }
 
 export interface Change {
   readonly file: string;
-  /** Occurs exactly once in the file. */
+  /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
 }
@@ -24,13 +24,13 @@ export const changesOf = (mutant: Mutant): Change[] => [mutant, mutant.also ?? [
 
 export const mutants: readonly Mutant[] = [
   {
-    name: "a sync that syncs nothing",
+    name: "the active segment is not fsynced",
     file: "storage/log/group-commit.ts",
     find: "active.file.sync(),",
     replace: "Promise.resolve(),",
   },
   {
-    name: "a round acknowledges before its journal block is durable",
+    name: "a group commit is acknowledged before its journal block is durable",
     file: "storage/journal/journal.ts",
     find: "    return written;",
     replace: "    written.catch(() => {});\n    return Promise.resolve(true);",
@@ -54,17 +54,17 @@ export const mutants: readonly Mutant[] = [
     replace: "scanning !== null",
   },
   {
-    name: "acknowledged before the sync",
+    name: "a produce is acknowledged before its fsync",
     file: "src/partition/replica.ts",
     find: "    if (!this.shared.flushBeforeAck()) {\n      if (this.notifier.hasWaiters) this.atTurnEnd();",
     replace: "    if (true) {\n      if (this.notifier.hasWaiters) this.atTurnEnd();",
   },
   {
-    name: "a start calls durable what it finds",
+    name: "startup treats unsynced records as durable",
     file: "src/partition/replica.ts",
     find: "return durableOffset < logEndOffset && this.shared.flushBeforeAck() ? durableOffset : logEndOffset;",
     replace: "return logEndOffset;",
-    // A log is synced as it is opened after an unclean stop, so there is nothing that only memory has.
+    // Loading a log after an unclean shutdown fsyncs it, which would hide the first patch.
     also: {
       file: "storage/log/log.ts",
       find: "if (options.cleanShutdown === false || loaded.unsyncedSegments.length > 0) await log.sync();",
@@ -72,19 +72,19 @@ export const mutants: readonly Mutant[] = [
     },
   },
   {
-    name: "a high watermark one too high",
+    name: "the high watermark is one too high",
     file: "src/partition/replica.ts",
     find: "const after = this.log.updateHighWatermark(offset);",
     replace: "const after = this.log.updateHighWatermark(offset + 1);",
   },
   {
-    name: "consumers see the end of the log",
+    name: "consumers read above the high watermark",
     file: "src/partition/fetch/read.ts",
     find: "return replica.highWatermark;",
     replace: "return replica.log.logEndOffset;",
   },
   {
-    name: "duplicates are appended",
+    name: "duplicate batches are appended",
     file: "storage/producer-state/producer-state.ts",
     find: "if (duplicate !== null) return {",
     replace: "if (false) return {",
@@ -96,13 +96,13 @@ export const mutants: readonly Mutant[] = [
     replace: "return;",
   },
   {
-    name: "an epoch that is over is accepted",
+    name: "a stale producer epoch is accepted",
     file: "storage/producer-state/producer-entry.ts",
     find: "if (!stale) return;",
     replace: "return;",
   },
   {
-    name: "the vote is forgotten",
+    name: "the election state is not persisted",
     file: "src/raft/driver.ts",
     find: "return writeElection(disk, ",
     replace: "return disk.syncDirectory(path); void writeElection(disk, ",
@@ -115,56 +115,56 @@ export const mutants: readonly Mutant[] = [
     replace: "while (walk.next()) {",
   },
   {
-    name: "recovery cuts off one batch too many",
+    name: "recovery truncates the last valid batch",
     file: "storage/log/recover.ts",
     find: "      valid = walk.position + walk.sizeBytes;\n",
     replace: "      if (walk.position + walk.sizeBytes < sizeBytes) valid = walk.position + walk.sizeBytes;\n",
   },
   {
-    name: "the recovery point is the end of the log",
+    name: "the recovery point advances to the log end offset",
     file: "storage/log/group-commit.ts",
     find: "let point = this.flushedOffset;",
     replace: "let point = this.log.logEndOffset(); return point;",
   },
   {
-    name: "a sealed segment is not synced",
+    name: "a rolled segment is not fsynced",
     file: "storage/log/group-commit.ts",
     find: "...sealed.map((segment) => segment.syncAll()),",
     replace: "",
   },
   {
-    name: "new files are not made durable in their directory",
+    name: "the directory of a new file is not fsynced",
     file: "storage/log/group-commit.ts",
     find: "...directories.map((directory) => files.syncDirectory(directory)),",
     replace: "",
   },
   {
-    name: "the mark of a clean stop stays",
+    name: "the clean shutdown file is not deleted",
     file: "storage/log-dir/clean-shutdown.ts",
     find: "  disk.unlink(",
     replace: "  void (",
   },
   {
-    name: "a stop does not sync",
+    name: "shutdown does not fsync the logs",
     file: "storage/log-dir/log-dir.ts",
     find: "(log) => log.close()",
     replace: "(log) => log.retire()",
   },
   {
-    name: "recovery believes memory after a failed sync",
+    name: "recovery reads the page cache after a failed fsync",
     file: "storage/log/recover.ts",
     find: "this.options.disk.forget(segment.file.get());",
     replace: "segment.file.get();",
   },
   {
-    name: "a corrupt log forgets its recovery point",
+    name: "the checkpoint omits the recovery point of a corrupt log",
     needs: ["recordFlip"],
     file: "storage/log-dir/log-checkpoints.ts",
     find: "const { heldBack } = this;",
     replace: "const heldBack: readonly HeldBack[] = [];",
   },
   {
-    name: "old epochs truncate newer ones",
+    name: "a stale leader epoch truncates the leader epoch cache",
     file: "src/partition/replica.ts",
     find: "if (leaderEpoch > (epochs.latest?.epoch ?? -1)) epochs.begin",
     replace: "epochs.begin",
@@ -178,7 +178,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a full index takes one more entry",
+    name: "an entry is appended to a full index",
     file: "storage/segment/segment.ts",
     find: " || this.offsets.isFull || this.times.isFull) return;",
     replace: ") return;",
@@ -190,15 +190,15 @@ export const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
-    name: "the generation of a group does not grow",
+    name: "the group generation is not bumped",
     file: "src/groups/classic/group.ts",
     find: "this.generationId++;",
     replace: "",
   },
   {
-    name: "any generation may commit",
+    name: "OffsetCommit does not check the generation",
     file: "src/groups/offsets/commit.ts",
-    // Of OffsetCommit, by its indent: TxnOffsetCommit has the same line.
+    // The indentation selects the check of OffsetCommit; TxnOffsetCommit has the same line.
     find: '    if (generationId !== group.generationId) throw new KafkaError("ILLEGAL_GENERATION");',
     replace: "",
   },
@@ -220,68 +220,68 @@ export const mutants: readonly Mutant[] = [
     },
   },
   {
-    name: "the metadata log counts what is not synced",
+    name: "the metadata high watermark counts the leader's unsynced records",
     file: "src/raft/leader.ts",
     find: "if (sameReplica(voter, state.self)) return state.log.durableOffset;",
     replace: "if (sameReplica(voter, state.self)) return state.log.offset;",
   },
   {
-    name: "a snapshot leaves out the settings of topics",
+    name: "a metadata snapshot omits the configs",
     file: "src/metadata/snapshot.ts",
     find: "  yield* configRecords(image);",
     replace: "",
   },
   {
-    name: "producer ids are given twice",
+    name: "a producer id block is allocated twice",
     file: "src/metadata/controller/producer-ids.ts",
     find: 'record("ProducerIdsRecord", { brokerId, brokerEpoch, nextProducerId })',
     replace: 'record("ProducerIdsRecord", { brokerId, brokerEpoch, nextProducerId: producerIdStart })',
   },
   {
-    name: "views are given back before they are sent",
+    name: "file views are released before the fetch response is sent",
     file: "src/apis/01-fetch.ts",
     find: "this.context.afterSent(() => pass.release());",
     replace: "pass.release();",
   },
   {
-    name: "deletion goes one record too far",
+    name: "DeleteRecords deletes one record too many",
     file: "src/partition/replica.ts",
     find: 'if (this.log.advanceLogStart(bound, "records deleted")) {',
     replace: 'if (this.log.advanceLogStart(bound + 1, "records deleted")) {',
   },
   {
-    name: "the offset index points one batch too far",
+    name: "an offset index entry has an offset one too low",
     file: "storage/segment/segment.ts",
     find: "this.offsets.append(lastOffset, position);",
     replace: "this.offsets.append(lastOffset - 1, position);",
   },
   {
-    name: "what was appended during a sync counts as synced",
+    name: "records appended during an fsync count as durable",
     file: "storage/log/group-commit.ts",
     find: "this.durableOffset = Math.max(this.durableOffset, this.target);",
     replace: "this.durableOffset = Math.max(this.durableOffset, Math.min(this.log.logEndOffset(), this.ceiling));",
   },
   {
-    name: "the checkpoint of log starts is not written",
+    name: "log start offsets are not checkpointed",
     file: "storage/log-dir/log-checkpoints.ts",
     find: "return log.startsInsideSegment ?",
     replace: "return false ?",
   },
   {
-    name: "producers are not read back from the log",
+    name: "producer state is not rebuilt from the log",
     file: "storage/producer-state/producer-rebuild.ts",
     find: "      producers.replay(walk.bytes, walk.at);\n",
     replace: "",
   },
   {
-    name: "only the last batch of a producer is remembered",
+    name: "producer state retains only the last batch",
     needs: ["cut"],
     file: "storage/producer-state/producer-entry.ts",
     find: "if (this.batches.length === BATCHES_KEPT) this.batches.shift();",
     replace: "if (this.batches.length > 0) this.batches.shift();",
   },
   {
-    name: "a Produce response has the last offset",
+    name: "a Produce response returns the last offset as the base offset",
     file: "src/apis/00-produce.ts",
     find: "result.baseOffset = firstOffset;",
     replace: "result.baseOffset = lastOffset;",
@@ -299,45 +299,45 @@ export const mutants: readonly Mutant[] = [
     replace: "readRecords(replica, target.fetchOffset + 1, waits",
   },
   {
-    name: "sessions never end",
+    name: "the session of a classic group member never expires",
     file: "src/groups/classic/rebalance.ts",
     find: "  context.draft.setTimer(sessionKey(groupId, memberId), timeoutMs, {",
     replace: "  if (timeoutMs > 0) return;\n  context.draft.setTimer(sessionKey(groupId, memberId), timeoutMs, {",
   },
   {
-    name: "a search believes an index that leads too far",
+    name: "an offset lookup trusts an index entry above its target",
     needs: ["indexFlip"],
     file: "storage/segment/segment.ts",
     find: "if (entry.offset > offset) continue; // entries that do not ascend mislead the search",
     replace: "",
   },
   {
-    name: "a partition is given away before it was revoked",
+    name: "a partition is assigned before its owner has revoked it",
     file: "src/groups/consumer/update-member.ts",
     find: "(group.owners.get(partitionKey(topicId, partition)) ?? memberId) !== memberId;",
     replace: "group.owners.get(partitionKey(topicId, partition)) === partition.toString();",
   },
   {
-    name: "a member may commit in any epoch",
+    name: "a consumer group accepts offsets with a stale member epoch",
     file: "src/groups/consumer/offsets.ts",
     find: "if (isInEpoch(topics, member, request)) return;",
     replace: "if (member.epoch >= 0 || isInEpoch(topics, member, request)) return;",
   },
   {
-    name: "whoever was silent for too long keeps its partitions",
+    name: "the session of a consumer group member does not expire",
     file: "src/groups/consumer/timers.ts",
     find: "context.draft.setTimer(consumerSessionKey(groupId, memberId), sessionTimeoutMs, event);",
     replace: "context.draft.setTimer(consumerSessionKey(groupId, memberId), sessionTimeoutMs * 1_000, event);",
   },
   {
-    name: "a tombstone goes before the record that it deletes",
+    name: "compaction omits tombstones from the offset map",
     needs: ["compaction"],
     file: "storage/compaction/compact.ts",
     find: "if (cursor.keyLength < 0) continue;",
     replace: "if (cursor.keyLength < 0 || cursor.valueLength < 0) continue;",
   },
   {
-    name: "a compacted segment is not synced",
+    name: "a compacted segment is not fsynced",
     needs: ["compaction"],
     file: "storage/compaction/compact.ts",
     find: "await output.syncAll();",

@@ -3,13 +3,13 @@ import type { Mutant } from "../mutants.ts";
 
 export const balancerMutants: readonly Mutant[] = [
   {
-    name: "a new controller leaves the throttles of moves that completed before it",
+    name: "a new controller does not clear the throttles of completed moves",
     file: "src/balancer/mover.ts",
     find: "      mover.#changedTopics.add(at.topic);\n",
     replace: "",
   },
   {
-    name: "the planner evens out counts without regard to racks",
+    name: "the planner ignores racks when it balances replica counts",
     file: "src/balancer/planner/layout.ts",
     find: " || overlap(replicas, to, from) > overlap(replicas, from, from)",
     replace: "",

@@ -3,19 +3,19 @@ import type { Mutant } from "../mutants.ts";
 
 export const clusterMutants: readonly Mutant[] = [
   {
-    name: "truncation by high watermark",
+    name: "a follower truncates to its high watermark",
     file: "src/partition/follower/fetcher.ts",
     find: "if (log.epochs.latest === null && log.logEndOffset > log.highWatermark) {",
     replace: "if (log.logEndOffset > log.highWatermark) {",
   },
   {
-    name: "no truncation where logs part",
+    name: "a follower does not truncate a diverging log",
     file: "src/partition/follower/append.ts",
     find: "return Math.min(isShared ? Math.min(own.endOffset, leader.endOffset) : own.endOffset, logEndOffset);",
     replace: "return logEndOffset;",
   },
   {
-    name: "the leader does not look whether logs part",
+    name: "the leader does not check a fetch for a diverging epoch",
     file: "src/partition/fetch/read.ts",
     find: "const isCompared = target.lastFetchedEpoch !== -1 && preferred < 0;",
     replace: "const isCompared = target.lastFetchedEpoch > 1e9;",
@@ -36,7 +36,7 @@ export const clusterMutants: readonly Mutant[] = [
     name: "a high watermark that an ISR shrink advances wakes no waiter",
     file: "src/partition/replica.ts",
     find: "    this.recheckWatermarks();\n    if (this.heldOffset < this.log.logEndOffset) this.fsyncs.start();",
-    // A report that is thought to be on its way already is not asked for.
+    // Marking a notification as already scheduled keeps the notifier from scheduling one.
     replace: `const wanted = this.notifier.scheduled;
     this.notifier.scheduled = true;
     this.recheckWatermarks();
@@ -44,27 +44,27 @@ export const clusterMutants: readonly Mutant[] = [
     if (this.heldOffset < this.log.logEndOffset) this.fsyncs.start();`,
   },
   {
-    name: "who waits for a replica that has left waits on",
+    name: "the leader keeps waiting for a fenced follower",
     needs: ["directoryFailure"],
     file: "src/partition/replica-manager.ts",
     find: "if (replica.isLeader) replica.applyRole(replica.role);",
     replace: "",
   },
   {
-    name: "a follower reports what it has not synced",
+    name: "a follower reports an offset that it has not fsynced",
     file: "src/partition/follower/fetcher.ts",
     find: "else this.startDiskWork(followed, log.persist().then(onDurable));",
-    // Each request looks once more whether its offset is durable.
+    // Also disables `isHeld`, with which each fetch checks again that its offset is durable.
     replace: "else { this.isHeld = () => true; log.persist().then(onDurable, () => {}); }",
   },
   {
-    name: "the high watermark moves below min.insync.replicas",
+    name: "the high watermark advances while the ISR is below min.insync.replicas",
     file: "src/partition/leader/leadership.ts",
     find: "if (role.isr.length < this.minInsync) return -1;",
     replace: "",
   },
   {
-    name: "any follower may join the ISR",
+    name: "a lagging follower may join the ISR",
     file: "src/partition/leader/leadership.ts",
     find: "return follower.endOffset >= Math.max(highWatermark, epochStartOffset) && this.isEligible(follower);",
     replace: "return follower.endOffset >= Math.min(highWatermark, epochStartOffset, 0) && this.isEligible(follower);",
@@ -83,31 +83,31 @@ export const clusterMutants: readonly Mutant[] = [
     replace: "isr: partition.isr.filter((id) => !gone.includes(id) || id !== partition.leader),",
   },
   {
-    name: "AlterPartition without compare-and-set",
+    name: "AlterPartition does not check the partition epoch",
     needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
     find: 'if (partitionEpoch < before.partitionEpoch) return "INVALID_UPDATE_VERSION";',
     replace: "",
   },
   {
-    name: "a leader of the past may change the ISR",
+    name: "a former leader may change the ISR",
     needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
-    // Without the last of the three the first two would be missed by nobody: a new leader has a new partition epoch.
+    // A leader change also bumps the partition epoch, so the third check would hide the removal of the first two.
     find: `if (leaderEpoch < before.leaderEpoch) return "FENCED_LEADER_EPOCH";
   if (brokerId !== before.leader) return "INVALID_REQUEST";
   if (partitionEpoch < before.partitionEpoch) return "INVALID_UPDATE_VERSION";`,
     replace: "",
   },
   {
-    name: "a replica of an earlier life may join the ISR",
+    name: "a replica with a stale broker epoch may join the ISR",
     needs: ["lateProposal"],
     file: "src/metadata/controller/alter-partition.ts",
     find: "return brokerEpoch === -1 || brokerEpoch === broker.epoch;",
     replace: "return true;",
   },
   {
-    name: "a follower serves what is not committed",
+    name: "a follower serves records above the high watermark",
     file: "src/partition/fetch/read.ts",
     find: "return replica.highWatermark;",
     replace: "return replica.isLeader ? replica.highWatermark : replica.logEndOffset;",
@@ -119,32 +119,32 @@ export const clusterMutants: readonly Mutant[] = [
     replace: "leaderEpoch: before.leaderEpoch,",
   },
   {
-    name: "any replica may lead",
+    name: "a replica outside the ISR and ELR may be elected",
     file: "src/metadata/controller/partition-change.ts",
     find: "(isr.includes(id) || (isr.length === 0 && elr.includes(id))) && acceptable(id);",
     replace: "acceptable(id);",
   },
   {
-    name: "a vote is given twice in an epoch",
+    name: "a voter votes twice in an epoch",
     file: "src/raft/vote.ts",
     find: "if (state.votedFor !== null) return",
     replace: "if (false) return",
   },
   {
-    name: "a vote for a shorter log",
+    name: "a voter votes for a candidate with a shorter log",
     needs: ["laggingVoter"],
     file: "src/raft/vote.ts",
     find: "return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);",
     replace: "return log.offset > -2 || other.epoch > -2;",
   },
   {
-    name: "a vote is not durable before it is given",
+    name: "the election state is not persisted",
     file: "src/raft/driver.ts",
     find: "return writeElection(disk, ",
     replace: "return disk.syncDirectory(path); void writeElection(disk, ",
   },
   {
-    name: "the quorum counts what is not synced",
+    name: "the metadata high watermark counts the leader's unsynced records",
     file: "src/raft/leader.ts",
     find: "if (sameReplica(voter, state.self)) return state.log.durableOffset;",
     replace: "if (sameReplica(voter, state.self)) return state.log.offset;",
@@ -156,38 +156,38 @@ export const clusterMutants: readonly Mutant[] = [
     replace: "const offset = ends.sort((a, b) => b - a)[0] ?? -1;",
   },
   {
-    name: "voters in the leader's records are not read",
+    name: "a follower ignores some fetched voter sets",
     file: "src/raft/driver/fetcher.ts",
     find: 'if (record?.type === "voters") voters.push(',
     replace: 'if (record?.type === "voters" && entry.offset % 2 === 0) voters.push(',
   },
   {
-    name: "the voters of a snapshot are not read",
+    name: "startup ignores the voter set of a snapshot",
     file: "src/raft/driver/load.ts",
     find: "if (snapshot.voters !== null) voters =",
     replace: "if (snapshot.voters !== null && latest.offset === 0) voters =",
   },
   {
-    name: "a controller whose disk was lost does not take the place of its former self",
+    name: "a controller with a new disk does not remove its old voter entry",
     needs: ["voterWipe"],
     file: "src/raft/driver/membership.ts",
     find: "return former === undefined ? this.add(leader) : this.remove(leader, former.directoryId);",
     replace: "return this.add(leader);",
   },
   {
-    name: "an unclean election where none is allowed",
+    name: "the controller ignores unclean.leader.election.enable=false",
     file: "src/metadata/controller/leader-updates.ts",
     find: '"unclean.leader.election.enable") === "true" ? "unclean" : "online";',
     replace: '"unclean.leader.election.enable") !== "" ? "unclean" : "online";',
   },
   {
-    name: "an unclean leader keeps the in-sync replicas of the last one",
+    name: "an unclean election keeps the previous ISR",
     file: "src/metadata/controller/partition-change.ts",
     find: "const uncleanIsr = moved && unclean ? [leader] : null;",
     replace: "const uncleanIsr = moved && unclean ? [...new Set([leader, ...partition.isr])] : null;",
   },
   {
-    name: "a broker keeps to itself that a log directory has failed",
+    name: "a broker's heartbeat omits its offline log directories",
     needs: ["directoryFailure"],
     file: "src/lifecycle/lifecycle.ts",
     find: "offlineLogDirs: [...this.offlineDirectories.keys()],",
@@ -200,35 +200,35 @@ export const clusterMutants: readonly Mutant[] = [
     replace: 'return registration?.directories[replica]?.startsWith("Directory") ? null : directoryId;',
   },
   {
-    name: "a moved log takes its place without its last records",
+    name: "a future log replaces the current log before it has caught up",
     needs: ["directoryMove"],
     file: "src/partition/directories/log-move.ts",
     find: "while (copy.logEndOffset < log.logEndOffset) this.copySlice(copy);",
     replace: "",
   },
   {
-    name: "the old log is deleted before the moved one is synced",
+    name: "the current log is deleted before the future log is fsynced",
     needs: ["powerCutInMove"],
     file: "src/partition/directories/log-move.ts",
     find: "await copy.sync(); // until then",
     replace: "// until then",
   },
   {
-    name: "of two logs of a partition a start takes the shorter",
+    name: "startup keeps the shorter of two duplicate logs",
     needs: ["powerCutInMove"],
     file: "storage/log-dir/duplicate-logs.ts",
     find: "log.logEndOffset >= (other.log(topic, partition)?.logEndOffset ?? 0) ?",
     replace: "log.logEndOffset < (other.log(topic, partition)?.logEndOffset ?? 0) ?",
   },
   {
-    name: "what lies on the disk is read unchecked",
+    name: "a read ignores a corrupt batch on disk",
     needs: ["damage"],
     file: "storage/log/read-check.ts",
     find: "if (fault !== null) throw this.damaged(position, fault);",
     replace: "",
   },
   {
-    name: "an unclean end counts as a clean one",
+    name: "the controller treats an unclean shutdown as clean",
     file: "src/metadata/controller/brokers.ts",
     find: "storedEpoch === request.previousBrokerEpoch;",
     replace: "storedEpoch >= request.previousBrokerEpoch;",
@@ -250,7 +250,7 @@ export const clusterMutants: readonly Mutant[] = [
     });`,
   },
   {
-    name: "the end of an earlier life's connection fences the present one",
+    name: "a disconnect of a previous broker incarnation fences the current one",
     file: "src/metadata/controller/broker-watch.ts",
     find: "if (await this.isDead(registration)) this.fence(registration);",
     replace: `const { brokerId } = registration;
@@ -259,13 +259,13 @@ export const clusterMutants: readonly Mutant[] = [
     if (isStale || (await this.isDead(registration))) this.fence({ brokerId, brokerEpoch });`,
   },
   {
-    name: "who is silent is never fenced",
+    name: "a broker without heartbeats is never fenced",
     file: "src/metadata/controller/heartbeats.ts",
     find: "broker.lastContactMs + this.sessionTimeoutMs < nowMs;",
     replace: "broker.lastContactMs + 1e6 * this.sessionTimeoutMs < nowMs;",
   },
   {
-    name: "a probe without a result marks a broker as down",
+    name: "an inconclusive probe marks a broker as down",
     file: "src/metadata/controller/broker-watch.ts",
     find: 'refusals = found.every((each) => each === "refused") ? refusals + 1 : 0;',
     replace: 'refusals = found.every((each) => each !== "listening") ? refusals + 1 : 0;',
@@ -277,40 +277,40 @@ export const clusterMutants: readonly Mutant[] = [
     replace: "for (const _ of again) this.markWritten(ending);",
   },
   {
-    name: "who takes a transaction's place does not fence its producer",
+    name: "the coordinator aborts a transaction without fencing its producer",
     file: "src/txn/end.ts",
     find: '    status: "PrepareAbort",\n    producerEpoch: Math.min(producerEpoch + 1, FENCING_EPOCH),',
     replace: '    status: "PrepareAbort",\n    producerEpoch,',
   },
   {
-    name: "a transaction that takes too long stays open",
+    name: "a timed-out transaction is not aborted",
     file: "src/txn/shard.ts",
     find: 'if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) continue;',
     replace: 'if (status !== "Ongoing" || startedMs + 1e6 * timeoutMs >= nowMs) continue;',
   },
   {
-    name: "a new coordinator forgets what was decided",
+    name: "a new coordinator sends no markers for prepared transactions",
     file: "src/txn/markers.ts",
     find: "if (decided.size === known.size) return;",
     replace:
       "if (decided.size === known.size || !this.endings.has(partition)) return void this.endings.set(partition, known);",
   },
   {
-    name: "a leader takes what has changed on the wire",
+    name: "the leader skips the CRC check of a produced batch",
     needs: ["badWire"],
     file: "protocol/records/validate.ts",
     find: "if (!batch.isValid(bytes, 0)) {",
     replace: "if (false) {",
   },
   {
-    name: "a follower takes what has changed on the wire",
+    name: "a follower skips the CRC check of a fetched batch",
     needs: ["badWire"],
     file: "src/partition/follower/append.ts",
     find: "if (!isIntact(bytes, at))",
     replace: "if (false)",
   },
   {
-    name: "metadata that has changed on the wire is taken",
+    name: "a Raft replica skips the CRC check of a fetched batch",
     needs: ["badWire"],
     file: "src/raft/driver/fetcher.ts",
     find: " || !batch.isValid(bytes, at)) break;",
@@ -324,28 +324,28 @@ export const clusterMutants: readonly Mutant[] = [
     replace: "offset > map.get(key, keyAt, keyLength)",
   },
   {
-    name: "what is not committed is compacted",
+    name: "compaction goes beyond the last stable offset",
     needs: ["compaction"],
     file: "storage/compaction/cleanable.ts",
     find: "Math.min(lastStableOffset, compaction.active.baseOffset)",
     replace: "compaction.active.baseOffset",
   },
   {
-    name: "compaction keeps aborted records and forgets that they are",
+    name: "compaction treats aborted records as committed",
     needs: ["compaction"],
     file: "storage/compaction/compact.ts",
     find: "transactions.expect(log.abortedTransactions(segment.baseOffset, end));",
     replace: "",
   },
   {
-    name: "a follower rejects the gaps of compaction",
+    name: "a follower rejects the offset gaps of a compacted log",
     needs: ["compaction"],
     file: "src/partition/follower/append.ts",
     find: "if (baseOffset < nextOffset) {",
     replace: "if (baseOffset !== nextOffset) {",
   },
   {
-    name: "a segment that is removed takes the aborted transactions of its successor along",
+    name: "deleting a segment also deletes the transaction index of its replacement",
     needs: ["compaction"],
     file: "storage/segment/segment.ts",
     find: "for (const file of this.files()) file.rename(",

@@ -132,7 +132,7 @@ class ClusterSimulation {
         if (logEvents.truncated.match(message)) this.cluster.counts.truncations++;
         if (logEvents.corruption.match(message)) this.cluster.counts.damageFound++;
         if (logEvents.uncleanable.match(message) && !this.plan.faults.has("damage")) {
-          this.world.fail("C3 a sound log can be compacted", message);
+          this.world.fail("C3 a log without corruption can be compacted", message);
         }
         const [name = "", end] = logEvents.compacted.match(message) ?? [];
         const [, topic, index] = /^(.+)-(\d+)$/.exec(name) ?? [];

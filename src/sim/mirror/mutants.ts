@@ -3,7 +3,7 @@ import type { Mutant } from "../mutants.ts";
 
 export const mirrorMutants: readonly Mutant[] = [
   {
-    name: "a mirror skips the batch after the one that it has compared",
+    name: "a mirror skips the batch that follows the compared batch",
     file: "src/mirror/leader/copied-partition.ts",
     find: "return hasWholeBatch(rest, 0) ? rest : null;",
     replace: `const next = hasWholeBatch(rest, 0) ? rest.subarray(batch.sizeBytes(rest, 0)) : rest;

@@ -49,7 +49,7 @@ test.each(raftMutants.map((mutant) => [mutant.name, mutant] as const))("%s: the 
 test(
   "detects a majority that is one voter too small",
   () => {
-    const args = ["tools/sim.ts", "--raft", "--mutant", "a majority is one voter less", "--seeds", "20"];
+    const args = ["tools/sim.ts", "--raft", "--mutant", "a majority is one voter too few", "--seeds", "20"];
     const { stdout, exitCode } = Bun.spawnSync([process.execPath, ...args], { cwd: root });
     expect(exitCode).toBe(0);
     expect(stdout.toString()).toContain('"violation"');

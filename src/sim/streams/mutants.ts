@@ -3,19 +3,19 @@ import type { Mutant } from "../mutants.ts";
 
 export const streamsMutants: readonly Mutant[] = [
   {
-    name: "a task runs before another member has given it up",
+    name: "an active task is assigned before its owner has revoked it",
     file: "src/groups/streams/reconcile.ts",
     find: "return active.has(key) || (hasCopy(key)",
     replace: "return (hasCopy(key)",
   },
   {
-    name: "a task is taken for given up before its member says so",
+    name: "a task counts as revoked before its member confirms it",
     file: "src/groups/streams/reconcile.ts",
     find: "if (claimed === null || overlap(claimed, member.revoking)) return member;",
     replace: "",
   },
   {
-    name: "a process is to have a copy of what it runs",
+    name: "a process is assigned a standby of its own active task",
     file: "src/groups/streams/assignor/sticky.ts",
     find: "if (!instance.has(task)) count = instance.assignToLightest(task, false);",
     replace: "count = instance.assignToLightest(task, false);",
@@ -26,20 +26,20 @@ export const streamsMutants: readonly Mutant[] = [
     },
   },
   {
-    name: "a new coordinator forgets which tasks are yet to be given up",
+    name: "a new coordinator does not load the active tasks pending revocation",
     file: "src/groups/streams/records.ts",
     find: "      value.activeTasksPendingRevocation,",
     replace: "      [],",
   },
   {
-    name: "a member of an application may commit in any epoch",
+    name: "a streams group accepts offsets with a stale member epoch",
     needs: ["streamsGroups"],
     file: "src/groups/streams/offsets.ts",
     find: 'if (!isInEpoch(group, member, request)) throw new KafkaError("STALE_MEMBER_EPOCH");',
     replace: "",
   },
   {
-    name: "whoever was silent for too long keeps its tasks",
+    name: "the session of a streams group member does not expire",
     file: "src/groups/streams/timers.ts",
     find: "context.draft.setTimer(sessionKey(groupId, memberId), sessionTimeoutMs, event);",
     replace: "context.draft.setTimer(sessionKey(groupId, memberId), sessionTimeoutMs * 1_000, event);",
@@ -57,19 +57,19 @@ export const streamsMutants: readonly Mutant[] = [
     replace: "",
   },
   {
-    name: "a transaction may have offsets of a member that is out of its epoch",
+    name: "a streams group accepts transactional offsets with a stale member epoch",
     file: "src/groups/streams/offsets.ts",
     find: 'if (!isInEpoch(group, requireMember(group, memberId), request)) throw new KafkaError("STALE_MEMBER_EPOCH");',
     replace: "",
   },
   {
-    name: "offsets of a transaction that has not ended are not waited for",
+    name: "OffsetFetch ignores pending transactional offsets",
     file: "src/groups/offsets/fetch.ts",
     find: "      if (isUnstable(name, partition)) return unstable(partition);\n",
     replace: "",
   },
   {
-    name: "offsets count although their transaction was aborted",
+    name: "the offsets of an aborted transaction are committed",
     file: "src/groups/offsets/pending.ts",
     find: "if (!committed) return { ...state, pending };",
     replace: "",

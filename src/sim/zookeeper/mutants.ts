@@ -48,7 +48,7 @@ export const ensembleMutants: readonly Mutant[] = [
     needs: ["isolate"],
   },
   {
-    name: "writes go on after one was lost",
+    name: "later writes proceed after a lost proposal",
     file: "src/zookeeper/quorum/proposals.ts",
     find: "if (!isAppended) this.failAll();",
     replace: "",

@@ -6,7 +6,10 @@ const ofSimulator = (name: string): Mutant => mutants.find((mutant) => mutant.na
 
 /** `foundBy` is part of the name of a test in storage/journal/journal.test.ts. */
 export const journalMutants: readonly (Mutant & { readonly foundBy: string })[] = [
-  { ...ofSimulator("a round acknowledges before its journal block is durable"), foundBy: "loses nothing durable" },
+  {
+    ...ofSimulator("a group commit is acknowledged before its journal block is durable"),
+    foundBy: "loses nothing durable",
+  },
   { ...ofSimulator("journal space is reused before the segments are fsynced"), foundBy: "loses nothing durable" },
   {
     name: "a journal is replayed without its marker",
