@@ -100,7 +100,7 @@ export function createAssignments(
     channel: metadata.channel,
     brokerEpoch: () => lifecycle.brokerEpoch,
     directoryOf: (topic, partition) => {
-      if (replicas.isDamaged(topic, partition)) return LOST_DIRECTORY;
+      if (replicas.isCorrupt(topic, partition)) return LOST_DIRECTORY;
       const directory = replicas.moves.directoryOf(topic, partition);
       return directory === null ? null : (ids.get(directory.path) ?? null);
     },

@@ -150,7 +150,7 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
     gauge(
       "odradek_log_damaged_partitions",
       "Partitions that are offline because fsynced data is corrupt.",
-      by(({ damaged }) => damaged.size),
+      by(({ corruptLogs }) => corruptLogs.size),
     ),
     counter(
       "odradek_log_corrupt_batches_total",

@@ -185,10 +185,10 @@ export class ReplicaManager {
   }
 
   /** Its log failed to load, so this replica cannot serve as leader. */
-  isDamaged(topic: string, partition: number): boolean {
+  isCorrupt(topic: string, partition: number): boolean {
     if (this.get(topic, partition) !== undefined) return false;
     const name = logDirectoryName(topic, partition);
-    return this.onlineDirectories().some(({ damaged }) => damaged.has(name));
+    return this.onlineDirectories().some(({ corruptLogs }) => corruptLogs.has(name));
   }
 
   /** Applies a metadata update after the earlier ones. Resolves when its logs exist and its roles are applied. */
@@ -436,7 +436,7 @@ export class ReplicaManager {
     }
     const name = logDirectoryName(topic, partition);
     const directory = this.onlineDirectories().find((each) =>
-      replica === undefined ? each.damaged.has(name) : each.log(topic, partition) === replica.log,
+      replica === undefined ? each.corruptLogs.has(name) : each.log(topic, partition) === replica.log,
     );
     try {
       await directory?.delete(topic, partition);

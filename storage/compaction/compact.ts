@@ -29,8 +29,8 @@ export class CompactionStopped extends Error {
 }
 
 /** A batch is corrupt. The log is left unchanged for an operator to inspect. */
-export class CompactionRefused extends Error {
-  override readonly name = "CompactionRefused";
+export class CorruptSegment extends Error {
+  override readonly name = "CompactionRefused"; // released under this name
 }
 
 export interface CompactionTask {
@@ -253,7 +253,7 @@ async function eachBatch(
         await pace.warm(segment, next, Math.min(2 * blockBytes, sizeBytes - next));
       }
       if (!walk.next() || !isIntact(walk.bytes, walk.at)) {
-        throw new CompactionRefused(`${file.path} has no valid batch at byte ${next}`);
+        throw new CorruptSegment(`${file.path} has no valid batch at byte ${next}`);
       }
       if (!visit(walk.bytes, walk.at)) return false;
       const wait = pace.spent(walk.sizeBytes);

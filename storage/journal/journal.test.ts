@@ -456,7 +456,7 @@ describe("a power loss before any write", () => {
 
   async function judge({ image, expected }, segmentBytes) {
     const directory = await open(image, { segmentBytes });
-    expect([directory.offline, [...directory.damaged.values()]]).toEqual([null, []]);
+    expect([directory.offline, [...directory.corruptLogs.values()]]).toEqual([null, []]);
     for (const [n, [durable, appended]] of expected.entries()) {
       const found = Buffer.from(allBytes(directory.log("orders", n)));
       expect(startsWith(found, Buffer.concat(durable))).toBe(true);

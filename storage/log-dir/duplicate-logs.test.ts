@@ -110,7 +110,7 @@ test("a copy ignores the checkpoints of an earlier log of its name", async () =>
   disk.crash("none");
 
   const again = await open("/b");
-  expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 0]);
+  expect([again.corruptLogs.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 0]);
 });
 
 /** Nine offsets, the first six compacted to nothing: above the recovery point that looks like a loss. */

@@ -36,9 +36,9 @@ export async function resolveDuplicateLogs(directories: readonly LogDirectory[],
 
 /** A lone copy with the plain name becomes the log, unless the original may have more records. */
 async function resolveLoneCopy(directory: LogDirectory, log: Log, directories: readonly LogDirectory[]): Promise<void> {
-  const isDamaged = directories.some(({ damaged }) => damaged.has(log.name));
-  if (!isDamaged && directories.every(({ offline }) => offline === null)) return directory.moving.isWhole(log);
-  const original = isDamaged ? "is corrupt" : "may be offline";
+  const isCorrupt = directories.some(({ corruptLogs }) => corruptLogs.has(log.name));
+  if (!isCorrupt && directories.every(({ offline }) => offline === null)) return directory.moving.isWhole(log);
+  const original = isCorrupt ? "is corrupt" : "may be offline";
   await directory.withhold(
     log,
     `Not serving ${log.name} from ${directory.path}: it is the copy of an interrupted move, and the original ${original}`,

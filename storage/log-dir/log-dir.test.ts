@@ -158,7 +158,7 @@ describe("a log directory", () => {
     expect(text(disk, "/data/replication-offset-checkpoint")).toBe("0\n+1\norders 0 28\n");
     disk.crash("none");
     const again = await open();
-    expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 28]);
+    expect([again.corruptLogs.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 28]);
   });
 
   test("formats no checkpoint until an offset or the set of logs has changed", async () => {
@@ -212,7 +212,7 @@ describe("a log directory", () => {
     }
     disk.crash("none");
     const again = await open();
-    expect([again.damaged.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 5]);
+    expect([again.corruptLogs.size, again.log("orders", 0)?.logEndOffset]).toEqual([0, 5]);
   });
 
   test.each([
@@ -226,7 +226,7 @@ describe("a log directory", () => {
     await Promise.all([log.sync(), settle(clock)]);
     disk.crash("none");
     disk.plant("/data/replication-offset-checkpoint", new TextEncoder().encode(`0\n${count}\norders 0 29\n`));
-    expect((await open()).damaged.size).toBe(damaged);
+    expect((await open()).corruptLogs.size).toBe(damaged);
   });
 
   test("deletes a partition by renaming it first", async () => {
@@ -435,14 +435,14 @@ describe("a log directory", () => {
     disk.plant(path, disk.contentOf(path).fill(0, 100, 110));
     const again = await open();
     expect([...again.logs.keys()]).toEqual(["other-0"]);
-    expect(again.damaged.get("orders-0")?.message).toContain("corrupt at byte");
+    expect(again.corruptLogs.get("orders-0")?.message).toContain("corrupt at byte");
     await expect(again.create("orders", 0, topicId)).rejects.toThrow("corrupt");
     // Neither the next startup nor one after a clean shutdown treats the corruption as a torn write.
     disk.kill();
     const third = await open();
-    expect(third.damaged.get("orders-0")?.message).toContain("corrupt at byte");
+    expect(third.corruptLogs.get("orders-0")?.message).toContain("corrupt at byte");
     await third.close(7);
-    expect((await open()).damaged.get("orders-0")?.message).toContain("corrupt at byte");
+    expect((await open()).corruptLogs.get("orders-0")?.message).toContain("corrupt at byte");
   });
 
   test("fails to start if it contains a directory that is not a partition's", async () => {

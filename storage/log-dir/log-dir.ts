@@ -46,6 +46,8 @@ export class LogDirectory {
   readonly path: string;
   private readonly corrupt = new Map<string, Error>();
   /** Logs that failed to load, with the reason. They stay offline until an operator repairs them. */
+  readonly corruptLogs: ReadonlyMap<string, Error> = this.corrupt;
+  /** The same map as `corruptLogs`, under the name that `odradek/storage` first released. */
   readonly damaged: ReadonlyMap<string, Error> = this.corrupt;
   readonly found = new CorruptionCounts();
   readonly cleaner: CleanerState;
@@ -162,7 +164,7 @@ export class LogDirectory {
   topicIdOf(topic: string, partition: number): string | null {
     const name = logDirectoryName(topic, partition);
     const log = this.open.get(name);
-    if (log !== undefined || !this.damaged.has(name)) return log?.topicId ?? null;
+    if (log !== undefined || !this.corrupt.has(name)) return log?.topicId ?? null;
     try {
       return readPartitionMetadata(this.options.disk, `${this.path}/${name}`);
     } catch (error) {
@@ -175,8 +177,8 @@ export class LogDirectory {
   async create(topic: string, partition: number, topicId: string): Promise<Log> {
     this.ensureOnline();
     const name = logDirectoryName(topic, partition);
-    const damage = this.damaged.get(name);
-    if (damage !== undefined) throw new KafkaError("KAFKA_STORAGE_ERROR", damage.message);
+    const failure = this.corrupt.get(name);
+    if (failure !== undefined) throw new KafkaError("KAFKA_STORAGE_ERROR", failure.message);
     while (this.gone.has(name)) {
       await this.forget();
       this.ensureOnline();
@@ -290,7 +292,7 @@ export class LogDirectory {
       await this.rounds.close();
       await this.checkpoint();
       // A corrupt log was not closed cleanly: the next startup must recover it again.
-      if (this.damaged.size === 0) await writeCleanShutdown(this.options.disk, this.path, brokerEpoch);
+      if (this.corrupt.size === 0) await writeCleanShutdown(this.options.disk, this.path, brokerEpoch);
     } catch (error) {
       this.failIfDisk(error);
       throw error;
@@ -432,8 +434,8 @@ export class LogDirectory {
     const name = logDirectoryName(topic, partition);
     await this.opening.get(name)?.catch(() => {});
     const log = from.get(name);
-    const isDamaged = log === undefined && from === this.open && this.damaged.has(name);
-    if (log === undefined && !isDamaged) return null;
+    const isCorrupt = log === undefined && from === this.open && this.corrupt.has(name);
+    if (log === undefined && !isCorrupt) return null;
     from.delete(name);
     this.settings.delete(topic);
     if (log !== undefined && from === this.open) this.checkpoints.leaves(log);

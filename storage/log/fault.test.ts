@@ -72,7 +72,7 @@ test.each(["EIO", "ENOSPC"])("each operation fails once with %s", async (code) =
     made.disk.crash();
     expect(outcome.heard.length).toBeGreaterThan(0);
     const directory = await open(made, () => {});
-    expect([...directory.damaged.values()]).toEqual([]);
+    expect([...directory.corruptLogs.values()]).toEqual([]);
     const log = await directory.create("orders", 0, topicId);
     expect(log.logEndOffset).toBeGreaterThanOrEqual(outcome.acknowledged);
     if (log.logEndOffset > log.logStartOffset) expect(allBytes(log).length).toBeGreaterThan(0);

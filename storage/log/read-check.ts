@@ -175,9 +175,9 @@ class RangeCheck {
     const walk = new WholeWalk(file.disk, file.get(), this.position, sizeBytes, until - this.position);
     while (this.position < until) {
       const { position } = this;
-      if (!walk.next()) throw this.damaged(position, "the batch is incomplete");
+      if (!walk.next()) throw this.corruptionError(position, "the batch is incomplete");
       const fault = this.faultOf(walk.bytes, walk.at);
-      if (fault !== null) throw this.damaged(position, fault);
+      if (fault !== null) throw this.corruptionError(position, fault);
       this.next = lastOffsetOf(walk.bytes, walk.at) + 1;
       this.position += walk.sizeBytes;
     }
@@ -209,10 +209,10 @@ class RangeCheck {
         bound = Math.min(bound, batch.baseOffset(header.bytes, header.at));
       }
     }
-    if (this.next > bound) throw this.damaged(position, `offset ${bound} follows ${this.next - 1}`);
+    if (this.next > bound) throw this.corruptionError(position, `offset ${bound} follows ${this.next - 1}`);
   }
 
-  private damaged(position: number, why: string): KafkaError {
+  private corruptionError(position: number, why: string): KafkaError {
     return new KafkaError("CORRUPT_MESSAGE", `${this.segment.file.path} is corrupt at byte ${position}: ${why}`);
   }
 }

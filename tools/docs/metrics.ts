@@ -48,7 +48,7 @@ function standIn(): Services {
     quorum: () => counters({}),
     replicas: counters({
       all: () => [replica],
-      directories: [{ ...directory, cleaner: {}, damaged: {}, found: {}, reserve: {} }],
+      directories: [{ ...directory, cleaner: {}, corruptLogs: {}, found: {}, reserve: {} }],
       traffic: counters({}),
       topicTraffic: () => [["t", counters({})]],
       tier: { status: {}, counters: {}, sizeOf: () => counters({}), copiedEndOffset: () => 0 },

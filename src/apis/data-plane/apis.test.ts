@@ -322,7 +322,7 @@ test("the log of a topic deleted while the node was down is set aside, even if i
   plane.disk.unlink("/data/.kafka_cleanshutdown");
   plane.disk.plant("/data/recovery-point-offset-checkpoint", new TextEncoder().encode("0\n1\norders 0 4\n"));
   const again = await DataPlane.open([], plane.disk);
-  expect([...again.directory.damaged.keys()]).toEqual(["orders-0"]);
+  expect([...again.directory.corruptLogs.keys()]).toEqual(["orders-0"]);
   again.newId(); // the same seed would give the new topic the old one's id
   await again.createTopic("orders");
   expect(await offset(again, LATEST)).toEqual(["NONE", 0, -1, 0]);

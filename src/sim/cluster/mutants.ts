@@ -224,7 +224,7 @@ export const clusterMutants: readonly Mutant[] = [
     name: "a read ignores a corrupt batch on disk",
     needs: ["damage"],
     file: "storage/log/read-check.ts",
-    find: "if (fault !== null) throw this.damaged(position, fault);",
+    find: "if (fault !== null) throw this.corruptionError(position, fault);",
     replace: "",
   },
   {

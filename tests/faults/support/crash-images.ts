@@ -130,7 +130,7 @@ class RecordHistory implements History<Moment> {
 async function recovered(disk: MemoryDisk): Promise<{ readonly log: Log | null; readonly damage: string | null }> {
   const clock = new FakeClock();
   const directory = await finish(clock, LogDirectory.open(directoryOptions(disk, clock)));
-  const [damage] = directory.damaged.values();
+  const [damage] = directory.corruptLogs.values();
   return { log: directory.log(topic, 0), damage: damage === undefined ? null : `fenced: ${damage.message}` };
 }
 
