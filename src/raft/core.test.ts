@@ -177,7 +177,7 @@ test("an observer whose fetch times out grants a pre-vote: it may be a voter wit
   const observer = run(
     node(3, [1, 4]),
     { type: "leaderFound", epoch: 1, leaderId: 1 },
-    { type: "leaderHeard", epoch: 1 },
+    { type: "fetchResponse", epoch: 1 },
   );
   expect(observer.effects.at(-1)).toEqual({ do: "armFetchTimer" });
   const logEnd = { offset: 0, epoch: 0 };
@@ -206,14 +206,14 @@ describe("the leader's process is dead", () => {
   });
 
   test("a voter that has noticed grants a pre-vote; one that still fetches rejects it", () => {
-    const heard = run(follower(3), { type: "leaderHeard", epoch: 4 }).state;
+    const heard = run(follower(3), { type: "fetchResponse", epoch: 4 }).state;
     const asked = { ...asks, from: key(1), to: key(3) };
     expect(run(heard, asked).effects).toMatchObject([{ message: { granted: false } }]);
     expect(run(heard, gone, asked).effects.at(-1)).toMatchObject({ message: { granted: true } });
   });
 
   test("a leader that responds after all is followed again", () => {
-    const { state, effects } = run(follower(1), gone, { type: "leaderHeard", epoch: 4 });
+    const { state, effects } = run(follower(1), gone, { type: "fetchResponse", epoch: 4 });
     expect(effects.at(-1)).toEqual({ do: "armFetchTimer" });
     expect(state.role).toMatchObject({ name: "follower", hasFetched: true, leaderIsGone: false });
   });

@@ -109,7 +109,7 @@ function decide(state: RaftState, event: RaftEvent): Step {
       return upgradeKraftVersion(state, event.epoch, event.level);
     case "leaderFound":
       return follow(state, event.epoch, event.leaderId);
-    case "leaderHeard":
+    case "fetchResponse":
       return onFetchResponse(state, event.epoch);
     case "replicated":
       return replicated(state, event);

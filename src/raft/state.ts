@@ -152,7 +152,7 @@ export type RaftEvent =
   /** Another replica has reported an epoch, and its leader if known. */
   | { readonly type: "leaderFound"; readonly epoch: number; readonly leaderId: number | null }
   /** The leader of `epoch` has responded to a fetch. */
-  | { readonly type: "leaderHeard"; readonly epoch: number }
+  | { readonly type: "fetchResponse"; readonly epoch: number }
   /** Records from the leader of `epoch` are appended, but not yet fsynced. */
   | {
       readonly type: "replicated";

@@ -209,17 +209,17 @@ export class Fetcher {
         throw new Error(`the leader requested truncation to offset ${at.offset}, below the high watermark`);
       }
       host.handle({ type: "diverged", endOffset: at.offset, lastEpoch: at.epoch });
-      host.handle({ type: "leaderHeard", epoch });
+      host.handle({ type: "fetchResponse", epoch });
       return;
     }
     if (snapshotId.epoch >= 0 && snapshotId.endOffset >= 0) {
       const id = { offset: snapshotId.endOffset, epoch: snapshotId.epoch };
       this.download = new SnapshotDownload(host.disk, host.path, id, epoch);
-      host.handle({ type: "leaderHeard", epoch });
+      host.handle({ type: "fetchResponse", epoch });
       return;
     }
     const waits = records !== null && records.length > 0 ? this.append(records, epoch) : undefined;
-    host.handle({ type: "leaderHeard", epoch });
+    host.handle({ type: "fetchResponse", epoch });
     if (highWatermark >= 0) host.handle({ type: "leaderCommitted", epoch, offset: highWatermark });
     return waits;
   }
@@ -299,11 +299,11 @@ export class Fetcher {
     if (data.errorCode !== 0 || data.position !== download.sizeBytes || data.unalignedRecords.length === 0) {
       // The snapshot was probably deleted. The next fetch names another one.
       this.dropDownload();
-      if (data.errorCode === code("SNAPSHOT_NOT_FOUND")) host.handle({ type: "leaderHeard", epoch });
+      if (data.errorCode === code("SNAPSHOT_NOT_FOUND")) host.handle({ type: "fetchResponse", epoch });
       else throw new Error(`rejected with ${errorName(data.errorCode)}`);
       return;
     }
-    host.handle({ type: "leaderHeard", epoch });
+    host.handle({ type: "fetchResponse", epoch });
     if (!host.diskSpace.hasSpaceFor(data.size - download.sizeBytes)) {
       this.dropDownload();
       throw new Error("not enough disk space for the snapshot"); // retried until there is
