@@ -136,7 +136,7 @@ function usageOf({ quotas }: Services, api: AnyApi, request: unknown, call: Call
 /** A few old responses have no field for the throttle time. */
 function withThrottleTime(response: unknown, usage: RequestUsage): unknown {
   const { throttleTimeMs } = response as { readonly throttleTimeMs?: number };
-  const waitMs = usage.answered(throttleTimeMs ?? 0);
+  const waitMs = usage.complete(throttleTimeMs ?? 0);
   return throttleTimeMs === undefined || throttleTimeMs === waitMs
     ? response
     : { ...(response as object), throttleTimeMs: waitMs };

@@ -113,7 +113,7 @@ test("what clients use and how long they wait can be looked at", () => {
   const produce = (bytes: number): number => {
     const usage = new RequestUsage(held, client("a"), bytes, clock.ticksMs());
     usage.produced();
-    return usage.answered(0);
+    return usage.complete(0);
   };
   expect([produce(10_000), produce(2_000), produce(2_000)]).toEqual([0, 2_000, 4_000]);
   held.fetched(client("b", "User:ann"), () => 1_000, 0);

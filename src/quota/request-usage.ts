@@ -1,4 +1,4 @@
-/** What one request uses of its client's quotas. Nobody makes one while there are none. */
+/** One request's usage of its client's quotas. It is created only while quotas are configured. */
 import type { ClientQuotas, Resource } from "./client-quotas.ts";
 import type { Client } from "./limits.ts";
 
@@ -7,14 +7,14 @@ export class RequestUsage {
   readonly #client: Client;
   readonly #requestBytes: number;
   readonly #startedMs: number;
-  /** Until its handler had answered or began to wait. */
+  /** The time until the handler returned a response or began to wait. */
   #tookMs: number | null = null;
   #chargedMs = 0;
-  /** Its time is not counted any more, or never is: what nodes ask of each other is free. */
+  /** True once the request time is recorded, and from the start for exempt requests between nodes. */
   #isTimed: boolean;
-  /** How long the client is not read after this request. */
+  /** How long the connection is muted after this request. */
   waitMs = 0;
-  /** What it has used too much of; null where the controller says that it must wait. */
+  /** The quota that was exceeded; null if none was, or if the throttle time is the controller's. */
   #exceeded: Resource | null = null;
 
   constructor(quotas: ClientQuotas, client: Client, requestBytes: number, startedMs: number, isFree = false) {
@@ -25,7 +25,7 @@ export class RequestUsage {
     this.#isTimed = isFree;
   }
 
-  /** The handler waits: that costs nobody's time. */
+  /** The handler begins to wait. Waiting does not count as request time. */
   suspended(): void {
     this.#tookMs = this.#quotas.nowMs() - this.#startedMs;
   }
@@ -35,12 +35,12 @@ export class RequestUsage {
     this.#chargedMs += ms;
   }
 
-  /** The records of the request have been taken. */
+  /** Records the request's size against the produce quota. */
   produced(): void {
     this.#wait("Produce", this.#quotas.produced(this.#client, this.#requestBytes));
   }
 
-  /** True: the answer of so many bytes may go. Otherwise an empty one goes in its place. */
+  /** True if a response of this size may be sent. A throttled client gets an empty response instead. */
   mayFetch(bytesOf: () => number): boolean {
     this.#time();
     this.#wait("Fetch", this.#quotas.fetched(this.#client, bytesOf, this.waitMs));
@@ -51,15 +51,15 @@ export class RequestUsage {
     return this.#quotas.fetchBytesMax(this.#client);
   }
 
-  /** What the reply says of the wait, which may be more than the controller has said. */
-  answered(throttleTimeMs: number): number {
+  /** Ends the accounting and returns the response's throttle time: the longer of the quotas' and the handler's. */
+  complete(throttleTimeMs: number): number {
     this.#time();
     this.#wait(null, throttleTimeMs);
     if (this.#exceeded !== null) this.#quotas.waits(this.#exceeded, this.#client, this.waitMs);
     return this.waitMs;
   }
 
-  /** Once for each request. */
+  /** Records the request time, once for each request. */
   #time(): void {
     if (this.#isTimed) return;
     this.#isTimed = true;

@@ -124,7 +124,7 @@ test("the time of threads counts toward the request quota", async () => {
   await plane.settle();
   large[0]();
   expect(await offset).toBe(0);
-  usage.answered(0);
+  usage.complete(0);
   expect(worked).toEqual([42]);
 });
 
