@@ -31,7 +31,7 @@ const SUBTRACT = 3;
 const VALUE_LENGTH_MAX = 32_767;
 
 const BALANCER_PREFIX = "odradek.balancer.";
-/** A job's state, which a caller of AlterConfigs does not know that it would have to repeat. */
+/** The state of a balancer job. AlterConfigs deletes the configs that a request omits, but keeps these. */
 const BALANCER_STATE = ["odradek.balancer.request", "odradek.balancer.status"];
 
 /** The state that both operations read. */
