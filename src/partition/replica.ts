@@ -57,9 +57,12 @@ export class Replica implements LedPartition {
   private readonly notifier: CommitNotifier;
   role: PartitionRole = noRole;
   private leading = false;
-  /** The epoch in which this node became the leader; later epochs may have changed other things. */
+  /** The leader epoch in which this replica became the leader. Later epoch bumps leave it unchanged. */
   leadsSince = -1;
-  /** Since this epoch no other node can have led. Updates are batched, so a leader in between may go unseen. */
+  /**
+   * Like `leadsSince`, but also reset when a metadata update skips a leader epoch: updates are batched, so another
+   * broker may have been the leader in the skipped epoch.
+   */
   leadsAloneSince = -1;
   /** Null on a follower, and on a leader without followers. */
   private leadership: Leadership | null = null;
