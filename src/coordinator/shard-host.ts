@@ -291,7 +291,8 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
       const outcome = operation();
       this.applyEffects(outcome);
       if (this.status !== "active") return;
-      // Only applied records are reverted. `settled` handles the failure of those with `after`.
+      // A failed write reverts the records that were applied to the shard. Records of an outcome with `after` are not
+      // applied, and `Shard.settled` is notified of their failure instead.
       const isUndoable = outcome.records.length > 0 && outcome.after === null;
       this.hold(outcome, (error) => {
         if (error !== null && isUndoable) undone(error);
