@@ -70,8 +70,8 @@ export class Markers {
   }
 
   /**
-   * `decided` holds the partition's prepared and committed transactions. Starts the new ones and stops the missing
-   * ones.
+   * `decided` holds the partition's transactions whose PrepareCommit or PrepareAbort record is committed. Starts
+   * sending markers for those that are new, and stops for those that are no longer in it.
    */
   update(partition: number, coordinatorEpoch: number, decided: ReadonlyEnding): void {
     if (this.isClosed) return;
