@@ -11,6 +11,7 @@ import type {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from "../../protocol/generated/write-txn-markers.ts";
+import type { TopicPartition } from "../../protocol/topic-partition.ts";
 import type { Partitions, Transaction } from "./transaction.ts";
 
 const RETRY_MS = 50;
@@ -28,11 +29,6 @@ export interface MarkerOptions {
   complete(partition: number, transaction: Transaction): Promise<boolean>;
 }
 
-interface Target {
-  readonly topic: string;
-  readonly partition: number;
-}
-
 /** A prepared transaction whose markers are being written. */
 interface Ending {
   readonly transaction: Transaction;
@@ -41,7 +37,7 @@ interface Ending {
   coordinatorEpoch: number;
   readonly begunMs: number;
   /** The partitions that do not have their marker yet. */
-  readonly left: Set<Target>;
+  readonly left: Set<TopicPartition>;
   isOver: boolean;
   /** Requests that wait for the transaction to complete. */
   waiters: (() => void)[];
@@ -49,7 +45,7 @@ interface Ending {
 
 interface Marker {
   readonly ending: Ending;
-  readonly targets: Target[];
+  readonly targets: TopicPartition[];
 }
 
 interface Destination {
@@ -139,8 +135,8 @@ export class Markers {
 
   private route({ ending, targets }: Marker): void {
     if (ending.isOver) return;
-    const byLeader = new Map<number, Target[]>();
-    const leaderless: Target[] = [];
+    const byLeader = new Map<number, TopicPartition[]>();
+    const leaderless: TopicPartition[] = [];
     for (const target of targets) {
       const leader = this.options.leaderOf(target.topic, target.partition);
       if (leader === "deleted") this.markWritten(ending, target);
@@ -205,7 +201,7 @@ export class Markers {
     }
   }
 
-  private isWritten(ending: Ending, target: Target, error: ErrorName | null): boolean {
+  private isWritten(ending: Ending, target: TopicPartition, error: ErrorName | null): boolean {
     if (ending.isOver) return true;
     const { topic, partition } = target;
     const { transactionalId } = ending.transaction;
@@ -229,7 +225,7 @@ export class Markers {
     return true;
   }
 
-  private markWritten(ending: Ending, target: Target): void {
+  private markWritten(ending: Ending, target: TopicPartition): void {
     if (ending.left.delete(target) && ending.left.size === 0) this.complete(ending);
   }
 
@@ -262,7 +258,7 @@ export interface ReadonlyEnding extends Iterable<readonly [string, Transaction]>
   get(transactionalId: string): Transaction | undefined;
 }
 
-function byTopic(targets: Iterable<Target>): Partitions {
+function byTopic(targets: Iterable<TopicPartition>): Partitions {
   const topics = new NameMap<Set<number>>();
   for (const { topic, partition } of targets) {
     const known = topics.get(topic);
