@@ -43,8 +43,8 @@ async function planeWith(configs: Record<string, string> = {}): Promise<{ plane:
 }
 
 async function error(plane: DataPlane, records: Uint8Array | null, changes: Partial<ProduceRequest> = {}, version = 9) {
-  const answer = only(await plane.call(produce, request(records, changes), version));
-  return errorName(answer.errorCode);
+  const result = only(await plane.call(produce, request(records, changes), version));
+  return errorName(result.errorCode);
 }
 
 for (let version = 3; version <= 13; version++) {
@@ -86,13 +86,13 @@ function holdSyncs(plane: DataPlane): { readonly count: number; pass(): Promise<
 test("acks=all responds only once the records are durable", async () => {
   const { plane } = await planeWith();
   const syncs = holdSyncs(plane);
-  let answered = false;
+  let hasResponded = false;
   const reply = plane.call(produce, request(batchOf(["a"]), { acks: -1 }), 12).then((response) => {
-    answered = true;
+    hasResponded = true;
     return only(response);
   });
   await plane.settle();
-  expect(answered).toBe(false);
+  expect(hasResponded).toBe(false);
   expect(plane.replicas.get("orders", 0)?.highWatermark).toBe(0);
   await syncs.pass();
   expect((await reply).errorCode).toBe(0);
@@ -121,8 +121,8 @@ test("acks=all on a stalled disk returns REQUEST_TIMED_OUT, with its offset", as
   const reply = plane.call(produce, request(batchOf(["a"]), { acks: -1, timeoutMs: 1500 }), 12);
   await plane.settle();
   plane.clock.advance(1500);
-  const answer = only(await reply);
-  expect([errorName(answer.errorCode), answer.baseOffset]).toEqual(["REQUEST_TIMED_OUT", 0]);
+  const result = only(await reply);
+  expect([errorName(result.errorCode), result.baseOffset]).toEqual(["REQUEST_TIMED_OUT", 0]);
 });
 
 test("acks=all with a zero timeout succeeds if it only waits for the local disk", async () => {
@@ -150,10 +150,10 @@ test.each([0, 1])("acks=%d is delayed while the disk is 64 MiB behind", async (a
   const value = "x".repeat(1_000_000);
   const send = (): Promise<unknown> => plane.send(produce, request(batchOf([value]), { acks }), 12);
   for (let i = 0; i < 67; i++) await send();
-  let answered = false;
-  const late = send().then(() => (answered = true));
+  let hasResponded = false;
+  const late = send().then(() => (hasResponded = true));
   await plane.settle();
-  expect(answered).toBe(false);
+  expect(hasResponded).toBe(false);
   await syncs.pass();
   await late;
   expect(plane.replicas.pressure.relief()).toBe(null);
@@ -175,15 +175,15 @@ test.each(["true", "false"])(
     await plane.createTopic("orders", 1, { "flush.messages": "2" });
     const syncs = holdSyncs(plane);
     expect(only(await plane.call(produce, request(batchOf(["a"])), 12)).errorCode).toBe(0);
-    let answered: ProduceResponse | null = null;
+    let response: ProduceResponse | null = null;
     void plane.call(produce, request(batchOf(["b"])), 12).then((reply) => {
-      answered = reply;
+      response = reply;
     });
     await plane.settle();
-    expect([answered, plane.replicas.get("orders", 0)?.log.logEndOffset]).toEqual([null, 2]);
+    expect([response, plane.replicas.get("orders", 0)?.log.logEndOffset]).toEqual([null, 2]);
     await syncs.pass();
     await plane.settle();
-    expect(only(answered as unknown as ProduceResponse).baseOffset).toBe(1);
+    expect(only(response as unknown as ProduceResponse).baseOffset).toBe(1);
     expect(plane.replicas.get("orders", 0)?.log.durableOffset).toBe(2);
   },
 );
@@ -230,9 +230,9 @@ test("a topic deleted under a waiting produce returns UNKNOWN_TOPIC_OR_PARTITION
 test("a leader change returns NOT_LEADER_OR_FOLLOWER with the new leader", async () => {
   const { plane, id } = await planeWith();
   await plane.changePartition("orders", 0, { leader: 2, leaderEpoch: 1, replicas: [1, 2], isr: [1, 2] });
-  const answer = only(await plane.call(produce, request(batchOf(["a"]), {}, id), 13));
-  expect(errorName(answer.errorCode)).toBe("NOT_LEADER_OR_FOLLOWER");
-  expect(answer.currentLeader).toEqual({ leaderId: 2, leaderEpoch: 1 });
+  const result = only(await plane.call(produce, request(batchOf(["a"]), {}, id), 13));
+  expect(errorName(result.errorCode)).toBe("NOT_LEADER_OR_FOLLOWER");
+  expect(result.currentLeader).toEqual({ leaderId: 2, leaderEpoch: 1 });
 });
 
 test("the only replica acknowledges its appends once they are durable, even if it is no longer the leader", async () => {
@@ -243,8 +243,8 @@ test("the only replica acknowledges its appends once they are durable, even if i
   await plane.changePartition("orders", 0, { leader: -1, leaderEpoch: 1 });
   expect(plane.replicas.get("orders", 0)?.highWatermark).toBe(0);
   await syncs.pass();
-  const answer = only(await reply);
-  expect([errorName(answer.errorCode), answer.baseOffset]).toEqual(["NONE", 0]);
+  const result = only(await reply);
+  expect([errorName(result.errorCode), result.baseOffset]).toEqual(["NONE", 0]);
 });
 
 test("deleting a topic during the only replica's last fsync fails those records", async () => {
@@ -273,8 +273,8 @@ test("an idempotent retry gets its first offset again and is not appended", asyn
   const send = (sequence: number, epoch = 0): Uint8Array =>
     batchOf(["a", "b"], { producerId: 50, producerEpoch: epoch, baseSequence: sequence });
   const offset = async (records: Uint8Array): Promise<[string, number]> => {
-    const answer = only(await plane.call(produce, request(records, { acks: -1 }), 12));
-    return [errorName(answer.errorCode), answer.baseOffset];
+    const result = only(await plane.call(produce, request(records, { acks: -1 }), 12));
+    return [errorName(result.errorCode), result.baseOffset];
   };
   expect(await offset(send(0))).toEqual(["NONE", 0]);
   expect(await offset(send(2))).toEqual(["NONE", 2]);
@@ -289,9 +289,9 @@ test("an idempotent retry gets its first offset again and is not appended", asyn
 
 test.each([
   ["no batch at all", new Uint8Array(0), "INVALID_RECORD"],
-  ["a cut batch", batchOf(["a"]).subarray(0, 40), "INVALID_RECORD"],
+  ["a truncated batch", batchOf(["a"]).subarray(0, 40), "INVALID_RECORD"],
   ["a flipped byte", flipped(), "CORRUPT_MESSAGE"],
-  ["bytes that are no batch", new Uint8Array(100).fill(0x11), "CORRUPT_MESSAGE"],
+  ["bytes that are not a batch", new Uint8Array(100).fill(0x11), "CORRUPT_MESSAGE"],
   ["control records", buildControlBatch("COMMIT", new Uint8Array(6), NOW), "INVALID_RECORD"],
 ] as const)("rejected: %s", async (_, records, expected) => {
   const { plane } = await planeWith();
@@ -399,12 +399,12 @@ test("only the last entry of a repeated partition is appended", async () => {
   ];
   const { responses } = await plane.call(produce, request(null, { topicData: twice }), 9);
   expect(responses.map(({ name }) => name)).toEqual(["orders"]);
-  const answers = responses[0]?.partitionResponses.map(({ index, errorCode, baseOffset }) => [
+  const results = responses[0]?.partitionResponses.map(({ index, errorCode, baseOffset }) => [
     index,
     errorCode,
     baseOffset,
   ]);
-  expect(answers).toEqual([
+  expect(results).toEqual([
     [0, 0, 0],
     [1, 0, 0],
   ]);
@@ -416,12 +416,14 @@ test("a directory that fails under one partition fails the others of the same re
   plane.disk.fault = (operation, path) => (operation === "write" && path.includes("orders-1") ? "EIO" : null);
   const partitionData = [0, 1].map((index) => ({ index, records: batchOf(["a"]) }));
   const topicData = [{ name: "orders", topicId: ZERO_UUID, partitionData }];
-  let answer: ProduceResponse | null = null;
+  let completed: ProduceResponse | null = null;
   void plane.call(produce, request(null, { acks: -1, topicData }), 9).then((response) => {
-    answer = response;
+    completed = response;
   });
   await plane.settle();
-  const codes = (answer as ProduceResponse | null)?.responses[0]?.partitionResponses.map(({ errorCode }) => errorCode);
+  const codes = (completed as ProduceResponse | null)?.responses[0]?.partitionResponses.map(
+    ({ errorCode }) => errorCode,
+  );
   expect(codes?.map(errorName)).toEqual(["KAFKA_STORAGE_ERROR", "KAFKA_STORAGE_ERROR"]);
 });
 
@@ -431,8 +433,8 @@ test("records for a deleted topic are not appended to its successor of the same 
   await plane.deleteTopic("orders");
   await plane.createTopic("orders");
   plane.image = before; // requests see the new image once all that is in it has been applied
-  const answer = only(await plane.call(produce, request(batchOf(["late"]), {}, id), 13));
-  expect([errorName(answer.errorCode), answer.logStartOffset]).toEqual(["UNKNOWN_TOPIC_ID", -1]);
+  const result = only(await plane.call(produce, request(batchOf(["late"]), {}, id), 13));
+  expect([errorName(result.errorCode), result.logStartOffset]).toEqual(["UNKNOWN_TOPIC_ID", -1]);
   expect(plane.replicas.get("orders", 0)?.logEndOffset).toBe(0);
 });
 
@@ -448,11 +450,11 @@ test("a topic id that appears during transaction verification was not authorized
     { name: "", topicId: id, partitionData: [{ index: 0, records: transactional }] },
     { name: "", topicId: later, partitionData: [{ index: 0, records: batchOf(["b"]) }] },
   ];
-  const asked = plane.call(produce, request(null, { transactionalId: "t", topicData }), 13);
+  const pending = plane.call(produce, request(null, { transactionalId: "t", topicData }), 13);
   while (plane.verifications.length === 0) await Promise.resolve();
   await plane.restore(withBoth);
   said.resolve("NONE");
-  const errors = (await asked).responses.map(({ partitionResponses }) =>
+  const errors = (await pending).responses.map(({ partitionResponses }) =>
     errorName(partitionResponses[0]?.errorCode ?? 0),
   );
   expect(errors).toEqual(["NONE", "UNKNOWN_TOPIC_ID"]);
@@ -473,7 +475,7 @@ test("large decompressions are spread over turns in request order, and the next 
   };
   const releasedAt: unknown[] = [];
   const context = { ...plane.context(produce, 9), holdNext, releaseRecords: () => void releasedAt.push(appended()) };
-  const answer = produce.handle(plane.services, request(null, { topicData }), context);
+  const pending = produce.handle(plane.services, request(null, { topicData }), context);
   const appended = () => partitionData.map(({ index }) => plane.replicas.get("orders", index)?.logEndOffset);
   const turns = [[...appended(), isHeld]];
   for (let turn = 0; turn < 2; turn++) {
@@ -485,7 +487,7 @@ test("large decompressions are spread over turns in request order, and the next 
     [1, 1, 1, 1, 0, true],
     [1, 1, 1, 1, 1, false],
   ]);
-  const { responses } = (await answer) as ProduceResponse;
+  const { responses } = (await pending) as ProduceResponse;
   expect(responses[0]?.partitionResponses.map(({ errorCode }) => errorCode)).toEqual([0, 0, 0, 0, 0]);
   expect(releasedAt).toEqual([[1, 1, 1, 1, 1]]);
 });

@@ -92,12 +92,12 @@ test("the first batch is returned whole regardless of the limits, which then app
 test("large reads are sent as views, and released after the response", async () => {
   const { plane } = await planeWith();
   const size = await append(plane, 0, 1, 100_000);
-  const answer = (await fetch.handle(
+  const response = (await fetch.handle(
     plane.services,
     request([partition(0, 0)]),
     plane.context(fetch, 12),
   )) as FetchResponse;
-  const records = partitionsOf(answer)[0]?.records as Uint8Array;
+  const records = partitionsOf(response)[0]?.records as Uint8Array;
   expect(records.length).toBe(size);
   expect(batch.isValid(records, 0)).toBe(true);
   plane.sent();
@@ -176,12 +176,12 @@ test.each([
 test("a long poll completes with the append that reaches its minimum", async () => {
   const { plane } = await planeWith();
   const reply = plane.call(fetch, request([partition(0, 0), partition(1, 0)], { maxWaitMs: 500, minBytes: 150 }), 12);
-  let answered = false;
-  void reply.then(() => (answered = true));
+  let hasResponded = false;
+  void reply.then(() => (hasResponded = true));
   await append(plane, 0);
-  expect(answered).toBe(false);
+  expect(hasResponded).toBe(false);
   await append(plane, 1);
-  expect(answered).toBe(true);
+  expect(hasResponded).toBe(true);
   expect(partitionsOf(await reply).map(offsetsIn)).toEqual([[0], [0]]);
   expect(plane.clock.pendingTimers).toBe(0);
 });
@@ -191,10 +191,10 @@ test("a long poll without records times out", async () => {
   const reply = plane.call(fetch, request([partition(0, 0)], { maxWaitMs: 500 }), 12);
   await plane.settle();
   plane.clock.advance(499);
-  let answered = false;
-  void reply.then(() => (answered = true));
+  let hasResponded = false;
+  void reply.then(() => (hasResponded = true));
   await plane.settle();
-  expect(answered).toBe(false);
+  expect(hasResponded).toBe(false);
   plane.clock.advance(1);
   expect(partitionsOf(await reply)[0]).toMatchObject({ errorCode: 0, highWatermark: 0 });
 });
@@ -229,17 +229,17 @@ test("the end of a transaction completes a read_committed poll with all that it 
   replica?.wantCommit();
   await plane.settle();
   const poll = request([partition(0, 0)], { maxWaitMs: 60_000, minBytes: 1_000, isolationLevel: 1 });
-  let answer: FetchResponse | null = null;
+  let completed: FetchResponse | null = null;
   void plane.call(fetch, poll, 12).then((response) => {
-    answer = response;
+    completed = response;
   });
   await plane.settle();
-  expect(answer).toBeNull();
+  expect(completed).toBeNull();
   replica?.append(buildControlBatch("COMMIT", new Uint8Array(6), NOW, producer), 1, "coordinator");
   replica?.wantCommit();
   await plane.settle();
-  expect(answer).not.toBeNull();
-  expect(offsetsIn(partitionsOf(answer as unknown as FetchResponse)[0])).toEqual([0, 1]);
+  expect(completed).not.toBeNull();
+  expect(offsetsIn(partitionsOf(completed as unknown as FetchResponse)[0])).toEqual([0, 1]);
 });
 
 test("bytes beyond the first read count, so a response is not delayed at the end of a segment", async () => {
@@ -284,7 +284,7 @@ test.each([
   ["beyond the end", { fetchOffset: 9 }, "OFFSET_OUT_OF_RANGE"],
   ["negative", { fetchOffset: -1 }, "OFFSET_OUT_OF_RANGE"],
   ["an old leader epoch", { currentLeaderEpoch: 3 }, "FENCED_LEADER_EPOCH"],
-  ["a leader epoch to come", { currentLeaderEpoch: 5 }, "UNKNOWN_LEADER_EPOCH"],
+  ["a future leader epoch", { currentLeaderEpoch: 5 }, "UNKNOWN_LEADER_EPOCH"],
   ["the leader epoch", { currentLeaderEpoch: 4 }, "NONE"],
   ["the end", { fetchOffset: 1 }, "NONE"],
 ] as const)("fetch offset or epoch: %s", async (_, changes, expected) => {
@@ -384,27 +384,35 @@ test("a long poll with a thousand unknown partitions does not wait", async () =>
   const { plane } = await planeWith();
   const unknown = Array.from({ length: 1001 }, (_, i) => partition(10 + i, 0));
   const wanted = request([partition(0, 0), ...unknown], { maxWaitMs: 0x7fff_ffff });
-  let answered = 0;
+  let partitionCount = 0;
   void plane.call(fetch, wanted, 12).then((response) => {
-    answered = partitionsOf(response).length;
+    partitionCount = partitionsOf(response).length;
   });
   await plane.settle();
-  expect(answered).toBe(1002);
+  expect(partitionCount).toBe(1002);
 });
 
 test("no session keeps more than a thousand unknown partitions", async () => {
   const { plane, id } = await planeWith();
   const unknown = (count: number) => Array.from({ length: count }, (_, i) => partition(10 + i, 0));
-  const ask = async (sessionId: number, sessionEpoch: number, partitions: FetchPartition[]) => {
+  const fetchInSession = async (sessionId: number, sessionEpoch: number, partitions: FetchPartition[]) => {
     const response = await plane.call(fetch, request(partitions, { sessionId, sessionEpoch }, id), 13);
-    return { id: response.sessionId, answered: partitionsOf(response).length, error: errorName(response.errorCode) };
+    return {
+      id: response.sessionId,
+      partitionCount: partitionsOf(response).length,
+      error: errorName(response.errorCode),
+    };
   };
-  expect(await ask(0, 0, [partition(0, 0), ...unknown(1001)])).toEqual({ id: 0, answered: 1002, error: "NONE" });
+  expect(await fetchInSession(0, 0, [partition(0, 0), ...unknown(1001)])).toEqual({
+    id: 0,
+    partitionCount: 1002,
+    error: "NONE",
+  });
 
-  const session = (await ask(0, 0, [partition(0, 0), ...unknown(1000)])).id;
+  const session = (await fetchInSession(0, 0, [partition(0, 0), ...unknown(1000)])).id;
   expect(session).toBeGreaterThan(0);
-  expect(await ask(session, 1, [])).toEqual({ id: session, answered: 1000, error: "NONE" });
+  expect(await fetchInSession(session, 1, [])).toEqual({ id: session, partitionCount: 1000, error: "NONE" });
   // One more closes the session, so the client sends a full request next.
-  expect(await ask(session, 2, [partition(5, 0)])).toEqual({ id: 0, answered: 1001, error: "NONE" });
-  expect((await ask(session, 3, [])).error).toBe("FETCH_SESSION_ID_NOT_FOUND");
+  expect(await fetchInSession(session, 2, [partition(5, 0)])).toEqual({ id: 0, partitionCount: 1001, error: "NONE" });
+  expect((await fetchInSession(session, 3, [])).error).toBe("FETCH_SESSION_ID_NOT_FOUND");
 });

@@ -8,15 +8,15 @@ test("all partitions of a repeated topic are added to the transaction", async ()
   const plane = await DataPlane.open();
   await plane.createTopic("orders", 3);
   const added: AddPartitions[] = [];
-  const addPartitions = (asked: AddPartitions): ErrorName => {
-    added.push(asked);
+  const addPartitions = (request: AddPartitions): ErrorName => {
+    added.push(request);
     return "NONE";
   };
   Object.assign(plane.services, { transactions: { addPartitions } });
   const topics = [[0], [2, 1]].map((partitions) => ({ name: "orders", partitions }));
-  const asked = { v3AndBelowTransactionalId: "payments", v3AndBelowProducerId: 7, v3AndBelowProducerEpoch: 0 };
-  const answer = await plane.call(addPartitionsToTxn, { transactions: [], ...asked, v3AndBelowTopics: topics }, 3);
-  const results = answer.resultsByTopicV3AndBelow.flatMap((topic) => topic.resultsByPartition);
+  const producer = { v3AndBelowTransactionalId: "payments", v3AndBelowProducerId: 7, v3AndBelowProducerEpoch: 0 };
+  const response = await plane.call(addPartitionsToTxn, { transactions: [], ...producer, v3AndBelowTopics: topics }, 3);
+  const results = response.resultsByTopicV3AndBelow.flatMap((topic) => topic.resultsByPartition);
   expect(results.map(({ partitionIndex, partitionErrorCode }) => [partitionIndex, partitionErrorCode])).toEqual([
     [0, 0],
     [2, 0],

@@ -14,35 +14,35 @@ async function start() {
     autoTopics: { create: (names: readonly string[]) => created.push(...names) },
     groups: { partitionFor: () => (plane.image.topicsByName.get(CONSUMER_OFFSETS)?.partitions.size ?? 50) - 1 },
     transactions: {
-      addPartitions(asked: AddPartitions): ErrorName {
-        added.push(asked);
+      addPartitions(addition: AddPartitions): ErrorName {
+        added.push(addition);
         return "NONE";
       },
     },
   });
   const request = { transactionalId: "payments", producerId: 7, producerEpoch: 0, groupId: "billing" };
-  const ask = async () => errorName((await plane.call(addOffsetsToTxn, request, 3)).errorCode);
-  return { plane, added, created, ask };
+  const addOffsets = async () => errorName((await plane.call(addOffsetsToTxn, request, 3)).errorCode);
+  return { plane, added, created, addOffsets };
 }
 
 test("the offsets topic is created and awaited, because a marker for an unknown topic would be skipped", async () => {
-  const { plane, added, created, ask } = await start();
-  const answer = ask();
+  const { plane, added, created, addOffsets } = await start();
+  const pending = addOffsets();
   await plane.settle();
   expect([added.length, created[0]]).toEqual([0, CONSUMER_OFFSETS]);
   await plane.createTopic(CONSUMER_OFFSETS, 3);
   plane.clock.advance(20);
-  expect(await answer).toBe("NONE");
+  expect(await pending).toBe("NONE");
   expect(added.map(({ partitions }) => [...partitions])).toEqual([[[CONSUMER_OFFSETS, new Set([2])]]]);
 });
 
 test("the client gets a retriable error if the topic does not appear in time", async () => {
-  const { plane, added, ask } = await start();
-  const answer = ask();
+  const { plane, added, addOffsets } = await start();
+  const pending = addOffsets();
   for (let waitedMs = 0; waitedMs <= 500; waitedMs += 20) {
     await plane.settle();
     plane.clock.advance(20);
   }
-  expect(await answer).toBe("COORDINATOR_LOAD_IN_PROGRESS");
+  expect(await pending).toBe("COORDINATOR_LOAD_IN_PROGRESS");
   expect(added).toEqual([]);
 });

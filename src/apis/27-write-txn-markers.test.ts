@@ -26,9 +26,9 @@ async function end(given: { epoch: number; commit?: boolean; version?: number; t
   const marker = { producerId: 7, producerEpoch: epoch, transactionResult: commit, coordinatorEpoch: 5 };
   const topics = [{ name: topic, partitionIndexes: [0] }];
   const request = { markers: [{ ...marker, topics, transactionVersion: version }] };
-  const answer = plane.call(writeTxnMarkers, request, 2);
+  const response = plane.call(writeTxnMarkers, request, 2);
   await plane.settle();
-  const [result] = (await answer).markers;
+  const [result] = (await response).markers;
   expect(result).toMatchObject({ producerId: 7, topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }] });
   return errorName(result?.topics[0]?.partitions[0]?.errorCode as number);
 }
@@ -63,10 +63,10 @@ test("a repeated partition gets one marker", async () => {
     transactionVersion: 0,
   };
   const topics = [[0, 0], [0]].map((partitionIndexes) => ({ name: "orders", partitionIndexes }));
-  const answer = plane.call(writeTxnMarkers, { markers: [{ ...marker, topics }] }, 2);
+  const response = plane.call(writeTxnMarkers, { markers: [{ ...marker, topics }] }, 2);
   await plane.settle();
-  const answered = (await answer).markers[0]?.topics.flatMap(({ partitions }) => partitions);
-  expect(answered).toEqual(Array(3).fill({ partitionIndex: 0, errorCode: 0 }));
+  const results = (await response).markers[0]?.topics.flatMap(({ partitions }) => partitions);
+  expect(results).toEqual(Array(3).fill({ partitionIndex: 0, errorCode: 0 }));
   expect(plane.replicas.get("orders", 0)?.logEndOffset).toBe(2);
 });
 

@@ -47,9 +47,9 @@ async function pass(ms = 0): Promise<void> {
 }
 
 async function call<Q, A>(api: Api<Q, A>, request: Q, version?: number): Promise<A> {
-  const answer = plane.call(api, request, version);
+  const response = plane.call(api, request, version);
   await pass(10);
-  return answer;
+  return response;
 }
 
 async function commit(offset: number, more: Partial<TxnOffsetCommitRequest> = {}, version = 4): Promise<ErrorName> {
@@ -78,8 +78,8 @@ async function end(committed: boolean): Promise<void> {
 async function fetched(requireStable = false): Promise<number | ErrorName> {
   const topics = [{ name: "orders", topicId: ZERO_UUID, partitionIndexes: [0] }];
   const groups = [{ groupId: "readers", memberId: null, memberEpoch: -1, topics }];
-  const answer = await call(offsetFetch, { groupId: "", topics: [], groups, requireStable }, 8);
-  const partition = answer.groups[0]?.topics[0]?.partitions[0];
+  const response = await call(offsetFetch, { groupId: "", topics: [], groups, requireStable }, 8);
+  const partition = response.groups[0]?.topics[0]?.partitions[0];
   return partition?.errorCode === 0 ? partition.committedOffset : errorName(partition?.errorCode ?? -1);
 }
 
@@ -91,9 +91,9 @@ test("offsets are unstable until their transaction commits", async () => {
   expect(await commit(6)).toBe("NONE");
   await end(false);
   expect(await fetched(true)).toBe(5);
-  const question = { transactionalId: "payments", producerId: 7, producerEpoch: 0, adds: false };
-  const asked = { ...question, topics: [{ name: OFFSETS, partitions: [0] }] };
-  expect(plane.verifications).toEqual([asked, asked]);
+  const producer = { transactionalId: "payments", producerId: 7, producerEpoch: 0, adds: false };
+  const verification = { ...producer, topics: [{ name: OFFSETS, partitions: [0] }] };
+  expect(plane.verifications).toEqual([verification, verification]);
 });
 
 test("v5 adds the group to the transaction", async () => {
@@ -114,16 +114,16 @@ test.each([
 });
 
 test("an offset whose transaction ends during verification is not written", async () => {
-  let answer: (error: ErrorName) => void = () => {};
+  let finishVerification: (error: ErrorName) => void = () => {};
   plane.verificationResult = () => {
     const { promise, resolve } = Promise.withResolvers<ErrorName>();
-    answer = resolve;
+    finishVerification = resolve;
     return promise;
   };
   const late = commit(5);
   await pass();
   await end(false);
-  answer("NONE");
+  finishVerification("NONE");
   expect(await late).toBe("INVALID_TXN_STATE");
   expect(await fetched(true)).toBe(-1);
 });

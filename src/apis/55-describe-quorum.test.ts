@@ -18,18 +18,18 @@ const view: QuorumView = {
   kraftVersion: 1,
 };
 
-async function ask(topicName: string, version: number, quorum: QuorumView = view) {
+async function send(topicName: string, version: number, quorum: QuorumView = view) {
   const plane = await DataPlane.open();
   Object.assign(plane.services, { nodeId: 1, quorum: () => quorum });
   const request = { topics: [{ topicName, partitions: [{ partitionIndex: 0 }] }] };
   const context = { ...plane.context(describeQuorum, version), listenerKind: "controller" } as const;
   const reply = describeQuorum.handle(plane.services, request, context);
-  if (typeof reply !== "object" || reply instanceof Promise) throw new Error("an answer from memory");
+  if (typeof reply !== "object" || reply instanceof Promise) throw new Error("expected a synchronous response");
   return reply;
 }
 
 test("voters and observers are listed separately, with -1 for unknown values", async () => {
-  const { topics, nodes } = await ask("__cluster_metadata", 2);
+  const { topics, nodes } = await send("__cluster_metadata", 2);
   const state = (id: number, logEndOffset: number) => ({
     replicaId: id,
     replicaDirectoryId: replica(id, null).directoryId,
@@ -45,7 +45,7 @@ test("voters and observers are listed separately, with -1 for unknown values", a
 });
 
 test("before version 2 there are neither directories nor nodes", async () => {
-  const { topics, nodes } = await ask("__cluster_metadata", 1);
+  const { topics, nodes } = await send("__cluster_metadata", 1);
   expect(topics[0]?.partitions[0]?.currentVoters[0]?.replicaDirectoryId).toBe("AAAAAAAAAAAAAAAAAAAAAA");
   expect(nodes).toEqual([]);
 });
@@ -54,7 +54,7 @@ test.each([
   ["another topic", "orders", view, "UNKNOWN_TOPIC_OR_PARTITION"],
   ["a node that does not lead", "__cluster_metadata", { ...view, leaderId: null }, "NOT_LEADER_OR_FOLLOWER"],
 ] as const)("%s is an error of the partition", async (_, topicName, quorum, error) => {
-  const { errorCode, topics } = await ask(topicName, 2, quorum);
+  const { errorCode, topics } = await send(topicName, 2, quorum);
   expect(errorCode).toBe(0);
   expect(topics).toMatchObject([{ topicName, partitions: [{ partitionIndex: 0, errorCode: code(error) }] }]);
 });

@@ -18,7 +18,7 @@ const withController = applyRecords(clusterImage([{ id: 1 }, { id: 2, fenced: tr
   }),
 ]);
 
-async function ask(request: Partial<DescribeClusterRequest>, version = 2, listenerKind: ListenerKind = "broker") {
+async function send(request: Partial<DescribeClusterRequest>, version = 2, listenerKind: ListenerKind = "broker") {
   const plane = await DataPlane.open();
   Object.assign(plane.services, { controllerId: () => 7 });
   plane.image = withController;
@@ -26,13 +26,13 @@ async function ask(request: Partial<DescribeClusterRequest>, version = 2, listen
   const listener = listenerKind === "broker" ? "PLAINTEXT" : "CONTROLLER";
   const context = { ...plane.context(describeCluster, version), listenerKind, listener };
   const reply = describeCluster.handle(plane.services, whole, context);
-  if (typeof reply !== "object" || reply instanceof Promise) throw new Error("an answer from memory");
+  if (typeof reply !== "object" || reply instanceof Promise) throw new Error("expected a synchronous response");
   return reply;
 }
 
 test("fenced brokers are listed on request", async () => {
   const ids = async (includeFencedBrokers: boolean) =>
-    (await ask({ includeFencedBrokers })).brokers.map(({ brokerId, isFenced }) => [brokerId, isFenced]);
+    (await send({ includeFencedBrokers })).brokers.map(({ brokerId, isFenced }) => [brokerId, isFenced]);
   expect(await ids(false)).toEqual([[1, false]]);
   expect(await ids(true)).toEqual([
     [1, false],
@@ -41,7 +41,7 @@ test("fenced brokers are listed on request", async () => {
 });
 
 test("a controller listener lists the controllers and the active one", async () => {
-  const reply = await ask({ endpointType: 2 }, 2, "controller");
+  const reply = await send({ endpointType: 2 }, 2, "controller");
   expect(reply).toMatchObject({ endpointType: 2, controllerId: 7 });
   expect(reply.brokers).toEqual([{ brokerId: 7, host: "localhost", port: 9093, rack: null, isFenced: false }]);
 });
@@ -51,12 +51,12 @@ test.each([
   [9, 1, "UNSUPPORTED_ENDPOINT_TYPE"],
   [9, 0, "INVALID_REQUEST"],
 ] as const)("endpoint type %d on a broker at version %d: %s", async (endpointType, version, error) => {
-  const reply = await ask({ endpointType }, version);
+  const reply = await send({ endpointType }, version);
   expect(errorName(reply.errorCode)).toBe(error);
 });
 
 test("the message of a wrong endpoint is Kafka's", async () => {
-  expect((await ask({ endpointType: 2 })).errorMessage).toBe(
+  expect((await send({ endpointType: 2 })).errorMessage).toBe(
     "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER",
   );
 });
@@ -69,11 +69,11 @@ test("during an election a controller waits for the winner, and reports none aft
   plane.image = withController;
   const request = { includeClusterAuthorizedOperations: false, endpointType: 2, includeFencedBrokers: false };
   const context = { ...plane.context(describeCluster, 2), listenerKind: "controller", listener: "CONTROLLER" } as const;
-  const ask = async () => await describeCluster.handle(plane.services, request, context);
-  const late = ask();
+  const send = async () => await describeCluster.handle(plane.services, request, context);
+  const late = send();
   plane.clock.advance(5_000);
   expect(await late).toMatchObject({ controllerId: -1 });
-  const soon = ask();
+  const soon = send();
   leader = 7;
   election.resolve();
   expect(await soon).toMatchObject({ controllerId: 7 });

@@ -24,8 +24,8 @@ function shape({ topics, nextCursor }: Reply) {
 }
 
 test("all topics come in order of their names", async () => {
-  const ask = await plane();
-  expect(shape(await ask({}))).toEqual([
+  const send = await plane();
+  expect(shape(await send({}))).toEqual([
     [
       ["a", 0, 1, 2],
       ["b", 0, 1],
@@ -36,10 +36,10 @@ test("all topics come in order of their names", async () => {
 });
 
 test("a page ends at the limit, and the next continues at the cursor", async () => {
-  const ask = await plane();
-  const first = await ask({ responsePartitionLimit: 2 });
+  const send = await plane();
+  const first = await send({ responsePartitionLimit: 2 });
   expect(shape(first)).toEqual([[["a", 0, 1]], ["a", 2]]);
-  const second = await ask({ responsePartitionLimit: 2, cursor: first.nextCursor });
+  const second = await send({ responsePartitionLimit: 2, cursor: first.nextCursor });
   expect(shape(second)).toEqual([
     [
       ["a", 2],
@@ -47,7 +47,7 @@ test("a page ends at the limit, and the next continues at the cursor", async () 
     ],
     ["b", 1],
   ]);
-  const third = await ask({ responsePartitionLimit: 2, cursor: second.nextCursor });
+  const third = await send({ responsePartitionLimit: 2, cursor: second.nextCursor });
   expect(shape(third)).toEqual([
     [
       ["b", 1],
@@ -58,19 +58,19 @@ test("a page ends at the limit, and the next continues at the cursor", async () 
 });
 
 test("a page that is full names the next topic, whether it exists or not", async () => {
-  const ask = await plane();
+  const send = await plane();
   const topics = [{ name: "a" }, { name: "aa" }];
-  expect(shape(await ask({ topics, responsePartitionLimit: 3 }))).toEqual([[["a", 0, 1, 2]], ["aa", 0]]);
+  expect(shape(await send({ topics, responsePartitionLimit: 3 }))).toEqual([[["a", 0, 1, 2]], ["aa", 0]]);
 });
 
 test("the broker's own limit counts too", async () => {
-  const ask = await plane([["max.request.partition.size.limit", "1"]]);
-  expect(shape(await ask({}))).toEqual([[["a", 0]], ["a", 1]]);
+  const send = await plane([["max.request.partition.size.limit", "1"]]);
+  expect(shape(await send({}))).toEqual([[["a", 0]], ["a", 1]]);
 });
 
 test("unknown and invalid topics get their errors", async () => {
-  const ask = await plane();
-  const { topics } = await ask({ topics: [{ name: "zz" }, { name: "bad name" }] });
+  const send = await plane();
+  const { topics } = await send({ topics: [{ name: "zz" }, { name: "bad name" }] });
   expect(topics.map(({ name, errorCode }) => [name, errorName(errorCode)])).toEqual([
     ["bad name", "INVALID_TOPIC_EXCEPTION"],
     ["zz", "UNKNOWN_TOPIC_OR_PARTITION"],
@@ -78,7 +78,7 @@ test("unknown and invalid topics get their errors", async () => {
 });
 
 test("a cursor outside the requested topics fails each of them", async () => {
-  const ask = await plane();
-  const { topics } = await ask({ topics: [{ name: "b" }], cursor: { topicName: "a", partitionIndex: 0 } });
+  const send = await plane();
+  const { topics } = await send({ topics: [{ name: "b" }], cursor: { topicName: "a", partitionIndex: 0 } });
   expect(topics.map(({ name, errorCode }) => [name, errorName(errorCode)])).toEqual([["b", "INVALID_REQUEST"]]);
 });

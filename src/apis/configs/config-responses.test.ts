@@ -13,7 +13,7 @@ import type {
 } from "../../../protocol/generated/incremental-alter-configs.ts";
 import { LiveConfig } from "../../config/live.ts";
 import { parseStatic } from "../../config/static.ts";
-import answers from "../../config/testdata/answers.json";
+import recorded from "../../config/testdata/answers.json";
 import { applyRecords } from "../../metadata/apply.ts";
 import { configRules } from "../../metadata/controller/config-rules.ts";
 import { incrementalAlterConfigs as alterOnController } from "../../metadata/controller/configs.ts";
@@ -66,7 +66,7 @@ function resourceOf(text: string, separator: string): { resourceType: number; re
 }
 
 function storedRecords(): MetadataRecord[] {
-  const stored = answers.stored as unknown as [string, Record<string, string>][];
+  const stored = recorded.stored as unknown as [string, Record<string, string>][];
   return [
     record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 30 }),
     record("FeatureLevelRecord", { name: "eligible.leader.replicas.version", featureLevel: 1 }),
@@ -113,7 +113,7 @@ const sources = [
 ];
 const types = ["UNKNOWN", "BOOLEAN", "STRING", "INT", "SHORT", "LONG", "DOUBLE", "LIST", "CLASS", "PASSWORD"];
 
-test.each(Object.entries(answers.described))("%s is described as Apache describes it", async (resource, expected) => {
+test.each(Object.entries(recorded.described))("%s is described as Apache describes it", async (resource, expected) => {
   const request = {
     resources: [{ ...resourceOf(resource, " "), configurationKeys: null }],
     includeSynonyms: true,
@@ -135,8 +135,8 @@ test.each(Object.entries(answers.described))("%s is described as Apache describe
 
 test("a repeated resource with different keys gets the same results as in separate requests", async () => {
   const keySets = [["num.partitions"], ["odradek.log.level", "log.dirs"], ["none"], null, [], ["log.dirs", "log.dirs"]];
-  const ask = async (asked: readonly (readonly string[] | null)[]) => {
-    const resources = asked.map((keys) => {
+  const describeKeys = async (keyLists: readonly (readonly string[] | null)[]) => {
+    const resources = keyLists.map((keys) => {
       return {
         resourceType: configResourceTypes.broker,
         resourceName: "1",
@@ -146,8 +146,8 @@ test("a repeated resource with different keys gets the same results as in separa
     const request = { resources, includeSynonyms: true, includeDocumentation: false };
     return ((await describeConfigs.handle(node(), request, context)) as DescribeConfigsResponse).results;
   };
-  const alone = await Promise.all(keySets.map(async (keys) => (await ask([keys]))[0]));
-  expect(await ask(keySets)).toEqual(alone as DescribeConfigsResult[]);
+  const alone = await Promise.all(keySets.map(async (keys) => (await describeKeys([keys]))[0]));
+  expect(await describeKeys(keySets)).toEqual(alone as DescribeConfigsResult[]);
   expect(alone.map((each) => each?.configs.length).slice(0, 3)).toEqual([1, 2, 0]);
 });
 
@@ -168,7 +168,7 @@ test("repeats of a resource are rejected once they have added 50,000 configs to 
 
 const operations = ["SET", "DELETE", "APPEND", "SUBTRACT"];
 
-test.each(answers.alterations as [string, string, string | null][])("%s: %s", async (line, error, message) => {
+test.each(recorded.alterations as [string, string, string | null][])("%s: %s", async (line, error, message) => {
   const [type = "", resourceName = "", ...changes] = line.split("|");
   const configs = changes.map((change) => {
     const [operation = "", name = "", ...value] = change.split(" ");
@@ -178,7 +178,7 @@ test.each(answers.alterations as [string, string, string | null][])("%s: %s", as
   const resources = [{ resourceType: typeIds[type] as number, resourceName, configs }];
   const request = { resources, validateOnly: true };
   const reply = (await incrementalAlterConfigs.handle(node(), request, context)) as IncrementalAlterConfigsResponse;
-  const answer = reply.responses[0] as AlterConfigsResourceResponse;
-  const ours = [errorName(answer.errorCode), answer.errorMessage ?? errors[errorName(answer.errorCode)].message];
+  const result = reply.responses[0] as AlterConfigsResourceResponse;
+  const ours = [errorName(result.errorCode), result.errorMessage ?? errors[errorName(result.errorCode)].message];
   expect(ours).toEqual([error, message]);
 });

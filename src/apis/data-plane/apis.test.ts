@@ -39,7 +39,7 @@ async function planeWithRecords(): Promise<DataPlane> {
   return plane;
 }
 
-interface Asked {
+interface LookupOptions {
   readonly version?: number;
   readonly replicaId?: number;
   readonly isolationLevel?: number;
@@ -50,17 +50,17 @@ interface Asked {
 async function offsets(
   plane: DataPlane,
   timestamp: number,
-  asked: Asked = {},
+  options: LookupOptions = {},
 ): Promise<ListOffsetsPartitionResponse[]> {
-  const { version = 11, replicaId = -1, isolationLevel = 0, currentLeaderEpoch = -1, partitions = [0] } = asked;
+  const { version = 11, replicaId = -1, isolationLevel = 0, currentLeaderEpoch = -1, partitions = [0] } = options;
   const named = partitions.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch, timestamp }));
   const request = { replicaId, isolationLevel, topics: [{ name: "orders", partitions: named }], timeoutMs: 0 };
   const response = await plane.call(listOffsets, request, version);
   return response.topics.flatMap((topic) => topic.partitions);
 }
 
-async function offset(plane: DataPlane, timestamp: number, asked: Asked = {}) {
-  const [found] = await offsets(plane, timestamp, asked);
+async function offset(plane: DataPlane, timestamp: number, options: LookupOptions = {}) {
+  const [found] = await offsets(plane, timestamp, options);
   return found === undefined ? [] : [errorName(found.errorCode), found.offset, found.timestamp, found.leaderEpoch];
 }
 
@@ -93,12 +93,12 @@ test.each([
 });
 
 /** Waits out the fsync timeout of a stalled disk. */
-async function late(plane: DataPlane, timestamp: number, asked: Asked = {}) {
-  const answer = offset(plane, timestamp, asked);
+async function late(plane: DataPlane, timestamp: number, options: LookupOptions = {}) {
+  const result = offset(plane, timestamp, options);
   plane.clock.advance(999);
-  expect(await Promise.race([answer, plane.settle().then(() => "waits")])).toBe("waits");
+  expect(await Promise.race([result, plane.settle().then(() => "waits")])).toBe("waits");
   plane.clock.advance(1);
-  return answer;
+  return result;
 }
 
 test("ListOffsets: a client sees what is durable, a replica the log's end", async () => {
@@ -114,8 +114,8 @@ test("ListOffsets: a client sees what is durable, a replica the log's end", asyn
 test("ListOffsets: the latest offset includes acknowledged records", async () => {
   const plane = await planeWithRecords();
   plane.replicas.get("orders", 0)?.append(buildBatch([{ timestamp: NOW, key: null, value: null }], {}), 1, "client");
-  const [answer] = await Promise.all([offset(plane, LATEST), plane.settle()]);
-  expect(answer[1]).toBe(5);
+  const [result] = await Promise.all([offset(plane, LATEST), plane.settle()]);
+  expect(result[1]).toBe(5);
 });
 
 test("ListOffsets: after startup the log loads its timestamps first, and reports a failure to do so", async () => {
@@ -143,8 +143,8 @@ test("ListOffsets: the first lookup on a thousand partitions yields to other req
     turns++;
     turnEnd(run);
   };
-  const answers = await offsets(plane, 0, { partitions: Array.from({ length: 1000 }, (_, n) => n) });
-  expect(answers.filter(({ errorCode, offset: found }) => errorCode === 0 && found === -1)).toHaveLength(1000);
+  const results = await offsets(plane, 0, { partitions: Array.from({ length: 1000 }, (_, n) => n) });
+  expect(results.filter(({ errorCode, offset: found }) => errorCode === 0 && found === -1)).toHaveLength(1000);
   expect(turns).toBe(Math.floor(1000 / 64)); // on a fake clock, a slice ends after 64 logs
 });
 

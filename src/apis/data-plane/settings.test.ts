@@ -21,7 +21,7 @@ async function open(overrides: readonly (readonly [string, string])[] = []): Pro
 }
 
 /** The result of producing one record of the given size and timestamp. */
-async function answer(plane: DataPlane, { size = 100, timestamp = NOW, acks = 1 } = {}) {
+async function produceOne(plane: DataPlane, { size = 100, timestamp = NOW, acks = 1 } = {}) {
   const value = new Uint8Array(size).map((_, i) => ((i * i * 31) % 251) & (i % 3 === 0 ? 0x0f : 0x3c));
   const records = buildBatch([{ timestamp, key: new Uint8Array(1), value }]);
   const topicData = [{ name: "orders", topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
@@ -48,43 +48,43 @@ const levels: readonly (readonly [string, Set])[] = [
 for (const [level, set] of levels) {
   test(`max.message.bytes of ${level}`, async () => {
     const plane = await open();
-    expect((await answer(plane, { size: 500 })).error).toBe("NONE");
+    expect((await produceOne(plane, { size: 500 })).error).toBe("NONE");
     await set(plane, "max.message.bytes", "message.max.bytes", "300");
-    expect((await answer(plane, { size: 500 })).error).toBe("MESSAGE_TOO_LARGE");
+    expect((await produceOne(plane, { size: 500 })).error).toBe("MESSAGE_TOO_LARGE");
   });
 
   test(`message.timestamp.before.max.ms and .after.max.ms of ${level}`, async () => {
     const plane = await open();
     const old = { timestamp: NOW - 2 * HOUR };
     const early = { timestamp: NOW + HOUR / 2 };
-    expect([(await answer(plane, old)).error, (await answer(plane, early)).error]).toEqual(["NONE", "NONE"]);
+    expect([(await produceOne(plane, old)).error, (await produceOne(plane, early)).error]).toEqual(["NONE", "NONE"]);
     await set(plane, "message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms", String(HOUR));
-    expect((await answer(plane, old)).error).toBe("INVALID_TIMESTAMP");
+    expect((await produceOne(plane, old)).error).toBe("INVALID_TIMESTAMP");
     await set(plane, "message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms", "1000");
-    expect((await answer(plane, early)).error).toBe("INVALID_TIMESTAMP");
+    expect((await produceOne(plane, early)).error).toBe("INVALID_TIMESTAMP");
   });
 
   test(`message.timestamp.type of ${level}`, async () => {
     const plane = await open();
-    expect((await answer(plane)).logAppendTimeMs).toBe(-1);
+    expect((await produceOne(plane)).logAppendTimeMs).toBe(-1);
     await set(plane, "message.timestamp.type", "log.message.timestamp.type", "LogAppendTime");
-    expect((await answer(plane, { timestamp: 5 })).logAppendTimeMs).toBe(NOW);
+    expect((await produceOne(plane, { timestamp: 5 })).logAppendTimeMs).toBe(NOW);
     expect(batch.maxTimestamp(stored(plane), 0)).toBe(NOW);
   });
 
   test(`min.insync.replicas of ${level}`, async () => {
     const plane = await open();
     await plane.changePartition("orders", 0, { replicas: [1, 2], isr: [1] });
-    expect((await answer(plane, { acks: -1 })).error).toBe("NONE");
+    expect((await produceOne(plane, { acks: -1 })).error).toBe("NONE");
     await set(plane, "min.insync.replicas", "min.insync.replicas", "2");
-    expect((await answer(plane, { acks: -1 })).error).toBe("NOT_ENOUGH_REPLICAS");
+    expect((await produceOne(plane, { acks: -1 })).error).toBe("NOT_ENOUGH_REPLICAS");
   });
 
   test(`compression.type of ${level}`, async () => {
     const plane = await open();
     for (const type of ["gzip", "snappy", "lz4", "zstd", "uncompressed", "producer"]) {
       await set(plane, "compression.type", "compression.type", type);
-      expect((await answer(plane)).error).toBe("NONE");
+      expect((await produceOne(plane)).error).toBe("NONE");
       expect(codecStored(plane)).toBe(type === "uncompressed" || type === "producer" ? "none" : (type as "gzip"));
     }
   });
@@ -94,7 +94,7 @@ test.each(["gzip", "zstd"])("compression.%s.level changes what is stored", async
   const plane = await open();
   const sizeAt = async (level: string): Promise<number> => {
     await plane.configure("orders", { "compression.type": codec, [`compression.${codec}.level`]: level });
-    await answer(plane, { size: 50_000 });
+    await produceOne(plane, { size: 50_000 });
     return stored(plane).length;
   };
   expect(await sizeAt("1")).not.toBe(await sizeAt("9"));
@@ -107,7 +107,7 @@ async function fetched(plane: DataPlane, changes: object = {}): Promise<FetchRes
 
 test("fetch.max.bytes caps a request's size limit", async () => {
   const plane = await open([["fetch.max.bytes", "2000"]]);
-  for (let i = 0; i < 4; i++) await answer(plane, { size: 900, acks: -1 });
+  for (let i = 0; i < 4; i++) await produceOne(plane, { size: 900, acks: -1 });
   const { responses } = await fetched(plane);
   expect(responses[0]?.partitions[0]?.records?.length).toBe(2000);
 });
@@ -123,7 +123,7 @@ test("log.retention.check.interval.ms: expired segments are deleted at the next 
   plane.replicas.start();
   await plane.clock.run(30_000); // log.initial.task.delay.ms: the first check
   await plane.configure("orders", { "retention.ms": "1000" });
-  await answer(plane, { acks: -1 });
+  await produceOne(plane, { acks: -1 });
   await plane.clock.run(59_000);
   const log = plane.replicas.get("orders", 0)?.log;
   expect(log?.logStartOffset).toBe(0);
@@ -134,7 +134,7 @@ test("log.retention.check.interval.ms: expired segments are deleted at the next 
 test("replica.high.watermark.checkpoint.interval.ms: the high watermark is on disk after it", async () => {
   const plane = await open([["replica.high.watermark.checkpoint.interval.ms", "2000"]]);
   plane.replicas.start();
-  await answer(plane, { acks: -1 });
+  await produceOne(plane, { acks: -1 });
   const checkpoint = (): string => {
     const file = "/data/replication-offset-checkpoint";
     return plane.disk.info(file) === null ? "" : new TextDecoder().decode(plane.disk.contentOf(file));

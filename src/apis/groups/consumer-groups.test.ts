@@ -16,7 +16,7 @@ beforeEach(async () => {
   world.putTopic("t", 1);
 });
 
-async function answers(featureLevel: number, protocols: string): Promise<string[]> {
+async function errorsWith(featureLevel: number, protocols: string): Promise<string[]> {
   const overrides: [string, string][] = [["group.coordinator.rebalance.protocols", protocols]];
   const config = new LiveConfig(parseStatic({ file: null, overrides, workingDirectory: "/work" }), { warn: () => {} });
   const features = { ...world.image.features, finalized: new Map([[GROUP_VERSION, featureLevel]]) };
@@ -35,8 +35,8 @@ async function answers(featureLevel: number, protocols: string): Promise<string[
   };
   const joined = Promise.resolve(consumerGroupHeartbeat.handle(services, joins, context));
   await world.turn();
-  const asked = { groupIds: ["g"], includeAuthorizedOperations: false };
-  const described = await consumerGroupDescribe.handle(services, asked, context);
+  const describeRequest = { groupIds: ["g"], includeAuthorizedOperations: false };
+  const described = await consumerGroupDescribe.handle(services, describeRequest, context);
   const codes = [await joined, ...(described as { groups: { errorCode: number }[] }).groups];
   return codes.map((each) => errorName((each as { errorCode: number }).errorCode));
 }
@@ -46,5 +46,5 @@ test.each([
   [0, "classic,consumer", "UNSUPPORTED_VERSION"],
   [1, "classic", "UNSUPPORTED_VERSION"],
 ])("with group.version %i and group.coordinator.rebalance.protocols=%s: %s", async (level, protocols, expected) => {
-  expect(await answers(level, protocols)).toEqual([expected, expected]);
+  expect(await errorsWith(level, protocols)).toEqual([expected, expected]);
 });

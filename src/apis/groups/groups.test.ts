@@ -80,11 +80,11 @@ beforeEach(async () => {
   } as unknown as Services;
 });
 
-async function ask<Request, Response>(api: Api<Request, Response>, request: Request, apiVersion: number) {
+async function send<Request, Response>(api: Api<Request, Response>, request: Request, apiVersion: number) {
   const context = { apiVersion, clientId: "client", clientHost: "10.0.0.1", listener: "PLAINTEXT" };
-  const answer = Promise.resolve(api.handle(services, request, context as RequestContext));
+  const response = Promise.resolve(api.handle(services, request, context as RequestContext));
   await world.turn();
-  return (await answer) as Response;
+  return (await response) as Response;
 }
 
 describe("OffsetCommit", () => {
@@ -104,8 +104,8 @@ describe("OffsetCommit", () => {
       topics,
       ...more,
     };
-    const answer = await ask(offsetCommit, request, apiVersion);
-    return answer.topics.map(({ name, topicId, partitions }) => [
+    const response = await send(offsetCommit, request, apiVersion);
+    return response.topics.map(({ name, topicId, partitions }) => [
       apiVersion >= 10 ? topicId : name,
       Object.fromEntries(partitions.map(({ partitionIndex, errorCode }) => [partitionIndex, errorName(errorCode)])),
     ]);
@@ -149,29 +149,29 @@ describe("OffsetCommit", () => {
 describe("OffsetFetch", () => {
   const topic = (name: string) => ({ name, topicId: ZERO_UUID, partitionIndexes: [0] });
   beforeEach(async () => {
-    const answer = world.commit({ t: 5, deleted: 6 });
+    const response = world.commit({ t: 5, deleted: 6 });
     await world.turn();
-    await answer;
+    await response;
   });
 
   test("before v8 has one group and a flat response", async () => {
     const request = { groupId: "g", topics: [topic("t"), topic("u")], groups: [], requireStable: false };
-    const answer = await ask(offsetFetch, request, 7);
-    expect(answer.groups).toEqual([]);
-    expect(answer.topics.map(({ name, partitions }) => [name, partitions[0]?.committedOffset])).toEqual([
+    const response = await send(offsetFetch, request, 7);
+    expect(response.groups).toEqual([]);
+    expect(response.topics.map(({ name, partitions }) => [name, partitions[0]?.committedOffset])).toEqual([
       ["t", 5],
       ["u", -1],
     ]);
-    const all = await ask(offsetFetch, { ...request, topics: null }, 2);
+    const all = await send(offsetFetch, { ...request, topics: null }, 2);
     expect(all.topics.map(({ name }) => name).sort()).toEqual(["deleted", "t"]);
   });
 
   test("v1 has an error for each partition, v2 one for the group", async () => {
     world.groups.onResignation(0, null);
     const request = { groupId: "g", topics: [topic("t")], groups: [], requireStable: false };
-    const old = await ask(offsetFetch, request, 1);
+    const old = await send(offsetFetch, request, 1);
     expect([old.errorCode, old.topics[0]?.partitions[0]?.errorCode]).toEqual([0, 16]);
-    const newer = await ask(offsetFetch, request, 2);
+    const newer = await send(offsetFetch, request, 2);
     expect([newer.errorCode, newer.topics]).toEqual([16, []]);
   });
 
@@ -183,13 +183,13 @@ describe("OffsetFetch", () => {
       groups: [{ groupId: "g", memberId: null, memberEpoch: -1, topics }],
     });
     const ids = [topicIdOf("gone"), topicIdOf("t")].map((topicId) => ({ ...topic(""), topicId }));
-    const [named] = (await ask(offsetFetch, group(ids), 10)).groups;
+    const [named] = (await send(offsetFetch, group(ids), 10)).groups;
     expect(named?.topics.map(({ topicId, partitions: [first] }) => [topicId, first?.committedOffset])).toEqual([
       [topicIdOf("t"), 5],
       [topicIdOf("gone"), -1],
     ]);
     expect(named?.topics[1]?.partitions[0]?.errorCode).toBe(100);
-    const [all] = (await ask(offsetFetch, group(null), 10)).groups;
+    const [all] = (await send(offsetFetch, group(null), 10)).groups;
     expect(all?.topics.map(({ topicId }) => topicId)).toEqual([topicIdOf("t")]);
   });
 });
@@ -198,9 +198,9 @@ describe("FindCoordinator", () => {
   const find = async (keyType: number, key: string, apiVersion: number) => {
     const many = apiVersion >= 4;
     const request = { key: many ? "" : key, keyType, coordinatorKeys: many ? [key] : [] };
-    const answer = await ask(findCoordinator, request, apiVersion);
-    const [first] = answer.coordinators;
-    return first ?? answer;
+    const response = await send(findCoordinator, request, apiVersion);
+    const [first] = response.coordinators;
+    return first ?? response;
   };
 
   test("names the leader of the group's partition", async () => {
@@ -247,9 +247,9 @@ describe("FindCoordinator", () => {
 
   test("with an unknown key type fails every key", async () => {
     const request = { key: "", keyType: 9, coordinatorKeys: ["a", "b"] };
-    expect(() => ask(findCoordinator, request, 4)).toThrow(KafkaError);
-    const refused = findCoordinator.errorResponse(request, 42, null, 4);
-    expect((refused as { coordinators: unknown[] }).coordinators).toHaveLength(2);
+    expect(() => send(findCoordinator, request, 4)).toThrow(KafkaError);
+    const rejected = findCoordinator.errorResponse(request, 42, null, 4);
+    expect((rejected as { coordinators: unknown[] }).coordinators).toHaveLength(2);
   });
 });
 
@@ -269,18 +269,18 @@ describe("versions of the member APIs", () => {
     [6, ""],
     [7, null],
   ])("JoinGroup v%d returns %p if there is no protocol", async (version, protocolName) => {
-    expect((await ask(joinGroup, member, version)).protocolName).toBe(protocolName);
+    expect((await send(joinGroup, member, version)).protocolName).toBe(protocolName);
   });
 
   test("JoinGroup with more than a thousand protocols is rejected", async () => {
     const protocols = Array.from({ length: 1001 }, (_, i) => ({ name: `p${i}`, metadata: new Uint8Array(0) }));
-    await expect(async () => ask(joinGroup, { ...member, protocols }, 5)).toThrow("protocols are incompatible");
+    await expect(async () => send(joinGroup, { ...member, protocols }, 5)).toThrow("protocols are incompatible");
   });
 
   test("JoinGroup v0 takes the session timeout for the rebalance timeout", async () => {
-    const answer = ask(joinGroup, member, 0);
+    const response = send(joinGroup, member, 0);
     await world.pass(3000);
-    await answer;
+    await response;
     await world.assign([world.describe().members[0]!.memberId], 1);
     const [group] = world
       .records()
@@ -292,7 +292,7 @@ describe("versions of the member APIs", () => {
   test("LeaveGroup before v3 has the error of its one member", async () => {
     await world.stable(1);
     const request = { groupId: "g", memberId: "x", members: [] };
-    expect(await ask(leaveGroup, request, 2)).toEqual({ throttleTimeMs: 0, errorCode: 25, members: [] });
+    expect(await send(leaveGroup, request, 2)).toEqual({ throttleTimeMs: 0, errorCode: 25, members: [] });
   });
 
   test("SyncGroup v5 must name the protocol", async () => {
@@ -305,8 +305,8 @@ describe("versions of the member APIs", () => {
       protocolName: "range",
       assignments: [],
     };
-    expect(errorName((await ask(syncGroup, request, 5)).errorCode)).toBe("INCONSISTENT_GROUP_PROTOCOL");
-    expect(errorName((await ask(syncGroup, request, 4)).errorCode)).toBe("UNKNOWN_MEMBER_ID");
+    expect(errorName((await send(syncGroup, request, 5)).errorCode)).toBe("INCONSISTENT_GROUP_PROTOCOL");
+    expect(errorName((await send(syncGroup, request, 4)).errorCode)).toBe("UNKNOWN_MEMBER_ID");
   });
 });
 
@@ -314,8 +314,8 @@ describe("administration", () => {
   test("DescribeGroups returns the authorized operations of existing groups on request", async () => {
     await world.stable(1);
     const operations = async (groupId: string, includeAuthorizedOperations: boolean, version: number) => {
-      const answer = await ask(describeGroups, { groups: [groupId], includeAuthorizedOperations }, version);
-      return answer.groups[0]?.authorizedOperations;
+      const response = await send(describeGroups, { groups: [groupId], includeAuthorizedOperations }, version);
+      return response.groups[0]?.authorizedOperations;
     };
     expect(await operations("g", true, 6)).toBe(3400);
     expect(await operations("g", false, 6)).toBe(-0x8000_0000);
@@ -323,8 +323,8 @@ describe("administration", () => {
   });
 
   test("DeleteGroups returns one result for a repeated group", async () => {
-    const answer = await ask(deleteGroups, { groupsNames: ["a", "a"] }, 2);
-    expect(answer.results).toEqual([{ groupId: "a", errorCode: 69, errorMessage: null }]);
+    const response = await send(deleteGroups, { groupsNames: ["a", "a"] }, 2);
+    expect(response.results).toEqual([{ groupId: "a", errorCode: 69, errorMessage: null }]);
   });
 
   test("OffsetDelete rejects unknown partitions and deletes the others", async () => {
@@ -333,7 +333,7 @@ describe("administration", () => {
     await committing;
     const partitions = [{ partitionIndex: 0 }, { partitionIndex: 4 }];
     const topics = ["t", "none"].map((name) => ({ name, partitions }));
-    expect((await ask(offsetDelete, { groupId: "g", topics }, 0)).topics).toEqual([
+    expect((await send(offsetDelete, { groupId: "g", topics }, 0)).topics).toEqual([
       {
         name: "t",
         partitions: [
@@ -343,7 +343,7 @@ describe("administration", () => {
       },
       { name: "none", partitions: partitions.map((each) => ({ ...each, errorCode: 3 })) },
     ]);
-    expect(await ask(offsetDelete, { groupId: "none", topics }, 0)).toEqual({
+    expect(await send(offsetDelete, { groupId: "none", topics }, 0)).toEqual({
       errorCode: 69,
       throttleTimeMs: 0,
       topics: [],

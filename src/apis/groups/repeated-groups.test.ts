@@ -26,9 +26,9 @@ test("a group is described a few times at most, however often a request names it
   } as unknown as Services;
   const context = { apiVersion: 0, clientId: "client", clientHost: "10.0.0.1" } as RequestContext;
   const groupIds = ["a", "b", "b", ...Array<string>(1000).fill("a")];
-  const asked = { groupIds, groups: groupIds, includeAuthorizedOperations: false };
+  const request = { groupIds, groups: groupIds, includeAuthorizedOperations: false };
   for (const api of [describeGroups, consumerGroupDescribe, shareGroupDescribe, streamsGroupDescribe]) {
-    const { groups } = (await api.handle(services, asked, context)) as { groups: { groupId: string }[] };
+    const { groups } = (await api.handle(services, request, context)) as { groups: { groupId: string }[] };
     expect(groups.map(({ groupId }) => groupId).sort()).toEqual(["a", "a", "a", "b", "b"]);
   }
 });

@@ -39,9 +39,9 @@ async function join(request: Partial<StreamsGroupHeartbeatRequest>): Promise<Str
   const image = { ...world.image, features };
   const authorizer = { allows: (_: unknown, operation: string) => operation !== "CREATE" };
   const services = { groups: world.groups, config, image: () => image, authorizer } as unknown as Services;
-  const answer = Promise.resolve(streamsGroupHeartbeat.handle(services, { ...joins, ...request }, context));
+  const pending = Promise.resolve(streamsGroupHeartbeat.handle(services, { ...joins, ...request }, context));
   await world.turn();
-  const response = (await answer) as StreamsGroupHeartbeatResponse;
+  const response = (await pending) as StreamsGroupHeartbeatResponse;
   StreamsGroupHeartbeat.writeResponse(new Writer(), response, 0); // a text that is too long would throw
   return response;
 }
@@ -49,16 +49,16 @@ async function join(request: Partial<StreamsGroupHeartbeatRequest>): Promise<Str
 test("an error that names too many topics is truncated", async () => {
   const [subtopology] = reading("t", 1).subtopologies;
   const sourceTopics = names.map((name) => `${name}?`);
-  const answer = await join({ topology: { epoch: 0, subtopologies: [{ ...subtopology!, sourceTopics }] } });
-  expect(errorName(answer.errorCode)).toBe("STREAMS_INVALID_TOPOLOGY");
-  expect(answer.errorMessage).toStartWith(`Topic names ${sourceTopics[0]},`);
+  const response = await join({ topology: { epoch: 0, subtopologies: [{ ...subtopology!, sourceTopics }] } });
+  expect(errorName(response.errorCode)).toBe("STREAMS_INVALID_TOPOLOGY");
+  expect(response.errorMessage).toStartWith(`Topic names ${sourceTopics[0]},`);
 });
 
 test("a status that names too many topics is truncated", async () => {
   world.putTopic("t", 1);
   const [subtopology] = counting("t").subtopologies;
   const stateChangelogTopics = names.map((name) => ({ name, partitions: 0, replicationFactor: 0, topicConfigs: [] }));
-  const answer = await join({ topology: { epoch: 0, subtopologies: [{ ...subtopology!, stateChangelogTopics }] } });
-  expect(errorName(answer.errorCode)).toBe("NONE");
-  expect(answer.status?.map(({ statusDetail }) => statusDetail).join()).toContain("Unauthorized to CREATE on topics");
+  const response = await join({ topology: { epoch: 0, subtopologies: [{ ...subtopology!, stateChangelogTopics }] } });
+  expect(errorName(response.errorCode)).toBe("NONE");
+  expect(response.status?.map(({ statusDetail }) => statusDetail).join()).toContain("Unauthorized to CREATE on topics");
 });

@@ -42,10 +42,10 @@ test("one verification covers all partitions that are new to the transaction", a
   expect(await errorOf(plane, 11)).toBe("NONE");
   const both = await send(plane, 11, batchOf({ baseSequence: 1 }), batchOf());
   expect(both.map(({ errorCode }) => errorCode)).toEqual([0, 0]);
-  const question = { transactionalId: "payments", producerId: 7, producerEpoch: 3, adds: false };
+  const verification = { transactionalId: "payments", producerId: 7, producerEpoch: 3, adds: false };
   expect(plane.verifications).toEqual([
-    { ...question, topics: [{ name: "orders", partitions: [0] }] },
-    { ...question, topics: [{ name: "orders", partitions: [1] }] },
+    { ...verification, topics: [{ name: "orders", partitions: [0] }] },
+    { ...verification, topics: [{ name: "orders", partitions: [1] }] },
   ]);
   await end(plane, 3);
   expect(await errorOf(plane, 11, { baseSequence: 2 })).toBe("NONE");
@@ -86,10 +86,10 @@ test.each([
 ] as const)("%s of the coordinator is for clients of v%d %s", async (says, version, error, message) => {
   const plane = await planeWith();
   plane.verificationResult = () => says;
-  const [answer] = await send(plane, version, batchOf());
-  expect(errorName(answer?.errorCode ?? -1)).toBe(error);
-  if (message === null) expect(answer?.errorMessage).toBeNull();
-  else expect(answer?.errorMessage).toContain(message);
+  const [result] = await send(plane, version, batchOf());
+  expect(errorName(result?.errorCode ?? -1)).toBe(error);
+  if (message === null) expect(result?.errorMessage).toBeNull();
+  else expect(result?.errorMessage).toContain(message);
   expect(plane.replicas.get("orders", 0)?.logEndOffset).toBe(0);
 });
 
@@ -119,16 +119,16 @@ test("a transaction that is still completing is awaited for a limited time", asy
 
 test("a batch whose transaction ends during verification does not start a new one", async () => {
   const plane = await planeWith();
-  let answer: (error: ErrorName) => void = () => {};
+  let finishVerification: (error: ErrorName) => void = () => {};
   plane.verificationResult = () => {
     const { promise, resolve } = Promise.withResolvers<ErrorName>();
-    answer = resolve;
+    finishVerification = resolve;
     return promise;
   };
   const late = errorOf(plane, 11);
   await plane.settle();
   await end(plane, 3);
-  answer("NONE");
+  finishVerification("NONE");
   expect(await late).toBe("INVALID_TXN_STATE");
   expect(plane.replicas.get("orders", 0)?.log.producers.firstUnstableOffset).toBeNull();
 });

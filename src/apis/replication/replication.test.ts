@@ -24,7 +24,7 @@ async function produced(cluster: Cluster, leader: number, values: readonly strin
   return errorName(errorCode);
 }
 
-test("what acks=all has acknowledged is on every replica, byte for byte", async () => {
+test("records acknowledged with acks=all are on every replica, byte for byte", async () => {
   const cluster = await Cluster.start(3);
   await cluster.createTopic([1, 2, 3], twoOf);
   const client = cluster.client(1);
@@ -123,19 +123,19 @@ test("an offline follower leaves the ISR after replica.lag.time.max.ms, and rejo
 test("a partition's listeners are notified when an ISR shrink commits records", async () => {
   const cluster = await Cluster.start(3);
   await cluster.createTopic([1, 2, 3], twoOf);
-  const heard: number[] = [];
+  const highWatermarks: number[] = [];
   cluster
     .node(1)
     .replica()
-    .follow({ committed: (highWatermark) => heard.push(highWatermark), lost() {} });
+    .follow({ committed: (highWatermark) => highWatermarks.push(highWatermark), lost() {} });
   cluster.node(3).crash("process");
   const waiting = cluster.produce(cluster.client(1), ["a"]);
   await cluster.run(200);
-  expect(heard).toEqual([]);
+  expect(highWatermarks).toEqual([]);
   await cluster.fence(3);
   await cluster.run(100);
   expect(errorName((await waiting).errorCode)).toBe("NONE");
-  expect(heard).toEqual([1]);
+  expect(highWatermarks).toEqual([1]);
 });
 
 test("below min.insync.replicas acks=all is rejected, acks=1 is not, and nothing is committed", async () => {
@@ -196,9 +196,9 @@ test("a leader moves back and forth under load, and the logs stay the same", asy
     if (i % 4 !== 0) await cluster.run(30);
     if (leader !== to) await cluster.moveLeader(to);
     await cluster.run(1_100);
-    const answers = await Promise.all(sent);
-    if (answers[0]?.errorCode === 0) acknowledged.push(`${i} first`);
-    if (answers[1]?.errorCode === 0) acknowledged.push(`${i} second`);
+    const results = await Promise.all(sent);
+    if (results[0]?.errorCode === 0) acknowledged.push(`${i} first`);
+    if (results[1]?.errorCode === 0) acknowledged.push(`${i} second`);
     client.close();
   }
   await cluster.run(1_000);
@@ -235,8 +235,8 @@ test("DeleteRecords responds when every live replica has applied it", async () =
     const topics = [{ name: "orders", partitions: [{ partitionIndex: 0, offset }] }];
     const reply = client.send(DeleteRecords, { topics, timeoutMs: 500 });
     await cluster.run(600);
-    const answer = (await reply).topics[0]?.partitions[0];
-    return [errorName(answer?.errorCode ?? -1), answer?.lowWatermark];
+    const result = (await reply).topics[0]?.partitions[0];
+    return [errorName(result?.errorCode ?? -1), result?.lowWatermark];
   };
   expect(await deleting(2)).toEqual(["NONE", 2]);
   expect(cluster.node(2).replica().log.logStartOffset).toBe(2);
@@ -256,8 +256,8 @@ test("DeleteRecords stops waiting for a follower that is fenced, even one outsid
     await cluster.run(100);
     await cluster.fence(2);
     await cluster.run(500);
-    const answer = (await reply).topics[0]?.partitions[0];
-    return [errorName(answer?.errorCode ?? -1), answer?.lowWatermark];
+    const result = (await reply).topics[0]?.partitions[0];
+    return [errorName(result?.errorCode ?? -1), result?.lowWatermark];
   };
   for (const value of ["a", "b", "c"]) expect(await produced(cluster, 1, [value])).toBe("NONE");
   cluster.node(2).crash("process");
@@ -272,21 +272,21 @@ test("replica.selector.class of racks sends a consumer to the replica of its rac
   const cluster = await Cluster.start(3, [["replica.selector.class", selector]]);
   await cluster.createTopic([1, 2, 3]);
   expect(await produced(cluster, 1, ["a", "b"])).toBe("NONE");
-  const asking = async (node: number, rackId: string) => {
+  const fetchFrom = async (node: number, rackId: string) => {
     const client = cluster.client(node);
-    const answer = cluster.consume(client, 0, { rackId });
+    const response = cluster.consume(client, 0, { rackId });
     await cluster.run(20);
-    const { preferredReadReplica, values, errorCode } = await answer;
+    const { preferredReadReplica, values, errorCode } = await response;
     client.close();
     return [errorCode, preferredReadReplica, values];
   };
-  expect(await asking(1, "rack-2")).toEqual([0, 2, []]);
-  expect(await asking(2, "rack-2")).toEqual([0, -1, ["a", "b"]]);
-  expect(await asking(1, "rack-1")).toEqual([0, -1, ["a", "b"]]);
-  expect(await asking(1, "elsewhere")).toEqual([0, -1, ["a", "b"]]);
+  expect(await fetchFrom(1, "rack-2")).toEqual([0, 2, []]);
+  expect(await fetchFrom(2, "rack-2")).toEqual([0, -1, ["a", "b"]]);
+  expect(await fetchFrom(1, "rack-1")).toEqual([0, -1, ["a", "b"]]);
+  expect(await fetchFrom(1, "elsewhere")).toEqual([0, -1, ["a", "b"]]);
   cluster.node(3).crash("process");
   await cluster.fence(3);
-  expect(await asking(1, "rack-3")).toEqual([0, -1, ["a", "b"]]);
+  expect(await fetchFrom(1, "rack-3")).toEqual([0, -1, ["a", "b"]]);
 });
 
 test("many batches in small segments are rolled into the same files", async () => {
@@ -311,9 +311,9 @@ test("many batches in small segments are rolled into the same files", async () =
 test("a follower's fetch without its broker epoch does not count as progress", async () => {
   const cluster = await Cluster.start(2);
   await cluster.createTopic([1, 2]);
-  const answer = cluster.consume(cluster.client(1), 0, { replicaState: { replicaId: 2, replicaEpoch: -1 } });
+  const response = cluster.consume(cluster.client(1), 0, { replicaState: { replicaId: 2, replicaEpoch: -1 } });
   await cluster.run(20);
-  expect(errorName((await answer).errorCode)).toBe("NOT_LEADER_OR_FOLLOWER");
+  expect(errorName((await response).errorCode)).toBe("NOT_LEADER_OR_FOLLOWER");
 });
 
 /** Of the last Fetch that the first node got from the second. */

@@ -4,7 +4,7 @@ import { apis } from "../registry.ts";
 import { authorizationErrors, authorize } from "./access.ts";
 
 const requester = { principal: "User:alice", clientHost: "10.0.0.1", apiName: "Any" };
-const nobody = { authorizer: { allows: () => false } as unknown as Authorizer };
+const denyAll = { authorizer: { allows: () => false } as unknown as Authorizer };
 
 /** These run before authentication, so there is no principal yet. */
 const logins = ["SaslHandshake", "SaslAuthenticate"].flatMap((name) => [`${name} broker`, `${name} controller`]);
@@ -18,17 +18,17 @@ test("every API except those that open a connection declares its ACLs on each of
   );
   const versions = ["ApiVersions broker", "ApiVersions controller"];
   // A controller fails both describe APIs. A token's owner may renew and expire it without an ACL.
-  const unanswered = ["DescribeUserScramCredentials controller", "DescribeDelegationToken controller"];
+  const alwaysFailing = ["DescribeUserScramCredentials controller", "DescribeDelegationToken controller"];
   const owners = ["Renew", "Expire"].flatMap((verb) => {
     return [`${verb}DelegationToken broker`, `${verb}DelegationToken controller`];
   });
-  expect(open.sort()).toEqual([...versions, ...logins, ...unanswered, ...owners].sort());
+  expect(open.sort()).toEqual([...versions, ...logins, ...alwaysFailing, ...owners].sort());
 });
 
 test("inter-node APIs check CLUSTER_ACTION first", () => {
   for (const { message, listeners, access } of apis) {
     if (listeners.includes("broker")) continue;
-    expect(() => authorize(nobody, access, {}, requester, "controller"), message.name).toThrow("needs CLUSTER_ACTION");
+    expect(() => authorize(denyAll, access, {}, requester, "controller"), message.name).toThrow("needs CLUSTER_ACTION");
   }
 });
 
@@ -39,7 +39,7 @@ test("a principal without ACLs gets the resource's authorization error", () => {
     if (first === undefined) continue;
     let error: unknown = null;
     try {
-      authorize(nobody, access, request, requester, first.listener ?? "broker");
+      authorize(denyAll, access, request, requester, first.listener ?? "broker");
     } catch (thrown) {
       error = thrown;
     }

@@ -74,29 +74,29 @@ test("a fetch waits for new or released records, up to its maximum wait", async 
 
 test("two waiting members neither share records nor get an early empty response", async () => {
   const shares = await Shares.open();
-  const answers: string[] = [];
+  const results: string[] = [];
   for (const member of ["a", "b"]) {
-    void shares.get(member, 0, { maxWaitMs: 500 }).then((answer) => answers.push(answer));
+    void shares.get(member, 0, { maxWaitMs: 500 }).then((result) => results.push(result));
   }
   await shares.plane.settle();
   await shares.append(2);
-  expect(answers).toEqual(["0-1x1"]);
+  expect(results).toEqual(["0-1x1"]);
   await shares.append(1);
-  expect(answers).toEqual(["0-1x1", "2-2x1"]);
+  expect(results).toEqual(["0-1x1", "2-2x1"]);
 });
 
 test("an append wakes no more members than it has records for", async () => {
   const looksWith = async (members: number): Promise<number> => {
     const shares = await Shares.open();
     const log = shares.plane.replicas.get("orders", 0)?.log as Log;
-    const answers: string[] = [];
+    const results: string[] = [];
     for (let n = 0; n < members; n++) {
-      void shares.get(`m${n}`, 0, { maxWaitMs: 500 }).then((answer) => answers.push(answer));
+      void shares.get(`m${n}`, 0, { maxWaitMs: 500 }).then((result) => results.push(result));
     }
     await shares.plane.settle();
     const looks = spyOn(log, "bytesBetween");
     await shares.append(1);
-    expect(answers).toEqual(["0-0x1"]);
+    expect(results).toEqual(["0-0x1"]);
     return looks.mock.calls.length;
   };
   expect(await looksWith(20)).toBe(await looksWith(2));
@@ -104,13 +104,13 @@ test("an append wakes no more members than it has records for", async () => {
 
 test("a woken member passes remaining records on, skipping members that wait for more", async () => {
   const shares = await Shares.open();
-  const answers: string[] = [];
+  const results: string[] = [];
   for (const [member, minBytes] of Object.entries({ a: 1, patient: 1_000_000, b: 1, c: 1 })) {
-    void shares.get(member, 0, { maxWaitMs: 500, maxRecords: 1, minBytes }).then((answer) => answers.push(answer));
+    void shares.get(member, 0, { maxWaitMs: 500, maxRecords: 1, minBytes }).then((result) => results.push(result));
     await shares.plane.settle();
   }
   await Promise.all([shares.append(1), shares.append(1)]);
-  expect(answers).toEqual(["0-0x1", "1-1x1"]);
+  expect(results).toEqual(["0-0x1", "1-1x1"]);
 });
 
 test("expired locks release the records, and a late acknowledgement is rejected", async () => {
@@ -264,10 +264,10 @@ test("messages from before 0.11 are delivered, also those in compressed wrappers
 test("a corrupt partition reports its error without affecting the others", async () => {
   const shares = await Shares.open([], 2);
   for (const partition of [0, 1]) await shares.append(2, 10, partition);
-  const damaged = (): never => {
+  const failRead = (): never => {
     throw new KafkaError("CORRUPT_MESSAGE");
   };
-  Object.assign(shares.plane.replicas.get("orders", 0)?.log ?? {}, { read: damaged, bytesBetween: damaged });
+  Object.assign(shares.plane.replicas.get("orders", 0)?.log ?? {}, { read: failRead, bytesBetween: failRead });
   expect(await shares.get("a", 0, { topics: shares.topicsOf(0, 1) })).toBe("CORRUPT_MESSAGE 0-1x1");
 });
 
@@ -350,9 +350,9 @@ test("a member reads a new partition, however many unknown ones it has requested
   const upTo = (last: number) => ({ topics: shares.topicsOf(...Array.from({ length: last + 1 }, (_, n) => n)) });
   /** The acquired records, and the number of partitions reported as unknown. */
   const read = async (member: string, epoch: number, changes = {}): Promise<[string, number]> => {
-    const answers = (await shares.get(member, epoch, changes)).split(" ");
-    const others = answers.filter((each) => each !== "UNKNOWN_TOPIC_OR_PARTITION");
-    return [others.join(" "), answers.length - others.length];
+    const results = (await shares.get(member, epoch, changes)).split(" ");
+    const others = results.filter((each) => each !== "UNKNOWN_TOPIC_OR_PARTITION");
+    return [others.join(" "), results.length - others.length];
   };
   expect(await read("few", 0, upTo(1000))).toEqual(["", 1000]);
   expect(await read("many", 0, upTo(1001))).toEqual(["", 1001]);

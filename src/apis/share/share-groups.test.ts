@@ -13,11 +13,11 @@ import type { RequestContext } from "../handler/api.ts";
 import type { Services } from "../handler/services.ts";
 
 /** The top-level error, or that of the first group. */
-async function errorOf(ask: () => unknown, turn: () => Promise<void>): Promise<string> {
+async function errorOf(send: () => unknown, turn: () => Promise<void>): Promise<string> {
   try {
-    const answer = Promise.resolve(ask());
+    const response = Promise.resolve(send());
     for (let turns = 0; turns < 5; turns++) await turn();
-    const { errorCode, groups } = (await answer) as { errorCode?: number; groups?: { errorCode: number }[] };
+    const { errorCode, groups } = (await response) as { errorCode?: number; groups?: { errorCode: number }[] };
     return errorName(errorCode ?? groups?.[0]?.errorCode ?? -1);
   } catch (error) {
     return error instanceof KafkaError ? error.error : String(error);
@@ -44,7 +44,7 @@ test.each([
   const context = { apiVersion: 1, clientId: "client", clientHost: "10.0.0.1" } as RequestContext;
   const member = { groupId: "g", memberId: "m1", memberEpoch: 0, rackId: null, subscribedTopicNames: ["t"] };
   const described = { groupIds: ["g"], includeAuthorizedOperations: false };
-  const asks = [
+  const senders = [
     () => shareGroupHeartbeat.handle(services, member, context),
     () => shareGroupDescribe.handle(services, described, context),
     () => describeShareGroupOffsets.handle(services, { groups: [{ groupId: "g", topics: null }] }, context),
@@ -52,6 +52,6 @@ test.each([
     () => deleteShareGroupOffsets.handle(services, { groupId: "g", topics: [] }, context),
   ];
   const errors: string[] = [];
-  for (const ask of asks) errors.push(await errorOf(ask, () => world.turn()));
+  for (const send of senders) errors.push(await errorOf(send, () => world.turn()));
   expect(errors).toEqual(expected);
 });

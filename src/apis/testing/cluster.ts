@@ -80,7 +80,7 @@ class NodeNet implements Net {
     return this.inner.connect(address, (link) => {
       this.links.add(link);
       const handlers = events(link);
-      return { ...this.guarded(link, handlers), opened: () => this.tell(() => handlers.opened()) };
+      return { ...this.guarded(link, handlers), opened: () => this.dispatch(() => handlers.opened()) };
     });
   }
 
@@ -107,16 +107,16 @@ class NodeNet implements Net {
 
   private guarded(link: Link, events: LinkEvents): LinkEvents {
     return {
-      data: (bytes) => this.tell(() => events.data(bytes)),
-      drain: () => this.tell(() => events.drain()),
+      data: (bytes) => this.dispatch(() => events.data(bytes)),
+      drain: () => this.dispatch(() => events.drain()),
       closed: () => {
         this.links.delete(link);
-        this.tell(() => events.closed());
+        this.dispatch(() => events.closed());
       },
     };
   }
 
-  private tell(event: () => void): void {
+  private dispatch(event: () => void): void {
     if (!this.alive) return;
     if (this.held === null) event();
     else this.held.push(event);

@@ -10,14 +10,14 @@ import { AutoTopicCreation } from "./auto-topic-creation.ts";
 function creation(overrides: [string, string][] = []) {
   const config = new LiveConfig(parseStatic({ file: null, overrides, workingDirectory: "/work" }), { warn: () => {} });
   const sent: CreateTopicsRequest[] = [];
-  let answer: (errorCode: number) => void = () => {};
+  let respond: (errorCode: number) => void = () => {};
   let fail: (error: unknown) => void = () => {};
   const controller = {
     send(_: unknown, request: CreateTopicsRequest) {
       sent.push(request);
       return new Promise<CreateTopicsResponse>((resolve, reject) => {
         fail = reject;
-        answer = (errorCode) =>
+        respond = (errorCode) =>
           resolve({
             throttleTimeMs: 0,
             topics: request.topics.map(({ name }) => ({
@@ -36,7 +36,7 @@ function creation(overrides: [string, string][] = []) {
   } as unknown as ControllerChannel;
   const logger = new MemoryLogger();
   const topics = new AutoTopicCreation(config, controller, logger);
-  return { topics, sent, logger, answer: (code: number) => answer(code), fail: (error: unknown) => fail(error) };
+  return { topics, sent, logger, respond: (code: number) => respond(code), fail: (error: unknown) => fail(error) };
 }
 
 test("the offsets topic has the configured partitions, replicas and segment size, and is compacted", () => {
@@ -70,11 +70,11 @@ test("other topics use the controller's defaults, unless this node's file overri
 });
 
 test("a topic has one request in flight, and is retried after a failure, which is logged", async () => {
-  const { topics, sent, logger, answer, fail } = creation();
+  const { topics, sent, logger, respond, fail } = creation();
   topics.create(["t"]);
   topics.create(["t"]);
   expect(sent).toHaveLength(1);
-  answer(38);
+  respond(38);
   await Promise.resolve();
   await Promise.resolve();
   topics.create(["t"]);

@@ -10,12 +10,12 @@ function creation() {
     warn: () => {},
   });
   const sent: string[][] = [];
-  const answers: ((topics: unknown[] | Error) => void)[] = [];
+  const responders: ((topics: unknown[] | Error) => void)[] = [];
   const controller = {
     send(_: unknown, { topics }: CreateTopicsRequest) {
       sent.push(topics.map(({ name }) => name));
       return new Promise((resolve, reject) => {
-        answers.push((answer) => (answer instanceof Error ? reject(answer) : resolve({ topics: answer })));
+        responders.push((outcome) => (outcome instanceof Error ? reject(outcome) : resolve({ topics: outcome })));
       });
     },
   } as unknown as ControllerChannel;
@@ -27,27 +27,27 @@ function creation() {
       ownContext(7),
       1000,
     );
-  const answer = async (topic: unknown[] | Error) => {
-    answers.shift()?.(topic);
+  const respond = async (topic: unknown[] | Error) => {
+    responders.shift()?.(topic);
     await Promise.resolve().then(() => {});
   };
-  return { topics, sent, create, clock, answer };
+  return { topics, sent, create, clock, respond };
 }
 
 test("a topic is requested once while its creation is in flight", async () => {
-  const { sent, create, answer } = creation();
+  const { sent, create, respond } = creation();
   create("a");
   create("a", "b");
   expect(sent).toEqual([["a"], ["b"]]);
-  await answer([{ name: "a", errorCode: 0, errorMessage: null }]);
+  await respond([{ name: "a", errorCode: 0, errorMessage: null }]);
   create("a");
   expect(sent).toHaveLength(3);
 });
 
 test("a failure is reported, and not retried for a while", async () => {
-  const { topics, sent, create, clock, answer } = creation();
+  const { topics, sent, create, clock, respond } = creation();
   create("a", "b");
-  await answer([
+  await respond([
     { name: "a", errorCode: 38, errorMessage: "because" },
     { name: "b", errorCode: 44, errorMessage: null },
   ]);
@@ -61,6 +61,6 @@ test("a failure is reported, and not retried for a while", async () => {
   expect(topics.failureOf("a")).toBeNull();
   create("a");
   expect(sent).toHaveLength(2);
-  await answer(new Error("nobody is there"));
-  expect(topics.failureOf("a")).toBe("nobody is there");
+  await respond(new Error("no active controller"));
+  expect(topics.failureOf("a")).toBe("no active controller");
 });
