@@ -15,22 +15,22 @@ test("the listener receives each committed state, and null on unloading", async 
   void world.put("a", "1");
   world.clock.endTurn();
   void errorOf(world.put("b", "2"));
-  expect(world.told.splice(0)).toEqual([{}]);
+  expect(world.published.splice(0)).toEqual([{}]);
   world.log.commit();
-  expect(world.told.splice(0)).toEqual([{ a: "1@0" }]);
+  expect(world.published.splice(0)).toEqual([{ a: "1@0" }]);
   world.runtime.resign(0, null);
-  expect(world.told).toEqual([null]);
+  expect(world.published).toEqual([null]);
 });
 
 test("the listener receives a loaded state only once all of it is committed", async () => {
   void errorOf(world.put("a", "1"));
   world.clock.endTurn();
   world.runtime.resign(0, null);
-  world.told.length = 0;
+  world.published.length = 0;
   await world.elect(1);
-  expect(world.told.splice(0)).toEqual([]);
+  expect(world.published.splice(0)).toEqual([]);
   world.log.commit();
-  expect(world.told).toEqual([{ a: "1@0" }]);
+  expect(world.published).toEqual([{ a: "1@0" }]);
 });
 
 describe("a write", () => {
@@ -127,10 +127,10 @@ describe("a write", () => {
     ];
     world.turn();
     expect(await Promise.all(replies.map(errorOf))).toEqual([
-      "answered ok",
+      "returned ok",
       "MESSAGE_TOO_LARGE",
-      "answered read",
-      "answered ok",
+      "returned read",
+      "returned ok",
     ]);
     expect(world.committed()).toEqual({ a: "1@0", c: "3@1" });
   });
@@ -184,9 +184,9 @@ describe("a write", () => {
     world.log.commit();
     expect(await stored).toBe("first");
     world.log.failure = "NOT_LEADER_OR_FOLLOWER";
-    const refused = ahead("second");
+    const rejected = ahead("second");
     world.clock.endTurn();
-    expect(await errorOf(refused)).toBe("NOT_LEADER_OR_FOLLOWER");
+    expect(await errorOf(rejected)).toBe("NOT_LEADER_OR_FOLLOWER");
     expect(world.shard.outcomes).toEqual([
       ["first", null],
       ["second", "NOT_LEADER_OR_FOLLOWER"],
@@ -200,17 +200,17 @@ describe("a parked request", () => {
       shard.waiting.push(ticket);
       return new Draft<Event>().outcome(undefined);
     });
-  const answer = (ticket: number, response: unknown) =>
+  const respond = (ticket: number, response: unknown) =>
     world.runtime.write(0, () => {
       const draft = new Draft<Event>();
       draft.respond(ticket, response);
-      return draft.outcome("answered");
+      return draft.outcome("returned");
     });
 
   test("is completed by a later operation", async () => {
     const reply = park() as Promise<string>;
     expect(await isSettled(reply)).toBe(false);
-    expect(answer(world.shard.waiting[0] as number, "now")).toBe("answered");
+    expect(respond(world.shard.waiting[0] as number, "now")).toBe("returned");
     expect(await reply).toBe("now");
   });
 
@@ -242,7 +242,7 @@ describe("a parked request", () => {
 });
 
 describe("leading and losing a partition", () => {
-  test("what was written is loaded again, in slices, and gives the same state", async () => {
+  test("loading the written records in slices gives the same state", async () => {
     for (let i = 0; i < 20; i++) void world.put(`key ${i % 7}`, i % 5 === 0 ? null : `value ${i}`);
     world.turn();
     for (let i = 0; i < 20; i++) {

@@ -56,7 +56,7 @@ export class ValuesWorld {
   readonly logger = new MemoryLogger();
   readonly shards: ValuesShard[] = [];
   /** The committed states that the runtime reported. */
-  readonly told: (Values | null)[] = [];
+  readonly published: (Values | null)[] = [];
   readonly runtime = new CoordinatorRuntime<Values, Event, ValuesShard>(
     {
       topic: "values",
@@ -72,7 +72,7 @@ export class ValuesWorld {
       this.shards.push(shard);
       return shard;
     },
-    (_partition, _leaderEpoch, state) => this.told.push(state),
+    (_partition, _leaderEpoch, state) => this.published.push(state),
   );
 
   get shard(): ValuesShard {
@@ -111,9 +111,9 @@ export class ValuesWorld {
   }
 }
 
-export const errorOf = async (answer: unknown): Promise<string> => {
+export const errorOf = async (result: unknown): Promise<string> => {
   try {
-    return `answered ${await (answer as Promise<unknown>)}`;
+    return `returned ${await (result as Promise<unknown>)}`;
   } catch (error) {
     return error instanceof KafkaError ? error.error : String(error);
   }
