@@ -138,13 +138,17 @@ describe("OffsetFetch", () => {
 
   test("returns -1 for a recreated topic", async () => {
     await committed({ t: 5 });
-    const ask = async (topicId: string) => {
+    const fetchOffset = async (topicId: string) => {
       const topics = [{ name: "t", topicId, partitionIndexes: [0] }];
       const group = { groupId: "g", memberId: null, memberEpoch: -1, topics };
       const result = await world.groups.fetchOffsets(group, false, { apiVersion: 10, clientId: "", clientHost: "" });
       return result.topics[0]?.partitions[0]?.committedOffset;
     };
-    expect([await ask(topicIdOf("t")), await ask(topicIdOf("other")), await ask(ZERO_UUID)]).toEqual([5, -1, 5]);
+    expect([
+      await fetchOffset(topicIdOf("t")),
+      await fetchOffset(topicIdOf("other")),
+      await fetchOffset(ZERO_UUID),
+    ]).toEqual([5, -1, 5]);
   });
 });
 

@@ -34,7 +34,7 @@ function noted(): [initializing: number, initialized: number, deleting: number] 
 }
 
 /** Lets the requests between the group and share coordinators complete. */
-async function settled<Answer>(result: Answer | Promise<Answer>): Promise<Answer> {
+async function settled<Result>(result: Result | Promise<Result>): Promise<Result> {
   for (let turns = 0; turns < 5; turns++) await world.turn();
   return result;
 }

@@ -17,7 +17,7 @@ function set(some: Partial<StreamsGroupSettings>): void {
 }
 
 /** Responses wait until their records are committed. */
-async function settled<Answer>(result: Answer | Promise<Answer>): Promise<Answer> {
+async function settled<Result>(result: Result | Promise<Result>): Promise<Result> {
   await world.turn();
   return result;
 }
