@@ -48,15 +48,15 @@ function propose(proposal: Proposal, of = state, version = 3) {
       : { ...partition, newIsr: isr.map(({ brokerId }) => brokerId), newIsrWithEpochs: [] };
   const topics = [{ topicId: proposal.topicId ?? topicId, partitions: [sent] }];
   const decided = alterPartition(of, { brokerId: from, brokerEpoch: epochOf(from), topics }, call(version));
-  return { ...decided, answer: decided.reply.topics[0]!.partitions[0]! };
+  return { ...decided, result: decided.reply.topics[0]!.partitions[0]! };
 }
 
 test.each([2, 3])("an ISR shrink is recorded and returned, in version %d", (version) => {
-  const { records, answer } = propose({}, state, version);
+  const { records, result } = propose({}, state, version);
   expect(records.length).toBe(1);
   const changed = partitionOf(applyRecords(state.image, records), "a", 0);
   expect(changed).toMatchObject({ isr: [1, 2], leader: 1, leaderEpoch: 0, partitionEpoch: 1 });
-  expect(answer).toEqual({
+  expect(result).toEqual({
     partitionIndex: 0,
     errorCode: 0,
     leaderId: 1,
@@ -68,8 +68,8 @@ test.each([2, 3])("an ISR shrink is recorded and returned, in version %d", (vers
 });
 
 test("an unchanged ISR is accepted without a record", () => {
-  const { records, answer } = propose({ isr: inIsr([1, 2, 3]) });
-  expect([records, errorName(answer.errorCode), answer.partitionEpoch]).toEqual([[], "NONE", 0]);
+  const { records, result } = propose({ isr: inIsr([1, 2, 3]) });
+  expect([records, errorName(result.errorCode), result.partitionEpoch]).toEqual([[], "NONE", 0]);
 });
 
 test.each([
@@ -80,15 +80,19 @@ test.each([
   ["an earlier leader epoch", { leaderEpoch: -1 }, "FENCED_LEADER_EPOCH"],
   ["a node that does not lead", { from: 2 }, "INVALID_REQUEST"],
   ["an earlier partition epoch", { partitionEpoch: -1 }, "INVALID_UPDATE_VERSION"],
-  ["a node that is no replica", { isr: inIsr([1, 4]) }, "INVALID_REQUEST"],
+  ["a node that is not a replica", { isr: inIsr([1, 4]) }, "INVALID_REQUEST"],
   ["a replica named twice", { isr: inIsr([1, 2, 2]) }, "INVALID_REQUEST"],
-  ["a set without the leader", { isr: inIsr([2, 3]) }, "INVALID_REQUEST"],
+  ["an ISR without the leader", { isr: inIsr([2, 3]) }, "INVALID_REQUEST"],
   ["an empty set", { isr: [] }, "INVALID_REQUEST"],
   ["a recovery that was over", { isr: inIsr([1]), leaderRecoveryState: RECOVERING }, "INVALID_REQUEST"],
-  ["a replica of an earlier life", { isr: [...inIsr([1]), { brokerId: 2, brokerEpoch: 7 }] }, "INELIGIBLE_REPLICA"],
+  [
+    "a replica with a stale broker epoch",
+    { isr: [...inIsr([1]), { brokerId: 2, brokerEpoch: 7 }] },
+    "INELIGIBLE_REPLICA",
+  ],
 ] satisfies [string, Proposal, ErrorName][])("%s is rejected", (_, proposal, error) => {
-  const { records, answer } = propose(proposal);
-  expect([records, errorName(answer.errorCode)]).toEqual([[], error]);
+  const { records, result } = propose(proposal);
+  expect([records, errorName(result.errorCode)]).toEqual([[], error]);
 });
 
 test.each([
@@ -100,8 +104,8 @@ test.each([
   const none = { removingReplicas: null, addingReplicas: null, eligibleLeaderReplicas: null, lastKnownElr: null };
   const moved = record("PartitionChangeRecord", { ...change, ...none, leaderRecoveryState: -1 }, 0);
   const of = { ...state, image: applyRecords(state.image, [moved]) };
-  const { answer } = propose({ isr: inIsr(replicas), partitionEpoch: 1 }, of);
-  expect(errorName(answer.errorCode)).toBe("INELIGIBLE_REPLICA");
+  const { result } = propose({ isr: inIsr(replicas), partitionEpoch: 1 }, of);
+  expect(errorName(result.errorCode)).toBe("INELIGIBLE_REPLICA");
 });
 
 test("a replica whose log directory has failed does not join the ISR", () => {
@@ -111,13 +115,13 @@ test("a replica whose log directory has failed does not join the ISR", () => {
   const alone = record("PartitionChangeRecord", { ...shrunk, leaderRecoveryState: -1 }, 0);
   const of = { ...state, image: applyRecords(state.image, [alone, offline]) };
   const joins = propose({ isr: inIsr([1, 2]), partitionEpoch: 1 }, of);
-  expect([joins.records, errorName(joins.answer.errorCode)]).toEqual([[], "INELIGIBLE_REPLICA"]);
-  expect(errorName(propose({ isr: inIsr([1, 3]), partitionEpoch: 1 }, of).answer.errorCode)).toBe("NONE");
+  expect([joins.records, errorName(joins.result.errorCode)]).toEqual([[], "INELIGIBLE_REPLICA"]);
+  expect(errorName(propose({ isr: inIsr([1, 3]), partitionEpoch: 1 }, of).result.errorCode)).toBe("NONE");
 });
 
 test("a replica with an unknown broker epoch may stay in the ISR", () => {
-  const { answer } = propose({ isr: [...inIsr([1]), { brokerId: 2, brokerEpoch: -1 }] });
-  expect([errorName(answer.errorCode), answer.isr]).toEqual(["NONE", [1, 2]]);
+  const { result } = propose({ isr: [...inIsr([1]), { brokerId: 2, brokerEpoch: -1 }] });
+  expect([errorName(result.errorCode), result.isr]).toEqual(["NONE", [1, 2]]);
 });
 
 test("below min.insync.replicas, replicas that leave the ISR join the ELR (KIP-966)", () => {
@@ -143,8 +147,8 @@ test("a leader reports its recovery with its first change", () => {
     0,
   );
   const of = { ...state, image: applyRecords(state.image, [recovering]) };
-  const { records, answer } = propose({ isr: inIsr([1, 2]), partitionEpoch: 1 }, of);
-  expect([errorName(answer.errorCode), answer.leaderRecoveryState]).toEqual(["NONE", 0]);
+  const { records, result } = propose({ isr: inIsr([1, 2]), partitionEpoch: 1 }, of);
+  expect([errorName(result.errorCode), result.leaderRecoveryState]).toEqual(["NONE", 0]);
   expect(partitionOf(applyRecords(of.image, records), "a", 0)?.leaderRecoveryState).toBe(0);
 });
 

@@ -7,11 +7,11 @@ import type { ControllerResult } from "./result.ts";
 import type { ControllerState } from "./state.ts";
 
 /** An active controller on node 9 with two brokers, and the result of each probe. */
-function watched(looks: readonly ProbeResult[]) {
+function watched(probeResults: readonly ProbeResult[]) {
   const clock = new FakeClock();
   let image = clusterImage([{ id: 2 }, { id: 3 }]);
   const state = controllerState(image);
-  const asked: number[] = [];
+  const probedPorts: number[] = [];
   const controller = {
     isActive: true,
     inspect: <Seen>(at: (seen: ControllerState) => Seen): Seen | null =>
@@ -22,7 +22,8 @@ function watched(looks: readonly ProbeResult[]) {
       return { reply, offset: 0 };
     },
   };
-  const probe = async ({ port }: { port: number }): Promise<ProbeResult> => looks[asked.push(port) - 1] ?? "listening";
+  const probe = async ({ port }: { port: number }): Promise<ProbeResult> =>
+    probeResults[probedPorts.push(port) - 1] ?? "listening";
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const watch = new BrokerWatch({ clock, logger, nodeId: 9, controller, probe });
   const connect = (connectionId: string, epoch = 102): (() => void) => {
@@ -31,25 +32,25 @@ function watched(looks: readonly ProbeResult[]) {
     return () => closed();
   };
   const isFenced = () => image.brokers.get(2)?.fenced;
-  return { clock, watch, connect, asked, isFenced, controller, heartbeats: state.heartbeats };
+  return { clock, watch, connect, probedPorts, isFenced, controller, heartbeats: state.heartbeats };
 }
 
 test("a broker whose connection ended and whose port refuses twice is fenced", async () => {
-  const { clock, connect, asked, isFenced, heartbeats } = watched(["refused", "refused"]);
+  const { clock, connect, probedPorts, isFenced, heartbeats } = watched(["refused", "refused"]);
   const end = connect("one");
   expect(heartbeats.connectionOf(2)).toBe("open");
   end();
   expect(heartbeats.connectionOf(2)).toBe("ended");
   await clock.run(100, 5);
-  expect(asked).toEqual([9094, 9094]);
+  expect(probedPorts).toEqual([9094, 9094]);
   expect(isFenced()).toBe(true);
 });
 
 test("a broker that still accepts connections is not fenced, however slow it is", async () => {
-  const { clock, connect, asked, isFenced } = watched(["listening"]);
+  const { clock, connect, probedPorts, isFenced } = watched(["listening"]);
   connect("one")();
   await clock.run(20_000, 5);
-  expect(asked).toHaveLength(1);
+  expect(probedPorts).toHaveLength(1);
   expect(isFenced()).toBe(false);
 });
 
@@ -62,7 +63,7 @@ test("an unclear result is probed again; if it stays unclear, the session decide
   strange.connect("one")();
   await strange.clock.run(5_000, 5);
   expect(strange.isFenced()).toBe(false);
-  expect(strange.asked.length).toBeLessThan(20);
+  expect(strange.probedPorts.length).toBeLessThan(20);
 });
 
 test("refused connections count only if they are consecutive", async () => {
@@ -73,11 +74,11 @@ test("refused connections count only if they are consecutive", async () => {
 });
 
 test("a broker that has another connection, or reconnects, is not fenced", async () => {
-  const { clock, connect, asked, isFenced } = watched(["refused", "refused"]);
+  const { clock, connect, probedPorts, isFenced } = watched(["refused", "refused"]);
   const [end, endOther] = [connect("one"), connect("two")];
   end();
   await clock.run(100, 5);
-  expect(asked).toEqual([]);
+  expect(probedPorts).toEqual([]);
   endOther();
   connect("three");
   await clock.run(100, 5);
@@ -85,10 +86,10 @@ test("a broker that has another connection, or reconnects, is not fenced", async
 });
 
 test("a connection of an earlier registration does not affect the current one", async () => {
-  const { clock, connect, asked } = watched([]);
+  const { clock, connect, probedPorts } = watched([]);
   connect("one", 101)();
   await clock.run(100, 5);
-  expect(asked).toEqual([]);
+  expect(probedPorts).toEqual([]);
 });
 
 test("a connection first used on a standby counts once the controller is active", () => {
@@ -102,20 +103,20 @@ test("a connection first used on a standby counts once the controller is active"
 });
 
 test("a new controller probes only the previous controller", async () => {
-  const { clock, watch, asked, isFenced } = watched(["refused", "refused"]);
+  const { clock, watch, probedPorts, isFenced } = watched(["refused", "refused"]);
   watch.leaderChanged(2);
   watch.leaderChanged(null);
   watch.leaderChanged(9);
   await clock.run(500, 5);
-  expect(asked).toEqual([9094, 9094]);
+  expect(probedPorts).toEqual([9094, 9094]);
   expect(isFenced()).toBe(true);
 });
 
 test("a new controller does not fence the previous one if it sends a heartbeat", async () => {
-  const { clock, watch, connect, asked } = watched(["refused", "refused"]);
+  const { clock, watch, connect, probedPorts } = watched(["refused", "refused"]);
   watch.leaderChanged(2);
   watch.leaderChanged(9);
   connect("one");
   await clock.run(500, 5);
-  expect(asked).toEqual([]);
+  expect(probedPorts).toEqual([]);
 });

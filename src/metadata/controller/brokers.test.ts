@@ -213,11 +213,11 @@ test("after a full outage, unfencing a broker skips partitions that it does not 
   let state = withTopic([{ id: 2 }, { id: 3 }], [3]);
   for (const id of [2, 3]) state = after(state, fenceDeadBroker(state, id, 100 + id));
   expect(state.image.topicsByName.get("orders")?.partitions.get(0)?.leader).toBe(-1);
-  const asked: string[] = [];
-  const effective = (_: unknown, topic: string) => String(asked.push(topic));
+  const lookups: string[] = [];
+  const effective = (_: unknown, topic: string) => String(lookups.push(topic));
   const back = beat({ ...state, topicConfigs: { ...state.topicConfigs, effective } });
   expect(types(back.records)).toEqual(["BrokerRegistrationChangeRecord"]);
-  expect(asked).toEqual([]);
+  expect(lookups).toEqual([]);
 });
 
 test("a controlled shutdown moves leaderships, and ends when the other brokers have applied that", () => {

@@ -36,7 +36,7 @@ const DELETE = 1;
 const APPEND = 2;
 const SUBTRACT = 3;
 
-interface Asked {
+interface AlterOptions {
   readonly type?: number;
   readonly name?: string;
   readonly validateOnly?: boolean;
@@ -44,8 +44,8 @@ interface Asked {
   readonly isForwarded?: boolean;
 }
 
-function incremental(changes: readonly Change[], asked: Asked = {}) {
-  const { type = TOPIC, name = "orders", validateOnly = false, repeat = false, isForwarded = true } = asked;
+function incremental(changes: readonly Change[], options: AlterOptions = {}) {
+  const { type = TOPIC, name = "orders", validateOnly = false, repeat = false, isForwarded = true } = options;
   const configs = changes.map(([key, configOperation, value]) => ({ name: key, configOperation, value }));
   const resource = { resourceType: type, resourceName: name, configs };
   const request = { resources: repeat ? [resource, resource] : [resource], validateOnly };
@@ -57,19 +57,19 @@ const errorsOf = ({ reply }: { reply: { responses: { errorCode: number }[] } }):
 
 test.each([
   ["sets a value", [["segment.bytes", SET, "2000000"]], [set(TOPIC, "orders", "segment.bytes", "2000000")]],
-  ["writes no value again that is there", [["retention.ms", SET, "5000"]], []],
+  ["writes no record for an unchanged value", [["retention.ms", SET, "5000"]], []],
   ["removes a value", [["retention.ms", DELETE, null]], [set(TOPIC, "orders", "retention.ms", null)]],
-  ["removes nothing that is not there", [["segment.bytes", DELETE, null]], []],
+  ["writes no record to delete an unset config", [["segment.bytes", DELETE, null]], []],
   ["appends", [["cleanup.policy", APPEND, "delete"]], [set(TOPIC, "orders", "cleanup.policy", "compact,delete")]],
   ["appends nothing twice", [["cleanup.policy", APPEND, "compact"]], []],
   ["subtracts", [["cleanup.policy", SUBTRACT, "compact"]], [set(TOPIC, "orders", "cleanup.policy", "")]],
   [
-    "appends to the default of what is not set",
+    "appends to the default of an unset config",
     [["follower.replication.throttled.replicas", APPEND, "0:1"]],
     [set(TOPIC, "orders", "follower.replication.throttled.replicas", "0:1")],
   ],
   [
-    "forgets eligible leaders when the in-sync replicas that are needed change",
+    "clears the ELR when min.insync.replicas changes",
     [["min.insync.replicas", SET, "2"]],
     [set(TOPIC, "orders", "min.insync.replicas", "2"), record("ClearElrRecord", { topicName: "orders" })],
   ],
@@ -101,13 +101,13 @@ test("one invalid value leaves the whole resource unchanged", () => {
 test.each([
   ["a repeated resource", { repeat: true }, ["INVALID_REQUEST"]],
   ["an unknown type", { type: 3 }, ["UNSUPPORTED_VERSION"]],
-  ["a topic that is not there", { name: "other" }, ["UNKNOWN_TOPIC_OR_PARTITION"]],
-  ["a name that no topic can have", { name: "../x" }, ["INVALID_TOPIC_EXCEPTION"]],
-  ["a broker that is not there", { type: BROKER, name: "9" }, ["BROKER_ID_NOT_REGISTERED"]],
-  ["a broker's name that is no number", { type: BROKER, name: "x" }, ["INVALID_REQUEST"]],
+  ["an unknown topic", { name: "other" }, ["UNKNOWN_TOPIC_OR_PARTITION"]],
+  ["an invalid topic name", { name: "../x" }, ["INVALID_TOPIC_EXCEPTION"]],
+  ["an unknown broker", { type: BROKER, name: "9" }, ["BROKER_ID_NOT_REGISTERED"]],
+  ["a non-numeric broker name", { type: BROKER, name: "x" }, ["INVALID_REQUEST"]],
   ["a group without a name", { type: GROUP, name: "" }, ["INVALID_REQUEST"]],
-] as [string, Asked, ErrorName[]][])("%s is rejected", (_, asked, errors) => {
-  const result = incremental([["segment.bytes", SET, "2000000"]], asked);
+] as [string, AlterOptions, ErrorName[]][])("%s is rejected", (_, options, errors) => {
+  const result = incremental([["segment.bytes", SET, "2000000"]], options);
   expect([errorsOf(result), result.records]).toEqual([errors, []]);
 });
 
@@ -138,16 +138,20 @@ test("only the last change to a repeated config is written", () => {
 
 test("too many records for one operation fail the whole request", () => {
   const changes = (count: number) => Array.from({ length: count }, (_, i): Change => [`plugin.${i}`, SET, "1"]);
-  const asked = { type: BROKER, name: "" };
-  expect(incremental(changes(10_000), asked).records).toHaveLength(10_000);
-  expect(() => incremental(changes(10_001), { ...asked, validateOnly: true })).toThrow("excessively large");
+  const options = { type: BROKER, name: "" };
+  expect(incremental(changes(10_000), options).records).toHaveLength(10_000);
+  expect(() => incremental(changes(10_001), { ...options, validateOnly: true })).toThrow("excessively large");
 });
 
 test("directories are cordoned through a broker, which knows its paths, and not through the controller", () => {
-  const ask = (value: string | null, isForwarded: boolean) =>
+  const errorsFor = (value: string | null, isForwarded: boolean) =>
     errorsOf(incremental([["cordoned.log.dirs", SET, value]], { type: BROKER, name: "1", isForwarded }));
-  expect(ask("/no/such", false)).toEqual(["INVALID_CONFIG"]);
-  expect([ask("/no/such", true), ask(" ", false), ask(null, false)]).toEqual([["NONE"], ["NONE"], ["NONE"]]);
+  expect(errorsFor("/no/such", false)).toEqual(["INVALID_CONFIG"]);
+  expect([errorsFor("/no/such", true), errorsFor(" ", false), errorsFor(null, false)]).toEqual([
+    ["NONE"],
+    ["NONE"],
+    ["NONE"],
+  ]);
 });
 
 test("the balancer's configs also need ALTER on the cluster, as a reassignment does", () => {

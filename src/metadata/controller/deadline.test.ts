@@ -8,10 +8,10 @@ const createTopics = metadataOperations().get(19) as Operation<CreateTopicsReque
 const state = controllerState(clusterImage([{ id: 1 }]));
 
 test("a request with an expired timeout is rejected unless it is empty", () => {
-  const ask = (timeoutMs: number, names: string[]) =>
+  const createWithin = (timeoutMs: number, names: string[]) =>
     createTopics(state, { topics: names.map((name) => topic(name)), timeoutMs, validateOnly: false }, call()).records;
-  expect(() => ask(0, ["late"])).toThrow("The request timed out.");
-  expect(() => ask(-1, ["late"])).toThrow("The request timed out.");
-  expect(ask(0, [])).toEqual([]);
-  expect(ask(1, ["in-time"])).toHaveLength(2);
+  expect(() => createWithin(0, ["late"])).toThrow("The request timed out.");
+  expect(() => createWithin(-1, ["late"])).toThrow("The request timed out.");
+  expect(createWithin(0, [])).toEqual([]);
+  expect(createWithin(1, ["in-time"])).toHaveLength(2);
 });

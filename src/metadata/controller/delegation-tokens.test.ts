@@ -20,8 +20,8 @@ const secrets: TokenSecrets = {
 };
 const rules: TokenRules = { secrets, lifetimeMsMax: 1_000, renewalMsMax: 100 };
 const as = (principal: string, nowMs = 5_000, seed = 1) => {
-  const asked = call(3, seed);
-  return { ...asked, context: { ...asked.context, principal }, nowMs };
+  const base = call(3, seed);
+  return { ...base, context: { ...base.context, principal }, nowMs };
 };
 const empty = clusterImage([]);
 const oldest = applyRecords(empty, [record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 13 })]);
@@ -89,7 +89,7 @@ test.each<[ErrorName, MetadataImage, TokenRules]>([
 test.each([
   ["its owner", "User:alice", 5_050, -1, 5_150],
   ["a renewer, for less", "User:bob", 5_050, 10, 5_060],
-  ["its owner, near the end of its life", "User:alice", 5_100, 950, 5_200],
+  ["its owner, near its maximum lifetime", "User:alice", 5_100, 950, 5_200],
 ])("%s renews a token", (_, who, nowMs, renewPeriodMs, until) => {
   const { records, reply } = renewToken({ image: withToken }, { hmac, renewPeriodMs }, rules, as(who, nowMs));
   expect(reply).toEqual({ errorCode: 0, expiryTimestampMs: until, throttleTimeMs: 0 });
@@ -107,44 +107,44 @@ test("a token is not renewed beyond its maximum lifetime", () => {
 });
 
 const off = { ...rules, secrets: null };
-const refusals: readonly [ErrorName, MetadataImage, TokenRules, Uint8Array, ReturnType<typeof as>][] = [
+const rejections: readonly [ErrorName, MetadataImage, TokenRules, Uint8Array, ReturnType<typeof as>][] = [
   ["DELEGATION_TOKEN_AUTH_DISABLED", oldest, off, hmac, as("User:mallory", 9_000)],
   ["UNSUPPORTED_VERSION", oldest, rules, hmac, as("User:mallory", 9_000)],
   ["DELEGATION_TOKEN_NOT_FOUND", withToken, rules, bytes("secret of nothing"), as("User:mallory", 9_000)],
 ];
 
 test.each([
-  ...refusals,
+  ...rejections,
   ["DELEGATION_TOKEN_EXPIRED", withToken, rules, hmac, as("User:mallory", 5_101)],
   ["DELEGATION_TOKEN_OWNER_MISMATCH", withToken, rules, hmac, as("User:mallory", 5_100)],
-] as typeof refusals)("renewal is rejected: %s", (error, image, given, shown, who) => {
+] as typeof rejections)("renewal is rejected: %s", (error, image, given, shown, who) => {
   const { records, reply } = renewToken({ image }, { hmac: shown, renewPeriodMs: -1 }, given, who);
   expect([records, reply]).toEqual([[], { errorCode: code(error), expiryTimestampMs: 0, throttleTimeMs: 0 }]);
 });
 
 test.each([
-  ...refusals,
+  ...rejections,
   ["DELEGATION_TOKEN_OWNER_MISMATCH", withToken, rules, hmac, as("User:mallory", 9_000)],
   ["DELEGATION_TOKEN_EXPIRED", withToken, rules, hmac, as("User:alice", 5_101)],
-] as typeof refusals)("expiry is rejected: %s", (error, image, given, shown, who) => {
+] as typeof rejections)("expiry is rejected: %s", (error, image, given, shown, who) => {
   const { records, reply } = expireToken({ image }, { hmac: shown, expiryTimePeriodMs: 0 }, given, who);
   expect([records, reply]).toEqual([[], { errorCode: code(error), expiryTimestampMs: 0, throttleTimeMs: 0 }]);
 });
 
 test.each([
   ["later", 500, 5_550],
-  ["after its life", 5_000, 6_000],
+  ["after its maximum lifetime", 5_000, 6_000],
   ["never", Infinity, 6_000],
 ])("a token is set to expire %s", (_, expiryTimePeriodMs, until) => {
-  const asked = { hmac, expiryTimePeriodMs };
-  const { records, reply } = expireToken({ image: withToken }, asked, rules, as("User:bob", 5_050));
+  const request = { hmac, expiryTimePeriodMs };
+  const { records, reply } = expireToken({ image: withToken }, request, rules, as("User:bob", 5_050));
   expect(reply).toEqual({ errorCode: 0, expiryTimestampMs: until, throttleTimeMs: 0 });
   expect(tokenIn(applyRecords(withToken, records)).expirationTimestamp).toBe(until);
 });
 
 test("a token is removed immediately, even if it has already expired", () => {
-  const asked = { hmac, expiryTimePeriodMs: -1 };
-  const { records, reply } = expireToken({ image: withToken }, asked, rules, as("User:alice", 9_000));
+  const request = { hmac, expiryTimePeriodMs: -1 };
+  const { records, reply } = expireToken({ image: withToken }, request, rules, as("User:alice", 9_000));
   expect(reply.expiryTimestampMs).toBe(9_000);
   expect(applyRecords(withToken, records).delegationTokens.size).toBe(0);
 });

@@ -85,8 +85,8 @@ test("the only replica leads again on a replacement disk", () => {
 test.each([
   ["an unknown topic", () => assign(first, 1, 0, "zzzzzzzzzzzzzzzzzzzzzQ"), "UNKNOWN_TOPIC_ID"],
   ["an unknown partition", () => assign(first, 1, 7), "UNKNOWN_TOPIC_OR_PARTITION"],
-] as const)("%s returns its error", (_, ask, error) => {
-  const { records, reply } = ask();
+] as const)("%s returns its error", (_, send, error) => {
+  const { records, reply } = send();
   expect(records).toEqual([]);
   expect(errorName(reply.directories[0]!.topics[0]!.partitions[0]!.errorCode)).toBe(error);
 });

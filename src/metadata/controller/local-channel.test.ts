@@ -6,9 +6,9 @@ import { LocalChannel } from "./local-channel.ts";
 import type { QuorumController } from "./quorum-controller.ts";
 
 test.each([
-  ["another node's request is answered once it is committed", "controller", true],
-  ["a client of this broker hears when this node shows it", "broker", false],
-] as const)("while the broker of the controller's node loads its logs, %s", async (_, listenerKind, isAnswered) => {
+  ["another node gets its response once the change is committed", "controller", true],
+  ["a client of this broker waits until this node has applied the change", "broker", false],
+] as const)("while the broker of the controller's node loads its logs, %s", async (_, listenerKind, hasResponse) => {
   const controller = { isActive: true, handle: async () => ({ reply: "done", offset: 7 }) };
   const channel = new LocalChannel({
     controller: controller as unknown as QuorumController,
@@ -17,10 +17,10 @@ test.each([
     timeoutMs: 1_000,
   });
   const context: ControllerContext = { ...ownContext(1), listenerKind };
-  let heard: unknown = null;
+  let response: unknown = null;
   void channel.send(BrokerHeartbeat, {} as BrokerHeartbeatRequest, context).then((reply) => {
-    heard = reply;
+    response = reply;
   });
   for (let turn = 0; turn < 10; turn++) await Promise.resolve();
-  expect(heard).toBe(isAnswered ? "done" : null);
+  expect(response).toBe(hasResponse ? "done" : null);
 });

@@ -60,30 +60,30 @@ function change({ partition: more, change: wanted, up }: Case) {
 
 // As Kafka's PartitionChangeBuilder decides.
 test.each<[string, Case, Record<string, unknown> | null]>([
-  ["nothing changes where all is well", { up: [1, 2, 3] }, null],
+  ["a healthy partition does not change", { up: [1, 2, 3] }, null],
   [
-    "the next in sync leads when the leader leaves",
+    "the next ISR member is elected when the leader leaves",
     { up: [2, 3], change: { isr: [2, 3] } },
     { isr: [2, 3], leader: 2 },
   ],
   ["a follower that leaves only shrinks the ISR", { up: [1, 3], change: { isr: [1, 3] } }, { isr: [1, 3] }],
   [
-    "the last of the ISR stays eligible, and is remembered (KIP-966)",
+    "the last ISR member joins the ELR and becomes the last known leader (KIP-966)",
     { partition: { isr: [1] }, up: [2, 3], change: { isr: [] } },
     { isr: [], leader: -1, eligibleLeaderReplicas: [1], lastKnownElr: [1] },
   ],
   [
-    "below min.insync.replicas those who leave stay eligible",
+    "below min.insync.replicas, replicas that leave the ISR join the ELR",
     { up: [3], change: { isr: [3], minInsync: 2 } },
     { isr: [3], leader: 3, eligibleLeaderReplicas: [1, 2] },
   ],
   [
-    "an unclean shutdown makes nobody eligible",
+    "a replica does not join the ELR after an unclean shutdown",
     { partition: { isr: [1] }, up: [2, 3], change: { isr: [], uncleanShutdown: [1] } },
     { isr: [], leader: -1, lastKnownElr: [1] },
   ],
   [
-    "who is no replica any more is not eligible, and does not stand in the way of the last known leader",
+    "a removed replica leaves the ELR, and does not block the election of the last known leader",
     {
       partition: {
         replicas: [1, 2],
@@ -98,7 +98,7 @@ test.each<[string, Case, Record<string, unknown> | null]>([
     { isr: [1], leader: 1, leaderRecoveryState: RECOVERING, eligibleLeaderReplicas: [], lastKnownElr: [] },
   ],
   [
-    "an eligible replica that comes back leads, alone in sync",
+    "an ELR member that returns is elected, and is the only ISR member",
     { partition: { isr: [], elr: [1], lastKnownElr: [1], leader: -1 }, up: [1] },
     { isr: [1], leader: 1, eligibleLeaderReplicas: [], lastKnownElr: [] },
   ],
@@ -125,12 +125,12 @@ test.each<[string, Case, Record<string, unknown> | null]>([
     null,
   ],
   [
-    "an unclean election takes any replica that is up",
+    "an unclean election picks any live replica",
     { partition: { isr: [1] }, up: [3], change: { isr: [], election: "unclean", uncleanShutdown: [1] } },
     { isr: [3], leader: 3, leaderRecoveryState: RECOVERING },
   ],
   [
-    "without ELR the last of the ISR stays in it",
+    "without ELR the last ISR member stays in the ISR",
     { partition: { isr: [1] }, up: [2, 3], change: { isr: [], image: withoutElr } },
     { leader: -1 },
   ],

@@ -145,11 +145,11 @@ async function withBroker() {
 test("a reply waits for the commit; the next operation already sees its records", async () => {
   const { controller, log } = await withBroker();
   const replies: string[] = [];
-  const asked = (name: string) =>
+  const send = (name: string) =>
     controller.handle(CreateTopics, create(name), context).then(({ reply }) => {
       replies.push(`${name} ${reply.topics[0]?.errorCode}`);
     });
-  const both = [asked("orders"), asked("orders")];
+  const both = [send("orders"), send("orders")];
   await Promise.resolve();
   expect(replies).toEqual([]);
   log.commit();
@@ -160,9 +160,9 @@ test("a reply waits for the commit; the next operation already sees its records"
 
 test("losing the leadership drops uncommitted records and fails requests with NOT_CONTROLLER", async () => {
   const { controller, log, publisher } = await withBroker();
-  const asked = controller.handle(CreateTopics, create("orders"), context);
+  const pending = controller.handle(CreateTopics, create("orders"), context);
   log.lose(2);
-  await expect(asked).rejects.toMatchObject({ error: "NOT_CONTROLLER" });
+  await expect(pending).rejects.toMatchObject({ error: "NOT_CONTROLLER" });
   await expect(controller.handle(CreateTopics, create("orders"), context)).rejects.toMatchObject({
     error: "NOT_CONTROLLER",
   });
@@ -186,8 +186,8 @@ test("an operation whose records cannot be applied fails alone", async () => {
   const { controller, log, fatal } = await withBroker();
   const wrong = { ...{ topicId: "DDDDDDDDDDDDDDDDDDDDDA", partitionId: 0 }, name: "of no topic" };
   const before = log.endOffset;
-  const asked = controller.run(() => atomicResult([record("RemoveTopicRecord", wrong)], null));
-  await expect(asked).rejects.toThrow("DDDDDDDDDDDDDDDDDDDDDA");
+  const pending = controller.run(() => atomicResult([record("RemoveTopicRecord", wrong)], null));
+  await expect(pending).rejects.toThrow("DDDDDDDDDDDDDDDDDDDDDA");
   expect([log.endOffset, fatal, controller.isActive]).toEqual([before, [], true]);
   const next = controller.handle(CreateTopics, create("orders"), context);
   log.commit();
@@ -314,9 +314,9 @@ test("a controller that was paused does not fence brokers for the pause", async 
   await clock.run(1_200, 100);
   const beat = { brokerId: 1, brokerEpoch: 101, currentMetadataOffset: 20, wantFence: false, wantShutDown: false };
   const request = { ...beat, offlineLogDirs: [], cordonedLogDirs: null };
-  const asked = controller.handle(BrokerHeartbeat, request, context);
+  const pending = controller.handle(BrokerHeartbeat, request, context);
   log.commit();
-  expect((await asked).reply.isFenced).toBe(false);
+  expect((await pending).reply.isFenced).toBe(false);
   await clock.run(5_000, 100);
   log.commit();
   expect(publisher.image.brokers.get(1)?.fenced).toBe(false);
@@ -347,7 +347,7 @@ test("a request waits for an active controller, and its reply for this node's ow
 
   const applied = Promise.withResolvers<void>();
   publisher.subscribe(({ createdTopics }) => (createdTopics.length > 0 ? applied.promise : undefined));
-  const asked = channel.send(CreateTopics, create("orders"), context);
+  const pending = channel.send(CreateTopics, create("orders"), context);
   log.lead(1, 1);
   const registered = controller.run(() => atomicResult([brokerRecord({ id: 1 })], null));
   log.commit();
@@ -356,12 +356,12 @@ test("a request waits for an active controller, and its reply for this node's ow
   const second = channel.send(CreateTopics, create("orders", "more"), context);
   await Promise.resolve();
   log.commit();
-  let answered = false;
-  const both = Promise.all([asked, second]).then(() => {
-    answered = true;
+  let hasResponded = false;
+  const both = Promise.all([pending, second]).then(() => {
+    hasResponded = true;
   });
   await clock.run(10);
-  expect(answered).toBe(false);
+  expect(hasResponded).toBe(false);
   expect(publisher.image.topicsByName.size).toBe(0); // not visible before it is applied
   applied.resolve();
   await both;

@@ -157,16 +157,16 @@ test.each([
 });
 
 test.each<[string, Parameters<typeof move>[1], string, string | null]>([
-  ["a broker that is not there", [1, 9], "INVALID_REPLICA_ASSIGNMENT", "includes broker 9, but no such broker"],
+  ["an unknown broker", [1, 9], "INVALID_REPLICA_ASSIGNMENT", "includes broker 9, but no such broker"],
   ["the same broker twice", [1, 1], "INVALID_REPLICA_ASSIGNMENT", "includes the broker 1 more than once"],
   ["no replicas", [], "INVALID_REPLICA_ASSIGNMENT", "includes an empty replica list"],
   ["a cancel of nothing", null, "NO_REASSIGNMENT_IN_PROGRESS", null],
   ["another number of replicas", [1, 2, 3], "INVALID_REPLICATION_FACTOR", "is changed from 2 to 3"],
 ])("rejected: %s", (_, replicas, error, message) => {
-  const refused = move(withTopic([1, 2]), replicas, false);
-  expect(refused).toMatchObject({ error, records: [] });
-  if (message === null) expect(refused.message).toBeNull();
-  else expect(refused.message).toContain(message);
+  const rejected = move(withTopic([1, 2]), replicas, false);
+  expect(rejected).toMatchObject({ error, records: [] });
+  if (message === null) expect(rejected.message).toBeNull();
+  else expect(rejected.message).toContain(message);
 });
 
 test("partitions added during a reassignment get the target replication factor", () => {

@@ -128,19 +128,19 @@ test.each<[string, CreatableTopic, ErrorName, string]>([
     "A manual partition assignment was specified, but numPartitions was not set to -1.",
   ],
   [
-    "an assignment to nobody",
+    "an assignment without replicas",
     topic("a", { assignments: assigned([]), replicationFactor: -1, numPartitions: -1 }),
     "INVALID_REPLICA_ASSIGNMENT",
     "The manual partition assignment includes an empty replica list.",
   ],
   [
-    "an assignment to a stranger",
+    "an assignment to an unknown broker",
     topic("a", { assignments: assigned([9]), replicationFactor: -1, numPartitions: -1 }),
     "INVALID_REPLICA_ASSIGNMENT",
     "The manual partition assignment includes broker 9, but no such broker is registered.",
   ],
   [
-    "an assignment twice to one",
+    "an assignment with a duplicate broker",
     topic("a", { assignments: assigned([1, 1]), replicationFactor: -1, numPartitions: -1 }),
     "INVALID_REPLICA_ASSIGNMENT",
     "The manual partition assignment includes the broker 1 more than once.",
@@ -264,8 +264,8 @@ test("topics are deleted by name and by id, with one result each", () => {
     ],
   };
   const { records, reply } = deleteTopics(state, request, call(6));
-  const answers = reply.responses.map(({ name, topicId, errorCode }) => [name, topicId, errorName(errorCode)]);
-  expect(answers.toSorted()).toEqual(
+  const results = reply.responses.map(({ name, topicId, errorCode }) => [name, topicId, errorName(errorCode)]);
+  expect(results.toSorted()).toEqual(
     [
       ["a", id("a"), "NONE"],
       ["b", id("b"), "NONE"],

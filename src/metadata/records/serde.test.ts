@@ -21,7 +21,7 @@ test.each([
   ["an unknown type", [1, 99, 0, 0], "record type 99 belongs to a newer release"],
   ["an unknown version", [1, 20, 7, 0], "version 7 of NoOpRecord belongs to a newer release"],
   ["bytes after the record", [1, 20, 0, 0, 0], "1 trailing bytes after NoOpRecord"],
-  ["a cut record", [1, 12, 0, 17], "corrupt"],
+  ["a truncated record", [1, 12, 0, 17], "corrupt"],
 ] as const)("%s is rejected", (_, bytes, message) => {
   expect(() => readRecord(Uint8Array.from(bytes))).toThrow(message);
 });
