@@ -17,7 +17,7 @@ async function open(): Promise<{ plane: DataPlane; partitions: LocalPartitions }
   return { plane, partitions: new LocalPartitions(plane.replicas, () => plane.image) };
 }
 
-function refusal(run: () => unknown): string {
+function errorOf(run: () => unknown): string {
   try {
     run();
   } catch (error) {
@@ -139,17 +139,17 @@ test("rejects appends after an epoch change, a leader change or a directory fail
   const cancel = partitions.follow(OFFSETS, 0, { committed: () => {}, lost: () => lost.push("cancelled") });
   cancel();
   const append = (partition: number, epoch = 0) => partitions.append(OFFSETS, partition, epoch, batchOf("a"));
-  expect(refusal(() => append(0, 7))).toBe("NOT_LEADER_OR_FOLLOWER");
+  expect(errorOf(() => append(0, 7))).toBe("NOT_LEADER_OR_FOLLOWER");
   await plane.changePartition(OFFSETS, 0, { leader: 2, leaderEpoch: 1, replicas: [1, 2] });
-  expect(refusal(() => append(0))).toBe("NOT_LEADER_OR_FOLLOWER");
-  expect(refusal(() => partitions.follow(OFFSETS, 0, { committed: () => {}, lost: () => {} }))).toBe(
+  expect(errorOf(() => append(0))).toBe("NOT_LEADER_OR_FOLLOWER");
+  expect(errorOf(() => partitions.follow(OFFSETS, 0, { committed: () => {}, lost: () => {} }))).toBe(
     "NOT_LEADER_OR_FOLLOWER",
   );
-  expect(refusal(() => partitions.range(OFFSETS, 9))).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  expect(errorOf(() => partitions.range(OFFSETS, 9))).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   plane.disk.fault = (operation) => (operation === "write" ? "EIO" : null);
   append(1);
   await plane.settle(); // the commit round writes it
-  expect(refusal(() => append(1))).toBe("KAFKA_STORAGE_ERROR");
+  expect(errorOf(() => append(1))).toBe("KAFKA_STORAGE_ERROR");
   expect(lost).toEqual(["0", "1"]);
 });
 
@@ -162,7 +162,7 @@ test("accepts an older epoch only if the leader has not changed since", async ()
   expect(append(0)).toBe(0);
   await change(2, 2);
   await change(1, 3);
-  expect([0, 1, 2, 4].map((epoch) => refusal(() => append(epoch)))).toEqual(Array(4).fill("NOT_LEADER_OR_FOLLOWER"));
+  expect([0, 1, 2, 4].map((epoch) => errorOf(() => append(epoch)))).toEqual(Array(4).fill("NOT_LEADER_OR_FOLLOWER"));
   expect(append(3)).toBe(1);
 });
 
@@ -170,7 +170,7 @@ test("rejects a batch that is too large for the topic", async () => {
   const { plane, partitions } = await open();
   await plane.configure(OFFSETS, { "max.message.bytes": "70" });
   expect(partitions.batchBytesMax(OFFSETS, 0)).toBe(70);
-  expect(refusal(() => partitions.append(OFFSETS, 0, 0, batchOf("a", "b")))).toBe("MESSAGE_TOO_LARGE");
+  expect(errorOf(() => partitions.append(OFFSETS, 0, 0, batchOf("a", "b")))).toBe("MESSAGE_TOO_LARGE");
 });
 
 test("a clean shutdown commits records that need no other replica, even after leadership was lost", async () => {

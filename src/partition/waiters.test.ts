@@ -65,13 +65,13 @@ test("a long queue keeps its order and releases completed waiters", () => {
   expect(passed).toEqual(Array.from({ length: 5000 }, (_, i) => i + 1));
 });
 
-function parked(minBytes: number): { fetch: ParkedFetch; answers: () => number } {
-  let answers = 0;
-  return { fetch: new ParkedFetch(minBytes, () => answers++), answers: () => answers };
+function parked(minBytes: number): { fetch: ParkedFetch; completions: () => number } {
+  let completions = 0;
+  return { fetch: new ParkedFetch(minBytes, () => completions++), completions: () => completions };
 }
 
 test("bytes of several partitions add up, each no further than its own limit", () => {
-  const { fetch, answers } = parked(100);
+  const { fetch, completions } = parked(100);
   const [first, second] = [new FetchWaiters(), new FetchWaiters()];
   const available = { first: 0, second: 0 };
   fetch.watch(first, 0, 60, () => available.first);
@@ -80,15 +80,15 @@ test("bytes of several partitions add up, each no further than its own limit", (
   available.first = 1000;
   first.progressed();
   first.progressed();
-  expect(answers()).toBe(0);
+  expect(completions()).toBe(0);
   available.second = 40;
   second.progressed();
-  expect(answers()).toBe(1);
+  expect(completions()).toBe(1);
   expect(first.isEmpty && second.isEmpty).toBe(true);
 });
 
 test("a fetch completes once and cancels its timers", () => {
-  const { fetch, answers } = parked(10);
+  const { fetch, completions } = parked(10);
   const waiters = new FetchWaiters();
   let cancelled = 0;
   fetch.watch(waiters, 0, 100, () => 0);
@@ -97,21 +97,21 @@ test("a fetch completes once and cancels its timers", () => {
   fetch.complete();
   fetch.abandon();
   fetch.until(() => cancelled++); // already complete, so cancelled at once
-  expect([answers(), cancelled]).toEqual([1, 2]);
+  expect([completions(), cancelled]).toEqual([1, 2]);
 });
 
 test("an abandoned fetch gets no response", () => {
-  const { fetch, answers } = parked(10);
+  const { fetch, completions } = parked(10);
   const waiters = new FetchWaiters();
   fetch.watch(waiters, 0, 100, () => 1000);
   fetch.abandon();
   waiters.progressed();
-  expect([answers(), waiters.isEmpty]).toEqual([0, true]);
+  expect([completions(), waiters.isEmpty]).toEqual([0, true]);
 });
 
 test("a fetch completes at the check if enough bytes are available", () => {
-  const { fetch, answers } = parked(10);
+  const { fetch, completions } = parked(10);
   fetch.watch(new FetchWaiters(), 10, 100, () => 10);
   fetch.check();
-  expect(answers()).toBe(1);
+  expect(completions()).toBe(1);
 });

@@ -56,8 +56,12 @@ class Machine {
     // Append as late as possible, so that the swap has to copy the records.
     const pause = () => this.use(replica);
     const quota = new ReplicationQuota(clock, { rate: Infinity, windowMs: 1_000, windows: 11 });
-    const doors = { clock, logger: silent, assign: nothing, pause, resume: () => {}, quota };
-    return { replica, move: new LogMove({ replica: replica as unknown as Replica, source, target, ...doors }), target };
+    const dependencies = { clock, logger: silent, assign: nothing, pause, resume: () => {}, quota };
+    return {
+      replica,
+      move: new LogMove({ replica: replica as unknown as Replica, source, target, ...dependencies }),
+      target,
+    };
   }
 
   /** Appends continuously, and acknowledges records once they are durable. */

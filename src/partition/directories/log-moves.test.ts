@@ -15,13 +15,13 @@ test("remembers only the last ten thousand preferred directories of unknown part
 
 test("starts no move after shutdown has begun", async () => {
   const directory = { path: "/b", offline: null } as LogDirectory;
-  let asked = 0;
+  let calls = 0;
   const online = () => {
-    asked++;
+    calls++;
     throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION");
   };
   const moves = new LogMoves({ directories: [directory], online } as unknown as LogMovesOptions);
   await moves.stop();
   expect(() => moves.request("orders", 0, "/b")).toThrow("The broker is shutting down");
-  expect(asked).toBe(0);
+  expect(calls).toBe(0);
 });

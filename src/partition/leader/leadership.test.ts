@@ -19,7 +19,7 @@ class Led {
   role: LedRole;
   readonly proposed: IsrProposal[] = [];
   /** The controller's response to proposals; null for none. */
-  refusal: KafkaError | null = null;
+  rejection: KafkaError | null = null;
   /** The committable offset at each `isrChanged` call. */
   readonly looked: number[] = [];
   readonly said: string[] = [];
@@ -39,7 +39,7 @@ class Led {
       proposals: {
         propose: (proposal) => {
           this.proposed.push(proposal);
-          return this.refusal === null ? new Promise(() => {}) : Promise.reject(this.refusal);
+          return this.rejection === null ? new Promise(() => {}) : Promise.reject(this.rejection);
         },
       },
     });
@@ -82,7 +82,7 @@ test("an image with a later partition epoch settles the proposal", () => {
 
 test("a follower that the controller rejects stops holding back the high watermark once it lags", async () => {
   const led = new Led([1, 2]);
-  led.refusal = new KafkaError("INELIGIBLE_REPLICA");
+  led.rejection = new KafkaError("INELIGIBLE_REPLICA");
   led.fetched(3, 5);
   led.clock.advance(2 * LAG_MAX_MS);
   led.logEndOffset = 9;
