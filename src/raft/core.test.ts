@@ -105,8 +105,8 @@ function request(from: number, epoch: number, logEnd: { offset: number; epoch: n
 
 test.each([
   ["grants to an equal log", { votedFor: null, offset: 10, granted: true }],
-  ["refuses a shorter log", { votedFor: null, offset: 9, granted: false }],
-  ["refuses a second candidate", { votedFor: 3, offset: 10, granted: false }],
+  ["rejects a shorter log", { votedFor: null, offset: 9, granted: false }],
+  ["rejects a second candidate", { votedFor: 3, offset: 10, granted: false }],
   ["grants again to the same candidate", { votedFor: 2, offset: 10, granted: true }],
 ] as const)("vote in the same epoch: %s", (_, { votedFor, offset, granted }) => {
   const base = node(1, [1, 2, 3], { offset: 10, epoch: 4 });
@@ -138,17 +138,17 @@ test("a leader's high watermark that a snapshot has already reached is delivered
     },
   );
   expect([loaded.state.highWatermark, loaded.state.leaderHighWatermark]).toEqual([22, null]);
-  const told = run(loaded.state, { type: "leaderCommitted", epoch: 4, offset: 22 });
-  expect([told.state.leaderHighWatermark, told.effects]).toEqual([22, [{ do: "highWatermark", offset: 22 }]]);
-  expect(run(told.state, { type: "leaderCommitted", epoch: 4, offset: 22 }).effects).toEqual([]);
+  const updated = run(loaded.state, { type: "leaderCommitted", epoch: 4, offset: 22 });
+  expect([updated.state.leaderHighWatermark, updated.effects]).toEqual([22, [{ do: "highWatermark", offset: 22 }]]);
+  expect(run(updated.state, { type: "leaderCommitted", epoch: 4, offset: 22 }).effects).toEqual([]);
 });
 
 test("a pre-vote starts no epoch until a majority grants it", () => {
-  const asked = run(node(1, [1, 2, 3]), { type: "started" }, { type: "electionTimeout" });
-  expect(asked.state.role.name).toBe("prospective");
-  expect(asked.state.epoch).toBe(0);
+  const prospective = run(node(1, [1, 2, 3]), { type: "started" }, { type: "electionTimeout" });
+  expect(prospective.state.role.name).toBe("prospective");
+  expect(prospective.state.epoch).toBe(0);
   const reply = { type: "voteReply", from: 2, epoch: 0, leaderId: null, granted: true, preVote: true } as const;
-  const candidate = run(asked.state, reply);
+  const candidate = run(prospective.state, reply);
   expect([candidate.state.role.name, candidate.state.epoch]).toEqual(["candidate", 1]);
   expect(kinds(candidate.effects)).toEqual(["persistElection", "leaderChanged", "armElectionTimer", "send", "send"]);
   const won = run(candidate.state, { ...reply, epoch: 1, preVote: false });
@@ -181,17 +181,17 @@ test("an observer whose fetch times out grants a pre-vote: it may be a voter wit
   );
   expect(observer.effects.at(-1)).toEqual({ do: "armFetchTimer" });
   const logEnd = { offset: 0, epoch: 0 };
-  const asked = { type: "voteRequest", epoch: 1, logEnd, preVote: true, from: key(4), to: key(3) } as const;
-  expect(run(observer.state, asked).effects).toMatchObject([{ message: { granted: false } }]);
+  const voteRequest = { type: "voteRequest", epoch: 1, logEnd, preVote: true, from: key(4), to: key(3) } as const;
+  expect(run(observer.state, voteRequest).effects).toMatchObject([{ message: { granted: false } }]);
   const missed = run(observer.state, { type: "electionTimeout" });
   expect(missed.effects).toEqual([]); // it sends no vote requests itself
-  expect(run(missed.state, asked).effects).toMatchObject([{ message: { granted: true } }]);
+  expect(run(missed.state, voteRequest).effects).toMatchObject([{ message: { granted: true } }]);
 });
 
 describe("the leader's process is dead", () => {
   const follower = (id: number) => run(node(id, [1, 2, 3]), { type: "leaderFound", epoch: 4, leaderId: 2 }).state;
   const gone: RaftEvent = { type: "leaderGone", epoch: 4 };
-  const asks = { type: "voteRequest", epoch: 4, logEnd: { offset: 0, epoch: 0 }, preVote: true } as const;
+  const preVoteRequest = { type: "voteRequest", epoch: 4, logEnd: { offset: 0, epoch: 0 }, preVote: true } as const;
   const key = (id: number) => ({ id, directoryId: directory(id) });
 
   test("the remaining voters start elections one after another, long before the fetch timeout", () => {
@@ -206,10 +206,10 @@ describe("the leader's process is dead", () => {
   });
 
   test("a voter that has noticed grants a pre-vote; one that still fetches rejects it", () => {
-    const heard = run(follower(3), { type: "fetchResponse", epoch: 4 }).state;
-    const asked = { ...asks, from: key(1), to: key(3) };
-    expect(run(heard, asked).effects).toMatchObject([{ message: { granted: false } }]);
-    expect(run(heard, gone, asked).effects.at(-1)).toMatchObject({ message: { granted: true } });
+    const fetched = run(follower(3), { type: "fetchResponse", epoch: 4 }).state;
+    const voteRequest = { ...preVoteRequest, from: key(1), to: key(3) };
+    expect(run(fetched, voteRequest).effects).toMatchObject([{ message: { granted: false } }]);
+    expect(run(fetched, gone, voteRequest).effects.at(-1)).toMatchObject({ message: { granted: true } });
   });
 
   test("a leader that responds after all is followed again", () => {

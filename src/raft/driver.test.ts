@@ -5,19 +5,19 @@ import { code, KafkaError } from "../../protocol/errors.ts";
 import type { VoteRequest } from "../../protocol/generated/vote.ts";
 import type { RaftNetwork } from "./driver/host.ts";
 import { METADATA_TOPIC } from "./driver/server.ts";
-import { bytes, controllerAt, Heard, path, Quorum, testSettings, text } from "./testing/raft-fixture.ts";
+import { bytes, controllerAt, path, Quorum, RecordingListener, testSettings, text } from "./testing/raft-fixture.ts";
 
 test("a formatted directory becomes a quorum of one that commits", async () => {
   const quorum = new Quorum();
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
   await quorum.settle();
-  expect(heard.leaders).toEqual([{ leaderId: 1, epoch: 1 }]);
+  expect(listener.leaders).toEqual([{ leaderId: 1, epoch: 1 }]);
   expect(driver.append(1, [bytes("a"), bytes("b")])).toBe(4);
-  expect(heard.values).toEqual([]); // not before the fsync
+  expect(listener.values).toEqual([]); // not before the fsync
   await quorum.settle();
-  expect(heard.values).toEqual(["a", "b"]);
-  expect(heard.offsets).toEqual([3, 4]);
+  expect(listener.values).toEqual(["a", "b"]);
+  expect(listener.offsets).toEqual([3, 4]);
   expect(driver.highWatermark).toBe(5);
   expect(text(quorum.disk.contentOf(`${path}/quorum-state`))).toBe(
     '{"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}',
@@ -28,17 +28,17 @@ test("a formatted directory becomes a quorum of one that commits", async () => {
 
 test("nothing is committed before the fsync completes", async () => {
   const quorum = new Quorum();
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
   await quorum.settle();
   const held = Promise.withResolvers<void>();
   quorum.disk.gate = () => held.promise;
   driver.append(1, [bytes("a")]);
   await quorum.settle();
-  expect(heard.values).toEqual([]);
+  expect(listener.values).toEqual([]);
   held.resolve();
   await quorum.settle();
-  expect(heard.values).toEqual(["a"]);
+  expect(listener.values).toEqual(["a"]);
 });
 
 test("the appends of one turn share one fsync", async () => {
@@ -67,11 +67,11 @@ test("a directory created at first startup survives a power loss after the first
   await quorum.settle();
   expect(driver.highWatermark).toBe(2);
   disk.crash();
-  const heard = new Heard();
-  await quorum.open(heard);
+  const listener = new RecordingListener();
+  await quorum.open(listener);
   await quorum.settle();
-  expect(heard.values).toEqual(["a"]);
-  expect(heard.leaders).toEqual([{ leaderId: 1, epoch: 2 }]);
+  expect(listener.values).toEqual(["a"]);
+  expect(listener.leaders).toEqual([{ leaderId: 1, epoch: 2 }]);
 });
 
 test("after kill -9 a new epoch begins and every committed record is there", async () => {
@@ -81,11 +81,11 @@ test("after kill -9 a new epoch begins and every committed record is there", asy
   driver.append(1, [bytes("a"), bytes("b")]);
   await quorum.settle();
   quorum.disk.kill();
-  const heard = new Heard();
-  await quorum.open(heard);
+  const listener = new RecordingListener();
+  await quorum.open(listener);
   await quorum.settle();
-  expect(heard.values).toEqual(["a", "b"]);
-  expect(heard.leaders).toEqual([{ leaderId: 1, epoch: 2 }]);
+  expect(listener.values).toEqual(["a", "b"]);
+  expect(listener.leaders).toEqual([{ leaderId: 1, epoch: 2 }]);
 });
 
 test("a controller port that changed is in the voter record before the leader is announced", async () => {
@@ -94,13 +94,13 @@ test("a controller port that changed is in the voter record before the leader is
   await quorum.settle();
   await first.close();
   quorum.port = 40_001;
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
-  heard.onLeader = ({ leaderId }) => {
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
+  listener.onLeader = ({ leaderId }) => {
     if (leaderId === 1) expect(driver.describe().voters[0]?.endpoints).toEqual([controllerAt(40_001)]);
   };
   await quorum.settle();
-  expect(heard.leaders).toHaveLength(1);
+  expect(listener.leaders).toHaveLength(1);
   await driver.close();
   const again = await quorum.open();
   await quorum.settle();
@@ -144,8 +144,8 @@ test("a fetch offset inside a batch commits none of that batch", async () => {
   const send = async (_: unknown, { name }: { readonly name: string }, request: unknown) =>
     name === "Vote" ? vote(request as VoteRequest) : new Promise(() => {});
   quorum.options = { staticVoters: voters, network: { send: send as RaftNetwork["send"] } };
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
   await quorum.clock.run(2_500, 50);
   const { epoch } = driver.describe();
   driver.append(epoch, [bytes("a"), bytes("b")]);
@@ -171,10 +171,10 @@ test("a fetch offset inside a batch commits none of that batch", async () => {
   const end = driver.endOffset;
   await fetchAt(end - 1);
   await quorum.settle();
-  expect([quorum.fatal, heard.values]).toEqual([[], []]);
+  expect([quorum.fatal, listener.values]).toEqual([[], []]);
   await fetchAt(end);
   await quorum.settle();
-  expect(heard.values).toEqual(["a", "b"]);
+  expect(listener.values).toEqual(["a", "b"]);
 });
 
 test("a snapshot replaces the log before it, and a restart begins with it", async () => {
@@ -191,11 +191,11 @@ test("a snapshot replaces the log before it, and a restart begins with it", asyn
   await quorum.clock.run(61_000, 1000);
   expect(quorum.disk.info(`${path}/00000000000000000000-0000000000.checkpoint`)).toBeNull();
   quorum.disk.kill();
-  const heard = new Heard();
-  const again = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const again = await quorum.open(listener);
   await quorum.settle();
-  expect(heard.snapshots).toEqual([13]);
-  expect(heard.values).toEqual(["zero to nine", ...Array.from({ length: 10 }, (_, n) => `record ${n + 10}`)]);
+  expect(listener.snapshots).toEqual([13]);
+  expect(listener.values).toEqual(["zero to nine", ...Array.from({ length: 10 }, (_, n) => `record ${n + 10}`)]);
   expect(again.describe().voters).toHaveLength(1);
   expect(quorum.fatal).toEqual([]);
 });
@@ -208,15 +208,15 @@ test("listeners get nothing before the high watermark is known, and then the sna
   await quorum.settle();
   await driver.createSnapshot({ offset: 4, epoch: 1 }, 5, [bytes("a")]);
   await driver.close();
-  const heard = new Heard();
+  const listener = new RecordingListener();
   const again = await quorum.openOnly();
-  again.register(heard);
+  again.register(listener);
   await quorum.settle();
-  expect([heard.values, heard.leaders]).toEqual([[], []]);
+  expect([listener.values, listener.leaders]).toEqual([[], []]);
   again.start();
-  expect(heard.values).toEqual([]);
+  expect(listener.values).toEqual([]);
   await quorum.settle();
-  expect(heard.values).toEqual(["a"]);
+  expect(listener.values).toEqual(["a"]);
 });
 
 test("a corrupt quorum-state file fails startup", async () => {
@@ -254,9 +254,9 @@ async function runUntil(stopAfter: number, survival: "none" | "all" | Prng): Pro
       crashed = true;
       return "EIO";
     };
-    const heard = new Heard();
+    const listener = new RecordingListener();
     try {
-      const driver = await quorum.open(heard);
+      const driver = await quorum.open(listener);
       await quorum.settle();
       for (let n = 0; n < 3 && !crashed; n++) {
         driver.append(driver.leader.epoch, [bytes(`life ${life} record ${n}`)]);
@@ -266,22 +266,22 @@ async function runUntil(stopAfter: number, survival: "none" | "all" | Prng): Pro
     } catch {
       // The disk failed: the process ends.
     }
-    epochBefore = Math.max(epochBefore, ...heard.leaders.map(({ epoch }) => epoch));
-    committed.splice(0, committed.length, ...heard.values);
+    epochBefore = Math.max(epochBefore, ...listener.leaders.map(({ epoch }) => epoch));
+    committed.splice(0, committed.length, ...listener.values);
   }
   quorum.disk.fault = () => null;
   quorum.disk.crash(survival);
   quorum.fatal.length = 0;
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
   await quorum.settle();
   expect(quorum.fatal).toEqual([]);
-  expect(heard.values.slice(0, committed.length)).toEqual(committed);
+  expect(listener.values.slice(0, committed.length)).toEqual(committed);
   expect(driver.leader.leaderId).toBe(1);
   expect(driver.leader.epoch).toBeGreaterThan(epochBefore);
   driver.append(driver.leader.epoch, [bytes("after")]);
   await quorum.settle();
-  expect(heard.values.at(-1)).toBe("after");
+  expect(listener.values.at(-1)).toBe("after");
   return crashed;
 }
 
@@ -299,8 +299,8 @@ test.each([["nothing unsynced"], ["everything"], ["some sectors"]] as const)(
 
 test("requests that crash Apache's controller are harmless: another leader of this epoch, an empty snapshot request", async () => {
   const quorum = new Quorum();
-  const heard = new Heard();
-  const driver = await quorum.open(heard);
+  const listener = new RecordingListener();
+  const driver = await quorum.open(listener);
   await quorum.settle();
   const partition = {
     partitionIndex: 0,
@@ -319,7 +319,7 @@ test("requests that crash Apache's controller are harmless: another leader of th
   ]);
   driver.append(1, [bytes("a")]);
   await quorum.settle();
-  expect(heard.values).toEqual(["a"]);
+  expect(listener.values).toEqual(["a"]);
   expect(quorum.fatal).toEqual([]);
 });
 

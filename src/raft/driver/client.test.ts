@@ -6,13 +6,13 @@ import { bytes, controllerAt, path, Quorum, silent } from "../testing/raft-fixtu
 import type { HostAndPort, RaftNetwork } from "./host.ts";
 
 /** Node 1 of two static voters. The test scripts the other's responses. */
-async function besideOne(answerTo: (name: string) => { errorCode: number; voteGranted?: boolean }) {
+async function besideOne(responseTo: (name: string) => { errorCode: number; voteGranted?: boolean }) {
   const quorum = new Quorum();
   for (const { name } of quorum.disk.list(path)) quorum.disk.unlink(`${path}/${name}`);
   const warnings: string[] = [];
   const send = (_: HostAndPort, { name }: { readonly name: string }, request: VoteRequest) => {
     const leaderEpoch = request.topics[0]?.partitions[0]?.replicaEpoch ?? -1;
-    const partition = { partitionIndex: 0, leaderId: -1, leaderEpoch, ...answerTo(name) };
+    const partition = { partitionIndex: 0, leaderId: -1, leaderEpoch, ...responseTo(name) };
     return Promise.resolve({ errorCode: 0, nodeEndpoints: [], topics: [{ partitions: [partition] }] });
   };
   quorum.options = {
@@ -25,8 +25,8 @@ async function besideOne(answerTo: (name: string) => { errorCode: number; voteGr
   return { quorum, warnings, driver: await quorum.open() };
 }
 
-async function warningsBesideOne(answerTo: Parameters<typeof besideOne>[0]): Promise<string[]> {
-  const { quorum, warnings, driver } = await besideOne(answerTo);
+async function warningsBesideOne(responseTo: Parameters<typeof besideOne>[0]): Promise<string[]> {
+  const { quorum, warnings, driver } = await besideOne(responseTo);
   await quorum.clock.run(20_000, 100);
   await driver.close();
   return warnings;
@@ -39,11 +39,11 @@ test("a leader with a full disk rejects writes with NOT_CONTROLLER if another vo
   driver.append(epoch, [bytes("a")]);
   const { usableBytes } = quorum.disk.space(path);
   quorum.disk.capacityBytes -= usableBytes;
-  const refused = expect.objectContaining({
+  const rejection = expect.objectContaining({
     error: "NOT_CONTROLLER",
     message: "The disk of the metadata log is full.",
   });
-  expect(() => driver.append(epoch, [bytes("b")])).toThrow(refused);
+  expect(() => driver.append(epoch, [bytes("b")])).toThrow(rejection);
   expect(quorum.fatal).toEqual([]);
   quorum.disk.capacityBytes += usableBytes;
   await driver.close();

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { METADATA_TOPIC_ID, ZERO_UUID } from "../../../base/uuid.ts";
 import type { FetchRequest } from "../../../protocol/generated/fetch.ts";
-import { bytes, controllerAt, Heard, path, Quorum } from "../testing/raft-fixture.ts";
+import { bytes, controllerAt, path, Quorum, RecordingListener } from "../testing/raft-fixture.ts";
 import { encodeEntries } from "./batches.ts";
 import { type HostAndPort, type RaftNetwork, RequestTimeoutError } from "./host.ts";
 import { encodeSnapshot } from "./snapshot.ts";
@@ -14,7 +14,7 @@ const voters = [2, 3].map((id) => {
 
 /** Serves its one record to followers, and parks every fetch at its log end. */
 class Leader {
-  readonly asked: number[] = [];
+  readonly fetchOffsets: number[] = [];
   isGone = false;
   onRecord = () => {};
   /** Completes the parked fetch. */
@@ -29,7 +29,7 @@ class Leader {
     if (name !== "Fetch") return new Promise(() => {});
     const partition = (request as FetchRequest).topics[0]?.partitions[0];
     if (partition?.currentLeaderEpoch !== EPOCH) return Promise.resolve(fetched(null));
-    this.asked.push(partition.fetchOffset);
+    this.fetchOffsets.push(partition.fetchOffset);
     if (partition.fetchOffset > 0) {
       return new Promise((_, reject) => {
         this.hangUp = reject;
@@ -62,26 +62,26 @@ async function replica(canBecomeVoter: boolean, otherwise: Leader["otherwise"] =
     return leader.send(name, request);
   };
   quorum.options = { staticVoters: voters, canBecomeVoter, network: { send: send as RaftNetwork["send"] } };
-  const heard = new Heard();
-  return { quorum, disk, leader, ports, heard, driver: await quorum.open(heard) };
+  const listener = new RecordingListener();
+  return { quorum, disk, leader, ports, listener, driver: await quorum.open(listener) };
 }
 
 for (const canBecomeVoter of [false, true]) {
-  const who = canBecomeVoter
-    ? "a controller asks on when its records are durable"
+  const name = canBecomeVoter
+    ? "a controller fetches again only once its records are durable"
     : "a broker does not wait for its disk";
-  test(who, async () => {
-    const { quorum, leader, heard } = await replica(canBecomeVoter);
+  test(name, async () => {
+    const { quorum, leader, listener } = await replica(canBecomeVoter);
     const held = Promise.withResolvers<void>();
     leader.onRecord = () => {
       quorum.disk.gate = () => held.promise;
     };
     await quorum.settle();
-    expect(heard.values).toEqual(["a"]); // committed by the voters, regardless of this disk
-    expect(leader.asked).toEqual(canBecomeVoter ? [0] : [0, 1]);
+    expect(listener.values).toEqual(["a"]); // committed by the voters, regardless of this disk
+    expect(leader.fetchOffsets).toEqual(canBecomeVoter ? [0] : [0, 1]);
     held.resolve();
     await quorum.settle();
-    expect(leader.asked).toEqual([0, 1]);
+    expect(leader.fetchOffsets).toEqual([0, 1]);
     expect(quorum.fatal).toEqual([]);
   });
 }
@@ -96,8 +96,8 @@ test("a leader that stops responding is still known, but not live", async () => 
 });
 
 test.each([
-  ["does not answer in time may be gone with its host: another node is asked", new RequestTimeoutError("silent"), 9095],
-  ["hangs up is asked again: if it is gone, that shows", new Error("the connection ended"), 9094],
+  ["times out may have lost its host: the next fetch goes to another node", new RequestTimeoutError("silent"), 9095],
+  ["disconnects gets the next fetch too, which fails fast if it is down", new Error("the connection ended"), 9094],
 ])("a leader that %s", async (_, failure, port) => {
   const { quorum, ports, leader } = await replica(false);
   await quorum.settle();
@@ -132,12 +132,12 @@ function snapshot(epoch = EPOCH): Uint8Array {
 }
 
 test("a snapshot that does not fit on the disk is fetched once it does", async () => {
-  let isAsked = false;
+  let wasRequested = false;
   const { quorum, leader, driver, disk } = await replica(
     true,
     withSnapshot(() => {
-      if (!isAsked) disk.capacityBytes -= disk.space(path).usableBytes - 20;
-      isAsked = true;
+      if (!wasRequested) disk.capacityBytes -= disk.space(path).usableBytes - 20;
+      wasRequested = true;
       return snapshot();
     }),
   );
@@ -146,12 +146,12 @@ test("a snapshot that does not fit on the disk is fetched once it does", async (
   disk.capacityBytes += 2 << 20;
   await quorum.clock.run(1_000, 100);
   expect([quorum.fatal, driver.latestSnapshotId]).toEqual([[], id]);
-  expect(leader.asked).toContain(10);
+  expect(leader.fetchOffsets).toContain(10);
 });
 
 /** The number of open files after the snapshot has arrived, following this many corrupt ones. */
-async function openAfter(damaged: number): Promise<number> {
-  let left = damaged;
+async function openAfter(corruptCount: number): Promise<number> {
+  let left = corruptCount;
   const { quorum, driver, disk } = await replica(
     true,
     withSnapshot(() => (left-- > 0 ? snapshot().fill(0, 30) : snapshot())),

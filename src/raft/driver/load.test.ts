@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { METADATA_TOPIC_ID, ZERO_UUID } from "../../../base/uuid.ts";
 import type { FetchRequest } from "../../../protocol/generated/fetch.ts";
-import { bytes, controllerAt, Heard, path, Quorum, silent, testSettings } from "../testing/raft-fixture.ts";
+import { bytes, controllerAt, path, Quorum, RecordingListener, silent, testSettings } from "../testing/raft-fixture.ts";
 import { encodeEntries } from "./batches.ts";
 import type { HostAndPort, RaftNetwork } from "./host.ts";
 import { encodeSnapshot } from "./snapshot.ts";
@@ -63,7 +63,7 @@ const afterOperations = (count: number): Cut => {
   let left = count;
   return () => left-- <= 0;
 };
-/** What follows makes room for it. */
+/** Matches the first rename after the snapshot is complete, which begins to replace the log. */
 const onceSnapshotIsThere: Cut = (operation, file) => operation === "rename" && !/\.(part|tmp)$/.test(file);
 
 /** One run for each power loss, and a final one. True if each was interrupted. */
@@ -98,19 +98,19 @@ async function survives(cuts: readonly Cut[], survival: "none" | "all"): Promise
   }
   quorum.fatal.length = 0;
   leader.reached.length = 0;
-  const heard = new Heard();
-  await quorum.open(heard);
+  const listener = new RecordingListener();
+  await quorum.open(listener);
   await clock.run(1_000, 100);
   await quorum.settle();
   expect(quorum.fatal).toEqual([]);
-  expect(heard.values).toEqual(["all"]);
+  expect(listener.values).toEqual(["all"]);
   expect(leader.reached.at(-1)).toEqual([snapshotId.endOffset, epoch]);
   return cutOff === cuts.length;
 }
 
 const lives = [
-  ["while it comes", []],
-  ["in the start after it came", [onceSnapshotIsThere]],
+  ["during its download", []],
+  ["during the next startup", [onceSnapshotIsThere]],
 ] as const;
 
 test.each(lives.flatMap(([when, cuts]) => (["none", "all"] as const).map((kept) => [when, kept, cuts] as const)))(

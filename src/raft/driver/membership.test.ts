@@ -22,7 +22,7 @@ test.each([
   [1, false],
 ])("AddRaftVoter v%i waits for the commit: %p", async (version, ackWhenCommitted) => {
   const clock = new FakeClock();
-  const asked: AddRaftVoterRequest[] = [];
+  const requests: AddRaftVoterRequest[] = [];
   const state = restore({
     self: { id: 2, directoryId: "BdirectoryOfThisNodeAA" },
     endpoints: [controllerAt(9094)],
@@ -41,7 +41,7 @@ test.each([
     settings: { autoJoin: true, fetchTimeoutMs: 2_000, requestTimeoutMs: 2_000 },
     network: {
       send: (_to: unknown, _message: unknown, request: RequestOf<AddRaftVoterRequest>) => {
-        asked.push(requestIn(request, version));
+        requests.push(requestIn(request, version));
         return Promise.resolve({ throttleTimeMs: 0, errorCode: 0, errorMessage: null });
       },
     },
@@ -50,5 +50,5 @@ test.each([
   membership.start();
   await clock.run(2_000, 100);
   membership.close();
-  expect(asked).toEqual([expect.objectContaining({ voterId: 2, ackWhenCommitted })]);
+  expect(requests).toEqual([expect.objectContaining({ voterId: 2, ackWhenCommitted })]);
 });

@@ -1,7 +1,7 @@
 /** Old snapshots of the metadata log are not needed, so no problem with one is fatal. */
 import { expect, test } from "bun:test";
 import type { RaftSettings } from "../driver.ts";
-import { bytes, Heard, path, Quorum, testSettings } from "../testing/raft-fixture.ts";
+import { bytes, path, Quorum, RecordingListener, testSettings } from "../testing/raft-fixture.ts";
 import { bootstrapSnapshotId, snapshotFileName } from "./snapshot.ts";
 
 /** The first of the two snapshots is the bootstrap snapshot. */
@@ -27,12 +27,12 @@ test("a file marked for deletion may be removed by hand", async () => {
   expect(quorum.fatal).toEqual([]);
 });
 
-test.each(["is damaged", "is gone"])("an old one that %s counts as expired", async (how) => {
+test.each(["is corrupt", "is gone"])("an old one that %s counts as expired", async (how) => {
   const { quorum, names, latest } = await withTwo({});
   const oldest = `${path}/${snapshotFileName(bootstrapSnapshotId)}`;
   const content = quorum.disk.contentOf(oldest).slice();
   quorum.disk.unlink(oldest);
-  if (how === "is damaged") quorum.disk.plant(oldest, content.fill(1, 70, 71));
+  if (how === "is corrupt") quorum.disk.plant(oldest, content.fill(1, 70, 71));
   quorum.clock.advance(60_000);
   quorum.clock.advance(60_000);
   expect(quorum.fatal).toEqual([]);
@@ -55,7 +55,7 @@ test("a large one is written in several turns, and whole when the log is closed"
   await driver.close();
   expect(encoded).toBe(3_000);
   await written;
-  const again = new Heard();
+  const again = new RecordingListener();
   await quorum.open(again);
   await quorum.settle();
   expect([again.snapshots, again.values.length]).toEqual([[id.offset], 3_000]);

@@ -62,8 +62,8 @@ test("an fsync that starts before a truncation does not report truncated records
   const fetches: ((response: unknown) => void)[] = [];
   others.fetches = fetches;
   const candidate = { replicaId: 2, replicaDirectoryId: ZERO_UUID, replicaEpoch: 2, lastOffset: 9, lastOffsetEpoch: 1 };
-  const asked = { ...candidate, partitionIndex, voterDirectoryId: ZERO_UUID, preVote: false };
-  void driver.server.vote({ clusterId: "cluster", voterId: 1, topics: [{ topicName, partitions: [asked] }] });
+  const voteRequest = { ...candidate, partitionIndex, voterDirectoryId: ZERO_UUID, preVote: false };
+  void driver.server.vote({ clusterId: "cluster", voterId: 1, topics: [{ topicName, partitions: [voteRequest] }] });
   while (fetches.length === 0) {
     await quorum.settle();
     for (const done of syncs.splice(0)) done();

@@ -16,7 +16,7 @@ export const controllerAt = (port: number): Endpoint => ({ name: "CONTROLLER", h
 export const testSettings: RaftSettings = { ...defaultRaftSettings, segmentIndexBytes: 800 };
 
 /** Everything that one listener received. */
-export class Heard implements RaftListener {
+export class RecordingListener implements RaftListener {
   readonly values: string[] = [];
   readonly offsets: number[] = [];
   readonly snapshots: number[] = [];
@@ -61,9 +61,9 @@ export class Quorum {
     this.disk.crash("all");
   }
 
-  async open(heard = new Heard()): Promise<RaftDriver> {
+  async open(listener = new RecordingListener()): Promise<RaftDriver> {
     const driver = await this.openOnly();
-    driver.register(heard);
+    driver.register(listener);
     driver.start();
     return driver;
   }
