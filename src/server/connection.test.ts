@@ -40,7 +40,7 @@ describe("order", () => {
 
   test("consecutive Produce requests overlap and respond in order; other requests wait for all earlier responses", async () => {
     const net = new MemoryNet();
-    const { started, handle, answer } = manual();
+    const { started, handle, respond } = manual();
     const { port } = await toyServer({ net, handle });
     const client = new ToyClient(net, { host, port });
     await client.write(
@@ -50,20 +50,20 @@ describe("order", () => {
     );
     await settle();
     expect(started).toEqual([1, 2, 3]);
-    answer(3);
-    answer(2);
+    respond(3);
+    respond(2);
     await settle();
     expect([numbers(client), started]).toEqual([[], [1, 2, 3]]);
-    answer(1);
+    respond(1);
     await settle();
     expect([numbers(client), started]).toEqual([
       [1, 2, 3],
       [1, 2, 3, 4],
     ]);
-    answer(4);
+    respond(4);
     await settle();
     expect(started).toEqual([1, 2, 3, 4, 5]);
-    answer(5);
+    respond(5);
     await settle();
     expect([numbers(client), started.at(-1)]).toEqual([[1, 2, 3, 4, 5], 6]);
   });
@@ -101,13 +101,13 @@ describe("order", () => {
 
   test("asynchronous responses are sent together, without waiting for the end of another turn", async () => {
     const net = new MemoryNet();
-    const { handle, answer } = manual();
+    const { handle, respond } = manual();
     const { port, clock } = await toyServer({ net, handle });
     const client = new ToyClient(net, { host, port });
     await client.write(joined([1, 2, 3].map((number) => frameOf(overlapping, number))));
     await settle();
     clock.turnEnd = () => {}; // this turn does not end
-    for (const number of [2, 1, 3]) answer(number);
+    for (const number of [2, 1, 3]) respond(number);
     await settle();
     expect(numbers(client)).toEqual([1, 2, 3]);
     expect(client.chunks).toHaveLength(1);
@@ -124,16 +124,16 @@ describe("order", () => {
 
   test("a handler closes the connection after the earlier responses, and no later response is sent", async () => {
     const net = new MemoryNet();
-    const { handle, answer } = manual();
+    const { handle, respond } = manual();
     const close = (request: Toy) => (request.number === 2 ? closeConnection : handle(request));
     const { port, server } = await toyServer({ net, handle: close });
     const client = new ToyClient(net, { host, port });
     await client.write(...[1, 2, 3].map((number) => frameOf(overlapping, number)));
     await settle();
-    answer(3);
+    respond(3);
     await settle();
     expect(client.isClosed).toBe(false);
-    answer(1);
+    respond(1);
     await settle();
     expect([numbers(client), client.isClosed, server.connectionCount]).toEqual([[1], true, 0]);
   });
@@ -142,14 +142,14 @@ describe("order", () => {
 test.each([
   ["without responses are all served", noReply, [1, 2, 3]],
   ["are served up to the first response", null, [1, 2]],
-])("requests that wait for the next turn when the client closes %s", async (_, answer, expected) => {
+])("requests that wait for the next turn when the client closes %s", async (_, result, expected) => {
   const net = new MemoryNet();
   const served: number[] = [];
   const { port, server, clock } = await toyServer({
     net,
     handle: (request) => {
       served.push(request.number);
-      return request.number === 1 ? noReply : (answer ?? request);
+      return request.number === 1 ? noReply : (result ?? request);
     },
   });
   const client = new ToyClient(net, { host, port });
@@ -199,7 +199,7 @@ describe("bad input closes the connection", () => {
     ["an unknown key", frameOf(toyMessage(777, "No"), 9), "malformed request header: unknown API key 777"],
     ["a version below", frameOf(exclusive, 9, undefined, -1), "version -1 of Metadata is not supported"],
     ["a version above", frameOf(exclusive, 9, undefined, 10), "version 10 of Metadata is not supported"],
-    ["a lying length", cut, "malformed Metadata v1 request: 2130706432 bytes expected, 0 remain"],
+    ["a wrong length", cut, "malformed Metadata v1 request: 2130706432 bytes expected, 0 remain"],
   ];
 
   test.each(cases)("%s", async (_, bytes, reason) => {
@@ -310,7 +310,7 @@ describe("memory", () => {
 
   test("input that cannot start yet pauses the socket", async () => {
     const net = new MemoryNet({ chunkBytes: 1000, windowBytes: 5000 });
-    const { started, handle, answer } = manual();
+    const { started, handle, respond } = manual();
     const { port, server } = await toyServer({ net, handle });
     const client = new ToyClient(net, { host, port });
     const frames = Array.from({ length: 100 }, (_, index) => frameOf(exclusive, index, new Uint8Array(981)));
@@ -319,7 +319,7 @@ describe("memory", () => {
     expect(started).toEqual([0]);
     expect(server.heldInputBytes).toBeLessThan(3000);
     for (let number = 0; number < 100; number++) {
-      answer(number);
+      respond(number);
       await settle();
     }
     expect(numbers(client)).toHaveLength(100);
@@ -398,7 +398,7 @@ describe("memory", () => {
 describe("stopping", () => {
   test("completes requests in progress, then closes", async () => {
     const net = new MemoryNet();
-    const { handle, answer } = manual();
+    const { handle, respond } = manual();
     const { port, server } = await toyServer({ net, handle });
     const idle = new ToyClient(net, { host, port });
     const busy = new ToyClient(net, { host, port });
@@ -408,7 +408,7 @@ describe("stopping", () => {
     const stopped = server.stop(1000);
     await settle();
     expect([idle.isClosed, busy.isClosed]).toEqual([true, false]);
-    answer(1);
+    respond(1);
     await stopped;
     expect(numbers(busy)).toEqual([1]);
     expect(new ToyClient(net, { host, port }).whenClosed).resolves.toBeUndefined();
@@ -476,15 +476,15 @@ test.each<[string, Partial<ServerSettings>]>([
   const net = new MemoryNet();
   const { port, server } = await toyServer({ net, handle: echo, settings });
   const controllerPort = await server.listen(controllerSpec);
-  const ask = async (port: number): Promise<ToyClient> => {
+  const connectAndSend = async (port: number): Promise<ToyClient> => {
     const client = new ToyClient(net, { host, port });
     await client.write(frameOf(exclusive, 1));
     await settle();
     return client;
   };
-  const clients = [await ask(port), await ask(port), await ask(port)];
+  const clients = [await connectAndSend(port), await connectAndSend(port), await connectAndSend(port)];
   expect(clients.map(numbers)).toEqual([[1], [1], []]);
-  expect(numbers(await ask(controllerPort))).toEqual([1]);
+  expect(numbers(await connectAndSend(controllerPort))).toEqual([1]);
 });
 
 test("a connection that closes before its address is read is not served", async () => {

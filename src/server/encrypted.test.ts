@@ -21,11 +21,11 @@ function encrypted(net: Net): Net {
 async function fetchOnce(readInto: FileSource["readInto"], net = new MemoryNet({ windowBytes: 50_000 })) {
   const untouchable = new Uint8Array(LENGTH); // stands for mapped memory: its zeros must not be seen
   let released = 0;
-  let asked = false;
+  let hasReadsFiles = false;
   const { port, lines } = await toyServer({
     net: encrypted(net),
     handle: ({ number }, context) => {
-      asked = context.readsFiles !== undefined;
+      hasReadsFiles = context.readsFiles !== undefined;
       context.readsFiles?.(new Map([[untouchable, { readInto }]]));
       context.afterSent(() => released++);
       return { number, bytes: untouchable };
@@ -35,16 +35,16 @@ async function fetchOnce(readInto: FileSource["readInto"], net = new MemoryNet({
   await client.write(frameOf(overlapping, 1));
   await client.until(LENGTH + 16);
   await settle();
-  return { client, lines, released, asked };
+  return { client, lines, released, hasReadsFiles };
 }
 
 test("mapped bytes are read from their file as the client consumes them", async () => {
   let largest = 0;
-  const { client, released, asked } = await fetchOnce((at, into) => {
+  const { client, released, hasReadsFiles } = await fetchOnce((at, into) => {
     largest = Math.max(largest, into.length);
     into.set(content.subarray(at, at + into.length));
   });
-  expect(asked).toBe(true);
+  expect(hasReadsFiles).toBe(true);
   expect(client.received.slice(-LENGTH)).toEqual(content);
   expect(client.replies()).toEqual([{ correlationId: 1, number: 1, length: LENGTH }]);
   expect(released).toBe(1);
@@ -62,7 +62,7 @@ test("a disk failure during the write only closes the connection", async () => {
 
 test("a plaintext connection writes the views directly", async () => {
   const net = new MemoryNet();
-  let readsFiles: unknown = "unasked";
+  let readsFiles: unknown = "not handled";
   const { port } = await toyServer({
     net,
     handle: (request, context) => {

@@ -7,12 +7,12 @@ import { settle, ToyClient } from "./testing/toy.ts";
 test("a held link is handed to its owner, which may pause it immediately", async () => {
   const net = new MemoryNet();
   const gate = new Gate(net, 1);
-  const heard: number[] = [];
+  const received: number[] = [];
   const served: Link[] = [];
   const { port } = await gate.listen({ host: "127.0.0.1", port: 0 }, (link) => {
     served.push(link);
     link.pause();
-    return { data: (bytes) => void heard.push(...bytes), drain() {}, closed() {} };
+    return { data: (bytes) => void received.push(...bytes), drain() {}, closed() {} };
   });
   net.connect({ host: "127.0.0.1", port }, (link) => ({
     opened: () => void link.write(Uint8Array.of(1, 2)),
@@ -24,10 +24,10 @@ test("a held link is handed to its owner, which may pause it immediately", async
   expect(served).toEqual([]);
   gate.open();
   await settle();
-  expect([served.length, heard]).toEqual([1, []]);
+  expect([served.length, received]).toEqual([1, []]);
   served[0]?.resume();
   await settle();
-  expect(heard).toEqual([1, 2]);
+  expect(received).toEqual([1, 2]);
 });
 
 test("over a listener's limit the oldest held links are closed, and closed links do not count", async () => {

@@ -47,57 +47,57 @@ function tokenOf(claims: Claims = {}, by: { kid: string; privateKey: KeyObject }
 }
 
 /** Takes the identity provider's responses. The last one repeats; null means no response. */
-function listener(changed: Given = {}, answers: (string | null)[] = [keySet(first)]) {
+function listener(changed: Given = {}, responses: (string | null)[] = [keySet(first)]) {
   const clock = new FakeClock(NOW_S * 1000);
-  const asked: string[] = [];
+  const requests: string[] = [];
   const warnings: string[] = [];
   let hangs = false;
   const ask = async ({ url }: { url: string }) => {
-    asked.push(url);
+    requests.push(url);
     if (hangs) await new Promise(() => {});
-    const answer = answers.length > 1 ? answers.shift() : answers[0];
-    if (typeof answer !== "string") throw new Error("ECONNREFUSED");
-    return answer;
+    const response = responses.length > 1 ? responses.shift() : responses[0];
+    if (typeof response !== "string") throw new Error("ECONNREFUSED");
+    return response;
   };
   const logger = { warn: (line: string) => void warnings.push(line), debug: () => {} };
-  const doors = { clock, random: new Prng(1), net: { ask }, logger } as unknown as Parameters<typeof loginRules>[2];
-  const rules = loginRules(configWith(changed), {} as Services, doors)("SASL_PLAINTEXT");
-  if (rules === undefined) throw new Error("nobody logs in there");
-  /** The user, or "refused". */
+  const ports = { clock, random: new Prng(1), net: { ask }, logger } as unknown as Parameters<typeof loginRules>[2];
+  const rules = loginRules(configWith(changed), {} as Services, ports)("SASL_PLAINTEXT");
+  if (rules === undefined) throw new Error("the listener has no SASL rules");
+  /** The user, or "rejected". */
   const logIn = async (token: string) => {
     const text = `n,,\x01auth=Bearer ${token}\x01\x01`;
     const step = await rules.begin("OAUTHBEARER")(new Uint8Array(Buffer.from(text)));
-    return step.type === "authenticated" ? step.user : "refused";
+    return step.type === "authenticated" ? step.user : "rejected";
   };
   const hang = () => {
     hangs = true;
   };
-  return { clock, asked, warnings, logIn, hang };
+  return { clock, requests, warnings, logIn, hang };
 }
 
 test.each<[string, Given, Claims, string]>([
   ["a good one", {}, {}, "alice"],
-  ["one that has ended, within the skew", {}, { exp: NOW_S - 29, iat: 1 }, "alice"],
-  ["one that has ended", {}, { exp: NOW_S - 30, iat: 1 }, "refused"],
+  ["an expired one, within the skew", {}, { exp: NOW_S - 29, iat: 1 }, "alice"],
+  ["an expired one", {}, { exp: NOW_S - 30, iat: 1 }, "rejected"],
   [
-    "one that has ended, with less skew",
+    "an expired one, with less skew",
     { "sasl.oauthbearer.clock.skew.seconds": "5" },
     { exp: NOW_S - 6, iat: 1 },
-    "refused",
+    "rejected",
   ],
-  ["one for an audience where none is expected", {}, { aud: "kafka" }, "refused"],
+  ["one for an audience where none is expected", {}, { aud: "kafka" }, "rejected"],
   ["one for any audience", { "sasl.oauthbearer.allow.unverified.audience": "true" }, { aud: "kafka" }, "alice"],
   ["one for the audience", { "sasl.oauthbearer.expected.audience": "a,kafka" }, { aud: ["b", "kafka"] }, "alice"],
-  ["one for another audience", { "sasl.oauthbearer.expected.audience": "kafka" }, { aud: "b" }, "refused"],
+  ["one for another audience", { "sasl.oauthbearer.expected.audience": "kafka" }, { aud: "b" }, "rejected"],
   ["one of the issuer", { "sasl.oauthbearer.expected.issuer": "us" }, { iss: "us" }, "alice"],
-  ["one of another issuer", { "sasl.oauthbearer.expected.issuer": "us" }, { iss: "them" }, "refused"],
+  ["one of another issuer", { "sasl.oauthbearer.expected.issuer": "us" }, { iss: "them" }, "rejected"],
   [
     "one with its user elsewhere",
     { "sasl.oauthbearer.sub.claim.name": "email" },
     { email: "a@b.example" },
     "a@b.example",
   ],
-  ["one with a blank scope", {}, { scope: "" }, "refused"],
+  ["one with a blank scope", {}, { scope: "" }, "rejected"],
   ["one with a blank scope that is none", { "sasl.oauthbearer.scope.claim.name": "scp" }, { scope: "" }, "alice"],
   [
     "one under Apache's validator by its name",
@@ -105,23 +105,23 @@ test.each<[string, Given, Claims, string]>([
     {},
     "alice",
   ],
-  ["one judged by a listener's own rules", { [own("sasl.oauthbearer.expected.issuer")]: "us" }, {}, "refused"],
+  ["one judged by a listener's own rules", { [own("sasl.oauthbearer.expected.issuer")]: "us" }, {}, "rejected"],
 ])("a token: %s", async (_, changed, claims, expected) => {
   expect(await listener(changed).logIn(tokenOf(claims))).toBe(expected);
 });
 
 test("an unknown key id triggers a JWKS fetch, at most once a second", async () => {
-  const { clock, asked, logIn } = listener({}, [keySet(first), keySet(first, second)]);
+  const { clock, requests, logIn } = listener({}, [keySet(first), keySet(first, second)]);
   expect(await logIn(tokenOf())).toBe("alice");
   clock.advance(1_000);
   expect(await logIn(tokenOf({}, second))).toBe("alice");
-  expect(asked.length).toBe(2);
+  expect(requests.length).toBe(2);
   const invented = tokenOf({}, { ...first, kid: "invented" });
-  expect(await Promise.all([logIn(invented), logIn(invented)])).toEqual(["refused", "refused"]);
-  expect(asked.length).toBe(2);
+  expect(await Promise.all([logIn(invented), logIn(invented)])).toEqual(["rejected", "rejected"]);
+  expect(requests.length).toBe(2);
   clock.advance(1_000);
-  expect(await Promise.all([logIn(invented), logIn(invented)])).toEqual(["refused", "refused"]);
-  expect(asked.length).toBe(3);
+  expect(await Promise.all([logIn(invented), logIn(invented)])).toEqual(["rejected", "rejected"]);
+  expect(requests.length).toBe(3);
 });
 
 test("old keys are refreshed, and a removed key is no longer valid", async () => {
@@ -130,7 +130,7 @@ test("old keys are refreshed, and a removed key is no longer valid", async () =>
   clock.advance(19_999);
   expect(await logIn(tokenOf())).toBe("alice");
   clock.advance(1);
-  expect(await logIn(tokenOf())).toBe("refused");
+  expect(await logIn(tokenOf())).toBe("rejected");
 });
 
 test("cached keys stay valid while the provider hangs", async () => {
@@ -145,11 +145,11 @@ test("cached keys stay valid while the provider hangs", async () => {
 });
 
 test("an oversized token is rejected without being parsed", async () => {
-  const { clock, asked, logIn } = listener();
+  const { clock, requests, logIn } = listener();
   await logIn(tokenOf());
   clock.advance(3_600_000); // any other token would trigger a fetch
-  expect(await logIn(`${Buffer.from("[".repeat(50_000)).toString("base64url")}.e30.e30`)).toBe("refused");
-  expect(asked.length).toBe(1);
+  expect(await logIn(`${Buffer.from("[".repeat(50_000)).toString("base64url")}.e30.e30`)).toBe("rejected");
+  expect(requests.length).toBe(1);
 });
 
 test("requests to an unresponsive provider back off", async () => {
@@ -157,13 +157,13 @@ test("requests to an unresponsive provider back off", async () => {
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms": "100",
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": "300",
   };
-  const { clock, asked, warnings, logIn } = listener(backoff, [null, null, null, null, keySet(first)]);
+  const { clock, requests, warnings, logIn } = listener(backoff, [null, null, null, null, keySet(first)]);
   const atMs: number[] = [];
   for (let ms = 0; ms <= 1_000; ms += 50, clock.advance(50)) {
-    const before = asked.length;
+    const before = requests.length;
     const outcome = await logIn(tokenOf());
-    if (asked.length > before || ms === 0) atMs.push(ms);
-    expect(outcome).toBe(asked.length < 5 ? "refused" : "alice");
+    if (requests.length > before || ms === 0) atMs.push(ms);
+    expect(outcome).toBe(requests.length < 5 ? "rejected" : "alice");
   }
   expect(atMs).toEqual([0, 100, 300, 600, 900]);
   expect(warnings[0]).toContain("ECONNREFUSED; OAUTHBEARER authentication fails until it loads");
@@ -191,39 +191,39 @@ const asNode = {
 };
 
 /** This node as a SASL client of another node, with the given identity provider response. */
-function node(changed: Given, answer: () => string | Promise<string>) {
+function node(changed: Given, respond: () => string | Promise<string>) {
   const clock = new FakeClock(NOW_S * 1000);
-  const asked: HttpQuestion[] = [];
-  const ask = async (question: HttpQuestion) => {
-    asked.push(question);
-    return answer();
+  const requests: HttpQuestion[] = [];
+  const ask = async (request: HttpQuestion) => {
+    requests.push(request);
+    return respond();
   };
   const disk = new MemoryDisk(() => clock.nowMs());
-  const doors = { clock, disk, random: new Prng(1), net: { ask } } as unknown as Parameters<typeof interBrokerLogin>[1];
-  const login = interBrokerLogin(configWith({ ...asNode, ...changed }), doors);
+  const ports = { clock, disk, random: new Prng(1), net: { ask } } as unknown as Parameters<typeof interBrokerLogin>[1];
+  const login = interBrokerLogin(configWith({ ...asNode, ...changed }), ports);
   const firstToken = async () => {
     const { first: begin } = login?.().exchange ?? {};
-    if (typeof begin !== "function") throw new Error("nobody is asked for a token");
+    if (typeof begin !== "function") throw new Error("the login does not request a token");
     return Buffer.from(await begin())
       .toString()
       .split("\x01")[1]
       ?.slice("auth=Bearer ".length);
   };
-  return { clock, disk, asked, firstToken };
+  return { clock, disk, requests, firstToken };
 }
 
 test("a node sends its client id and secret to the provider, and caches the token for most of its lifetime", async () => {
   const tokens = [tokenOf({ exp: NOW_S + 100 }), tokenOf({ exp: NOW_S + 200 })];
-  const answers = tokens.map((token) => JSON.stringify({ access_token: token }));
+  const responses = tokens.map((token) => JSON.stringify({ access_token: token }));
   const changed = {
     "sasl.oauthbearer.scope": "a b",
     "sasl.login.connect.timeout.ms": "300",
     "sasl.login.read.timeout.ms": "50",
     "sasl.login.refresh.window.factor": "0.5",
   };
-  const { clock, asked, firstToken } = node(changed, () => answers.shift() ?? "");
+  const { clock, requests, firstToken } = node(changed, () => responses.shift() ?? "");
   expect(await Promise.all([firstToken(), firstToken()])).toEqual([tokens[0], tokens[0]]);
-  const { url, body, headers, timeoutMs } = asked[0] as HttpQuestion;
+  const { url, body, headers, timeoutMs } = requests[0] as HttpQuestion;
   expect([url, body, timeoutMs]).toEqual([
     "https://identity.example.org/token",
     "grant_type=client_credentials&scope=a+b",
@@ -234,30 +234,32 @@ test("a node sends its client id and secret to the provider, and caches the toke
   expect(await firstToken()).toBe(tokens[0]);
   clock.advance(1);
   expect([await firstToken(), await firstToken()]).toEqual(tokens); // the refresh does not block
-  expect(asked.length).toBe(2);
+  expect(requests.length).toBe(2);
 });
 
 test("a node uses its valid token while the provider is unresponsive", async () => {
   const good = JSON.stringify({ access_token: tokenOf({ exp: NOW_S + 100 }) });
-  const { clock, asked, firstToken } = node({}, () => (asked.length === 1 ? good : new Promise<string>(() => {})));
+  const { clock, requests, firstToken } = node({}, () =>
+    requests.length === 1 ? good : new Promise<string>(() => {}),
+  );
   const token = await firstToken();
   clock.advance(90_000);
   expect([await firstToken(), await firstToken()]).toEqual([token, token]);
-  expect(asked.length).toBe(2);
+  expect(requests.length).toBe(2);
 });
 
 test("a provider that rejects a node is retried once a second", async () => {
-  const { clock, asked, firstToken } = node({}, () => '{"error":"hush"}');
+  const { clock, requests, firstToken } = node({}, () => '{"error":"hush"}');
   for (let n = 0; n < 20; n++) {
     await expect(firstToken()).rejects.toThrow("the response has no JWT with an exp claim");
     clock.advance(100);
   }
-  expect(asked.length).toBe(2);
+  expect(requests.length).toBe(2);
 });
 
 test("a valid token is used while the provider issues no new one", async () => {
-  const answers = [JSON.stringify({ access_token: tokenOf({ exp: NOW_S + 100 }) })];
-  const { clock, firstToken } = node({}, () => answers.shift() ?? '{"error":"hush"}');
+  const responses = [JSON.stringify({ access_token: tokenOf({ exp: NOW_S + 100 }) })];
+  const { clock, firstToken } = node({}, () => responses.shift() ?? '{"error":"hush"}');
   const token = await firstToken();
   clock.advance(99_999);
   expect(await firstToken()).toBe(token);

@@ -52,9 +52,9 @@ const services = (user: string, password: string) => {
   const scramCredentials = new Map([[scramKey(1, user), credential(password)]]);
   return { clusterId: "cluster", image: () => ({ scramCredentials }) } as unknown as Services;
 };
-const doors = { random: new Prng(1) } as unknown as Parameters<typeof loginRules>[2];
+const ports = { random: new Prng(1) } as unknown as Parameters<typeof loginRules>[2];
 const rulesOf = (listener: string, changed: Given = {}) =>
-  loginRules(configWith(changed), services("node", "n"), doors)(listener);
+  loginRules(configWith(changed), services("node", "n"), ports)(listener);
 
 test("listener-prefixed SASL configs override the general ones", async () => {
   const general = rulesOf("SASL_PLAINTEXT");
@@ -79,7 +79,7 @@ test("a delegation token authenticates as its owner if the node has the token se
     const changed = { "delegation.token.secret.key": secret };
     const image = () => ({ scramCredentials: new Map(), delegationTokens: new Map([["t", token]]) });
     const known = { clusterId: "cluster", image, tokenSecrets: tokenSecrets(configWith(changed)) };
-    const rules = loginRules(configWith(changed), known as unknown as Services, doors)("SASL_PLAINTEXT");
+    const rules = loginRules(configWith(changed), known as unknown as Services, ports)("SASL_PLAINTEXT");
     const password = Buffer.from(new DelegationTokenSecrets("key").of("t")).toString("base64");
     const exchange = rules?.begin("SCRAM-SHA-256") as ServerExchange;
     return scramLogin(exchange, "SCRAM-SHA-256", ["t", password], ",tokenauth=true");
@@ -92,7 +92,7 @@ test("a delegation token authenticates as its owner if the node has the token se
 test("a PLAINTEXT listener does not authenticate", () => {
   const changed = { "listener.security.protocol.map": "SASL_PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT" };
   expect(rulesOf("SASL_PLAINTEXT", changed)).toBe(undefined);
-  expect(interBrokerLogin(configWith(changed), doors)).toBe(undefined);
+  expect(interBrokerLogin(configWith(changed), ports)).toBe(undefined);
 });
 
 const jaas = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
@@ -144,10 +144,10 @@ describe("this node authenticates to another", () => {
     versions: [0, 4],
     listeners: ["broker"],
     access: [],
-    errorResponse: () => ({ ...told, errorCode: 35 }),
-    handle: () => told,
+    errorResponse: () => ({ ...versionsResponse, errorCode: 35 }),
+    handle: () => versionsResponse,
   });
-  const told = {
+  const versionsResponse = {
     errorCode: 0,
     apiKeys: [exclusive.key, 17, 18, 36].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 2 })),
     ...{ throttleTimeMs: 0, supportedFeatures: [], finalizedFeatures: [] },
@@ -164,33 +164,33 @@ describe("this node authenticates to another", () => {
       }),
       ...[versions, saslHandshake, saslAuthenticate].map((each): [number, AnyApi] => [each.message.key, each]),
     ]);
-    const rules = loginRules(configWith(changed), known, doors)(listener);
-    if (rules === undefined) throw new Error("nobody logs in there");
+    const rules = loginRules(configWith(changed), known, ports)(listener);
+    if (rules === undefined) throw new Error("the listener has no SASL rules");
     const { clock, lines, port } = await toyServer({ net, apis, handle: (request) => request, login: rules });
     const random = new Prng(3);
-    const login = (listener === "CONTROLLER" ? controllerLogin : interBrokerLogin)(configWith(changed), doors);
+    const login = (listener === "CONTROLLER" ? controllerLogin : interBrokerLogin)(configWith(changed), ports);
     const failures: string[] = [];
     const events = { failed: (reason: string) => void failures.push(reason) };
     const address = { host: "127.0.0.1", port };
     const channel = new Channel({ net, clock, random, address, clientId: "node", login, events });
-    const ask = (number: number) => channel.send(exclusive, { number, bytes: new Uint8Array(0) });
-    return { ask, channel, clock, lines, principals, failures };
+    const send = (number: number) => channel.send(exclusive, { number, bytes: new Uint8Array(0) });
+    return { send, channel, clock, lines, principals, failures };
   }
 
   test.each(["SASL_PLAINTEXT", "CONTROLLER"])("on listener %s, with the configured mechanism", async (listener) => {
-    const { ask, principals } = await peers(listener);
-    expect(await ask(5)).toMatchObject({ number: 5 });
+    const { send, principals } = await peers(listener);
+    expect(await send(5)).toMatchObject({ number: 5 });
     expect(principals).toEqual(["User:node"]);
   });
 
   test("a wrong password is reported and retried later", async () => {
-    const { ask, failures, lines, clock, channel } = await peers("SASL_PLAINTEXT", {}, services("node", "other"));
-    const answer = ask(1);
-    answer.catch(() => {});
+    const { send, failures, lines, clock, channel } = await peers("SASL_PLAINTEXT", {}, services("node", "other"));
+    const response = send(1);
+    response.catch(() => {});
     // The password is hashed on another thread.
     while (lines.length === 0) await new Promise((resolve) => setImmediate(resolve));
     clock.advance(100);
-    await expect(answer).rejects.toThrow(ChannelError);
+    await expect(response).rejects.toThrow(ChannelError);
     expect(failures[0]).toBe(
       "SASL authentication failed: Authentication failed during authentication due to invalid credentials with SASL mechanism " +
         "SCRAM-SHA-256",
@@ -200,15 +200,15 @@ describe("this node authenticates to another", () => {
 
   test("missing credentials in the JAAS configuration are reported", async () => {
     const without = { "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": `${scram};` };
-    const { ask, failures } = await peers("SASL_PLAINTEXT", without);
-    await expect(ask(1)).rejects.toThrow("has no username and password for this node itself");
+    const { send, failures } = await peers("SASL_PLAINTEXT", without);
+    await expect(send(1)).rejects.toThrow("has no username and password for this node itself");
     expect(failures.length).toBe(1);
   });
 
   test("a session re-authenticates between requests before it expires", async () => {
-    const { ask, clock, principals, failures } = await peers("CONTROLLER", { "connections.max.reauth.ms": "10000" });
+    const { send, clock, principals, failures } = await peers("CONTROLLER", { "connections.max.reauth.ms": "10000" });
     for (let number = 0; number < 20; number++) {
-      expect(await ask(number)).toMatchObject({ number });
+      expect(await send(number)).toMatchObject({ number });
       clock.advance(2_000);
     }
     expect([principals.length, failures]).toEqual([20, []]);
@@ -217,13 +217,13 @@ describe("this node authenticates to another", () => {
   test("a session does not re-authenticate while a request is in flight", async () => {
     const held = Promise.withResolvers<void>();
     const reauth = { "connections.max.reauth.ms": "10000" };
-    const { ask, clock, failures, principals } = await peers("CONTROLLER", reauth, undefined, held.promise);
-    const first = ask(1);
+    const { send, clock, failures, principals } = await peers("CONTROLLER", reauth, undefined, held.promise);
+    const first = send(1);
     while (principals.length === 0) await Promise.resolve();
     clock.advance(25_000);
     held.resolve();
     expect(await first).toMatchObject({ number: 1 });
-    expect(await ask(2)).toMatchObject({ number: 2 });
+    expect(await send(2)).toMatchObject({ number: 2 });
     expect([principals, failures]).toEqual([["User:node", "User:node"], []]);
   });
 });

@@ -272,8 +272,8 @@ describe("a session with a lifetime (KIP-368)", () => {
     await sendToken(token);
     clock.advance(100);
     await client.whenClosed;
-    const answer = Buffer.from(client.received.subarray(before)).toString();
-    if (message === null) expect(answer).toBe("");
-    else expect(answer).toContain(message);
+    const response = Buffer.from(client.received.subarray(before)).toString();
+    if (message === null) expect(response).toBe("");
+    else expect(response).toContain(message);
   });
 });

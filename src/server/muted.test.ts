@@ -21,13 +21,13 @@ const frame = (number: number, message = overlapping) => frameOf(message, number
 const quotas = quotasOf([{ "client-id": "toy" }, { producer_byte_rate: (frame(1).length - 4) / 20 }]);
 const numbers = (client: ToyClient) => client.replies().map(({ number }) => number);
 
-async function muting(answer: (request: Toy) => ReturnType<ToyHandler>, settings: Partial<ServerSettings> = {}) {
+async function muting(respond: (request: Toy) => ReturnType<ToyHandler>, settings: Partial<ServerSettings> = {}) {
   const net = new MemoryNet();
   const started: number[] = [];
   const handle: ToyHandler = (request, { usage }) => {
     started.push(request.number);
     usage?.produced();
-    return answer(request);
+    return respond(request);
   };
   const { port, clock, server } = await toyServer({ net, handle, quotas, settings });
   const connect = () => new ToyClient(net, { host, port });
@@ -51,8 +51,8 @@ describe("a client over its quota", () => {
   });
 
   test("is also muted after a request without a response, or with an asynchronous one", async () => {
-    for (const answer of [() => noReply, async (request: Toy) => request]) {
-      const { started, clock, client } = await muting(answer as (request: Toy) => ReturnType<ToyHandler>);
+    for (const respond of [() => noReply, async (request: Toy) => request]) {
+      const { started, clock, client } = await muting(respond as (request: Toy) => ReturnType<ToyHandler>);
       await client.write(frame(1));
       await settle();
       await client.write(frame(2));

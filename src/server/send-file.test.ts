@@ -75,7 +75,7 @@ describe.skipIf(process.platform !== "linux")("sendfile", () => {
     }
   }
 
-  test("sends the range in pieces, and goes on after a full socket has drained", async () => {
+  test("sends the range in pieces, and resumes after a full socket has drained", async () => {
     const full = Promise.withResolvers();
     const pieces = [];
     const counting = (...range) => {

@@ -82,24 +82,24 @@ const spoken = new Map<number, AnyApi>(
   [produce, apiVersions, hidden, unadvertised].map((each) => [each.message.key, each]),
 );
 
-async function askVersions(
+async function requestVersions(
   version: number,
   software = { clientSoftwareName: "a-b.c", clientSoftwareVersion: "1.0" },
   kind: "broker" | "controller" = "broker",
-  answeredAs = version,
+  responseVersion = version,
 ): Promise<ApiVersionsResponse> {
   const { address } = await serve(spoken, kind);
   const client = new ToyClient(new BunNet(), address);
-  const asked = Math.min(version, 4);
-  const frame = joined(requestFrame(ApiVersions, software, asked, { correlationId: 7, clientId: null }));
+  const requestVersion = Math.min(version, 4);
+  const frame = joined(requestFrame(ApiVersions, software, requestVersion, { correlationId: 7, clientId: null }));
   frame[7] = version;
   await client.write(frame);
   await client.until(4);
   const from = new Reader(client.received);
   await client.until(4 + from.int32());
   from.point(client.received, 4);
-  expect(readResponseHeader(from, ApiVersions, answeredAs)).toBe(7);
-  const response = ApiVersions.readResponse(from, answeredAs);
+  expect(readResponseHeader(from, ApiVersions, responseVersion)).toBe(7);
+  const response = ApiVersions.readResponse(from, responseVersion);
   expect(from.remaining).toBe(0);
   client.link.destroy();
   return response;
@@ -109,7 +109,7 @@ const ranges = ({ apiKeys }: ApiVersionsResponse) =>
   apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, minVersion, maxVersion]);
 
 test.each([0, 1, 2, 3, 4])("ApiVersions v%d lists what a broker listener serves, Produce from 0", async (version) => {
-  const response = await askVersions(version);
+  const response = await requestVersions(version);
   expect(response.errorCode).toBe(0);
   expect(ranges(response)).toEqual([
     [0, 0, 13],
@@ -118,7 +118,7 @@ test.each([0, 1, 2, 3, 4])("ApiVersions v%d lists what a broker listener serves,
 });
 
 test("ApiVersions v4 has the features; v3 leaves out those that begin at 0", async () => {
-  const four = await askVersions(4);
+  const four = await requestVersions(4);
   expect(four.supportedFeatures.map(({ name }) => name)).toContain("kraft.version");
   expect(four.finalizedFeaturesEpoch).toBe(42);
   expect(four.finalizedFeatures.sort((a, b) => (a.name < b.name ? -1 : 1))).toEqual([
@@ -126,12 +126,12 @@ test("ApiVersions v4 has the features; v3 leaves out those that begin at 0", asy
     { name: "kraft.version", minVersionLevel: 1, maxVersionLevel: 1 },
     { name: "metadata.version", minVersionLevel: 30, maxVersionLevel: 30 },
   ]);
-  const three = await askVersions(3);
+  const three = await requestVersions(3);
   expect(three.supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 33 }]);
 });
 
 test("ApiVersions on the controller listener lists its own APIs, and kraft.version too", async () => {
-  const response = await askVersions(4, undefined, "controller");
+  const response = await requestVersions(4, undefined, "controller");
   expect(ranges(response)).toEqual([
     [18, 0, 5],
     [62, 0, 4],
@@ -140,7 +140,7 @@ test("ApiVersions on the controller listener lists its own APIs, and kraft.versi
 });
 
 test.each([6, 99])("ApiVersions v%d gets a version 0 response with the supported range", async (version) => {
-  const response = await askVersions(version, undefined, "broker", 0);
+  const response = await requestVersions(version, undefined, "broker", 0);
   expect(response.errorCode).toBe(35);
   expect(ranges(response)).toEqual([[18, 0, 5]]);
 });
@@ -151,9 +151,9 @@ test.each([
   ["a", "1.0-"],
   ["a b", "1"],
 ])("ApiVersions rejects the software '%s' '%s'", async (clientSoftwareName, clientSoftwareVersion) => {
-  const response = await askVersions(3, { clientSoftwareName, clientSoftwareVersion });
+  const response = await requestVersions(3, { clientSoftwareName, clientSoftwareVersion });
   expect([response.errorCode, response.apiKeys]).toEqual([42, []]);
-  const old = await askVersions(2, { clientSoftwareName, clientSoftwareVersion });
+  const old = await requestVersions(2, { clientSoftwareName, clientSoftwareVersion });
   expect(old.errorCode).toBe(0); // the older versions do not carry it
 });
 
@@ -168,7 +168,7 @@ test("an API of the other listener closes the connection", async () => {
 test("a stream split at every byte gets the same responses, on a real socket", async () => {
   const { address } = await serve(toyApis((request) => request));
   const bytes = joined([frameOf(overlapping, 1, new Uint8Array(20)), frameOf(exclusive, 2), frameOf(overlapping, 3)]);
-  const answerBytes = 3 * 16 + 20;
+  const responseBytes = 3 * 16 + 20;
   const clients: ToyClient[] = [];
   for (let at = 1; at < bytes.length; at++) {
     const client = new ToyClient(new BunNet(), address);
@@ -176,7 +176,7 @@ test("a stream split at every byte gets the same responses, on a real socket", a
     await client.write(bytes.subarray(0, at));
     await new Promise((next) => setImmediate(next));
     await client.write(bytes.subarray(at));
-    await client.until(answerBytes);
+    await client.until(responseBytes);
     expect(client.replies().map(({ number }) => number)).toEqual([1, 2, 3]);
   }
   for (const client of clients) client.link.destroy();

@@ -76,7 +76,7 @@ describe("a slow reader", () => {
   test("that disconnects releases its unsent responses", async () => {
     const net = new MemoryNet({ windowBytes: 1000 });
     const events: string[] = [];
-    const { handle, answer } = manual();
+    const { handle, respond } = manual();
     const { port, server } = await toyServer({
       net,
       handle: (request, context) => {
@@ -88,19 +88,19 @@ describe("a slow reader", () => {
     const client = new ToyClient(net, { host, port });
     await client.write(frameOf(overlapping, 1), frameOf(overlapping, 2));
     await settle();
-    answer(1, 50_000);
+    respond(1, 50_000);
     await settle(5);
     client.link.destroy();
     await settle();
     expect(events).toEqual(["released 1", "released 2", "closed 1", "closed 2"]);
-    answer(2); // discarded without an error
+    respond(2); // discarded without an error
     await settle();
     expect(server.connectionCount).toBe(0);
   });
 
   test("is disconnected if a handler cannot wait for it", async () => {
     const net = new MemoryNet({ windowBytes: 1000 });
-    const { handle, answer } = manual();
+    const { handle, respond } = manual();
     let disconnect = (): void => {};
     let released = false;
     const { port, server } = await toyServer({
@@ -117,7 +117,7 @@ describe("a slow reader", () => {
     client.link.pause();
     await client.write(frameOf(overlapping, 1));
     await settle();
-    answer(1, 50_000);
+    respond(1, 50_000);
     await settle(5);
     expect([released, server.connectionCount]).toEqual([false, 1]);
     disconnect();

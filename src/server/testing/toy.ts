@@ -202,13 +202,13 @@ export async function settle(turns = 50): Promise<void> {
 /** A handler whose requests the test completes, in any order. */
 export function manual() {
   const started: number[] = [];
-  const pending = new Map<number, (answer: Toy) => void>();
+  const pending = new Map<number, (response: Toy) => void>();
   return {
     started,
     handle: (request: Toy) => {
       started.push(request.number);
-      return new Promise<Toy>((answer) => pending.set(request.number, answer));
+      return new Promise<Toy>((resolve) => pending.set(request.number, resolve));
     },
-    answer: (number: number, length = 0) => pending.get(number)?.({ number, bytes: new Uint8Array(length) }),
+    respond: (number: number, length = 0) => pending.get(number)?.({ number, bytes: new Uint8Array(length) }),
   };
 }
