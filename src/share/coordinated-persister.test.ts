@@ -15,7 +15,7 @@ interface Sent {
   readonly nodeId: number;
   readonly partitions: readonly string[];
   /** Responds to the request. "NETWORK_EXCEPTION" fails it instead. */
-  readonly answer: (error?: ErrorName) => Promise<void>;
+  readonly respond: (error?: ErrorName) => Promise<void>;
 }
 
 let clock: FakeClock;
@@ -28,7 +28,7 @@ let persister: CoordinatedPersister;
 const settle = async () => {
   for (let n = 0; n < 20; n++) await Promise.resolve();
 };
-const answered = ({ topics }: StateRequest<{ partition: number }>, error: ErrorName) => ({
+const responseTo = ({ topics }: StateRequest<{ partition: number }>, error: ErrorName) => ({
   results: topics.map(({ topicId, partitions }) => ({
     topicId,
     partitions: partitions.map(({ partition }) => ({ partition, errorCode: code(error), errorMessage: null })),
@@ -45,7 +45,7 @@ beforeEach(() => {
     random: new Prng(1),
     logger: new MemoryLogger(),
     nodeId: 1,
-    own: { delete: async (request) => answered(request, "NONE") } as SharePersister,
+    own: { delete: async (request) => responseTo(request, "NONE") } as SharePersister,
     coordinatorOf: (key) => coordinators.get(Number(key.split(":").at(-1))) ?? null,
     createTopic: () => creations++,
     send: (nodeId, _, request) =>
@@ -53,12 +53,12 @@ beforeEach(() => {
         const partitions = request.topics.flatMap(({ topicId: id, partitions: all }) =>
           all.map(({ partition }) => `${id === topicId ? "" : "other "}${partition}`),
         );
-        const answer = async (error: ErrorName = "NONE") => {
+        const respond = async (error: ErrorName = "NONE") => {
           if (error === "NETWORK_EXCEPTION") reject(new KafkaError(error));
-          else resolve(answered(request, error) as never);
+          else resolve(responseTo(request, error) as never);
           await settle();
         };
-        sent.push({ nodeId, partitions, answer });
+        sent.push({ nodeId, partitions, respond });
       }),
   });
 });
@@ -70,49 +70,49 @@ const errorsIn = ({ results }: Awaited<ReturnType<typeof remove>>) =>
 
 test("each partition goes to its coordinator, in one request for each broker", async () => {
   coordinators = new Map([0, 1, 2, 3].map((partition) => [partition, partition === 0 ? 1 : 2 + (partition % 2)]));
-  const answer = remove([0, 1, 2, 3]);
+  const response = remove([0, 1, 2, 3]);
   await settle();
   expect(sent).toMatchObject([
     { nodeId: 3, partitions: ["1", "3"] },
     { nodeId: 2, partitions: ["2"] },
   ]);
-  for (const { answer } of [...sent]) await answer();
-  expect((await answer).results[0]?.partitions.map(({ partition }) => partition)).toEqual([0, 1, 2, 3]);
+  for (const { respond } of [...sent]) await respond();
+  expect((await response).results[0]?.partitions.map(({ partition }) => partition)).toEqual([0, 1, 2, 3]);
 });
 
 test("partitions queued during a request share the next one, each partition once", async () => {
   coordinators = new Map([0, 1].map((partition) => [partition, 2]));
-  const answers = [remove([0])];
+  const responses = [remove([0])];
   await settle();
-  answers.push(remove([0]), remove([0]), remove([1]), remove([0], otherId), remove([0], topicId, "h"));
+  responses.push(remove([0]), remove([0]), remove([1]), remove([0], otherId), remove([0], topicId, "h"));
   await settle();
   expect(sent.map(({ partitions }) => partitions)).toEqual([["0"], ["0"]]); // the second is the other group's
-  await sent[0]?.answer();
+  await sent[0]?.respond();
   expect(sent[2]?.partitions).toEqual(["0", "1", "other 0"]);
-  await sent[2]?.answer();
+  await sent[2]?.respond();
   expect(sent[3]?.partitions).toEqual(["0"]);
-  await Promise.all([sent[1]?.answer(), sent[3]?.answer()]);
-  expect((await Promise.all(answers)).flatMap(errorsIn)).toEqual([0, 0, 0, 0, 0, 0]);
+  await Promise.all([sent[1]?.respond(), sent[3]?.respond()]);
+  expect((await Promise.all(responses)).flatMap(errorsIn)).toEqual([0, 0, 0, 0, 0, 0]);
 });
 
 test("without a coordinator the topic is requested, and the retry starts as soon as one appears", async () => {
-  const answer = remove([0]);
+  const response = remove([0]);
   await settle();
   expect(creations).toBe(1);
   coordinators.set(0, 2);
   persister.imageChanged();
   await settle();
-  await sent[0]?.answer();
-  expect(errorsIn(await answer)).toEqual([0]);
+  await sent[0]?.respond();
+  expect(errorsIn(await response)).toEqual([0]);
 });
 
 test.each(["NOT_COORDINATOR", "COORDINATOR_LOAD_IN_PROGRESS", "NETWORK_EXCEPTION"] as const)(
   "a request is retried after %s",
   async (error) => {
     coordinators.set(0, 2);
-    const answer = remove([0]);
+    const response = remove([0]);
     await settle();
-    await sent[0]?.answer(error);
+    await sent[0]?.respond(error);
     persister.imageChanged(); // which has nothing new
     await settle();
     expect(sent).toHaveLength(1);
@@ -120,17 +120,17 @@ test.each(["NOT_COORDINATOR", "COORDINATOR_LOAD_IN_PROGRESS", "NETWORK_EXCEPTION
     clock.advance(60);
     await settle();
     expect(sent[1]?.nodeId).toBe(3);
-    await sent[1]?.answer();
-    expect(errorsIn(await answer)).toEqual([0]);
+    await sent[1]?.respond();
+    expect(errorsIn(await response)).toEqual([0]);
   },
 );
 
 test("a non-retriable error is final, with Apache's message", async () => {
   coordinators.set(0, 2);
-  const answer = remove([0]);
+  const response = remove([0]);
   await settle();
-  await sent[0]?.answer("INVALID_REQUEST");
-  const [partition] = (await answer).results[0]?.partitions ?? [];
+  await sent[0]?.respond("INVALID_REQUEST");
+  const [partition] = (await response).results[0]?.partitions ?? [];
   expect(partition?.errorCode).toBe(42);
   expect(partition?.errorMessage).toStartWith("Error in delete state RPC. This most likely occurs because");
 });
@@ -138,9 +138,9 @@ test("a non-retriable error is final, with Apache's message", async () => {
 test("retries end at their limit, and at close", async () => {
   const startMs = clock.ticksMs();
   let isDone = false;
-  const given = remove([0]).then((answer) => {
+  const given = remove([0]).then((response) => {
     isDone = true;
-    return answer;
+    return response;
   });
   while (!isDone) {
     clock.advance(50);

@@ -292,9 +292,9 @@ test("errors have Apache's messages", () => {
   const said = (memberId: string, firstOffset: number, lastOffset: number, type: number): string => {
     try {
       partition.acknowledge(memberId, [{ firstOffset, lastOffset, acknowledgeTypes: [type] }], rules, 0);
-    } catch (refusal) {
-      if (refusal instanceof KafkaError) return `${refusal.error}: ${refusal.message}`;
-      throw refusal;
+    } catch (cause) {
+      if (cause instanceof KafkaError) return `${cause.error}: ${cause.message}`;
+      throw cause;
     }
     return "taken";
   };

@@ -18,8 +18,8 @@ test("changes during a write share the next one, even for the same records", asy
     async write(request: WriteShareGroupStateRequest) {
       requests.push(request);
       await null;
-      const answer = { partition: 0, errorCode: code("COORDINATOR_LOAD_IN_PROGRESS"), errorMessage: null };
-      return { results: [{ topicId: "t", partitions: [answer] }] };
+      const result = { partition: 0, errorCode: code("COORDINATOR_LOAD_IN_PROGRESS"), errorMessage: null };
+      return { results: [{ topicId: "t", partitions: [result] }] };
     },
   } as unknown as SharePersister;
   const key = { groupId: "g", topicId: "t", partition: 0, leaderEpoch: 0 };

@@ -12,8 +12,8 @@ beforeEach(async () => {
 const batch = (firstOffset: number, lastOffset = firstOffset, deliveryState = 2) => ({
   ...{ firstOffset, lastOffset, deliveryState, deliveryCount: 1 },
 });
-const errorOf = async (answer: Promise<{ errorCode: number }>): Promise<ErrorName> =>
-  errorName((await answer).errorCode);
+const errorOf = async (response: Promise<{ errorCode: number }>): Promise<ErrorName> =>
+  errorName((await response).errorCode);
 const typesOf = (): string[] => world.records().map(({ type }) => type);
 
 describe("a share partition", () => {
@@ -154,13 +154,13 @@ describe("the log", () => {
 });
 
 describe("a request", () => {
-  const ask = (groupId: string, topics: { topicId: string; partitions: { partition: number }[] }[]) =>
+  const send = (groupId: string, topics: { topicId: string; partitions: { partition: number }[] }[]) =>
     world.coordinator.delete({ groupId, topics });
 
   test("without a group, or with a topic without partitions, has no results", async () => {
     const all = { topicId, partitions: [{ partition: 0 }] };
-    expect(await ask("", [all])).toEqual({ results: [] });
-    expect(await ask("g", [all, { topicId: "AAAAAAAAAAAAAAAAAAAAFw", partitions: [] }])).toEqual({ results: [] });
+    expect(await send("", [all])).toEqual({ results: [] });
+    expect(await send("g", [all, { topicId: "AAAAAAAAAAAAAAAAAAAAFw", partitions: [] }])).toEqual({ results: [] });
   });
 
   test("for a partition with another coordinator is rejected", async () => {

@@ -53,31 +53,31 @@ export class ShareStateWorld extends CoordinatorWorld {
 
   initialize(stateEpoch = 0, startOffset = 0, partition = 0) {
     this.stateEpoch = Math.max(this.stateEpoch, stateEpoch);
-    return this.only(this.coordinator.initialize(asked({ partition, stateEpoch, startOffset })));
+    return this.only(this.coordinator.initialize(requestFor({ partition, stateEpoch, startOffset })));
   }
 
   write(changes: Partial<PartitionData> = {}) {
     const { stateEpoch, leaderEpoch } = this;
     const unchanged = { partition: 0, stateEpoch, leaderEpoch, startOffset: -1, deliveryCompleteCount: 0 };
-    return this.only(this.coordinator.write(asked({ ...unchanged, stateBatches: [], ...changes })));
+    return this.only(this.coordinator.write(requestFor({ ...unchanged, stateBatches: [], ...changes })));
   }
 
   read(leaderEpoch = this.leaderEpoch, partition = 0) {
     this.leaderEpoch = Math.max(this.leaderEpoch, leaderEpoch);
-    return this.only(this.coordinator.read(asked({ partition, leaderEpoch })));
+    return this.only(this.coordinator.read(requestFor({ partition, leaderEpoch })));
   }
 
   summary(partition = 0) {
-    return this.only(this.coordinator.readSummary(asked({ partition, leaderEpoch: -1 })));
+    return this.only(this.coordinator.readSummary(requestFor({ partition, leaderEpoch: -1 })));
   }
 
   delete(partition = 0) {
-    return this.only(this.coordinator.delete(asked({ partition })));
+    return this.only(this.coordinator.delete(requestFor({ partition })));
   }
 
-  private async only<Answered extends PartitionResult>(response: Promise<StateResponse<Answered>>) {
+  private async only<Result extends PartitionResult>(response: Promise<StateResponse<Result>>) {
     await this.turn();
-    return (await response).results[0]?.partitions[0] as Answered;
+    return (await response).results[0]?.partitions[0] as Result;
   }
 
   private start(): ShareCoordinatorService {
@@ -92,7 +92,7 @@ export class ShareStateWorld extends CoordinatorWorld {
   }
 }
 
-const asked = <Asked extends PartitionRequest>(partition: Asked) => ({
+const requestFor = <Partition extends PartitionRequest>(partition: Partition) => ({
   groupId: "g",
   topics: [{ topicId, partitions: [partition] }],
 });
