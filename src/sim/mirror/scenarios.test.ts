@@ -163,16 +163,16 @@ scenario(
 );
 
 scenario(
-  "a promotion refuses a source that is being written, and moves in steps",
+  "a promotion rejects a source that is being written, and moves in steps",
   [1, 1],
   async ({ a, b, create, world, topicOf }) => {
     for (const topic of ["t", "t2"]) await a.createTopic(topic, 1);
     await create();
     const writer = await write(a, ["0"]);
-    const refusal = failure(b.mirror({ action: "promote", name: "m" }));
+    const rejection = failure(b.mirror({ action: "promote", name: "m" }));
     await world.sleep(1_500);
     await writer.send("t", 0, [["1", "1"]]);
-    expect(await refusal).toMatch(/still being written: t\./);
+    expect(await rejection).toMatch(/still being written: t\./);
     await (await new Writer(a.client, "x").init()).send("t", 0, [["k", "open"]]);
     expect(await failure(b.mirror({ action: "promote", name: "m" }))).toMatch(/open transactions/);
     expect(await failure(b.mirror({ action: "delete", name: "m" }))).toMatch(/still has read-only topics: t, t2/);
@@ -481,7 +481,7 @@ scenario("rejects bad input, and never shows the source's properties", [1, 1], a
 });
 
 scenario(
-  "a promotion refuses topics and partitions that the source gets meanwhile",
+  "a promotion fails if the source gains topics or partitions meanwhile",
   [1, 1],
   async ({ a, b, create, world }) => {
     await a.createTopic("t", 1);
@@ -490,11 +490,11 @@ scenario(
       ["t", 1, () => createPartitions(a.client, [{ name: "t", count: 2, assignments: null }])],
       ["t2", 0, () => a.createTopic("t2", 1)],
     ]) {
-      const refusal = failure(b.mirror({ action: "promote", name: "m" }));
+      const rejection = failure(b.mirror({ action: "promote", name: "m" }));
       await world.sleep(1_000);
       await add();
       await write(a, ["new"], topic, partition);
-      expect(await refusal).toContain(`new topics or partitions: ${topic}.`);
+      expect(await rejection).toContain(`new topics or partitions: ${topic}.`);
     }
     expect((await b.mirror({ action: "promote", name: "m" })).topics).toMatchObject([
       { topic: "t", partitions: [{ endOffset: 0 }, { endOffset: 1 }] },
