@@ -12,14 +12,14 @@ import { TransactionWorld } from "./testing/world.ts";
 const partitions = 4;
 const ids = ["a", "b", "c"];
 
-interface Told {
+interface Attempt {
   readonly name: string;
   readonly wroteTo: Set<number>;
-  asked: boolean | null;
-  answered: boolean;
+  commitRequested: boolean | null;
+  isAcknowledged: boolean;
 }
 
-const isPatient = (error: ErrorName): boolean =>
+const isRetriable = (error: ErrorName): boolean =>
   ["CONCURRENT_TRANSACTIONS", "COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR", "COORDINATOR_LOAD_IN_PROGRESS"].includes(
     error,
   );
@@ -30,7 +30,7 @@ class Producer {
   private readonly model: Model;
   private readonly transactionalId: string;
   private readonly version: number;
-  private who = { producerId: -1, producerEpoch: -1 };
+  private identity = { producerId: -1, producerEpoch: -1 };
 
   constructor(model: Model, transactionalId: string, version: number) {
     this.model = model;
@@ -41,8 +41,8 @@ class Producer {
 
   private async live(): Promise<void> {
     const { coordinator } = this;
-    const asked = { transactionalId: this.transactionalId, timeoutMs: 20_000, expected: null };
-    const begun = await this.patiently(() => coordinator().initProducer(asked));
+    const request = { transactionalId: this.transactionalId, timeoutMs: 20_000, expected: null };
+    const begun = await this.withRetries(() => coordinator().initProducer(request));
     if (begun === null) return;
     while (this.alive) await this.transaction();
   }
@@ -51,56 +51,57 @@ class Producer {
 
   private async transaction(): Promise<void> {
     const { model, transactionalId, version } = this;
-    const told: Told = {
-      name: `${transactionalId} ${model.told.length}`,
+    const attempt: Attempt = {
+      name: `${transactionalId} ${model.attempts.length}`,
       wroteTo: new Set(),
-      asked: null,
-      answered: false,
+      commitRequested: null,
+      isAcknowledged: false,
     };
-    model.told.push(told);
+    model.attempts.push(attempt);
     for (let writes = model.random.below(4); writes > 0 && this.alive; writes--) {
-      await this.write(told, model.random.below(partitions));
+      await this.write(attempt, model.random.below(partitions));
     }
     if (!this.alive) return;
-    const committed = told.wroteTo.size > 0 && model.random.below(3) > 0;
-    if (version < 2 && told.wroteTo.size === 0) return this.pause();
-    told.asked = committed;
-    const ended = await this.patiently(() =>
-      this.coordinator().endTransaction({ transactionalId, ...this.who, committed, version }),
+    const committed = attempt.wroteTo.size > 0 && model.random.below(3) > 0;
+    if (version < 2 && attempt.wroteTo.size === 0) return this.pause();
+    attempt.commitRequested = committed;
+    const ended = await this.withRetries(() =>
+      this.coordinator().endTransaction({ transactionalId, ...this.identity, committed, version }),
     );
-    told.answered = ended !== null;
+    attempt.isAcknowledged = ended !== null;
     await this.pause();
   }
 
-  private async write(told: Told, partition: number): Promise<void> {
+  private async write(attempt: Attempt, partition: number): Promise<void> {
     const { transactionalId, version } = this;
-    const asked = { transactionalId, partitions: new Map([["t", new Set([partition])]]), version };
-    const added = await this.patiently(async () => ({
-      ...this.who,
-      error: await this.coordinator().addPartitions({ ...asked, ...this.who }),
+    const request = { transactionalId, partitions: new Map([["t", new Set([partition])]]), version };
+    const added = await this.withRetries(async () => ({
+      ...this.identity,
+      error: await this.coordinator().addPartitions({ ...request, ...this.identity }),
     }));
     if (added === null) return;
-    const verified = this.coordinator().verifyPartitions({ ...asked, ...this.who })("t", partition);
+    const verified = this.coordinator().verifyPartitions({ ...request, ...this.identity })("t", partition);
     if (verified !== "NONE") {
-      this.alive = isPatient(verified) && this.alive;
+      this.alive = isRetriable(verified) && this.alive;
       return;
     }
-    const { producerId, producerEpoch } = this.who;
-    const error = this.model.world.partitions[partition]?.write(producerId, producerEpoch, told.name);
-    if (error === "NONE") told.wroteTo.add(partition);
+    const { producerId, producerEpoch } = this.identity;
+    const error = this.model.world.partitions[partition]?.write(producerId, producerEpoch, attempt.name);
+    if (error === "NONE") attempt.wroteTo.add(partition);
     else this.alive = false;
   }
 
   /** Retries after a retriable error or a lost response. */
-  private async patiently(ask: () => unknown): Promise<typeof this.who | null> {
+  private async withRetries(send: () => unknown): Promise<typeof this.identity | null> {
     while (this.alive) {
-      const answer = (await ask()) as { error: ErrorName; producerId: number; producerEpoch: number };
+      const response = (await send()) as { error: ErrorName; producerId: number; producerEpoch: number };
       if (!this.alive) return null;
-      if (answer.error === "NONE" && !this.model.losesAnswer()) {
-        if (answer.producerId !== -1) this.who = { producerId: answer.producerId, producerEpoch: answer.producerEpoch };
-        return this.who;
+      if (response.error === "NONE" && !this.model.losesResponse()) {
+        if (response.producerId !== -1)
+          this.identity = { producerId: response.producerId, producerEpoch: response.producerEpoch };
+        return this.identity;
       }
-      if (answer.error !== "NONE" && !isPatient(answer.error)) this.alive = false;
+      if (response.error !== "NONE" && !isRetriable(response.error)) this.alive = false;
       await this.pause();
     }
     return null;
@@ -115,14 +116,14 @@ class Producer {
 class Model {
   readonly world = new TransactionWorld(partitions);
   readonly random: Prng;
-  readonly told: Told[] = [];
+  readonly attempts: Attempt[] = [];
   private readonly producers = new Map<string, Producer>();
 
   constructor(seed: number) {
     this.random = new Prng(seed);
   }
 
-  losesAnswer(): boolean {
+  losesResponse(): boolean {
     return this.world.faults !== null && this.random.below(10) === 0;
   }
 
@@ -157,11 +158,11 @@ class Model {
     for (const partition of this.world.partitions) {
       for (const { open } of partition?.writers.values() ?? []) expect(open).toBeNull();
     }
-    for (const { name, wroteTo, asked, answered } of this.told) {
+    for (const { name, wroteTo, commitRequested, isAcknowledged } of this.attempts) {
       const outcomes = [...wroteTo].map((partition) => this.world.partitions[partition]?.outcomes.get(name));
       expect(new Set(outcomes).size, name).toBeLessThanOrEqual(1);
-      if (answered) expect([asked, undefined], name).toContain(outcomes[0]);
-      if (outcomes.length > 0) expect(outcomes[0] === true && asked !== true, name).toBe(false);
+      if (isAcknowledged) expect([commitRequested, undefined], name).toContain(outcomes[0]);
+      if (outcomes.length > 0) expect(outcomes[0] === true && commitRequested !== true, name).toBe(false);
     }
   }
 }
@@ -182,5 +183,7 @@ test.each(seeds)("a transaction is atomic despite lost requests and responses (s
     const states = model.world.coordinator.listTransactions(list).transactionStates;
     expect(states.filter(({ transactionState }) => /^(Ongoing|Prepare)/.test(transactionState))).toEqual([]);
   }
-  expect(model.told.filter(({ answered, wroteTo }) => answered && wroteTo.size > 0).length).toBeGreaterThan(5);
+  expect(
+    model.attempts.filter(({ isAcknowledged, wroteTo }) => isAcknowledged && wroteTo.size > 0).length,
+  ).toBeGreaterThan(5);
 });

@@ -23,9 +23,9 @@ async function given(changes: Partial<Transaction>): Promise<Transaction> {
   return transaction;
 }
 
-async function settled<T>(answer: T | Promise<T>): Promise<T> {
+async function settled<T>(result: T | Promise<T>): Promise<T> {
   await world.turn();
-  return answer;
+  return result;
 }
 
 const t = (...partitions: number[]): Partitions => new Map([["t", new Set(partitions)]]);
@@ -157,8 +157,8 @@ test("a request during the markers succeeds after them, if they take less than t
   await given({ status: "Ongoing", producerEpoch: 3, partitions: t(0), startedMs: world.clock.nowMs() });
   world.leaderless = 0;
   expect((await settled(end(3, true))).error).toBe("NONE");
-  const asked = { transactionalId, producerId: 7, producerEpoch: 4, partitions: t(0), version: 2 };
-  const next = world.coordinator.addPartitions(asked);
+  const request = { transactionalId, producerId: 7, producerEpoch: 4, partitions: t(0), version: 2 };
+  const next = world.coordinator.addPartitions(request);
   world.leaderless = null;
   await world.pass(60);
   expect(await settled(next)).toBe("NONE");

@@ -118,7 +118,7 @@ export class TransactionWorld extends CoordinatorWorld {
     const { faults } = this;
     if (faults !== null) await new Promise<void>((resume) => this.clock.after(faults.below(300), resume));
     if (faults?.below(4) === 0) throw new Error("the request is lost");
-    const answer = {
+    const response = {
       markers: request.markers.map((marker) => ({
         producerId: marker.producerId,
         topics: marker.topics.map(({ name, partitionIndexes }) => ({
@@ -130,8 +130,8 @@ export class TransactionWorld extends CoordinatorWorld {
         })),
       })),
     };
-    if (faults?.below(4) === 0) throw new Error("the answer is lost");
-    return answer;
+    if (faults?.below(4) === 0) throw new Error("the response is lost");
+    return response;
   }
 
   private endOn(partition: number, marker: WritableTxnMarker): ErrorName {
