@@ -30,7 +30,7 @@ class Cleaned {
     const { disk, clock, options } = this.made;
     const { random, settings } = options;
     const logger = { ...silent, error: (line: string) => void this.lines.push(line) };
-    const doors = {
+    const directoryOptions = {
       disk,
       clock,
       random,
@@ -39,7 +39,7 @@ class Cleaned {
       settingsFor: () => settings,
       reserveBytes: () => 10_000,
     };
-    this.directory = await this.finish(LogDirectory.open(doors));
+    this.directory = await this.finish(LogDirectory.open(directoryOptions));
     this.cleaner = new LogCleaner({
       clock,
       random,

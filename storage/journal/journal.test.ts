@@ -28,8 +28,8 @@ async function finish(clock, promise) {
 
 function open(disk, { clock = new FakeClock(), seed = 1, segmentBytes = 1 << 20, topic = {}, ...more } = {}) {
   const settings = { ...defaultLogSettings, segmentBytes, segmentIndexBytes: 2400, ...topic };
-  const doors = { disk, clock, random: new Prng(seed), logger: silent };
-  const options = { ...doors, path: "/data", settingsFor: () => settings, journalBytes: 1 << 20, ...more };
+  const ports = { disk, clock, random: new Prng(seed), logger: silent };
+  const options = { ...ports, path: "/data", settingsFor: () => settings, journalBytes: 1 << 20, ...more };
   return finish(clock, LogDirectory.open(options));
 }
 

@@ -60,7 +60,7 @@ async function interrupted(settled: boolean): Promise<void> {
   disk.crash("none");
 }
 
-function damage(): void {
+function corruptLog(): void {
   const file = disk.open("/a/orders-0/00000000000000000000.log");
   disk.write(file, 100, [new Uint8Array(8)]);
   disk.close(file);
@@ -84,14 +84,14 @@ describe("the copy of an interrupted move", () => {
 
   test("is kept as stray if the original is corrupt, and no startup or move reuses it", async () => {
     await interrupted(false);
-    damage();
+    corruptLog();
     expect(await start()).toEqual([undefined, undefined]);
     expect(names()).toEqual([expect.stringMatching(/^orders-0\.[0-9a-f]{32}-stray$/)]);
   });
 
   test("does not replace a corrupt log that had more records", async () => {
     await interrupted(true);
-    damage();
+    corruptLog();
     expect(await start()).toEqual([undefined, undefined]);
     expect(names()).toEqual(["orders-0"]);
   });

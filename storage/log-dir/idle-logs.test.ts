@@ -45,7 +45,7 @@ test("after a crash it is listed once and not written, and knows its producers",
   expect((await opened(made, { recoveryPoint: 3 })).producers.entry(7)?.lastSequence).toBe(2);
 });
 
-test.each([true, false])("loading looks up no file that the listing has told of (clean: %p)", async (cleanShutdown) => {
+test.each([true, false])("loading does not stat the files that it has listed (clean: %p)", async (cleanShutdown) => {
   const { made, log } = await written();
   log.assignTopicId("S7lkWmYJQbS8F3X3Ho0dCw");
   await (cleanShutdown ? log.close() : log.sync());

@@ -3,13 +3,13 @@ import { expect, test } from "bun:test";
 import { inParallel, type LoadProgress, Progress } from "./load-progress.ts";
 
 test("sums the latest segment counts of all logs", () => {
-  const told: LoadProgress[] = [];
-  const progress = new Progress(2, (each) => told.push(each));
+  const reports: LoadProgress[] = [];
+  const progress = new Progress(2, (each) => reports.push(each));
   progress.recovered("a-0", 0, 2);
   progress.recovered("b-0", 1, 3);
   progress.recovered("a-0", 2, 2);
   progress.loaded();
-  expect(told.at(-1)).toEqual({ logsLoaded: 1, logsTotal: 2, segmentsRecovered: 3, segmentsTotal: 5 });
+  expect(reports.at(-1)).toEqual({ logsLoaded: 1, logsTotal: 2, segmentsRecovered: 3, segmentsTotal: 5 });
 });
 
 /** This took ten seconds when each report visited all logs. */

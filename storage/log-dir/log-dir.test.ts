@@ -218,7 +218,7 @@ describe("a log directory", () => {
   test.each([
     ["ours", "+1", 1],
     ["Apache's", "1", 0],
-  ])("detects missing records below %s high watermarks, if they were fsynced", async (_, count, damaged) => {
+  ])("detects missing records below %s high watermarks, if they were fsynced", async (_, count, corruptCount) => {
     const { disk, clock, open } = made();
     const directory = await open();
     const log = await directory.create("orders", 0, topicId);
@@ -226,7 +226,7 @@ describe("a log directory", () => {
     await Promise.all([log.sync(), settle(clock)]);
     disk.crash("none");
     disk.plant("/data/replication-offset-checkpoint", new TextEncoder().encode(`0\n${count}\norders 0 29\n`));
-    expect((await open()).corruptLogs.size).toBe(damaged);
+    expect((await open()).corruptLogs.size).toBe(corruptCount);
   });
 
   test("deletes a partition by renaming it first", async () => {
@@ -306,9 +306,9 @@ describe("a log directory", () => {
     append(await directory.create("orders", 0, topicId));
     await directory.close(1);
     disk.fault = (operation, path) => (operation === "read" && path.endsWith(".timeindex") ? "EIO" : null);
-    const told: string[] = [];
-    const failed = await open({ onOffline: ({ path }, error) => told.push(`${path} ${error.code}`) });
-    expect(told).toEqual(["/data EIO"]);
+    const failures: string[] = [];
+    const failed = await open({ onOffline: ({ path }, error) => failures.push(`${path} ${error.code}`) });
+    expect(failures).toEqual(["/data EIO"]);
     expect([failed.offline?.code, failed.log("orders", 0)]).toEqual(["EIO", null]);
     await failed.close(2);
     expect(names(disk)).not.toContain(".kafka_cleanshutdown");

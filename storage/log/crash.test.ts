@@ -26,8 +26,8 @@ async function open(made: Fixture): Promise<LogDirectory> {
   const { disk, clock } = made;
   const { random, logger, settings } = made.options;
   const recoveryPointBytes = () => 1500;
-  const doors = { disk, clock, random, logger, path: "/data" };
-  const opening = LogDirectory.open({ ...doors, settingsFor: () => settings, recoveryPointBytes });
+  const options = { disk, clock, random, logger, path: "/data" };
+  const opening = LogDirectory.open({ ...options, settingsFor: () => settings, recoveryPointBytes });
   await settle(clock);
   return opening;
 }

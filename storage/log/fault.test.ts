@@ -8,7 +8,7 @@ const topicId = "S7lkWmYJQbS8F3X3Ho0dCw";
 
 interface Outcome {
   acknowledged: number;
-  readonly heard: string[];
+  readonly errors: string[];
 }
 
 async function open(made: Fixture, onOffline: (directory: LogDirectory, error: DiskError) => void) {
@@ -29,7 +29,7 @@ async function open(made: Fixture, onOffline: (directory: LogDirectory, error: D
 
 /** Appends, syncs, rolls, checkpoints, truncates, deletes and closes; stops at the first error. */
 async function work(made: Fixture, outcome: Outcome): Promise<void> {
-  const directory = await open(made, (_, error) => outcome.heard.push(`offline ${error.code}`));
+  const directory = await open(made, (_, error) => outcome.errors.push(`offline ${error.code}`));
   const log = await directory.create("orders", 0, topicId);
   outcome.acknowledged = Math.max(outcome.acknowledged, log.durableOffset);
   for (let i = 0; i < 12; i++) {
@@ -55,7 +55,7 @@ test.each(["EIO", "ENOSPC"])("each operation fails once with %s", async (code) =
   let total = 0;
   for (let n = 1; failed; n++) {
     const made = fixture({ segmentBytes: 500, retentionBytes: 900, retentionMs: -1 });
-    const outcome: Outcome = { acknowledged: 0, heard: [] };
+    const outcome: Outcome = { acknowledged: 0, errors: [] };
     let count = 0;
     failed = false;
     made.disk.fault = () => {
@@ -64,13 +64,13 @@ test.each(["EIO", "ENOSPC"])("each operation fails once with %s", async (code) =
       failed = true;
       return code;
     };
-    await work(made, outcome).catch((error) => outcome.heard.push(String(error)));
+    await work(made, outcome).catch((error) => outcome.errors.push(String(error)));
     if (!failed) break;
     total = n;
     made.disk.fault = () => null;
     made.clock.dropTimers();
     made.disk.crash();
-    expect(outcome.heard.length).toBeGreaterThan(0);
+    expect(outcome.errors.length).toBeGreaterThan(0);
     const directory = await open(made, () => {});
     expect([...directory.corruptLogs.values()]).toEqual([]);
     const log = await directory.create("orders", 0, topicId);

@@ -10,9 +10,9 @@ test("no flipped bit of an offset index hides a record", async () => {
   const end = log.logEndOffset;
   await log.close();
   const path = `${made.options.path}/00000000000000000000.index`;
-  const sound = made.disk.contentOf(path);
-  for (let bit = 0; bit < sound.length * 8; bit++) {
-    const flipped = sound.slice();
+  const original = made.disk.contentOf(path);
+  for (let bit = 0; bit < original.length * 8; bit++) {
+    const flipped = original.slice();
     flipped[bit >> 3] = (flipped[bit >> 3] as number) ^ (1 << (bit & 7));
     made.disk.plant(path, flipped);
     const again = await opened(made);
@@ -23,7 +23,7 @@ test("no flipped bit of an offset index hides a record", async () => {
     }
     await again.close();
   }
-  expect(sound.length).toBeGreaterThan(40);
+  expect(original.length).toBeGreaterThan(40);
 });
 
 test("corruption never makes a log look old enough to delete", async () => {
@@ -35,12 +35,12 @@ test("corruption never makes a log look old enough to delete", async () => {
   await log.close();
   const names = made.disk.list(made.options.path).map(({ name }) => name);
   const last = names.filter((name) => name.endsWith(".log")).sort()[1] as string;
-  const damaged = ["00000000000000000000.log", "00000000000000000000.timeindex", last];
+  const corruptedNames = ["00000000000000000000.log", "00000000000000000000.timeindex", last];
   let tried = 0;
-  for (const path of damaged.map((name) => `${made.options.path}/${name}`)) {
-    const sound = made.disk.contentOf(path);
-    for (let at = 0; at < sound.length; at += 4) {
-      const zeros = sound.slice();
+  for (const path of corruptedNames.map((name) => `${made.options.path}/${name}`)) {
+    const original = made.disk.contentOf(path);
+    for (let at = 0; at < original.length; at += 4) {
+      const zeros = original.slice();
       zeros.fill(0, at, at + 512);
       made.disk.plant(path, zeros);
       const again = await opened(made).catch(() => null);
@@ -51,7 +51,7 @@ test("corruption never makes a log look old enough to delete", async () => {
       await again.close();
       tried++;
     }
-    made.disk.plant(path, sound);
+    made.disk.plant(path, original);
   }
   expect(tried).toBeGreaterThan(200);
 });

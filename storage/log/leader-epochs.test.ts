@@ -19,7 +19,7 @@ describe("leader epochs", () => {
   test.each([
     ["the current epoch ends with the log", 5, { epoch: 5, endOffset: 90 }],
     ["an older one where the next began", 3, { epoch: 3, endOffset: 40 }],
-    ["one without records is answered by the one below (KIP-279)", 4, { epoch: 3, endOffset: 40 }],
+    ["an epoch without records resolves to the previous epoch (KIP-279)", 4, { epoch: 3, endOffset: 40 }],
     ["one before all known ones ends where they begin", 0, { epoch: 0, endOffset: 10 }],
     ["one that is not known yet has no end", 6, { epoch: -1, endOffset: -1 }],
     ["no epoch has no end", -1, { epoch: -1, endOffset: -1 }],
@@ -39,7 +39,7 @@ describe("leader epochs", () => {
     ]);
   });
 
-  test("an epoch goes on where one that left no record had begun", () => {
+  test("an epoch resumes at the start offset of a later epoch without records", () => {
     expect(pairs(epochs([1, 0], [2, 10], [4, 20], [2, 20], [5, 30]))).toEqual([
       [1, 0],
       [2, 10],

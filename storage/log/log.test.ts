@@ -252,9 +252,9 @@ describe("a log", () => {
     );
     for (const [name, content] of before) {
       if (!name.endsWith("index")) continue;
-      for (const damaged of [null, new Uint8Array(content.length + 5), new Uint8Array(content.length || 8)]) {
-        if (damaged === null) made.disk.unlink(`/data/orders-0/${name}`);
-        else made.disk.plant(`/data/orders-0/${name}`, damaged);
+      for (const corrupt of [null, new Uint8Array(content.length + 5), new Uint8Array(content.length || 8)]) {
+        if (corrupt === null) made.disk.unlink(`/data/orders-0/${name}`);
+        else made.disk.plant(`/data/orders-0/${name}`, corrupt);
         const again = await opened(made);
         await again.close();
         expect(made.disk.contentOf(`/data/orders-0/${name}`)).toEqual(content);

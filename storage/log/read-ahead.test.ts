@@ -37,7 +37,7 @@ test("a cold read loads the next two, and a read that arrives meanwhile waits fo
   expect(read(2).prepare(false)).toBeNull();
 });
 
-test("what was loaded ahead is checked again before it is served", async () => {
+test("read-ahead data is checked again before it is served", async () => {
   const { disk, size, loads, read } = await evictedLog();
   const first = read(0).prepare(false);
   disk.write(loads[0].file, 2 * size + 1000, [Uint8Array.of(0)]);

@@ -7,9 +7,9 @@ import type { Logger } from "../../base/ports.ts";
 import { MemoryDisk } from "../../base/testing/memory-disk.ts";
 import { LogDirectory } from "../log-dir/log-dir.ts";
 import {
-  type DamageKind,
-  damagedFrom,
-  damageKinds,
+  type CorruptionKind,
+  corruptedFrom,
+  corruptionKinds,
   diskWith,
   type Image,
   imageOf,
@@ -90,22 +90,22 @@ afterAll(() => {
 
 const contentOf = (path: string) => before.image.get(path) as Uint8Array;
 
-const isWhole = (damaged: Uint8Array, active: Uint8Array, end: number): boolean =>
-  end <= 0 || sameBytes(damaged.slice(0, end), active.subarray(0, end));
+const isWhole = (corrupt: Uint8Array, active: Uint8Array, end: number): boolean =>
+  end <= 0 || sameBytes(corrupt.slice(0, end), active.subarray(0, end));
 
 test("the two unsynced batches lie in the active segment", () => {
   expect(endsInActive[5]).toBeGreaterThan(0);
   expect(contentOf(activePath).length).toBe(endsInActive[7] as number);
 });
 
-describe.each(damageKinds)("%s", (kind: DamageKind) => {
+describe.each(corruptionKinds)("%s", (kind: CorruptionKind) => {
   test("every byte of the last two unsynced batches: the log ends with the last whole batch", async () => {
     const active = contentOf(activePath);
     for (let at = syncedEnd; at < active.length; at++) {
-      const damaged = damagedFrom(active, at, kind);
-      const { log } = await open(diskWith(before.image, { [activePath]: damaged }));
+      const corrupt = corruptedFrom(active, at, kind);
+      const { log } = await open(diskWith(before.image, { [activePath]: corrupt }));
       // The first byte that differs may come later: some are zero anyway.
-      const whole = endsInActive.filter((end) => isWhole(damaged, active, end)).length;
+      const whole = endsInActive.filter((end) => isWhole(corrupt, active, end)).length;
       expect(log?.logEndOffset).toBe(2 * whole);
       const bytes = allBytes(log as Log);
       expect(sameBytes(bytes, before.all.subarray(0, before.ends[whole - 1] as number))).toBe(true);
@@ -118,16 +118,16 @@ describe.each(damageKinds)("%s", (kind: DamageKind) => {
   test("every byte of the last two synced batches: fenced, and the file stays as it is", async () => {
     const active = contentOf(activePath);
     for (let at = Math.max(0, endsInActive[3] as number); at < syncedEnd; at++) {
-      const damaged = damagedFrom(active, at, kind);
-      if (sameBytes(damaged.slice(0, syncedEnd), active.subarray(0, syncedEnd))) continue;
-      const disk = diskWith(before.image, { [activePath]: damaged });
+      const corrupt = corruptedFrom(active, at, kind);
+      if (sameBytes(corrupt.slice(0, syncedEnd), active.subarray(0, syncedEnd))) continue;
+      const disk = diskWith(before.image, { [activePath]: corrupt });
       const { log, directory, errors } = await open(disk);
       expect(log === null).toBe(true);
       expect(await directory.create("orders", 0, topicId).catch((error) => error.error)).toBe("KAFKA_STORAGE_ERROR");
       expect(errors.join()).toMatch(
         /is corrupt at byte \d+.* to discard the records from there on, set this partition to \d+ in/,
       );
-      expect(sameBytes(disk.contentOf(activePath), damaged)).toBe(true);
+      expect(sameBytes(disk.contentOf(activePath), corrupt)).toBe(true);
       counts.fenced++;
     }
   });
@@ -139,7 +139,7 @@ describe.each(damageKinds)("%s", (kind: DamageKind) => {
     for (const path of paths) {
       const content = contentOf(path);
       for (let at = 0; at < content.length; at++) {
-        const { log } = await open(diskWith(before.image, { [path]: damagedFrom(content, at, kind) }));
+        const { log } = await open(diskWith(before.image, { [path]: corruptedFrom(content, at, kind) }));
         expect(log?.logEndOffset).toBe(16);
         expect(sameBytes(allBytes(log as Log), before.all)).toBe(true);
         expect((log as Log).producers.entry(7)?.lastSequence).toBe(15);
@@ -160,7 +160,7 @@ describe.each(damageKinds)("%s", (kind: DamageKind) => {
 
 test("the repair that the error message suggests works", async () => {
   const active = contentOf(activePath);
-  const disk = diskWith(before.image, { [activePath]: damagedFrom(active, endsInActive[4] as number, "zeros") });
+  const disk = diskWith(before.image, { [activePath]: corruptedFrom(active, endsInActive[4] as number, "zeros") });
   const first = await open(disk);
   expect(first.errors.join()).toContain("set this partition to 10 in");
   await Promise.all([first.directory.close(1), settle(made.clock)]);

@@ -165,13 +165,13 @@ test("caches the error of a corrupt index", async () => {
   putInt64(bytes, FIRST_OFFSET_AT, 7);
   made.disk.plant(index, bytes);
   const again = await opened(made, { cleanShutdown: true });
-  const ask = () => {
+  const countReads = () => {
     const before = made.disk.counts.get("read") ?? 0;
     expect(() => again.abortedTransactions(0, 201)).toThrow(/txnindex is corrupt/);
     return (made.disk.counts.get("read") ?? 0) - before;
   };
-  expect(ask()).toBeGreaterThan(200);
-  expect(ask()).toBeLessThan(5);
+  expect(countReads()).toBeGreaterThan(200);
+  expect(countReads()).toBeLessThan(5);
   expect(again.read(0, 1000, 201, true).prepare(true)).toBeNull();
   await Promise.all([again.truncateTo(150), settle(made.clock)]);
   expect(again.abortedTransactions(0, 150)).toEqual([]);

@@ -4,7 +4,7 @@ import { RecentBatches } from "./recent-batches.ts";
 const SIZE = 100;
 const GAP = 2; // after each batch, as compaction leaves them
 
-/** So many batches of three offsets each, of which the file says where they lie. */
+/** Records the file positions of `count` batches of three offsets each. */
 function appended(count: number): RecentBatches {
   const batches = new RecentBatches();
   for (let n = 0; n < count; n++) batches.add(n * (3 + GAP), n * (3 + GAP) + 2, n * SIZE);

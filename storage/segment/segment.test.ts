@@ -19,7 +19,7 @@ describe("a new segment begins", () => {
     expect(log.segmentCount).toBe(2);
   });
 
-  test("when the records' own time has gone on by segment.ms, less the jitter", async () => {
+  test("when the record timestamps have advanced by segment.ms, less the jitter", async () => {
     const made = fixture({ ...roomy, segmentMs: 1000, segmentJitterMs: 0 });
     const log = await opened(made);
     append(log, { timestamp: 5000 });
@@ -198,8 +198,8 @@ describe("records are found by time", () => {
     const again = await opened(made);
     const { readInto } = made.disk;
     let bytesRead = 0;
-    made.disk.readInto = (...asked) => {
-      const count = readInto.apply(made.disk, asked);
+    made.disk.readInto = (...args) => {
+      const count = readInto.apply(made.disk, args);
       bytesRead += count;
       return count;
     };
@@ -218,8 +218,8 @@ describe("records are found by time", () => {
     expect(again.offsetForTimestamp(1039)?.offset).toBe(39);
     expect(bytesRead).toBeLessThan(1_000_000);
     flip("log");
-    const damaged = await opened(made);
-    await expect(Promise.all([damaged.prepareTimestampLookup(1039)?.(), settle(made.clock)])).rejects.toThrow(
+    const corrupt = await opened(made);
+    await expect(Promise.all([corrupt.prepareTimestampLookup(1039)?.(), settle(made.clock)])).rejects.toThrow(
       "is corrupt at",
     );
   });
@@ -252,7 +252,7 @@ function oldMessage(offset: number, magic: 0 | 1, timestamp: number, value: stri
 }
 
 test.each([1.8e18, 2 ** 63])(
-  "a timestamp that no number holds exactly (%d) is found after a start",
+  "a timestamp that no number holds exactly (%d) is found after a restart",
   async (timestamp) => {
     const made = fixture({ indexIntervalBytes: 0 });
     const log = await opened(made);

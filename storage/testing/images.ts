@@ -27,11 +27,11 @@ export function diskWith(
 
 const isPresent = (file: [string, Uint8Array | null]): file is [string, Uint8Array] => file[1] !== null;
 
-export const damageKinds = ["truncated", "zeros", "garbage"] as const;
-export type DamageKind = (typeof damageKinds)[number];
+export const corruptionKinds = ["truncated", "zeros", "garbage"] as const;
+export type CorruptionKind = (typeof corruptionKinds)[number];
 
 /** A copy that is corrupt from `at` on. */
-export function damagedFrom(content: Uint8Array, at: number, kind: DamageKind): Uint8Array {
+export function corruptedFrom(content: Uint8Array, at: number, kind: CorruptionKind): Uint8Array {
   if (kind === "truncated") return content.slice(0, at);
   const copy = content.slice();
   for (let n = at; n < copy.length; n++) copy[n] = kind === "zeros" ? 0 : (content[n] as number) ^ (0x5a + (n % 160));

@@ -16,7 +16,7 @@ async function closedAfterCompaction(): Promise<CompactedLog> {
   return run;
 }
 
-async function damageOf({ made: { disk }, log: { directory, name } }: CompactedLog): Promise<string[]> {
+async function corruptionIn({ made: { disk }, log: { directory, name } }: CompactedLog): Promise<string[]> {
   const report = new VerifyReport();
   const unknown = { recoveryPoint: null, highWatermark: null, logStart: null, topicId: null, checkRecord: null };
   const breathe = async () => {};
@@ -25,7 +25,7 @@ async function damageOf({ made: { disk }, log: { directory, name } }: CompactedL
 }
 
 test("producer snapshots may refer to batches that compaction has removed", async () => {
-  expect(await damageOf(await closedAfterCompaction())).toEqual([]);
+  expect(await corruptionIn(await closedAfterCompaction())).toEqual([]);
 });
 
 test("a lost index of aborted transactions is found in a compacted log too", async () => {
@@ -34,5 +34,7 @@ test("a lost index of aborted transactions is found in a compacted log too", asy
   for (const { name } of disk.list(run.log.directory)) {
     if (name.endsWith(".txnindex")) disk.unlink(`${run.log.directory}/${name}`);
   }
-  expect(await damageOf(run)).toContainEqual(expect.stringContaining("no entry for the transaction that was aborted"));
+  expect(await corruptionIn(run)).toContainEqual(
+    expect.stringContaining("no entry for the transaction that was aborted"),
+  );
 });

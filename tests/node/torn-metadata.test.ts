@@ -11,7 +11,14 @@ import { openMetadata } from "../../src/broker/metadata-node.ts";
 import { LiveConfig } from "../../src/config/live.ts";
 import { parseStatic } from "../../src/config/static.ts";
 import { openCluster } from "../../src/identity/identity.ts";
-import { damagedFrom, damageKinds, diskWith, type Image, imageOf, sameBytes } from "../../storage/testing/images.ts";
+import {
+  corruptedFrom,
+  corruptionKinds,
+  diskWith,
+  type Image,
+  imageOf,
+  sameBytes,
+} from "../../storage/testing/images.ts";
 import { createTopic, metadata } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
 
@@ -60,15 +67,15 @@ test("the last two batches are the topics, above what is checkpointed as synced"
   expect(Number(synced)).toBeLessThanOrEqual(before.offset);
 });
 
-describe.each(damageKinds)("%s", (kind) => {
+describe.each(corruptionKinds)("%s", (kind) => {
   test(
     "in the last two batches of the metadata log: it ends with the last whole one",
     async () => {
       for (let at = before.position; at < content.length; at += STEP) {
-        const damaged = damagedFrom(content, at, kind);
+        const corrupt = corruptedFrom(content, at, kind);
         const isWhole = ({ position }: { position: number }) =>
-          sameBytes(damaged.slice(0, position), content.subarray(0, position));
-        const node = await start({ [log]: damaged });
+          sameBytes(corrupt.slice(0, position), content.subarray(0, position));
+        const node = await start({ [log]: corrupt });
         if (typeof node === "string") throw new Error(`byte ${at}: ${node}`);
         expect(await topicsOf(node)).toBe(isWhole(second) ? "a,b" : isWhole(first) ? "a" : "");
         await node.stop();
@@ -83,15 +90,15 @@ describe.each(damageKinds)("%s", (kind) => {
       const text = new TextDecoder().decode(contentOf(points));
       const synced = text.replace(/__cluster_metadata 0 \d+/, `__cluster_metadata 0 ${second.offset}`);
       for (let at = before.position + 3; at < content.length; at += STEP) {
-        const damaged = damagedFrom(content, at, kind);
-        if (sameBytes(damaged, content)) continue;
-        const disk = diskWith(image, { [log]: damaged, [points]: new TextEncoder().encode(synced) });
+        const corrupt = corruptedFrom(content, at, kind);
+        if (sameBytes(corrupt, content)) continue;
+        const disk = diskWith(image, { [log]: corrupt, [points]: new TextEncoder().encode(synced) });
         const said = await MemoryNode.start(settings, disk).then(
           () => "started",
           (error) => String(error),
         );
         expect(said).toMatch(/is corrupt at byte \d+/);
-        expect(sameBytes(disk.contentOf(log), damaged)).toBe(true);
+        expect(sameBytes(disk.contentOf(log), corrupt)).toBe(true);
       }
     },
     timeoutMs,
@@ -102,8 +109,8 @@ describe.each(damageKinds)("%s", (kind) => {
     async () => {
       const bytes = contentOf(vote);
       for (let at = 0; at < bytes.length; at += STEP) {
-        const damaged = damagedFrom(bytes, at, kind);
-        const node = await start({ [vote]: damaged });
+        const corrupt = corruptedFrom(bytes, at, kind);
+        const node = await start({ [vote]: corrupt });
         expect(node).toContain("quorum-state cannot be parsed; it records this voter's vote");
       }
     },
@@ -119,11 +126,11 @@ test("a controller without the log that it has voted with does not start", async
 });
 
 test("a mere broker only has a copy of the log: damage is cut off, to be fetched again", async () => {
-  const damaged = content.slice();
+  const corrupt = content.slice();
   const at = before.position - 1;
-  damaged[at] = (damaged[at] as number) ^ 1;
+  corrupt[at] = (corrupt[at] as number) ^ 1;
   const synced = `0\n1\n__cluster_metadata 0 ${second.offset}\n`;
-  const disk = diskWith(image, { [log]: damaged, [points]: new TextEncoder().encode(synced) });
+  const disk = diskWith(image, { [log]: corrupt, [points]: new TextEncoder().encode(synced) });
   const broker = [
     ...(["process.roles=broker", "node.id=1", "log.dirs=/data", "listeners=PLAINTEXT://:9092"] as const),
     ...(["controller.listener.names=CONTROLLER", "controller.quorum.bootstrap.servers=c:9093"] as const),
