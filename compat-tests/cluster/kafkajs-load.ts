@@ -54,10 +54,20 @@ export class KafkajsProducer {
   }
 }
 
+/** kafkajs stops a consumer for good if every broker that it knows goes away during FindCoordinator. */
+function foundNoCoordinator(error: unknown): boolean {
+  return (
+    error instanceof Error && (error.name === "KafkaJSGroupCoordinatorNotFound" || foundNoCoordinator(error.cause))
+  );
+}
+
 export class KafkajsConsumer {
   readonly values = new Map<string, number>();
   private readonly consumer: Consumer;
   private readonly topic: string;
+  private restarted: Promise<void> = Promise.resolve();
+  private stopped = false;
+  private failure: Error | null = null;
 
   constructor(target: Target, groupId: string) {
     this.topic = target.topic;
@@ -66,6 +76,14 @@ export class KafkajsConsumer {
       sessionTimeout: 6_000,
       heartbeatInterval: 500,
       ...SHORT_FETCH,
+    });
+    this.consumer.on(this.consumer.events.CRASH, ({ payload: { error, restart } }) => {
+      if (restart || this.stopped) return;
+      const fail = (cause: Error): void => {
+        this.failure = cause;
+      };
+      if (foundNoCoordinator(error)) this.restarted = this.start().catch(fail);
+      else fail(error);
     });
   }
 
@@ -80,12 +98,17 @@ export class KafkajsConsumer {
     });
   }
 
-  /** Resolves when it has seen every one of them. */
+  /** Resolves when it has seen every one of them. Rejects if the consumer has stopped with an error. */
   async hasSeen(values: readonly string[]): Promise<void> {
-    while (values.some((value) => !this.values.has(value))) await Bun.sleep(50);
+    while (values.some((value) => !this.values.has(value))) {
+      if (this.failure !== null) throw this.failure;
+      await Bun.sleep(50);
+    }
   }
 
   async stop(): Promise<void> {
+    this.stopped = true;
+    await this.restarted;
     await this.consumer.disconnect();
   }
 }
