@@ -5,6 +5,9 @@
  * case.
  *
  * For names that may be many. Where their number is bounded by something else, a native map is as good.
+ *
+ * Also for a large map from which one key is deleted and added again and again, as in an LRU order. JavaScriptCore
+ * keeps deleted entries in their hash chain until it rehashes, so in a native map of 20,000 each time costs 60 µs.
  */
 import type { Key } from "./hash-bucket.ts";
 import { FEW_NAMES_MAX, NameShards } from "./name-shards.ts";

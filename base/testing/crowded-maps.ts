@@ -1,4 +1,4 @@
-/** Finds native maps and sets that hold more names than `NameMap` lets one hold: names of one hash are slow there. */
+/** Finds the uses of large native maps and sets that are slow, and for which there is `NameMap`. */
 import { FEW_NAMES_MAX } from "../name-shards.ts";
 
 /** Part of each name that somebody outside has chosen, as far as tests go. */
@@ -42,4 +42,31 @@ function placeIn(stack: string): string | null {
   const files = stack.matchAll(/\/((?:base|protocol|storage|src)\/[\w/.-]+\.ts)/g);
   const inner = files.map(([, file]) => file as string).find((file) => file !== "base/testing/crowded-maps.ts");
   return inner === undefined || inner.includes("/testing/") ? null : inner;
+}
+
+/** Runs it, and returns the files that deleted one key twice from a large native map or set. See `NameMap`. */
+export async function reusedKeys(run: () => unknown): Promise<string[]> {
+  const places = new Set<string>();
+  const deleted = new WeakMap<object, Set<unknown>>();
+  const restores = [Map.prototype, Set.prototype].map((prototype) => {
+    const original: (key: unknown) => boolean = prototype.delete;
+    prototype.delete = function (this: Set<unknown>, key: unknown): boolean {
+      const isLarge = this.size > FEW_NAMES_MAX;
+      if (!original.call(this, key)) return false;
+      const keys = deleted.get(this) ?? new Set();
+      const place = isLarge && keys.has(key) ? placeIn(new Error().stack ?? "") : null;
+      if (place !== null) places.add(place);
+      if (isLarge) deleted.set(this, keys.add(key));
+      return true;
+    };
+    return () => {
+      prototype.delete = original;
+    };
+  });
+  try {
+    await run();
+  } finally {
+    for (const restore of restores) restore();
+  }
+  return [...places].sort();
 }

@@ -1,5 +1,6 @@
 /** Replication beside idle partitions, and beside fetches that are parked for long. */
 import { expect, spyOn, test } from "bun:test";
+import { reusedKeys } from "../../../base/testing/crowded-maps.ts";
 import { record } from "../../metadata/records/record.ts";
 import { Connection } from "../../server/connection.ts";
 import { Cluster } from "../testing/cluster.ts";
@@ -31,6 +32,16 @@ test("a replicated record visits no other partition, on the leader or on a follo
   visited.clear();
   await cluster.run(1_100);
   expect([...visited]).toEqual([]);
+});
+
+test("a replicated record does not delete and add a key of a native map of all partitions", async () => {
+  const cluster = await Cluster.start(2);
+  await cluster.createTopic([1, 2], {}, 300);
+  await cluster.run(1_500);
+  const places = await reusedKeys(async () => {
+    for (let n = 0; n < 3; n++) expect(await produced(cluster, 1, 7, 50)).toBe(0);
+  });
+  expect(places).toEqual([]);
 });
 
 test("a follower that was idle for longer than replica.lag.time.max.ms stays in the ISR when a record arrives", async () => {

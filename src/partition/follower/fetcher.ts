@@ -5,6 +5,7 @@
  * request visits only the partitions that have changed since the last one. Corresponds to Kafka's
  * AbstractFetcherThread, ReplicaFetcherThread and RemoteLeaderEndPoint.
  */
+import { NameMap } from "../../../base/name-map.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../base/ports.ts";
 import { code, errorName, KafkaError } from "../../../protocol/errors.ts";
 import { ApiVersions } from "../../../protocol/generated/api-versions.ts";
@@ -95,7 +96,7 @@ interface FetchState extends ChangeWatcher {
 export class Fetcher {
   private readonly options: FetcherOptions;
   private readonly session = new FollowerSession();
-  private readonly partitions = new Map<string, FetchState>();
+  private readonly partitions = new NameMap<FetchState>();
   /** Partitions that are left out of requests during disk work or an offset reset. */
   private readonly busy = new Set<FetchState>();
   /** Partitions that the next request visits. All others are in the session, unchanged, and watch their replicas. */

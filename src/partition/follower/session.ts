@@ -3,6 +3,7 @@
  * Corresponds to Kafka's FetchSessionHandler.
  */
 
+import { NameMap } from "../../../base/name-map.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code } from "../../../protocol/errors.ts";
 import type { FetchPartition, FetchTopic, ForgottenTopic } from "../../../protocol/generated/fetch.ts";
@@ -39,7 +40,7 @@ export class FollowerSession {
   private id = NO_SESSION;
   private epoch = NEW;
   /** By key, as last sent. */
-  private readonly sent = new Map<string, FetchParams>();
+  private readonly sent = new NameMap<FetchParams>();
 
   /** Whether the next request has to name every partition. */
   get isFull(): boolean {

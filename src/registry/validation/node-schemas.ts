@@ -9,9 +9,17 @@ const CACHED_CHARACTERS_MAX = 4 << 20;
 /** Counted for each schema besides its text. */
 const ENTRY_CHARACTERS = 1_000;
 
-/** The least recently used first. */
-const cached = new Map<SchemaVersion, { readonly schema: RegisteredSchema; readonly characters: number }>();
+interface Cached {
+  readonly schema: RegisteredSchema;
+  readonly characters: number;
+  /** The value of `moves` when it was last put at the end. */
+  movedAt: number;
+}
+
+/** Evicted from the start. A schema that is used in the older half moves to the end. */
+const cached = new Map<SchemaVersion, Cached>();
 let cachedCharacters = 0;
+let moves = 0;
 
 /** Returns the same object, and so the same codec, while the version is in use. @throws UnusableSchemaError */
 export function registeredSchemaOf(reader: SchemaReader, version: SchemaVersion): RegisteredSchema {
@@ -20,7 +28,7 @@ export function registeredSchemaOf(reader: SchemaReader, version: SchemaVersion)
     const { id, schemaType, schema } = version;
     const dependencies = dependenciesOf(reader, version);
     const characters = dependencies.reduce((sum, each) => sum + each.schema.length, ENTRY_CHARACTERS + schema.length);
-    entry = { schema: { id, schemaType, schema, dependencies }, characters };
+    entry = { schema: { id, schemaType, schema, dependencies }, characters, movedAt: Number.NEGATIVE_INFINITY };
     cachedCharacters += characters;
     for (const [oldest, { characters }] of cached) {
       if (cachedCharacters <= CACHED_CHARACTERS_MAX) break;
@@ -28,8 +36,12 @@ export function registeredSchemaOf(reader: SchemaReader, version: SchemaVersion)
       cachedCharacters -= characters;
     }
   }
-  cached.delete(version);
-  cached.set(version, entry);
+  // Not at each use: moving one key again and again is slow in a large native map (base/name-map.ts).
+  if (moves - entry.movedAt >= cached.size / 2) {
+    entry.movedAt = ++moves;
+    cached.delete(version);
+    cached.set(version, entry);
+  }
   return entry.schema;
 }
 

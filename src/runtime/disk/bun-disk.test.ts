@@ -15,6 +15,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DiskError } from "../../../base/ports.ts";
+import { reusedKeys } from "../../../base/testing/crowded-maps.ts";
 import { canFailSyscalls } from "../testing/fail-syscall.ts";
 import { BunDisk } from "./bun-disk.ts";
 import { loadSystemCalls } from "./bun-mmap.ts";
@@ -42,6 +43,17 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 test("the system calls load on this machine", () => {
   expect(system).not.toBeNull();
+});
+
+test("a reused descriptor is not deleted from and added to a large native map", async () => {
+  const disk = new BunDisk(system);
+  const open = () => disk.open(join(folder, "log"));
+  const files = Array.from({ length: 300 }, open);
+  const places = await reusedKeys(() => {
+    for (let n = 0; n < 20; n++) disk.close(open());
+  });
+  for (const file of files) disk.close(file);
+  expect(places).toEqual([]);
 });
 
 describe.each([

@@ -57,7 +57,8 @@ interface OpenFile {
 
 export class BunDisk implements Disk {
   readonly sendFile: Disk["sendFile"];
-  readonly #files = new Map<FileId, OpenFile>();
+  /** By descriptor. The kernel reuses the same few, for which a large native map is slow (base/name-map.ts). */
+  readonly #files: (OpenFile | undefined)[] = [];
   readonly #fsyncs = new Fsyncs();
   readonly #loads = new Limiter(LOADS_MAX);
   readonly #system: SystemCalls | null;
@@ -82,7 +83,7 @@ export class BunDisk implements Disk {
     const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants;
     const flags = options.readOnly ? O_RDONLY : options.create === false ? O_RDWR : O_RDWR | O_CREAT;
     const file = attempt("open", path, () => fs.openSync(path, flags, 0o644));
-    this.#files.set(file, {
+    this.#files[file] = {
       path,
       grows: false,
       busy: 0,
@@ -92,7 +93,7 @@ export class BunDisk implements Disk {
       direct: options.direct && this.#system?.addressOf !== undefined ? openDirect(path) : null,
       sizeBytes: 0,
       sizeAsOf: 0,
-    });
+    };
     return file;
   }
 
@@ -154,7 +155,7 @@ export class BunDisk implements Disk {
 
   async writeDurably(file: FileId, position: number, bytes: Uint8Array): Promise<void> {
     if (await this.#whileOpen(file, (open) => this.#writeDirect(open, position, bytes))) return;
-    if (this.#files.get(file)?.closing !== false) throw new DiskError("write", `file ${file}`, "EBADF");
+    if (this.#files[file]?.closing !== false) throw new DiskError("write", `file ${file}`, "EBADF");
     this.write(file, position, [bytes]);
     await this.sync(file);
   }
@@ -371,7 +372,7 @@ export class BunDisk implements Disk {
   }
 
   #file(file: FileId): OpenFile {
-    const open = this.#files.get(file);
+    const open = this.#files[file];
     assert(open !== undefined && !open.closing, "the file is open");
     return open;
   }
@@ -388,7 +389,7 @@ export class BunDisk implements Disk {
   }
 
   #closeNow(file: FileId, open: OpenFile): void {
-    this.#files.delete(file);
+    this.#files[file] = undefined;
     const { direct } = open;
     if (direct !== null) attempt("close", open.path, () => fs.closeSync(direct));
     attempt("close", open.path, () => fs.closeSync(file));

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { reusedKeys } from "../../../base/testing/crowded-maps.ts";
 import { MappedFiles } from "./mapped-files.ts";
 import type { SystemCalls } from "./system-calls.ts";
 
@@ -89,4 +90,11 @@ test("a reader of many files in turn gets buffers of the size that it reads", ()
     for (let file = 0; file < 24; file++) maps.view(file, position, 1000, 20 << 20, false).release();
   }
   expect(new Set(lengths)).toEqual(new Set([1000]));
+});
+
+test("views of one file among many do not delete and add a key of a large native map", async () => {
+  const maps = new MappedFiles(fakeSystem().calls);
+  const view = (file) => maps.view(file, 0, 10, 10, false)?.release();
+  for (let file = 0; file < 1_000; file++) view(file);
+  expect(await reusedKeys(() => [7, 8, 7, 8].map(view))).toEqual([]);
 });

@@ -1,5 +1,6 @@
 /** Which files are mapped: one map per file, least recently used first out, never unmapped under a view. */
 import { assert } from "../../../base/assert.ts";
+import { NameMap } from "../../../base/name-map.ts";
 import type { FileId, FileView } from "../../../base/ports.ts";
 import type { SystemCalls } from "./system-calls.ts";
 
@@ -36,7 +37,7 @@ interface Window {
 
 export class MappedFiles {
   /** In order of use, the least recent first. */
-  readonly #maps = new Map<FileId, MappedFile>();
+  readonly #maps = new NameMap<MappedFile, FileId>();
   /** The one made last comes last. */
   readonly #windows: Window[] = [];
   readonly #system: SystemCalls;
