@@ -508,6 +508,22 @@ test("a request for more partitions than fit into a slice is appended in several
   expect([inFirstTurn > 0 && inFirstTurn < count, appended()]).toEqual([true, count]);
 });
 
+test("slow appends end the turn after a few partitions", async () => {
+  const plane = await DataPlane.open();
+  const count = 200;
+  await plane.createTopic("orders", count);
+  const partitionData = Array.from({ length: count }, (_, index) => ({ index, records: batchOf(["a"]) }));
+  const topicData = [{ name: "orders", topicId: ZERO_UUID, partitionData }];
+  const appended = () => [...plane.replicas.all()].filter(({ log }) => log.logEndOffset === 1).length;
+  const slowClock = spyOn(plane.clock, "ticksMs").mockImplementation(() => 0.2 * appended());
+  const response = plane.call(produce, request(null, { topicData }), 9);
+  expect(appended()).toBeWithin(1, 32);
+  slowClock.mockRestore();
+  await plane.clock.run(10, 1);
+  await response;
+  expect(appended()).toBe(count);
+});
+
 test("a batch that another leader replaced between two slices is not acknowledged", async () => {
   const plane = await DataPlane.open();
   const count = 100;

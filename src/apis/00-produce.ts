@@ -69,7 +69,7 @@ const LOCAL_FSYNC_TIMEOUT_MS = 1_000;
 const REWORKED_BYTES_A_TURN = 4 << 20;
 
 /** The first append to a partition may have to open its files. */
-const PARTITIONS_PER_STEP = 64;
+const PARTITIONS_PER_STEP = 16;
 
 export const produce = api({
   message: Produce,
