@@ -43,10 +43,9 @@ export async function lightLatencies(bootstrap: string, ms: number, pauseMs = PA
   return latenciesOf(latencies);
 }
 
-async function measureNeighbours(run: ScenarioRun): Promise<void> {
-  const { bootstrap } = await run.node();
+/** Returns the job that reads it. */
+async function writeBacklog(run: ScenarioRun, bootstrap: string): Promise<NeighbourJob> {
   const wire = await connect(run, bootstrap);
-  for (const topic of ["light", "gzip"]) await createTopic(bootstrap, topic, 1);
   await createTopic(bootstrap, "backlog", BACKLOG.partitions);
   const builder = new RecordBatchBuilder({ codec: "none" });
   builder.append(Date.now(), null, new Uint8Array(BACKLOG_BATCH_BYTES));
@@ -54,6 +53,14 @@ async function measureNeighbours(run: ScenarioRun): Promise<void> {
   for (let n = 0; n < BACKLOG.offsets * BACKLOG.partitions; n++) {
     await produce(wire, "backlog", [batch], n % BACKLOG.partitions);
   }
+  return { kind: "backlog", bootstrap, topic: "backlog", ...BACKLOG };
+}
+
+async function measureNeighbours(run: ScenarioRun): Promise<void> {
+  const { bootstrap } = await run.node();
+  const wire = await connect(run, bootstrap);
+  for (const topic of ["light", "gzip"]) await createTopic(bootstrap, topic, 1);
+  const reader = await writeBacklog(run, bootstrap);
   await lightLatencies(bootstrap, LOAD_MS, 0);
 
   const light = async (what: string, job: NeighbourJob | null): Promise<void> => {
@@ -67,7 +74,13 @@ async function measureNeighbours(run: ScenarioRun): Promise<void> {
   };
   const gzip = (megabytes: number): NeighbourJob => ({ kind: "gzip", bootstrap, topic: "gzip", megabytes });
   await light("alone", null);
-  await light("beside a backlog reader", { kind: "backlog", bootstrap, topic: "backlog", ...BACKLOG });
+  await light("beside a backlog reader", reader);
+  if (run.kind === "odradek") {
+    // The baseline: the producer's node serves no reader, and shares only the cores with it.
+    const other = await run.node();
+    await light("beside a backlog reader of another node", await writeBacklog(run, other.bootstrap));
+    await other.stop();
+  }
   await light("beside gzip batches of 8 MB", gzip(8));
   await light("beside gzip batches of 60 MB", gzip(60));
   const entity = [{ entityType: "client-id", entityName: "another" }];
