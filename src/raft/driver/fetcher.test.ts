@@ -108,6 +108,25 @@ test.each([
   expect(ports[0]).toBe(port);
 });
 
+test.each([
+  ["is still in flight", false],
+  ["has just timed out", true],
+])("a new leader gets the next fetch at once, although the last one %s", async (_, timesOut) => {
+  const { quorum, ports, leader, driver } = await replica(true);
+  await quorum.settle();
+  ports.length = 0;
+  leader.otherwise = () => new Promise(() => {});
+  if (timesOut) leader.hangUp(new RequestTimeoutError("silent"));
+  const partitions = [{ partitionIndex: 0, voterDirectoryId: ZERO_UUID, leaderId: 3, leaderEpoch: EPOCH + 1 }];
+  const topics = [{ topicName: "__cluster_metadata", partitions }];
+  void driver.server.beginQuorumEpoch({ clusterId: null, voterId: -1, topics, leaderEndpoints: [] });
+  await quorum.clock.run(100, 10);
+  expect(ports).toEqual([9095]);
+  leader.hangUp(new RequestTimeoutError("silent")); // a late failure starts no second fetch
+  await quorum.clock.run(100, 10);
+  expect([ports, quorum.fatal]).toEqual([[9095], []]);
+});
+
 const id = { offset: 10, epoch: EPOCH };
 
 /** A leader whose log starts at this snapshot, which it serves in one chunk. */

@@ -10,6 +10,7 @@ import { METADATA_TOPIC_ID } from "../../../base/uuid.ts";
 import { code, errorName, KafkaError } from "../../../protocol/errors.ts";
 import { Fetch, type FetchResponse, type PartitionData } from "../../../protocol/generated/fetch.ts";
 import { FetchSnapshot, type FetchSnapshotResponse } from "../../../protocol/generated/fetch-snapshot.ts";
+import type { Message } from "../../../protocol/message.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import type { Since, VoterSet } from "../state.ts";
 import { votersOf } from "../voters.ts";
@@ -40,7 +41,12 @@ export class Fetcher {
   /** A request is in flight, or its records are being written. */
   private busy = false;
   private cancelBackoff: Cancel = () => {};
+  /** Consecutive failed requests. */
   private failures = 0;
+  /** Null while this replica is not a follower. */
+  private followedEpoch: number | null = null;
+  /** The last request. Abandoning it has no effect once it has a response. */
+  private sent: { readonly target: HostAndPort; abandon(): void } | null = null;
   /** The round-robin position among the nodes that may know the leader. */
   private turn = 0;
   private download: SnapshotDownload | null = null;
@@ -60,7 +66,10 @@ export class Fetcher {
   /** Sends the next request if none is in flight. Called after every event, once its effects are performed. */
   pump(): void {
     const { host } = this;
-    if (this.busy || host.isClosed) return;
+    if (host.isClosed) return;
+    if (host.state.role.name !== "follower") this.followedEpoch = null;
+    else if (host.state.epoch !== this.followedEpoch) this.onNewLeader();
+    if (this.busy) return;
     const target = this.target();
     if (target === null) return;
     this.busy = true;
@@ -81,6 +90,28 @@ export class Fetcher {
         if (error instanceof RequestTimeoutError && this.failures === 1) this.failures++;
       },
     );
+  }
+
+  /**
+   * The next fetch goes to the new leader at once, as in Apache Kafka. A request to a silent node lasts as long as the
+   * fetch timeout, so a follower that waited for one could give up every new leader without having fetched from it.
+   */
+  private onNewLeader(): void {
+    this.followedEpoch = this.host.state.epoch;
+    this.failures = 0;
+    if (this.sent !== null && !this.isLeader(this.sent.target)) this.sent.abandon();
+  }
+
+  /** Resolves with null if the request is abandoned. Its response or failure is then ignored. */
+  private send<Request, Response>(
+    target: HostAndPort,
+    message: Message<Request, Response>,
+    request: Request,
+  ): Promise<Response | null> {
+    return new Promise((resolve, reject) => {
+      this.sent = { target, abandon: () => resolve(null) };
+      this.host.network.send(target, message, request).then(resolve, reject);
+    });
   }
 
   private done(succeeded: boolean): void {
@@ -151,7 +182,7 @@ export class Fetcher {
       replicaDirectoryId: self.directoryId,
       highWatermark: highWatermark ?? -1,
     };
-    const response = await host.network.send(target, Fetch, {
+    const response = await this.send(target, Fetch, {
       clusterId: host.clusterId,
       replicaId: -1,
       replicaState: { replicaId: self.id, replicaEpoch: -1 },
@@ -165,7 +196,7 @@ export class Fetcher {
       forgottenTopicsData: [],
       rackId: "",
     });
-    await this.idle(() => this.fetched(response, epoch, log.offset));
+    if (response !== null) await this.idle(() => this.fetched(response, epoch, log.offset));
   }
 
   private idle(run: () => void | Promise<void>): Promise<void> {
@@ -278,13 +309,13 @@ export class Fetcher {
       position: download.sizeBytes,
       replicaDirectoryId: self.directoryId,
     };
-    const response = await host.network.send(target, FetchSnapshot, {
+    const response = await this.send(target, FetchSnapshot, {
       clusterId: host.clusterId,
       replicaId: self.id,
       maxBytes: host.settings.fetchSnapshotMaxBytes,
       topics: [{ name: METADATA_TOPIC, partitions: [partition] }],
     });
-    await this.idle(() => this.snapshotFetched(response, download));
+    if (response !== null) await this.idle(() => this.snapshotFetched(response, download));
   }
 
   private snapshotFetched(response: FetchSnapshotResponse, download: SnapshotDownload): void | Promise<void> {

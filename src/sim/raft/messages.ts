@@ -4,7 +4,7 @@
  */
 import { stackOf } from "../../../base/stack.ts";
 import { type Message, type RequestOf, requestIn } from "../../../protocol/message.ts";
-import type { HostAndPort, RaftNetwork } from "../../raft/driver/host.ts";
+import { type HostAndPort, type RaftNetwork, RequestTimeoutError } from "../../raft/driver/host.ts";
 import type { Dice } from "../dice.ts";
 import type { Life, World } from "../world.ts";
 import type { Replica } from "./replica.ts";
@@ -57,7 +57,7 @@ export class Messages {
         const { promise, resolve, reject } = Promise.withResolvers<Response>();
         if (!life.isActive) return promise;
         const target = this.replicaAt(to);
-        const cancel = this.world.at(REQUEST_TIMEOUT_MS, () => reject(new Error("the request timed out")), life);
+        const cancel = this.world.at(REQUEST_TIMEOUT_MS, () => reject(new RequestTimeoutError("no response")), life);
         const onResponse = (response: unknown) => {
           cancel();
           resolve(response as Response);

@@ -15,9 +15,9 @@ interface Size {
 }
 
 /** A quorum with Apache's timeouts, a reliable network and no automatic restarts. */
-function quorumOf({ voters, observers = 0, kraftVersion = 0, autoJoin = false }: Size): Quorum {
+function quorumOf({ voters, observers = 0, kraftVersion = 0, autoJoin = false }: Size, seed = 7): Quorum {
   const plan: RaftPlan = {
-    ...{ seed: 7, voters, observers, kraftVersion, faultsMs: 0, faults: new Map(), rejoins: false },
+    ...{ seed, voters, observers, kraftVersion, faultsMs: 0, faults: new Map(), rejoins: false },
     ...{ appendEveryMs: 100, recordBytesMax: 10, delayMeanMs: 1, syncMeanMs: 1 },
     settings: {
       ...{ electionTimeoutMs: 1_000, fetchTimeoutMs: 2_000, electionBackoffMaxMs: 1_000, autoJoin },
@@ -30,7 +30,7 @@ function quorumOf({ voters, observers = 0, kraftVersion = 0, autoJoin = false }:
       },
     },
   };
-  const quorum = new Quorum(new World(7), plan);
+  const quorum = new Quorum(new World(seed), plan);
   quorum.restarts = false;
   heal(quorum);
   return quorum;
@@ -68,6 +68,44 @@ test("a crashed leader is replaced within seconds, and no committed record is lo
   quorum.append();
   runFor(quorum, 500);
   expect(quorum.checks.committedEnd).toBeGreaterThan(committed);
+});
+
+/** Simulated time until all replicas but the silent ones have applied a new record; at most a minute. */
+function recoveryMs(quorum: Quorum, silent: readonly Replica[]): number {
+  const { world, replicas } = quorum;
+  const beganMs = world.nowMs;
+  const endOffset = Math.max(...replicas.map(({ current }) => current?.driver?.endOffset ?? 0));
+  const isBehind = (each: Replica) => !silent.includes(each) && (each.current?.machine.nextOffset ?? 0) <= endOffset;
+  while (replicas.some(isBehind) && world.nowMs < beganMs + 60_000) {
+    quorum.append();
+    runFor(quorum, 250);
+  }
+  return world.nowMs - beganMs;
+}
+
+const seeds = Array.from({ length: 40 }, (_, n) => 1 + n);
+
+test.each([
+  [3, "the leader"],
+  [5, "the leader and a follower"],
+  [3, "a follower"],
+  [5, "two followers"],
+])("%d voters commit again without any response from %s", (voters, which) => {
+  for (const seed of seeds) {
+    const quorum = quorumOf({ voters, observers: 1 }, seed);
+    const dice = quorum.world.dice("silence");
+    runFor(quorum, dice.below(600));
+    const leader = leaderOf(quorum);
+    const followers = quorum.replicas.filter((each) => each !== leader);
+    const silent = (which.includes("leader") ? [leader, ...followers] : followers).slice(0, (voters - 1) / 2);
+    for (const each of [leader, ...silent]) quorum.isolate(each);
+    // Fetches from the leader time out, even if it then returns.
+    if (!silent.includes(leader)) runFor(quorum, dice.below(4_000));
+    quorum.connect();
+    for (const each of silent) quorum.isolate(each);
+    // The observer may wait for each silent voter in turn.
+    expect(recoveryMs(quorum, silent), `seed ${seed}`).toBeLessThan(5_000 + 4_000 * silent.length);
+  }
 });
 
 test("a leader without a majority resigns, and returns as a follower", () => {
