@@ -2,7 +2,9 @@
  * A node's group coordinator: validates requests, routes them to their shard, and maps errors to the responses of
  * Kafka's GroupCoordinatorService.
  */
+
 import type { Clock, Logger, Random } from "../../base/ports.ts";
+import type { Steps } from "../../base/slices.ts";
 import { randomUuid } from "../../base/uuid.ts";
 import { code, type ErrorName } from "../../protocol/errors.ts";
 import type { DescribedGroup as DescribedConsumerGroup } from "../../protocol/generated/consumer-group-describe.ts";
@@ -362,9 +364,9 @@ export class GroupCoordinatorService implements GroupCoordinator {
     return this.activity.history.of(groupId);
   }
 
-  statistics(): GroupStatistics {
+  *statistics(): Steps<GroupStatistics> {
     const { runtime, activity } = this;
-    return { ...countGroups(runtime.states()), partitions: runtime.statuses(), activity };
+    return { ...(yield* countGroups(runtime.states())), partitions: runtime.statuses(), activity };
   }
 
   private groupIdError(groupId: string): ErrorName | null {

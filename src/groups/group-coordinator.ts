@@ -1,4 +1,5 @@
 /** The group coordinator's interface to request handlers and to the broker. */
+import type { Steps } from "../../base/slices.ts";
 import type { DescribedGroup as DescribedConsumerGroup } from "../../protocol/generated/consumer-group-describe.ts";
 import type {
   ConsumerGroupHeartbeatRequest,
@@ -74,7 +75,7 @@ export interface GroupCoordinator extends GroupRequests, TopicCoordinator {
    * The offset that the high watermark must reach before the partition's groups are served, or null if there is none.
    */
   awaitedOffset(partition: number): number | null;
-  statistics(): GroupStatistics;
+  statistics(): Steps<GroupStatistics>;
   /** Newest first. */
   rebalancesOf(groupId: string): readonly RecordedRebalance[];
   /** Stops serving and completes every parked request. */

@@ -1,4 +1,5 @@
 /** Counts of the groups and offsets that this node coordinates, computed on demand. */
+import type { Steps } from "../../base/slices.ts";
 import type { HostStatus } from "../coordinator/shard-host.ts";
 import type { GroupActivity } from "./activity.ts";
 import { listGroups } from "./describe.ts";
@@ -14,7 +15,8 @@ export interface GroupStatistics {
   readonly activity: GroupActivity;
 }
 
-export function countGroups(states: readonly GroupState[]): Pick<GroupStatistics, "groups" | "offsets"> {
+/** The states are immutable, so the counts are of one moment. */
+export function* countGroups(states: readonly GroupState[]): Steps<Pick<GroupStatistics, "groups" | "offsets">> {
   const groups = new Map<string, Map<string, number>>();
   let offsets = 0;
   for (const state of states) {
@@ -22,7 +24,11 @@ export function countGroups(states: readonly GroupState[]): Pick<GroupStatistics
       const byState = groups.get(groupType) ?? new Map<string, number>();
       groups.set(groupType, byState.set(groupState, (byState.get(groupState) ?? 0) + 1));
     }
-    for (const topics of state.offsets.values()) for (const partitions of topics.values()) offsets += partitions.size;
+    yield;
+    for (const topics of state.offsets.values()) {
+      for (const partitions of topics.values()) offsets += partitions.size;
+      yield;
+    }
   }
   return { groups, offsets };
 }

@@ -1,12 +1,13 @@
 /** An operator sees how many groups there are, in which state, and what they do, whichever node coordinates them. */
 import { expect, test } from "bun:test";
+import { atOnce } from "../../base/slices.ts";
 import { ConsumerClient } from "../groups/testing/consumer-client.ts";
 import { type GroupWorld, groupWorld } from "../groups/testing/world.ts";
 import { groupMetrics } from "./group-metrics.ts";
 
 /** Those that are not 0, by their names behind Kafka's prefix. */
 function shown(world: GroupWorld): Record<string, number> {
-  const samples = groupMetrics(world.groups.statistics()).flatMap(({ name, samples }) =>
+  const samples = groupMetrics(atOnce(world.groups.statistics())).flatMap(({ name, samples }) =>
     samples.map(
       ({ labels, value }) => [[name.split(/_metrics_|manager_/)[1], ...Object.values(labels)], value] as const,
     ),
@@ -45,4 +46,16 @@ test("groups by type and state, offsets, and rebalances", async () => {
   await world.restart();
   const { numgroups, numoffsets, offset_commit_count } = shown(world);
   expect([numgroups, numoffsets, offset_commit_count]).toEqual([2, 1, undefined]);
+});
+
+test("offsets are counted in steps, as of the first step", async () => {
+  const world = await groupWorld();
+  world.putTopic("t", 1);
+  const commit = (from: number) =>
+    Promise.all([...[0, 1, 2].map((n) => world.commit({ t: 1 }, { groupId: `g${from + n}` })), world.turn()]);
+  await commit(0);
+  const steps = world.groups.statistics();
+  expect([steps.next().done, steps.next().done]).toEqual([false, false]);
+  await commit(3);
+  expect([atOnce(steps).offsets, shown(world).numoffsets]).toEqual([3, 6]);
 });

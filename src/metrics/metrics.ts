@@ -46,7 +46,7 @@ function* brokerMetrics(services: Services): Steps<LazyFamily[]> {
     ...trafficMetrics(replicas),
     ...tierMetrics(replicas),
     ...mirrorMetrics(services.mirrors),
-    ...groupMetrics(groups.statistics()),
+    ...groupMetrics(yield* groups.statistics()),
     ...deadLetterMetrics(services.deadLetterTopics.counts),
     ...quotaMetrics(services.quotas),
     ...telemetryMetrics(services),

@@ -1,8 +1,10 @@
 /** docs/generated/metrics.md: what `/metrics` shows for a stand-in node that has one of everything. */
+
 import { EventLoopWatch } from "../../base/event-loop.ts";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
 import { ApiMetrics } from "../../src/apis/handler/request-metrics.ts";
 import type { Services } from "../../src/apis/handler/services.ts";
+import { countGroups } from "../../src/groups/statistics.ts";
 import { lagFamilies } from "../../src/http/monitor/monitor.ts";
 import { emptyImage } from "../../src/metadata/image.ts";
 import { metricsOf } from "../../src/metrics/metrics.ts";
@@ -53,7 +55,11 @@ function standIn(): Services {
       topicTraffic: () => [["t", counters({})]],
       tier: { status: {}, counters: {}, sizeOf: () => counters({}), copiedEndOffset: () => 0 },
     }),
-    groups: { statistics: () => ({ groups: new Map(), offsets: 0, partitions: new Map(), activity }) },
+    groups: {
+      *statistics() {
+        return { ...(yield* countGroups([])), partitions: new Map(), activity };
+      },
+    },
     mirrors: { lags: () => [counters({ mirror: "m", topic: "t" })] },
     deadLetterTopics: { counts: new Map([["g", counters({})]]) },
     quotas: { uses: (resource: string) => [{ resource, user: "u", clientId: "c" }].values() },
