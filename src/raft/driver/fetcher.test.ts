@@ -127,6 +127,16 @@ test.each([
   expect([ports, quorum.fatal]).toEqual([[9095], []]);
 });
 
+test("a leader that timed out is tried again after the other nodes have failed", async () => {
+  const { quorum, ports, leader } = await replica(false);
+  await quorum.settle();
+  ports.length = 0;
+  leader.otherwise = () => Promise.reject(new RequestTimeoutError("silent"));
+  leader.hangUp(new RequestTimeoutError("silent"));
+  await quorum.clock.run(200, 10);
+  expect(ports.slice(0, 4)).toEqual([9095, 9094, 9095, 9094]);
+});
+
 const id = { offset: 10, epoch: EPOCH };
 
 /** A leader whose log starts at this snapshot, which it serves in one chunk. */

@@ -43,6 +43,8 @@ export class Fetcher {
   private cancelBackoff: Cancel = () => {};
   /** Consecutive failed requests. */
   private failures = 0;
+  /** How many other nodes may fail before the leader is tried again. */
+  private othersLeft = 0;
   /** Null while this replica is not a follower. */
   private followedEpoch: number | null = null;
   /** The last request. Abandoning it has no effect once it has a response. */
@@ -85,9 +87,8 @@ export class Fetcher {
         host.logger.debug(`The metadata fetch from ${target.host}:${target.port} failed: ${error}`);
         if (error instanceof ConnectionRefusedError && this.isLeader(target))
           host.handle({ type: "leaderGone", epoch });
+        this.othersLeft = this.othersToTry(target, error);
         this.done(false);
-        // Retrying the same node would take as long again.
-        if (error instanceof RequestTimeoutError && this.failures === 1) this.failures++;
       },
     );
   }
@@ -134,14 +135,21 @@ export class Fetcher {
   }
 
   /**
-   * The leader, also for the first retry: a refused connection then shows that its process is dead. After that,
-   * attempts alternate between the leader and the other nodes. Without a leader they go to the other nodes in turn.
+   * A leader that timed out would take as long again, so all other nodes come first. After another failure the first
+   * retry goes to the leader, because a refused connection shows that its process is dead. Then attempts alternate.
    */
+  private othersToTry(failed: HostAndPort, error: unknown): number {
+    if (!this.isLeader(failed)) return this.failures === 0 ? 0 : Math.max(0, this.othersLeft - 1);
+    return error instanceof RequestTimeoutError ? this.otherNodes().length : Math.min(1, this.failures);
+  }
+
+  /** Without a leader, attempts go to the other nodes in turn. */
   private target(): HostAndPort | null {
     const { role } = this.host.state;
     const { leader } = this;
-    if (leader !== null && (this.failures === 0 || this.failures % 2 === 1)) return leader;
-    return role.name === "follower" || role.name === "unattached" ? this.otherNode() : null;
+    if (leader !== null && (this.failures === 0 || this.othersLeft === 0)) return leader;
+    const others = role.name === "follower" || role.name === "unattached" ? this.otherNodes() : [];
+    return others.length === 0 ? null : (others[this.turn++ % others.length] as HostAndPort);
   }
 
   private get leader(): HostAndPort | null {
@@ -154,7 +162,7 @@ export class Fetcher {
     return leader !== null && isSame(leader, target);
   }
 
-  private otherNode(): HostAndPort | null {
+  private otherNodes(): readonly HostAndPort[] {
     const { host, leader } = this;
     const { self } = host.state;
     const own = this.addresses.ofVoter(host, self.id);
@@ -165,8 +173,7 @@ export class Fetcher {
     const others = host.bootstrapServers.filter((each) => own === null || !isSame(each, own));
     const all = [...voters, ...others];
     const better = all.filter((each) => leader === null || !isSame(each, leader));
-    const candidates = better.length > 0 ? better : all;
-    return candidates.length === 0 ? null : (candidates[this.turn++ % candidates.length] as HostAndPort);
+    return better.length > 0 ? better : all;
   }
 
   private async fetchRecords(target: HostAndPort): Promise<void> {

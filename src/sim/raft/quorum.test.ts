@@ -72,10 +72,11 @@ test("a crashed leader is replaced within seconds, and no committed record is lo
 
 /** Simulated time until all replicas but the silent ones have applied a new record; at most a minute. */
 function recoveryMs(quorum: Quorum, silent: readonly Replica[]): number {
-  const { world, replicas } = quorum;
+  const { world } = quorum;
+  const replicas = quorum.replicas.filter((each) => !silent.includes(each));
   const beganMs = world.nowMs;
   const endOffset = Math.max(...replicas.map(({ current }) => current?.driver?.endOffset ?? 0));
-  const isBehind = (each: Replica) => !silent.includes(each) && (each.current?.machine.nextOffset ?? 0) <= endOffset;
+  const isBehind = (each: Replica) => (each.current?.machine.nextOffset ?? 0) <= endOffset;
   while (replicas.some(isBehind) && world.nowMs < beganMs + 60_000) {
     quorum.append();
     runFor(quorum, 250);
@@ -105,6 +106,17 @@ test.each([
     for (const each of silent) quorum.isolate(each);
     // The observer may wait for each silent voter in turn.
     expect(recoveryMs(quorum, silent), `seed ${seed}`).toBeLessThan(5_000 + 4_000 * silent.length);
+  }
+});
+
+test.each([3, 5, 7])("an observer of %d voters waits for each silent one at most once after an election", (voters) => {
+  for (const seed of seeds) {
+    const quorum = quorumOf({ voters, observers: 1 }, seed);
+    const leader = leaderOf(quorum);
+    const silent = [leader, ...quorum.replicas.filter((each) => each !== leader)].slice(0, (voters - 1) / 2);
+    for (const each of silent) quorum.isolate(each);
+    recoveryMs(quorum, [...silent, quorum.replica(voters + 1)]);
+    expect(recoveryMs(quorum, silent), `seed ${seed}`).toBeLessThan(600 + 2_000 * silent.length);
   }
 });
 
