@@ -50,7 +50,7 @@ function fetched(records: Uint8Array | null, more: object = {}) {
   return { throttleTimeMs: 0, errorCode: 0, sessionId: 0, nodeEndpoints, responses: [topic] };
 }
 
-async function replica(canBecomeVoter: boolean, otherwise: Leader["otherwise"] = () => null) {
+async function replica(canBecomeVoter: boolean, otherwise: Leader["otherwise"] = () => null, options = {}) {
   const quorum = new Quorum();
   const { disk } = quorum;
   for (const { name } of disk.list(path)) disk.unlink(`${path}/${name}`);
@@ -61,7 +61,7 @@ async function replica(canBecomeVoter: boolean, otherwise: Leader["otherwise"] =
     ports.push(port);
     return leader.send(name, request);
   };
-  quorum.options = { staticVoters: voters, canBecomeVoter, network: { send: send as RaftNetwork["send"] } };
+  quorum.options = { staticVoters: voters, canBecomeVoter, network: { send: send as RaftNetwork["send"] }, ...options };
   const listener = new RecordingListener();
   return { quorum, disk, leader, ports, listener, driver: await quorum.open(listener) };
 }
@@ -127,14 +127,15 @@ test.each([
   expect([ports, quorum.fatal]).toEqual([[9095], []]);
 });
 
-test("a leader that timed out is tried again after the other nodes have failed", async () => {
-  const { quorum, ports, leader } = await replica(false);
+test("a leader that timed out is tried again after each other node has failed once", async () => {
+  const bootstrapServers = [9094, 9095, 9096].map(controllerAt);
+  const { quorum, ports, leader } = await replica(false, undefined, { bootstrapServers });
   await quorum.settle();
   ports.length = 0;
   leader.otherwise = () => Promise.reject(new RequestTimeoutError("silent"));
   leader.hangUp(new RequestTimeoutError("silent"));
   await quorum.clock.run(200, 10);
-  expect(ports.slice(0, 4)).toEqual([9095, 9094, 9095, 9094]);
+  expect([ports.slice(0, 2).sort(), ports[2]]).toEqual([[9095, 9096], 9094]);
 });
 
 const id = { offset: 10, epoch: EPOCH };
@@ -176,6 +177,19 @@ test("a snapshot that does not fit on the disk is fetched once it does", async (
   await quorum.clock.run(1_000, 100);
   expect([quorum.fatal, driver.latestSnapshotId]).toEqual([[], id]);
   expect(leader.fetchOffsets).toContain(10);
+});
+
+test("after a timeout of FetchSnapshot, another node gets a Fetch, which can name the leader", async () => {
+  const names: string[] = [];
+  const respond = withSnapshot(snapshot);
+  const { quorum, ports, driver } = await replica(true, (name, request) => {
+    const timesOut = name === "FetchSnapshot" && !names.includes(name);
+    names.push(name);
+    return timesOut ? Promise.reject(new RequestTimeoutError("silent")) : respond(name, request);
+  });
+  await quorum.clock.run(1_000, 20);
+  const next = names.indexOf("FetchSnapshot") + 1;
+  expect([names[next], ports[next], driver.latestSnapshotId]).toEqual(["Fetch", 9095, id]);
 });
 
 /** The number of open files after the snapshot has arrived, following this many corrupt ones. */

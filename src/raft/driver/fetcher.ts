@@ -76,7 +76,7 @@ export class Fetcher {
     if (target === null) return;
     this.busy = true;
     const { epoch } = host.state;
-    const isLoading = this.download !== null && this.download.epoch === epoch && host.state.role.name === "follower";
+    const isLoading = this.download !== null && this.download.epoch === epoch && this.isLeader(target);
     if (!isLoading) this.dropDownload();
     const request = isLoading ? this.fetchSnapshot(target) : this.fetchRecords(target);
     request.then(
@@ -135,8 +135,9 @@ export class Fetcher {
   }
 
   /**
-   * A leader that timed out would take as long again, so all other nodes come first. After another failure the first
-   * retry goes to the leader, because a refused connection shows that its process is dead. Then attempts alternate.
+   * A leader that timed out would take as long again, so the other nodes come first, until one responds. After another
+   * failure the first retry goes to the leader, because a refused connection shows that its process is dead. Then
+   * attempts alternate.
    */
   private othersToTry(failed: HostAndPort, error: unknown): number {
     if (!this.isLeader(failed)) return this.failures === 0 ? 0 : Math.max(0, this.othersLeft - 1);
@@ -149,7 +150,7 @@ export class Fetcher {
     const { leader } = this;
     if (leader !== null && (this.failures === 0 || this.othersLeft === 0)) return leader;
     const others = role.name === "follower" || role.name === "unattached" ? this.otherNodes() : [];
-    return others.length === 0 ? null : (others[this.turn++ % others.length] as HostAndPort);
+    return others.length === 0 ? leader : (others[this.turn++ % others.length] as HostAndPort);
   }
 
   private get leader(): HostAndPort | null {
@@ -171,7 +172,7 @@ export class Fetcher {
       return address === null ? [] : [address];
     });
     const others = host.bootstrapServers.filter((each) => own === null || !isSame(each, own));
-    const all = [...voters, ...others];
+    const all = [...voters, ...others].filter((each, at, list) => list.findIndex((one) => isSame(one, each)) === at);
     const better = all.filter((each) => leader === null || !isSame(each, leader));
     return better.length > 0 ? better : all;
   }
