@@ -21,7 +21,15 @@ type Crate = readonly [licence: string, holder: string];
 export const REVIEWED_BUN = "1.5.0";
 
 const BUN_LIBRARIES: readonly Library[] = [
-  ["oven-sh/WebKit", "LGPL-2.0-or-later AND BSD-2-Clause", "Apple Inc. and the WebKit contributors", "webkit"],
+  // JavaScriptCore, WTF and bmalloc. Each file names its own licence; most have one of the first two.
+  [
+    "oven-sh/WebKit",
+    "LGPL-2.0-or-later AND BSD-2-Clause AND BSD-3-Clause AND MIT AND ISC AND BSL-1.0 AND MPL-2.0 AND Apache-2.0",
+    "Apple Inc., Google Inc., Harri Porten, Peter Kelly and the WebKit contributors",
+    "webkit",
+  ],
+  // A part of WTF.
+  ["google/double-conversion", "BSD-3-Clause", "The V8 project authors"],
   ["tinycc/tinycc", "LGPL-2.1-or-later", "Fabrice Bellard and the TinyCC contributors", "tinycc"],
   ["google/boringssl", "Apache-2.0", "The OpenSSL Project Authors and The BoringSSL Authors", "boringssl"],
   ["google/brotli", "MIT", "The Brotli Authors"],
@@ -56,9 +64,14 @@ const BUN_LIBRARIES: readonly Library[] = [
   [
     "libjpeg-turbo/libjpeg-turbo",
     "IJG AND BSD-3-Clause AND Zlib",
-    "Thomas G. Lane, Guido Vollbeding and D. R. Commander",
+    "Thomas G. Lane, Guido Vollbeding, D. R. Commander, Randy (randy408) and The libjpeg-turbo Project",
   ],
-  ["randy408/libspng", "BSD-2-Clause AND libpng-2.0", "Randy (randy408) and The PNG Reference Library Authors"],
+  [
+    "randy408/libspng",
+    "BSD-2-Clause AND libpng-2.0",
+    "Randy (randy408), The PNG Reference Library Authors, Cosmin Truta, Glenn Randers-Pehrson, Andreas Dilger, " +
+      "Guy Eric Schalnat, Group 42, Inc. and Arm Holdings",
+  ],
   ["webmproject/libwebp", "BSD-3-Clause", "Google Inc."],
   ["HdrHistogram/HdrHistogram_c", "BSD-2-Clause", "Gil Tene, Michael Barker, Matt Warren and Philip Orwig"],
   ["jacobsandlund/uucode", "MIT AND Unicode-3.0", "Jacob Sandlund, Bjoern Hoehrmann and Unicode, Inc."],
