@@ -26,8 +26,17 @@ function locateBun() {
   const reason = unsupportedReason();
   const bun = reason === null ? lookForBun() : null;
   if (bun !== null) return bun;
-  const missing = `Bun for ${process.platform} on ${process.arch} is not installed: reinstall Odradek with its optional dependencies.`;
-  throw new Error(reason ?? missing);
+  throw new Error(reason ?? missingReason());
+}
+
+function missingReason() {
+  const folder = platformFolder();
+  if (folder === null) {
+    return `Bun for ${process.platform} on ${process.arch} is not installed: reinstall Odradek with its optional dependencies.`;
+  }
+  // Odradek 0.4 depended on the package `bun`, whose install script moves the binary into its own folder. An upgrade
+  // removes that folder, and npm keeps the emptied platform's package because its version is the same.
+  return `Bun's binary is missing, as after an upgrade from Odradek 0.4: delete ${folder} and run \`npm install\`.`;
 }
 
 /** An installed package runs a bundle (tools/bundle.ts); a checkout always runs its current sources. */
@@ -56,16 +65,19 @@ function programCommand(args, env = process.env) {
 }
 
 function lookForBun() {
-  const folder = packageNames()
-    .map(packageFolder)
-    .find((each) => each !== null);
-  if (folder === undefined) return null;
+  const folder = platformFolder();
+  if (folder === null) return null;
   const binary = join(folder, "bin", "bun");
   if (isBinary(binary)) return binary;
   // If the user's project depends on `bun` of the same version, that package's install script has moved the binary.
   const bunPackage = packageFolder("bun");
   const moved = bunPackage === null ? null : join(bunPackage, "bin", "bun.exe");
   return moved !== null && isBinary(moved) ? moved : null;
+}
+
+function platformFolder() {
+  const folders = packageNames().map(packageFolder);
+  return folders.find((each) => each !== null) ?? null;
 }
 
 function packageFolder(name) {

@@ -156,3 +156,20 @@ test("Bun is found in its platform's package, or where the install script of a p
   rmSync(join(modules, platform), { recursive: true });
   expect(locate()).toBe("null");
 });
+
+/** Installs locate.cjs beside a package of Bun, and returns the path or the error that it gives on that platform. */
+async function locateOn(platform: string, arch: string, bunPackage: string, hasBinary: boolean): Promise<string> {
+  const modules = join(folder, "node_modules");
+  cpSync(join(command, "../locate.cjs"), join(modules, "odradek/bin/locate.cjs"));
+  await Bun.write(join(modules, bunPackage, "package.json"), "{}");
+  if (hasBinary) await Bun.write(join(modules, bunPackage, "bin/bun"), new Uint8Array(2_000_000));
+  const script = `Object.defineProperties(process, { platform: { value: "${platform}" }, arch: { value: "${arch}" } });
+    try { require("odradek/bin/locate.cjs").locateBun(); } catch (failure) { failure.message; }`;
+  return run(folder, "node", "-p", script).trim();
+}
+
+test("a platform's package that the install of 0.4 has emptied is named, with the remedy", async () => {
+  expect(await locateOn("linux", "x64", "@oven/bun-linux-x64", false)).toMatch(
+    /delete \S+\/node_modules\/@oven\/bun-linux-x64 and run `npm install`/,
+  );
+});
