@@ -96,6 +96,7 @@ function isBinary(path) {
 function packageNames() {
   const { platform } = process;
   const arch = process.arch === "arm64" ? "aarch64" : process.arch;
+  if (platform === "android") return [`@oven/bun-linux-${arch}-android`];
   const name = `@oven/bun-${platform}-${arch}`;
   if (platform !== "linux") return [name];
   // Older versions of npm install both C libraries' packages.

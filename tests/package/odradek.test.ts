@@ -173,3 +173,8 @@ test("a platform's package that the install of 0.4 has emptied is named, with th
     /delete \S+\/node_modules\/@oven\/bun-linux-x64 and run `npm install`/,
   );
 });
+
+test("Bun is found on Android, whose package is named after Linux", async () => {
+  const bunPackage = "@oven/bun-linux-aarch64-android";
+  expect(await locateOn("android", "arm64", bunPackage, true)).toEndWith(`${bunPackage}/bin/bun`);
+});
