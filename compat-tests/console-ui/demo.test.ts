@@ -59,6 +59,8 @@ test("the demo fills the console's pages with live traffic, and removes its data
   demo.kill("SIGTERM");
   expect(await demo.exited).toBe(0);
   expect(existsSync(directory)).toBe(false);
+  for await (const chunk of demo.stdout) banner += Buffer.from(chunk).toString();
+  expect(banner).not.toContain("has no settings");
 });
 
 test.each([

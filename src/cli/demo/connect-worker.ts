@@ -6,6 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Address, Logger } from "../../../base/ports.ts";
 import { formatAddress } from "../../client/errors.ts";
+import { formatProperties } from "../../common/files/properties.ts";
 import { spawnSelf } from "../../common/runtime/bun-child.ts";
 
 export interface WorkerPlace {
@@ -40,10 +41,9 @@ export function startConnectWorker(
   };
   const [workerFile, connectorFile] = [join(directory, "worker.properties"), join(directory, "connector.json")];
   mkdirSync(files, { recursive: true });
-  writeFileSync(workerFile, "");
+  writeFileSync(workerFile, formatProperties(Object.entries(worker)));
   writeFileSync(connectorFile, JSON.stringify(connector));
-  const overrides = Object.entries(worker).flatMap(([name, value]) => ["--override", `${name}=${value}`]);
-  const args = ["connect-standalone", workerFile, connectorFile, "--log-level", "error", ...overrides];
+  const args = ["connect-standalone", workerFile, connectorFile, "--log-level", "error"];
   // An installed package runs the broker from dist/start.js, and the other commands from dist/main.js.
   const program = basename(Bun.main) === "start.js" ? join(dirname(Bun.main), "main.js") : Bun.main;
   const child = spawnSelf(args, program, (line) => logger.warn(`The demo's Connect worker: ${line}`));
