@@ -6,8 +6,8 @@ root=$(CDPATH='' cd -P -- "$bin/.." && pwd) || exit 1
 # Sets $bun, if the package of exactly one platform is installed.
 find_bun() {
   for modules in "$root/node_modules" "${root%/*}"; do
-    [ "${modules##*/}" = node_modules ] && [ -d "$modules/@oven" ] || continue
-    set -- "$modules"/@oven/bun-*
+    set -- "$modules"/@odradek/bun-*
+    [ "${modules##*/}" = node_modules ] && [ -d "$1" ] || continue
     bun=$1/bin/bun
     [ $# = 1 ] && [ -x "$bun" ]
     return

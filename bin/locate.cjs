@@ -1,9 +1,12 @@
 /**
  * Finds the pinned Bun and the program, for the launcher and for `odradek/testing`. CommonJS, so that both module
- * systems can load it on Node 20. Odradek depends on Bun's platform packages, and not on the package `bun`, which has an
- * install script.
+ * systems can load it on Node 20.
+ *
+ * Odradek depends on Bun's platform packages, `@oven/bun-*`, and not on the package `bun`, which has an install script.
+ * That script moves the binary out of `@oven/bun-*`, in a project that depends on `bun` or once had Odradek 0.4. So the
+ * packages are installed under aliases, `@odradek/bun-*`, which nothing else shares.
  */
-const { existsSync, statSync } = require("node:fs");
+const { existsSync } = require("node:fs");
 const { dirname, join } = require("node:path");
 
 const root = dirname(__dirname);
@@ -26,17 +29,10 @@ function locateBun() {
   const reason = unsupportedReason();
   const bun = reason === null ? lookForBun() : null;
   if (bun !== null) return bun;
-  throw new Error(reason ?? missingReason());
-}
-
-function missingReason() {
-  const folder = platformFolder();
-  if (folder === null) {
-    return `Bun for ${process.platform} on ${process.arch} is not installed: reinstall Odradek with its optional dependencies.`;
-  }
-  // Odradek 0.4 depended on the package `bun`, whose install script moves the binary into its own folder. An upgrade
-  // removes that folder, and npm keeps the emptied platform's package because its version is the same.
-  return `Bun's binary is missing, as after an upgrade from Odradek 0.4: delete ${folder} and run \`npm install\`.`;
+  throw new Error(
+    reason ??
+      `Bun for ${process.platform} on ${process.arch} is not installed: reinstall Odradek with its optional dependencies.`,
+  );
 }
 
 /** An installed package runs a bundle (tools/bundle.ts); a checkout always runs its current sources. */
@@ -65,19 +61,9 @@ function programCommand(args, env = process.env) {
 }
 
 function lookForBun() {
-  const folder = platformFolder();
-  if (folder === null) return null;
-  const binary = join(folder, "bin", "bun");
-  if (isBinary(binary)) return binary;
-  // If the user's project depends on `bun` of the same version, that package's install script has moved the binary.
-  const bunPackage = packageFolder("bun");
-  const moved = bunPackage === null ? null : join(bunPackage, "bin", "bun.exe");
-  return moved !== null && isBinary(moved) ? moved : null;
-}
-
-function platformFolder() {
   const folders = packageNames().map(packageFolder);
-  return folders.find((each) => each !== null) ?? null;
+  const folder = folders.find((each) => each !== null);
+  return folder === undefined ? null : join(folder, "bin", "bun");
 }
 
 function packageFolder(name) {
@@ -88,16 +74,11 @@ function packageFolder(name) {
   }
 }
 
-/** If the install script has not run, a short placeholder script is in the binary's place. */
-function isBinary(path) {
-  return (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 1_000_000;
-}
-
 function packageNames() {
   const { platform } = process;
   const arch = process.arch === "arm64" ? "aarch64" : process.arch;
-  if (platform === "android") return [`@oven/bun-linux-${arch}-android`];
-  const name = `@oven/bun-${platform}-${arch}`;
+  if (platform === "android") return [`@odradek/bun-linux-${arch}-android`];
+  const name = `@odradek/bun-${platform}-${arch}`;
   if (platform !== "linux") return [name];
   // Older versions of npm install both C libraries' packages.
   const loader = process.arch === "arm64" ? "/lib/ld-linux-aarch64.so.1" : "/lib64/ld-linux-x86-64.so.2";

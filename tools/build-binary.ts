@@ -33,7 +33,7 @@ export function isTarget(name: string): name is Target {
 export async function buildBinary(target: Target, outfile: string, entry = join(root, "bin/binary.ts")): Promise<void> {
   const isHost = target === hostTarget;
   const modules = isHost ? join(root, "node_modules") : installFor(target);
-  const executablePath = isHost ? process.execPath : join(modules, `@oven/bun-${targets[target].bun}/bin/bun`);
+  const executablePath = isHost ? process.execPath : join(modules, `@odradek/bun-${targets[target].bun}/bin/bun`);
   await Bun.build({
     entrypoints: [entry],
     // Each dynamic import becomes a chunk of its own, so that a command loads only what it uses.

@@ -12,7 +12,7 @@ test("a package that is not bundled is asked for by its exact version, so that a
   const unbundled = shipped.filter(([path]) => !bundledPaths.includes(path));
   const exact = [locked[""], ...unbundled.map(([, each]) => each)]
     .flatMap((each) => Object.entries({ ...each.dependencies, ...each.optionalDependencies }))
-    .map(([name, range]) => `${name}@${range}`);
+    .map(([name, range]) => `${name}@${range.replace(/^npm:.*@/, "")}`); // an alias has its version at the end
   const names = unbundled.map(([path, { version }]) => `${nameOf(path)}@${version}`);
   expect(names).toContain(`lmdb@${locked["node_modules/lmdb"].version}`);
   expect(names.filter((name) => !exact.includes(name))).toEqual([]);

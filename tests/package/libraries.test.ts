@@ -163,9 +163,9 @@ describe("installed as kafkajs", () => {
 
 test("the Streams package runs a topology with a store, without Bun or the AWS SDK", async () => {
   const streams = newProject("streams", tarballs[1]);
-  expect(["@oven", "@aws-sdk", "fastify"].filter((name) => existsSync(join(streams, "node_modules", name)))).toEqual(
-    [],
-  );
+  const installed = Object.keys(lockedPackages(streams));
+  expect(installed).toContain("node_modules/@odradek/streams");
+  expect(installed.filter((path) => /\/(bun-|@aws-sdk|fastify)/.test(path))).toEqual([]);
   const program = `const { StreamsBuilder, Streams } = require("@odradek/streams");
     const builder = new StreamsBuilder();
     builder.stream("words").groupByKey().count().toStream().foreach((key, count) => {

@@ -141,40 +141,22 @@ test("a descriptor that an argument names reaches the program", () => {
   expect(stderr.toString()).toContain("num.partitions");
 });
 
-test("Bun is found in its platform's package, or where the install script of a project's own `bun` has moved it", async () => {
-  const modules = join(folder, "node_modules");
-  const platform = `@oven/bun-${process.platform}-${process.arch === "arm64" ? "aarch64" : process.arch}`;
-  const [inPlatform, moved] = [join(modules, platform, "bin/bun"), join(modules, "bun/bin/bun.exe")];
-  const locate = () => run(folder, "node", "-p", 'require("odradek/bin/locate.cjs").lookForBun()').trim();
-  cpSync(join(command, "../locate.cjs"), join(modules, "odradek/bin/locate.cjs"));
-  for (const name of [platform, "bun"]) await Bun.write(join(modules, name, "package.json"), "{}");
-  for (const path of [inPlatform, moved]) await Bun.write(path, new Uint8Array(2_000_000));
-  expect(locate()).toEndWith(`${platform}/bin/bun`);
-  rmSync(inPlatform);
-  expect(locate()).toEndWith("bun/bin/bun.exe");
-  // Without the platform's package, the project's Bun may have any version.
-  rmSync(join(modules, platform), { recursive: true });
-  expect(locate()).toBe("null");
-});
-
-/** Installs locate.cjs beside a package of Bun, and returns the path or the error that it gives on that platform. */
-async function locateOn(platform: string, arch: string, bunPackage: string, hasBinary: boolean): Promise<string> {
+/** Installs locate.cjs beside packages of Bun, and returns the path or the error that it gives on that platform. */
+async function locateOn(platform: string, arch: string, ...bunPackages: string[]): Promise<string> {
   const modules = join(folder, "node_modules");
   cpSync(join(command, "../locate.cjs"), join(modules, "odradek/bin/locate.cjs"));
-  await Bun.write(join(modules, bunPackage, "package.json"), "{}");
-  if (hasBinary) await Bun.write(join(modules, bunPackage, "bin/bun"), new Uint8Array(2_000_000));
+  for (const name of bunPackages) await Bun.write(join(modules, name, "package.json"), "{}");
   const script = `Object.defineProperties(process, { platform: { value: "${platform}" }, arch: { value: "${arch}" } });
     try { require("odradek/bin/locate.cjs").locateBun(); } catch (failure) { failure.message; }`;
   return run(folder, "node", "-p", script).trim();
 }
 
-test("a platform's package that the install of 0.4 has emptied is named, with the remedy", async () => {
-  expect(await locateOn("linux", "x64", "@oven/bun-linux-x64", false)).toMatch(
-    /delete \S+\/node_modules\/@oven\/bun-linux-x64 and run `npm install`/,
-  );
+test("Bun is found under its alias, and not in the package that the install script of `bun` empties", async () => {
+  expect(await locateOn("linux", "x64", "@oven/bun-linux-x64", "bun")).toContain("with its optional dependencies");
+  expect(await locateOn("linux", "x64", "@odradek/bun-linux-x64")).toEndWith("@odradek/bun-linux-x64/bin/bun");
 });
 
 test("Bun is found on Android, whose package is named after Linux", async () => {
-  const bunPackage = "@oven/bun-linux-aarch64-android";
-  expect(await locateOn("android", "arm64", bunPackage, true)).toEndWith(`${bunPackage}/bin/bun`);
+  const bunPackage = "@odradek/bun-linux-aarch64-android";
+  expect(await locateOn("android", "arm64", bunPackage)).toEndWith(`${bunPackage}/bin/bun`);
 });

@@ -76,7 +76,7 @@ test("the installed packages' notices have Bun, what it links, and the addons' c
 });
 
 test("the list of Bun's libraries is of the pinned Bun, and has all that its licence page names", async () => {
-  expect(REVIEWED_BUN).toBe(optionalDependencies["@oven/bun-linux-x64"]);
+  expect(optionalDependencies["@odradek/bun-linux-x64"]).toBe(`npm:@oven/bun-linux-x64@${REVIEWED_BUN}`);
   const [, table] = /## Linked libraries(.*?)^## /ms.exec(await Bun.file(BUN_LICENCE_PAGE).text());
   const repositories = Array.from(
     table.matchAll(/^\|[^|]*?\((https:\/\/github\.com\/[\w-]+\/[\w-]+)/gm),

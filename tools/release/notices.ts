@@ -18,7 +18,7 @@ interface Section {
 
 /** Development dependencies that are built into the console. */
 const BUNDLED = ["node_modules/preact", "node_modules/uplot"];
-const BUN_PACKAGE = /^node_modules\/@oven\//;
+const BUN_PACKAGE = /^node_modules\/@odradek\/bun-/;
 const LICENCE_FILE = /(^|\/)(licen[cs]e|copying|copyright|notice)([-_.][\w.-]+)?(?<!\.[cm]?[jt]s|\.map|\.json)$/i;
 const README_LICENCE = /^#+ *licen[cs]e *\r?\n(.*?)(?=^#|(?!.))/ims;
 const RULE = "=".repeat(80);
