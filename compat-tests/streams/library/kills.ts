@@ -32,6 +32,7 @@ const settings = {
   "min.insync.replicas": "2",
 };
 const TASKS = 8;
+const WORDS_PER_LINE = 5;
 const OUTAGE_MS = 120_000;
 const cleanups = [];
 
@@ -60,6 +61,8 @@ function startInstance(bootstrap, stateDirectory) {
   return instance;
 }
 
+const sum = (numbers) => numbers.reduce((total, each) => total + each, 0);
+
 /** Sends lines until it is stopped. Resolves with the count of each word. */
 async function startLoad(bootstrap) {
   const client = await connect(
@@ -75,18 +78,23 @@ async function startLoad(bootstrap) {
   const producer = await Producer.create(client);
   await producer.prepare("lines");
   const random = new Prng(1);
-  const [expected, errors] = [{}, []];
+  const [expected, errors, ends] = [{}, [], new Map()];
   const timer = setInterval(() => {
-    const words = Array.from({ length: 5 }, () => `w${random.below(50)}`);
+    const words = Array.from({ length: WORDS_PER_LINE }, () => `w${random.below(50)}`);
     for (const word of words) expected[word] = (expected[word] ?? 0) + 1;
     const record = { timestamp: Date.now(), key: Buffer.from(words[0]), value: Buffer.from(words.join(" ")) };
-    producer.send("lines", record, (error) => error && errors.push(error));
+    producer.send("lines", record, (error, partition, offset) => {
+      if (error) errors.push(error);
+      else ends.set(partition, Math.max(offset + 1, ends.get(partition) ?? 0));
+    });
   }, 20);
   cleanups.push(() => clearInterval(timer));
   return async () => {
     clearInterval(timer);
     await producer.flush();
     expect(errors).toEqual([]);
+    // A count that is too high is the application's fault only if no line was stored twice.
+    expect(sum([...ends.values()]) * WORDS_PER_LINE).toBe(sum(Object.values(expected)));
     return expected;
   };
 }

@@ -72,12 +72,6 @@ export class ClassicProtocol implements GroupProtocol {
     );
   }
 
-  /** A task counts from its assignment until it is closed. */
-  #claims(): string[] {
-    const { owned, target } = this.#member;
-    return [...new Set([...owned.active, ...(target?.active ?? [])])];
-  }
-
   #identity(): { groupId: string; generationId: number; memberId: string; groupInstanceId: string | null } {
     const { options, epoch, memberId, instanceId } = this.#member;
     return { groupId: options.settings.applicationId, generationId: epoch, memberId, groupInstanceId: instanceId };
@@ -129,7 +123,7 @@ export class ClassicProtocol implements GroupProtocol {
     const { options, owned, epoch: generation } = this.#member;
     const { plan, settings } = options;
     const topics = groupTopology(plan, settings, this.#assignment?.matched).subtopologies.flatMap(inputsOf);
-    this.#claimed = this.#claims();
+    this.#claimed = this.#member.claims.active;
     const tasks = { active: this.#claimed, standby: owned.standby, stored: options.storedTasks() };
     const userData = toUserData({ ...tasks, generation, fingerprint: fingerprintOf(plan), server: settings.server });
     return encodeSubscription(topics, [], generation, null, userData);
@@ -138,7 +132,7 @@ export class ClassicProtocol implements GroupProtocol {
   async #heartbeat(): Promise<void> {
     const { coordinator, signal, options } = this.#member;
     const { status } = this.#assignment as ClassicAssignment;
-    const claims = new Set(this.#claims());
+    const claims = new Set(this.#member.claims.active);
     // The task that it has given up is waiting for its new owner.
     if (this.#claimed.some((id) => !claims.has(id))) {
       this.#mustJoin = true;

@@ -79,7 +79,7 @@ const patienceMs: Readonly<Record<number, number>> = {
 export class GroupMember {
   /** The tasks to run; null until the group is ready. */
   target: Assignment | null = null;
-  /** The tasks that the instance has open. */
+  /** The tasks that the instance has open, or is about to open. */
   owned = noTasks;
   /** The instances that have an `application.server`. */
   hosts: readonly HostTasks[] = [];
@@ -101,6 +101,15 @@ export class GroupMember {
     this.options = options;
     this.coordinator = new CoordinatorConnection(client, "group", settings.applicationId);
     this.instanceId = client.properties.string("group.instance.id") || null;
+  }
+
+  /**
+   * What the group is told. An active task counts from its assignment until it is closed. If the group gave it to
+   * another member while this one was still opening it, both could process the same records and commit them.
+   */
+  get claims(): Tasks {
+    const active = new Set([...this.owned.active, ...(this.target?.active ?? [])]);
+    return { active: [...active], standby: this.owned.standby.filter((id) => !active.has(id)) };
   }
 
   /** For commits of the work that was done since `losses` had this value. */

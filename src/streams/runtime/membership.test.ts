@@ -8,11 +8,20 @@ import { BunClock } from "../../common/runtime/bun-clock.ts";
 import { settingsOf } from "../settings.ts";
 import { Membership } from "./membership.ts";
 
+function memberOn(transport) {
+  const properties = new ClientProperties([["retry.backoff.ms", "1"]]);
+  const client = new Client({ ports: { clock: new BunClock(), random: new Prng(1) }, properties }, () => transport);
+  const settings = settingsOf({ "application.id": "app" });
+  return new Membership({ client, settings, plan: { subtopologies: [] }, wake() {}, warn() {} });
+}
+
+const sendToAny = async () => ({ coordinators: [{ errorCode: 0, nodeId: 1, host: "coordinator", port: 1 }] });
+
 test("an assignment arrives although the one response that Apache's coordinator sends it in is lost", async () => {
   const assignment = { activeTasks: [{ subtopologyId: "0", partitions: [3] }] };
   const requests = [];
   const transport = {
-    sendToAny: async () => ({ coordinators: [{ errorCode: 0, nodeId: 1, host: "coordinator", port: 1 }] }),
+    sendToAny,
     async send(_to, message, request) {
       if (message === StreamsGroupDescribe) {
         return { groups: [{ errorCode: 0, members: [{ memberId: requests[0].memberId, assignment }] }] };
@@ -23,12 +32,25 @@ test("an assignment arrives although the one response that Apache's coordinator 
     },
     explain: (failure) => failure,
   };
-  const properties = new ClientProperties([["retry.backoff.ms", "1"]]);
-  const client = new Client({ ports: { clock: new BunClock(), random: new Prng(1) }, properties }, () => transport);
-  const settings = settingsOf({ "application.id": "app" });
-  const membership = new Membership({ client, settings, plan: { subtopologies: [] }, wake() {}, warn() {} });
+  const membership = memberOn(transport);
   const running = membership.run();
   while (requests.length < 5) await Bun.sleep(1);
   await Promise.all([membership.leave(), running]);
   expect(membership.target.active).toEqual(["0_3"]);
+});
+
+test("a task is reported from its assignment on, so that the coordinator waits for it while it is being opened", async () => {
+  const activeTasks = [{ subtopologyId: "0", partitions: [3] }];
+  const requests = [];
+  const send = async (_to, _message, request) => {
+    const count = requests.push(request(0));
+    const assigned = [activeTasks, []][count - 1] ?? null;
+    return { errorCode: 0, memberEpoch: 1, heartbeatIntervalMs: 1, status: [], activeTasks: assigned };
+  };
+  const membership = memberOn({ sendToAny, send, explain: (failure) => failure });
+  const running = membership.run();
+  while (requests.length < 3) await Bun.sleep(1);
+  await Promise.all([membership.leave(), running]);
+  // No session has taken up the task, so it is free as soon as it is revoked.
+  expect(requests.slice(0, 3).map((each) => each.activeTasks)).toEqual([[], activeTasks, []]);
 });

@@ -176,6 +176,8 @@ export class Session {
 
   async #reconcile(target: Assignment): Promise<void> {
     const { membership } = this.#options;
+    // The target may change during the waits below, and its tasks are opened all the same.
+    membership.own(membership.claims, this.#losses);
     const [active, standby] = [new Set(target.active), new Set(target.standby)];
     const revoked = [...this.tasks].filter(
       ([id, each]) => !active.has(id) || each.hasNewInput || !each.reads(target.matched),

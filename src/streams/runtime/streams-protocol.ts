@@ -162,7 +162,7 @@ export class StreamsProtocol implements GroupProtocol {
     const isJoin = memberEpoch === JOIN_EPOCH;
     // Built for each attempt, and with all fields, so that none depends on whether an earlier request arrived.
     const request = (): StreamsGroupHeartbeatRequest => {
-      const { active, standby } = isJoin ? noTasks : member.owned;
+      const { active, standby } = isJoin ? noTasks : member.claims;
       this.#requestsSinceKnown++;
       return {
         groupId: settings.applicationId,
