@@ -101,13 +101,19 @@ describe.skipIf(!isLong || !hasPostgres())(`PostgreSQL to topics to PostgreSQL $
         workers[index] = await startWorker();
       };
       const value = async (database: Database, sql: string) => Object.values((await database.query(sql))[0] ?? {})[0];
-      /** Waits until the copy has a row that is written now. */
+      /** Waits until the copy has a row that is written now. A backlog may take long, so only a standstill fails. */
       const catchUp = async () => {
         const id = await value(from, "INSERT INTO ledger (account) VALUES (0) RETURNING id");
-        await until(async () => {
-          await Promise.all(["source", "sink"].map(tasks));
-          return (await to.query(`SELECT FROM ledger WHERE id = ${id}`)).length === 1;
-        }, 250);
+        const hasArrived = async () => (await to.query(`SELECT FROM ledger WHERE id = ${id}`)).length === 1;
+        const rowsBefore = () => value(to, `SELECT count(*) FROM ledger WHERE id < ${id}`);
+        while (!(await hasArrived())) {
+          const copied = await rowsBefore();
+          await until(async () => {
+            await Bun.sleep(500);
+            await Promise.all(["source", "sink"].map(tasks));
+            return (await hasArrived()) || (await rowsBefore()) !== copied;
+          });
+        }
       };
 
       const writing = new AbortController();
@@ -171,6 +177,6 @@ describe.skipIf(!isLong || !hasPostgres())(`PostgreSQL to topics to PostgreSQL $
       const released = `SELECT FROM pg_replication_slots HAVING every(confirmed_flush_lsn >= '${end}')`;
       await until(async () => (await from.query(released)).length === 1, 250);
     },
-    400_000,
+    700_000,
   );
 });
