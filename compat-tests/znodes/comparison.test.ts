@@ -151,8 +151,10 @@ describe.skipIf(!available("ZooKeeper's jars", jars(JARS) !== null))("ZooKeeper 
   const ensembles = [];
   const servers = [];
   beforeAll(async () => {
-    for (const command of [commands.apache(), commands.odradek()]) {
-      ensembles.push(await startEnsemble(command, 1, ["4lw.commands.whitelist=*", "forceSync=no"]));
+    // Each server would delete empty containers every minute, by its own clock. Apache's reads a system property.
+    const noContainerCheck = "znode.container.checkIntervalMs=86400000";
+    for (const command of [commands.apache().toSpliced(1, 0, `-D${noContainerCheck}`), commands.odradek()]) {
+      ensembles.push(await startEnsemble(command, 1, ["4lw.commands.whitelist=*", "forceSync=no", noContainerCheck]));
       servers.push(ensembles.at(-1).servers[0]);
     }
   }, 300_000);
