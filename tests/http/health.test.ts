@@ -111,7 +111,7 @@ test("a stall of odradek.event.loop.stall.ms is a note", async () => {
 });
 
 test("a quorum without a leader is a problem", async () => {
-  cluster = await startCluster(2);
+  cluster = await startCluster(2, { "controller.quorum.fetch.timeout.ms": "2000" });
   await cluster.nodes[1].stop();
   await until(async () => (await health()).summary.includes("The metadata quorum has no leader"));
   const { findings } = await doctor();

@@ -42,6 +42,9 @@ const nodeSettings = (index, voters, directory) => ({
   "listener.security.protocol.map": "CLIENT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
   "inter.broker.listener.name": "INTERNAL",
   "controller.quorum.voters": voters.join(","),
+  // The nodes share one event loop, which a gateway blocks at its first request. An election during that request would
+  // repeat it on the new controller, where a topic that it has created "already exists".
+  "controller.quorum.fetch.timeout.ms": "10000",
   "controlled.shutdown.enable": "false",
   "group.initial.rebalance.delay.ms": "0",
   "group.streams.initial.rebalance.delay.ms": "0",
