@@ -54,7 +54,7 @@ export class CompactableLog {
     const found: AbortedTransaction[] = [];
     const start = this.log.logStartOffset();
     for (const segment of this.log.segments.from(from)) {
-      if (!segment.aborted.checked) new AbortedCheck(segment, this.log.segments).step(Number.POSITIVE_INFINITY);
+      if (!segment.aborted.checked) new AbortedCheck(segment, this.log.segments, start).step(Number.POSITIVE_INFINITY);
       if (segment.aborted.collect(start, upTo, found)) break;
     }
     return found;

@@ -47,6 +47,8 @@ class Run {
   epoch = 0;
   /** A producer snapshot does not say whether a marker below it is replicated, here as in Apache Kafka. */
   rebuiltAt = 0;
+  /** The log start offset when the producers were last rebuilt. */
+  rebuiltFrom = 0;
 
   constructor(made: Fixture) {
     this.made = made;
@@ -62,6 +64,16 @@ class Run {
 
   sequenceAfter(producerId: number): number {
     return this.dataOf(producerId).reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  }
+
+  /**
+   * A rebuild drops the snapshots up to the log start offset, as Apache Kafka's `truncateAndReload` does. If only a
+   * marker of the producer remains, the log knows its epoch but no sequence, and rejects its next batch.
+   */
+  mayHaveLostSequence(producerId: number): boolean {
+    const lastData = this.dataOf(producerId).at(-1)?.last ?? Infinity;
+    const hasMarkerAfter = this.batches.some((each) => each.producerId === producerId && each.first > lastData);
+    return lastData < this.rebuiltFrom && hasMarkerAfter;
   }
 
   /** As the batches from `offset` on show them. Once it has rebuilt its producers, a log may know nothing of deleted ones. */
@@ -98,8 +110,13 @@ class Run {
       marker === null
         ? batchAt(first, { ...common, count, ...(producerId > 0 && producer) })
         : markerAt(first, marker, common);
-    const result = this.log.append(bytes, marker === null ? "client" : "coordinator");
-    expect(result).toMatchObject({ duplicate: false, firstOffset: first, lastOffset: first + count - 1 });
+    try {
+      const result = this.log.append(bytes, marker === null ? "client" : "coordinator");
+      expect(result).toMatchObject({ duplicate: false, firstOffset: first, lastOffset: first + count - 1 });
+    } catch (failure) {
+      if (this.mayHaveLostSequence(producerId) && /the last sequence is -1$/.test(String(failure))) return;
+      throw failure;
+    }
     this.batches.push({ ...common, first, last: first + count - 1, marker, bytes });
   }
 
@@ -115,7 +132,7 @@ class Run {
     } else if (step.kind === "truncate") {
       const offset = this.boundary(step.back, this.highWatermark);
       expect(await finish(made.clock, log.truncateTo(offset))).toBe(offset < this.end);
-      if (offset < this.end) this.rebuiltAt = offset;
+      if (offset < this.end) [this.rebuiltAt, this.rebuiltFrom] = [offset, this.start];
       this.batches = this.batches.filter(({ last }) => last < offset);
     } else await this.restart(step.kind === "restart");
   }
@@ -126,6 +143,7 @@ class Run {
     made.disk.crash();
     const checkpoints = { cleanShutdown: isClean, logStartOffset: this.start, recoveryPoint: log.recoveryPoint };
     this.log = await finish(made.clock, opened(made, checkpoints));
+    this.rebuiltFrom = this.start;
     // The end of a transaction that was complete before the restart counts as replicated.
     this.highWatermark = this.log.updateHighWatermark(this.end);
   }
@@ -244,7 +262,7 @@ const model: Model<{ segmentBytes: number; indexIntervalBytes: number; prealloca
 
 modelTest("a log reads as the list of its batches", model, {
   seeds: 15,
-  longSeeds: 300,
+  longSeeds: 3000,
   mustReach: ["crash", "truncate", "deleteRecords"],
 });
 
@@ -260,4 +278,31 @@ test("a truncation does not move the last stable offset back behind replicated t
       { kind: "truncate", back: 1 },
     ],
   });
+});
+
+test("the transaction index is accepted after a rebuild forgot a transaction that began below the log start", async () => {
+  const append = { kind: "append", count: 1, timestamp: NOW_MS, isNewEpoch: false } as const;
+  const forgetting = [
+    { ...append, producerId: 2 },
+    { ...append, producerId: -1 },
+    { kind: "commit", back: 0 },
+    { kind: "deleteRecords", back: 0 },
+    { ...append, producerId: 3 },
+    { ...append, producerId: -1 },
+    { kind: "truncate", back: 1 },
+  ] as const;
+  // The first entry has a later last stable offset than the log shows, and the second a later first offset.
+  const aborts = [
+    [{ kind: "end", producerId: 3, isCommit: false }],
+    [
+      { ...append, producerId: 2 },
+      { kind: "end", producerId: 2, isCommit: false },
+    ],
+  ] as const;
+  for (const abort of aborts) {
+    await runHistory(model, {
+      setup: { segmentBytes: 4_000, indexIntervalBytes: 0, preallocate: false },
+      steps: [...forgetting, ...abort, { kind: "restart" }, { ...append, producerId: -1 }],
+    });
+  }
 });

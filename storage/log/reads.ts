@@ -48,6 +48,7 @@ export interface ReadRequest {
 type ReadDependencies = LogPorts & Pick<LogOptions, "onCorruption">;
 
 interface ReadLog {
+  readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly commit: { readonly flushedOffset: number; readonly durableOffset: number };
 }
@@ -311,7 +312,8 @@ export class Reads {
     const { aborted } = segment;
     if (aborted.corruption !== null) throw aborted.corruption;
     try {
-      this.reporting(() => new AbortedCheck(segment, this.segments).step(Number.POSITIVE_INFINITY));
+      const { logStartOffset } = this.log;
+      this.reporting(() => new AbortedCheck(segment, this.segments, logStartOffset).step(Number.POSITIVE_INFINITY));
     } catch (error) {
       if (error instanceof KafkaError) aborted.corruption = error;
       throw error;

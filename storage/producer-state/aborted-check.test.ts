@@ -62,6 +62,24 @@ test.each([
 });
 
 test.each([
+  [FIRST_OFFSET_AT, 5, 5],
+  [STABLE_OFFSET_AT, 7, 4],
+])("an entry may leave out only the batches below the log start: field %d", async (at, offset, lowestStart) => {
+  const read = async (logStartOffset: number) => {
+    const made = await written();
+    const bytes = made.disk.contentOf(index).slice();
+    putInt64(bytes, at, offset);
+    made.disk.plant(index, bytes);
+    const log = await opened(made, { cleanShutdown: true });
+    log.updateHighWatermark(7);
+    log.advanceLogStart(logStartOffset, "records deleted");
+    return log.abortedTransactions(logStartOffset, 7);
+  };
+  expect(await read(lowestStart)).toHaveLength(1);
+  await expect(read(lowestStart - 1)).rejects.toThrow(/txnindex is corrupt/);
+});
+
+test.each([
   [3, true],
   [4, false],
   [5, false],

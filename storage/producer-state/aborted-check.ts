@@ -2,6 +2,9 @@
  * Validates a transaction index before its first use. The index has no checksum, and a wrong entry would expose aborted
  * records or hide committed ones. It is compared with the segment's batches, starting from the producer state at the
  * base offset. Where compaction has removed batches, an entry is accepted unless contradicted.
+ *
+ * Producer state is rebuilt from the log start offset, here as in Apache Kafka. So the writer of an entry may have
+ * known only a part of a transaction that began below it, and the entry need only be right about readable batches.
  */
 import { KafkaError } from "../../protocol/errors.ts";
 import * as batch from "../../protocol/records/batch.ts";
@@ -24,13 +27,17 @@ export class AbortedCheck {
   private readonly open: Map<number, number>;
   /** Producer → its first batch in this segment after its last marker. */
   private readonly seen = new Map<number, number>();
+  /** The same, among the batches that reach the log start offset. */
+  private readonly readable = new Map<number, number>();
+  private readonly logStartOffset: number;
   /** Whether the open transactions at the base offset are known. */
   private readonly complete: boolean;
   /** Producer → its last marker. */
   private readonly ended = new Map<number, number>();
 
-  constructor(segment: Segment, segments: SegmentList) {
+  constructor(segment: Segment, segments: SegmentList, logStartOffset: number) {
     this.segment = segment;
+    this.logStartOffset = logStartOffset;
     this.segments = segments;
     this.entries = new Map(segment.aborted.all().map((entry) => [entry.lastOffset, entry]));
     const before = openBefore(segment);
@@ -60,6 +67,13 @@ export class AbortedCheck {
   private data(producerId: number, offset: number): void {
     if (!this.open.has(producerId)) this.open.set(producerId, offset);
     if (!this.seen.has(producerId)) this.seen.set(producerId, offset);
+    const isReadable = this.walk.lastOffset >= this.logStartOffset;
+    if (isReadable && !this.readable.has(producerId)) this.readable.set(producerId, offset);
+  }
+
+  /** Whether the log starts within this segment, and after the first batch of the transaction. */
+  private isCut(first: number): boolean {
+    return Math.max(first, this.segment.baseOffset) < this.logStartOffset;
   }
 
   private marker(producerId: number, offset: number): void {
@@ -73,12 +87,14 @@ export class AbortedCheck {
       if (!isValid) throw this.corruption();
       this.entries.delete(offset);
     }
+    this.readable.delete(producerId);
     this.ended.set(producerId, offset);
   }
 
   private isFirst({ producerId, firstOffset, lastOffset }: AbortedTransaction, first: number | null): boolean {
     if (firstOffset === first) return true;
     if (firstOffset < 0 || firstOffset >= lastOffset || firstOffset < (this.ended.get(producerId) ?? -1)) return false;
+    if (first !== null && this.isCut(first)) return firstOffset <= (this.readable.get(producerId) ?? lastOffset);
     return (first === null || firstOffset < first) && this.mayBegin(firstOffset, producerId);
   }
 
@@ -86,10 +102,14 @@ export class AbortedCheck {
   private isStable(entry: AbortedTransaction): boolean {
     const { lastOffset, lastStableOffset } = entry;
     for (const [producerId, first] of this.open) if (first < lastStableOffset) this.forgetIfCompacted(producerId);
-    const expected = Math.min(lastOffset + 1, ...this.open.values());
+    const firsts = Array.from(this.open, ([producerId, first]) =>
+      this.isCut(first) ? (this.readable.get(producerId) ?? Infinity) : first,
+    );
+    const expected = Math.min(lastOffset + 1, ...firsts);
     if (lastStableOffset === expected) return true;
     if (lastStableOffset > expected) return expected > lastOffset && this.isNextBeginning(entry);
-    return lastStableOffset >= 0 && lastStableOffset < expected && this.mayBegin(lastStableOffset, null);
+    if (lastStableOffset < 0) return false;
+    return [...this.open.values()].some((first) => this.isCut(first)) || this.mayBegin(lastStableOffset, null);
   }
 
   /** Apache's followers record the start of another producer's next transaction if it came in the same fetch. */
