@@ -273,7 +273,10 @@ class Run {
   #changeOnline(table: string, dice: Dice): Promise<void> {
     return this.#tables.changeOnline(table, dice, async () => {
       await this.#transaction(table, dice, true);
-      if (dice.chance(0.5)) await this.#catchUp();
+      if (!dice.chance(0.5)) return;
+      // The copy is older than the first snapshot, and is not captured: the connector never sees its definition.
+      this.mayLackDefinitions ||= this.#mayBeInSnapshot && this.#setup.listsTables;
+      await this.#catchUp();
     });
   }
 }
