@@ -18,6 +18,7 @@ import { startApache, startOdradek } from "../../compat-tests/lib/brokers.ts";
 import { until } from "../../compat-tests/lib/wait.ts";
 import { Kafka } from "../../src/lib/client.ts";
 import { startBroker, type TestBroker } from "../../src/test-broker/kit/index.ts";
+import { lockedPackages } from "../../tools/locked-packages.ts";
 import { packLibraries } from "../../tools/pack-libraries.ts";
 import { run } from "./support/launched.ts";
 
