@@ -173,7 +173,7 @@ export class Reads {
   private async checkAbortedInSteps(segment: Segment): Promise<void> {
     segment.file.pin();
     try {
-      const check = this.reporting(() => new AbortedCheck(segment, this.segments));
+      const check = this.reporting(() => new AbortedCheck(segment, this.segments, this.log.logStartOffset));
       while (!this.reporting(() => check.step(HEADERS_STEP_BYTES))) await sleep(this.deps.clock, 0);
     } finally {
       segment.file.unpin();
