@@ -7,6 +7,8 @@ import type { Dice } from "../../base/testing/dice.ts";
 import { type Model, modelTest, runHistory, stepsOf } from "../../base/testing/model.ts";
 import { batchAt, type Fixture, finish, fixture, opened } from "../testing/log-fixture.ts";
 import { markerAt } from "../testing/special-batches.ts";
+import { verifyPartition } from "../verify/partition.ts";
+import { VerifyReport } from "../verify/report.ts";
 import type { Log } from "./log.ts";
 
 const NOW_MS = 1_700_000_000_000;
@@ -141,11 +143,22 @@ class Run {
     const { log, made } = this;
     await finish(made.clock, isClean ? log.close() : log.sync());
     made.disk.crash();
+    if (isClean) await this.verify();
     const checkpoints = { cleanShutdown: isClean, logStartOffset: this.start, recoveryPoint: log.recoveryPoint };
     this.log = await finish(made.clock, opened(made, checkpoints));
     this.rebuiltFrom = this.start;
     // The end of a transaction that was complete before the restart counts as replicated.
     this.highWatermark = this.log.updateHighWatermark(this.end);
+  }
+
+  /** `odradek verify` finds no corruption in the closed log. */
+  async verify(): Promise<void> {
+    const report = new VerifyReport();
+    const { directory, name } = this.log;
+    const unknown = { recoveryPoint: null, highWatermark: null, topicId: null, checkRecord: null };
+    const known = { directory, name, clean: true, compacted: false, logStart: this.start };
+    await verifyPartition({ disk: this.made.disk, report, breathe: async () => {}, ...known, ...unknown });
+    expect(report.findings.filter(({ severity }) => severity === "damage")).toEqual([]);
   }
 
   checkOffsets(): void {

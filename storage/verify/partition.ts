@@ -107,7 +107,9 @@ class PartitionCheck {
     this.readSnapshots();
     const first = this.bases[0] ?? 0;
     const start = first === 0 ? [] : (this.snapshots.find(({ offset }) => offset === first)?.entries ?? null);
-    this.producers = new ProducerRecomputation(options.name, options.compacted ? null : start, options.compacted);
+    const { name, compacted, logStart } = options;
+    const cutAt = logStart !== null && logStart > first ? logStart : 0;
+    this.producers = new ProducerRecomputation(name, compacted ? null : start, compacted, cutAt);
   }
 
   async run(): Promise<{ readonly end: number | null }> {

@@ -1,6 +1,9 @@
 /**
  * Recomputes producer state from the batches, to check snapshots and transaction indexes against it. If the log does
  * not start at offset 0, it starts from the snapshot at the first segment.
+ *
+ * A broker that rebuilds its state forgets the batches below the log start offset. So if the first segment has such
+ * batches, the state is also recomputed without them, and the files may have anything between the two results.
  */
 import type { Logger } from "../../base/ports.ts";
 import * as batch from "../../protocol/records/batch.ts";
@@ -15,6 +18,8 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 export interface AbortedHere extends AbortedTransaction {
   /** Also valid: Apache's followers record the start of the next transaction if it came in the same fetch. */
   orStableTo: number;
+  /** The same without the batches below the log start offset. Null if those are all that the transaction has. */
+  readable?: AbortedHere | null;
 }
 
 const lastBatchOf = ({ lastSequence, last }: ProducerEntry): string =>
@@ -30,14 +35,19 @@ export class ProducerRecomputation {
   /** Compaction may have removed batches that the producers' state was made of. */
   private readonly compacted: boolean;
   private readonly partition: string;
+  private readonly logStart: number;
+  private readonly readable: ProducerRecomputation | null;
   private readonly entries = new Map<number, ProducerEntry>();
   private readonly cursor = new RecordCursor();
   private ongoing: OpenTransaction[] = [];
   /** Aborted transactions after which no other producer has started one. */
   private justAborted: AbortedHere[] = [];
 
-  constructor(partition: string, start: readonly ProducerEntry[] | null, compacted: boolean) {
+  /** `logStart` is 0 unless it is within the first segment. */
+  constructor(partition: string, start: readonly ProducerEntry[] | null, compacted: boolean, logStart = 0) {
     this.partition = partition;
+    this.logStart = logStart;
+    this.readable = logStart > 0 ? new ProducerRecomputation(partition, [], compacted) : null;
     this.exact = start !== null;
     this.compacted = compacted;
     for (const entry of start ?? []) {
@@ -53,6 +63,14 @@ export class ProducerRecomputation {
    * @throws KafkaError if no broker would have appended it
    */
   batch(bytes: Uint8Array, at: number): AbortedHere | null {
+    const aborted = this.apply(bytes, at);
+    if (this.readable === null) return aborted;
+    const readable = batch.lastOffset(bytes, at) >= this.logStart ? this.readable.apply(bytes, at) : null;
+    if (aborted !== null) aborted.readable = readable;
+    return aborted;
+  }
+
+  private apply(bytes: Uint8Array, at: number): AbortedHere | null {
     if (!hasProducer(bytes, at)) return null;
     const producerId = batch.producerId(bytes, at);
     const entry = this.entries.get(producerId) ?? new ProducerEntry(producerId);
@@ -80,9 +98,12 @@ export class ProducerRecomputation {
       return this.exact ? `the snapshot has producer ${found.producerId}, which has no earlier batch in the log` : null;
     }
     if (!this.exact && known.last === null) return null;
+    const readable = (this.readable ?? this).entries.get(found.producerId);
+    const mayBePartial = readable === undefined || stateOf(readable) !== stateOf(known);
+    if (mayBePartial && found.last === null && !readable?.last) return null;
     // After compaction only the producer's last batch can be compared, if it is still there.
     if (this.compacted && known.last?.lastOffset !== found.last?.lastOffset) return null;
-    const facts = this.compacted ? lastBatchOf : stateOf;
+    const facts = this.compacted || mayBePartial ? lastBatchOf : stateOf;
     const [says, should] = [facts(found), facts(known)];
     return says === should
       ? null

@@ -41,7 +41,7 @@ export function verifyTxnIndex(index: TxnIndexToVerify, aborted: readonly Aborte
         const expected = aborted.find(({ lastOffset }) => lastOffset === entry.lastOffset);
         if (expected === undefined) {
           if (exact) wrong(`the entry has offset ${entry.lastOffset}, where no transaction was aborted`, at);
-        } else if (exact && text(entry) !== text(expected) && text(entry) !== text(asFollower(expected))) {
+        } else if (exact && !matches(entry, expected)) {
           wrong(`the entry has ${text(entry)}; the log has ${text(expected)}`, at);
         }
       }
@@ -51,7 +51,7 @@ export function verifyTxnIndex(index: TxnIndexToVerify, aborted: readonly Aborte
   }
   // This holds even after compaction: without its entry, an aborted transaction would be read as committed.
   for (const entry of aborted) {
-    if (!exact && entry.lastOffset < logStart) continue;
+    if (entry.readable === null || (!exact && entry.lastOffset < logStart)) continue;
     if (!found.has(entry.lastOffset))
       wrong(`no entry for the transaction that was aborted at offset ${entry.lastOffset}`);
   }
@@ -64,6 +64,19 @@ function read(bytes: Uint8Array, at: number): AbortedTransaction {
     lastOffset: int64(bytes, at + 18),
     lastStableOffset: int64(bytes, at + 26),
   };
+}
+
+function matches(entry: AbortedTransaction, expected: AbortedHere): boolean {
+  if (text(entry) === text(expected) || text(entry) === text(asFollower(expected))) return true;
+  const { readable } = expected;
+  if (readable === undefined || entry.producerId !== expected.producerId) return false;
+  if (readable === null) return true; // it hides no batch that can be read
+  const isBetween = (value: number, lowest: number, highest: number): boolean => lowest <= value && value <= highest;
+  return (
+    text(readable) !== text(expected) &&
+    isBetween(entry.firstOffset, expected.firstOffset, readable.firstOffset) &&
+    isBetween(entry.lastStableOffset, expected.lastStableOffset, readable.orStableTo)
+  );
 }
 
 const asFollower = (aborted: AbortedHere) => ({ ...aborted, lastStableOffset: aborted.orStableTo });
