@@ -5,6 +5,9 @@
  * keeps retries in order and among the five batches that a broker remembers. It also gives OUT_OF_ORDER_SEQUENCE_NUMBER
  * a certain meaning for a batch that was sent alone: an earlier batch has failed for good, and nothing that is still
  * queued is in the log. Only then is the epoch bumped (KIP-360) and the queue renumbered, so no retry is a duplicate.
+ *
+ * All batches in flight are with one broker. Otherwise a new leader could acknowledge five more, and forget a batch
+ * that it has replicated, before the old leader's error makes the producer send that batch again.
  */
 
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
@@ -36,6 +39,8 @@ export interface BufferUsage {
 export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
+  /** The broker that was sent the last batch. */
+  sentTo = -1;
   private readonly settings: QueueSettings;
   private readonly usage: BufferUsage;
   private readonly batches: ProducerBatch[] = [];
@@ -82,6 +87,11 @@ export class PartitionQueue {
       return Infinity;
     const isFull = next !== this.batches.at(-1) || next.isClosed || next.sizeBytes >= this.settings.batchSizeBytes;
     return Math.max(this.retryAtMs, isFull || ignoreLinger ? 0 : next.createdMs + this.settings.lingerMs);
+  }
+
+  /** False while another broker has yet to respond. */
+  maySendTo(brokerId: number): boolean {
+    return this.inFlightCount === 0 || brokerId === this.sentTo;
   }
 
   /** The batch that `take` returns next. */

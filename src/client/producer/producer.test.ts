@@ -1,5 +1,6 @@
 /** How the producer chooses partitions, and the limits of its buffer. */
 import { expect, test } from "bun:test";
+import { code } from "../../../protocol/errors.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { fakeClient, metadataOf, propertiesOf } from "../testing/fake-client.ts";
 import { Producer } from "./producer.ts";
@@ -66,4 +67,38 @@ test("send returns false while buffer.memory is used up", async () => {
   expect([send(), send()]).toEqual([true, false]);
   await partitionsOf([]);
   expect(send()).toBe(true);
+});
+
+test("a new leader gets no batch of a partition while the old one has not responded", async () => {
+  const [sent, acknowledged] = [[], []];
+  const late = Promise.withResolvers();
+  let leaderId = 1;
+  const brokers = [1, 2].map((nodeId) => ({ nodeId, host: "127.0.0.1", port: nodeId }));
+  const { client, clock } = fakeClient(
+    {
+      Metadata: () => ({ ...metadataOf("t", [leaderId]), brokers }),
+      async Produce() {
+        const errorCode = sent.push(leaderId) === 2 ? await late.promise : 0;
+        const partitionResponses = [{ index: 0, errorCode, baseOffset: 0, recordErrors: [] }];
+        return { responses: [{ name: "t", partitionResponses }] };
+      },
+    },
+    propertiesOf({ acks: 1 }),
+  );
+  const producer = await Producer.create(client);
+  await producer.prepare("t");
+  const send = (name) => {
+    producer.send("t", record(null), (error) => acknowledged.push(error ?? name));
+    return clock.run(500, 10);
+  };
+  await send("first");
+  await send("stalled");
+  leaderId = 2;
+  await clock.run(2_000, 10);
+  // Five of these would push the stalled batch out of the new leader's memory, so that its retry is stored again.
+  await send("later");
+  expect(sent).toEqual([1, 1]);
+  late.resolve(code("NOT_LEADER_OR_FOLLOWER"));
+  await clock.run(1_000, 10);
+  expect(acknowledged).toEqual(["first", "stalled", "later"]);
 });

@@ -71,7 +71,8 @@ export class Sender {
     this.#warnIfLeaderless(byLeader.get(-1)?.[0], nowMs);
     if (byLeader.delete(-1) || (byLeader.size > 0 && metadata.isStale)) void this.#refreshMetadata();
     for (const [leaderId, led] of byLeader) {
-      for (let ready = led; ready.length > 0; ready = ready.filter(isSendable)) {
+      const unblocked = led.filter((queue) => queue.maySendTo(leaderId));
+      for (let ready = unblocked; ready.length > 0; ready = ready.filter(isSendable)) {
         if ((this.#inFlight.get(leaderId) ?? 0) >= settings.inFlightMax) break;
         void this.#send(leaderId, oldestWithin(ready, settings.requestBytesMax));
       }
@@ -108,6 +109,7 @@ export class Sender {
     const count = (change: number): unknown =>
       this.#inFlight.set(leaderId, (this.#inFlight.get(leaderId) ?? 0) + change);
     this.requestCount++;
+    for (const queue of queues) queue.sentTo = leaderId;
     count(1);
     const leader = client.brokers.get(leaderId);
     const cancel = whileOverdue(client.ports.clock, 0, () => this.#abandonIfReplaced(leader));
