@@ -146,7 +146,8 @@ class Run {
     if (isClean) await this.verify();
     const checkpoints = { cleanShutdown: isClean, logStartOffset: this.start, recoveryPoint: log.recoveryPoint };
     this.log = await finish(made.clock, opened(made, checkpoints));
-    this.rebuiltFrom = this.start;
+    // A clean shutdown leaves a snapshot at the end.
+    if (!isClean || this.start === this.end) this.rebuiltFrom = this.start;
     // The end of a transaction that was complete before the restart counts as replicated.
     this.highWatermark = this.log.updateHighWatermark(this.end);
   }

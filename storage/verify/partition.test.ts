@@ -5,7 +5,8 @@ import * as batch from "../../protocol/records/batch.ts";
 import { readRecords } from "../../protocol/records/cursor.ts";
 import { withZeroDeltas } from "../../protocol/testing/zero-deltas.ts";
 import { CompactedLog } from "../testing/compacted-log.ts";
-import { allBytes, batchAt } from "../testing/log-fixture.ts";
+import { allBytes, append, batchAt, finish, fixture, opened } from "../testing/log-fixture.ts";
+import { markerAt } from "../testing/special-batches.ts";
 import { verifyPartition } from "./partition.ts";
 import { VerifyReport } from "./report.ts";
 
@@ -21,11 +22,21 @@ async function closedAfterCompaction(): Promise<CompactedLog> {
   return run;
 }
 
-async function findingsIn({ made: { disk }, log: { directory, name } }: CompactedLog) {
+async function findingsIn({ made: { disk }, log: { directory, name } }: CompactedLog, options = {}) {
   const report = new VerifyReport();
   const unknown = { recoveryPoint: null, highWatermark: null, logStart: null, topicId: null, checkRecord: null };
   const breathe = async () => {};
-  await verifyPartition({ disk, report, directory, name, clean: true, compacted: true, breathe, ...unknown });
+  await verifyPartition({
+    disk,
+    report,
+    directory,
+    name,
+    clean: true,
+    compacted: true,
+    breathe,
+    ...unknown,
+    ...options,
+  });
   return report.findings;
 }
 
@@ -46,6 +57,24 @@ test("a lost index of aborted transactions is found in a compacted log too", asy
   expect(await corruptionIn(run)).toContainEqual(
     expect.stringContaining("no entry for the transaction that was aborted"),
   );
+});
+
+test("the entry of a transaction below the log start must not hide the entries after it", async () => {
+  const made = fixture();
+  const log = await opened(made);
+  for (const producerId of [1, 2])
+    append(log, { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  for (const producerId of [1, 2]) log.append(markerAt(log.logEndOffset, "ABORT", { producerId }), "coordinator");
+  log.updateHighWatermark(4);
+  log.advanceLogStart(1, "records deleted");
+  await finish(made.clock, log.close());
+  const findings = () => findingsIn({ made, log }, { compacted: false, logStart: 1 });
+  expect(await findings()).toEqual([]);
+  const path = `${log.directory}/00000000000000000000.txnindex`;
+  const bytes = made.disk.contentOf(path).slice();
+  batch.putInt64(bytes, 26, 4); // the last stable offset, which was 1
+  made.disk.plant(path, bytes);
+  expect(await findings()).toMatchObject([{ severity: "damage", message: expect.stringContaining("offset 4;") }]);
 });
 
 /** Has batches of three records whose offset deltas are all 0, with seven keys in turn. */

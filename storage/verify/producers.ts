@@ -18,8 +18,8 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 export interface AbortedHere extends AbortedTransaction {
   /** Also valid: Apache's followers record the start of the next transaction if it came in the same fetch. */
   orStableTo: number;
-  /** The same without the batches below the log start offset. Null if those are all that the transaction has. */
-  readable?: AbortedHere | null;
+  /** The same without the batches below the log start offset. If it has no others, it begins at its marker. */
+  readable?: AbortedHere;
 }
 
 const lastBatchOf = ({ lastSequence, last }: ProducerEntry): string =>
@@ -66,7 +66,8 @@ export class ProducerRecomputation {
     const aborted = this.apply(bytes, at);
     if (this.readable === null) return aborted;
     const readable = batch.lastOffset(bytes, at) >= this.logStart ? this.readable.apply(bytes, at) : null;
-    if (aborted !== null) aborted.readable = readable;
+    if (aborted === null) return null;
+    aborted.readable = readable ?? this.readable.aborted(aborted.producerId, aborted.lastOffset, aborted.lastOffset);
     return aborted;
   }
 
@@ -132,7 +133,10 @@ export class ProducerRecomputation {
     if (ended === null) return null;
     const { producerId, firstOffset, lastOffset } = ended;
     this.ongoing = this.ongoing.filter((open) => open.firstOffset !== firstOffset);
-    if (!ended.aborted) return null;
+    return ended.aborted ? this.aborted(producerId, firstOffset, lastOffset) : null;
+  }
+
+  private aborted(producerId: number, firstOffset: number, lastOffset: number): AbortedHere {
     const lastStableOffset = this.ongoing[0]?.firstOffset ?? lastOffset + 1;
     const aborted = { producerId, firstOffset, lastOffset, lastStableOffset, orStableTo: lastStableOffset };
     if (this.ongoing.length === 0) this.justAborted.push(aborted);

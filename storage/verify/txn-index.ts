@@ -51,7 +51,8 @@ export function verifyTxnIndex(index: TxnIndexToVerify, aborted: readonly Aborte
   }
   // This holds even after compaction: without its entry, an aborted transaction would be read as committed.
   for (const entry of aborted) {
-    if (entry.readable === null || (!exact && entry.lastOffset < logStart)) continue;
+    const hidesNothing = entry.readable?.firstOffset === entry.lastOffset;
+    if (hidesNothing || (!exact && entry.lastOffset < logStart)) continue;
     if (!found.has(entry.lastOffset))
       wrong(`no entry for the transaction that was aborted at offset ${entry.lastOffset}`);
   }
@@ -70,7 +71,6 @@ function matches(entry: AbortedTransaction, expected: AbortedHere): boolean {
   if (text(entry) === text(expected) || text(entry) === text(asFollower(expected))) return true;
   const { readable } = expected;
   if (readable === undefined || entry.producerId !== expected.producerId) return false;
-  if (readable === null) return true; // it hides no batch that can be read
   const isBetween = (value: number, lowest: number, highest: number): boolean => lowest <= value && value <= highest;
   return (
     text(readable) !== text(expected) &&
