@@ -177,6 +177,6 @@ describe.skipIf(!isLong || !hasPostgres())(`PostgreSQL to topics to PostgreSQL $
       const released = `SELECT FROM pg_replication_slots HAVING every(confirmed_flush_lsn >= '${end}')`;
       await until(async () => (await from.query(released)).length === 1, 250);
     },
-    700_000,
+    400_000,
   );
 });
