@@ -35,6 +35,16 @@ const readOnly =
 /** No valid request can have an element in these, so the table cannot vary one. */
 const unsupported = /^StreamsGroupHeartbeat .*sourceTopicRegex\[\]$/;
 
+/** Errors that Apache Kafka logs on a busy machine, whatever its directory holds. */
+const races = [
+  // An event of the controller was slow.
+  /EventPerformanceMonitor/,
+  // The node registered before its controller was active.
+  /apiKey=\w+_REGISTRATION/,
+  // The metadata records of its own shutdown reached a coordinator that had already stopped.
+  /failed due to EventProcessor is closed/,
+];
+
 /** Null without a response. */
 function errorOf(results: Results, label: string): number | null {
   const leaves = results.get(label)?.[0]?.leaves;
@@ -135,8 +145,7 @@ describe.skipIf(!have)("invalid input", () => {
     const ours = await read();
     odradek = await odradek.succeededBy("apache");
     const theirs = await read();
-    // On a busy machine events are slow, and a node registers before its controller is active.
-    expect(linesOf(odradek, /\] (ERROR|FATAL) (?!.*(EventPerformanceMonitor|apiKey=\w+_REGISTRATION))/)).toEqual([]);
+    expect(linesOf(odradek, /\] (ERROR|FATAL) /).filter((line) => !races.some((race) => race.test(line)))).toEqual([]);
     expect(differencesOf(theirs, ours).map((line) => line.slice(0, 400))).toEqual([]);
     expect(ours.filter(({ leaves }) => leaves.get("rows.length") === "0").map(({ api }) => api)).toEqual([]);
   });
