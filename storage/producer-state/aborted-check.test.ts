@@ -2,8 +2,9 @@
 import { expect, test } from "bun:test";
 import { putInt64 } from "../../protocol/records/batch.ts";
 import { buildControlBatch } from "../../protocol/records/builder.ts";
+import { snapshotName } from "../files/names.ts";
 import type { Log } from "../log/log.ts";
-import { append, type Fixture, fixture, opened, settle } from "../testing/log-fixture.ts";
+import { append, type Fixture, finish, fixture, opened, settle } from "../testing/log-fixture.ts";
 
 const index = "/data/orders-0/00000000000000000000.txnindex";
 const FIRST_OFFSET_AT = 10;
@@ -77,6 +78,63 @@ test.each([
   };
   expect(await read(lowestStart)).toHaveLength(1);
   await expect(read(lowestStart - 1)).rejects.toThrow(/txnindex is corrupt/);
+});
+
+/**
+ * Producer 9 aborts at the start of a second segment. That segment's snapshot is lost, and a truncation writes it again
+ * from a log start offset of 1. Returns the aborted transactions, after `firstOffset` has replaced the entry's.
+ */
+async function abortedAfterRebuild(fillFirstSegment: (log: Log) => void, firstOffset?: number) {
+  const made = fixture();
+  const log = await opened(made);
+  sequence = 0;
+  fillFirstSegment(log);
+  const base = log.logEndOffset;
+  log.roll();
+  marker(log, 9, "ABORT");
+  append(log);
+  log.updateHighWatermark(base + 1);
+  log.advanceLogStart(1, "records deleted");
+  await finish(made.clock, log.close());
+  const snapshot = `/data/orders-0/${snapshotName(base)}`;
+  made.disk.unlink(snapshot);
+  if (firstOffset !== undefined) {
+    const path = snapshot.replace(".snapshot", ".txnindex");
+    const bytes = made.disk.contentOf(path).slice();
+    putInt64(bytes, FIRST_OFFSET_AT, firstOffset);
+    made.disk.plant(path, bytes);
+  }
+  const again = await opened(made, { cleanShutdown: true, logStartOffset: 1 });
+  await finish(made.clock, again.truncateTo(base + 1));
+  expect(made.disk.info(snapshot)).not.toBeNull();
+  return again.abortedTransactions(1, base + 1);
+}
+
+test("accepts a first offset that a rebuilt snapshot has forgotten", async () => {
+  const aborted = await abortedAfterRebuild((log) => {
+    data(log, 9);
+    data(log, 9);
+  });
+  expect(aborted).toMatchObject([{ producerId: 9, firstOffset: 0 }]);
+});
+
+test("accepts a last stable offset that a rebuilt snapshot has forgotten", async () => {
+  const aborted = await abortedAfterRebuild((log) => {
+    append(log, { producerId: 8, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    data(log, 9);
+  });
+  expect(aborted).toMatchObject([{ firstOffset: 1, lastStableOffset: 0 }]);
+});
+
+test("rejects a first offset below the log start that would hide a committed transaction", async () => {
+  const fill = (log: Log) => {
+    data(log, 9);
+    data(log, 9);
+    marker(log, 9, "COMMIT");
+    data(log, 9);
+  };
+  expect(await abortedAfterRebuild(fill)).toMatchObject([{ firstOffset: 3 }]);
+  await expect(abortedAfterRebuild(fill, 0)).rejects.toThrow(/txnindex is corrupt/);
 });
 
 test.each([

@@ -3,8 +3,9 @@
  * records or hide committed ones. It is compared with the segment's batches, starting from the producer state at the
  * base offset. Where compaction has removed batches, an entry is accepted unless contradicted.
  *
- * Producer state is rebuilt from the log start offset, here as in Apache Kafka. So the writer of an entry may have
- * known only a part of a transaction that began below it, and the entry need only be right about readable batches.
+ * Producer state is rebuilt from the log start offset, here as in Apache Kafka. So the writer of an entry, or of the
+ * snapshot at the base offset, may have known only a part of a transaction that began below it. The entry need only be
+ * right about readable batches.
  */
 import { KafkaError } from "../../protocol/errors.ts";
 import * as batch from "../../protocol/records/batch.ts";
@@ -95,7 +96,15 @@ export class AbortedCheck {
     if (firstOffset === first) return true;
     if (firstOffset < 0 || firstOffset >= lastOffset || firstOffset < (this.ended.get(producerId) ?? -1)) return false;
     if (first !== null && this.isCut(first)) return firstOffset <= (this.readable.get(producerId) ?? lastOffset);
-    return (first === null || firstOffset < first) && this.mayBegin(firstOffset, producerId);
+    if (first !== null && firstOffset > first) return false;
+    return this.mayBegin(firstOffset, producerId) || this.mayBeginBelowStart(firstOffset, producerId);
+  }
+
+  /** Such an entry covers all readable batches of its producer, so none of them may have had an earlier marker. */
+  private mayBeginBelowStart(offset: number, producerId: number): boolean {
+    const { logStartOffset, segments } = this;
+    const isAllLocal = segments.first.baseOffset <= logStartOffset;
+    return offset < logStartOffset && isAllLocal && !this.hasEarlier("marker", producerId, logStartOffset);
   }
 
   /** The last stable offset must be the start of the oldest open transaction, or the offset after the marker. */
@@ -109,6 +118,7 @@ export class AbortedCheck {
     if (lastStableOffset === expected) return true;
     if (lastStableOffset > expected) return expected > lastOffset && this.isNextBeginning(entry);
     if (lastStableOffset < 0) return false;
+    if (lastStableOffset < this.logStartOffset) return true; // it ends no search, so it hides no later entry
     return [...this.open.values()].some((first) => this.isCut(first)) || this.mayBegin(lastStableOffset, null);
   }
 
@@ -133,21 +143,22 @@ export class AbortedCheck {
   private forgetIfCompacted(producerId: number): void {
     const { open, segment } = this;
     const first = open.get(producerId);
-    if (first === undefined || first >= segment.baseOffset || this.isDataLeft(producerId, first)) return;
+    if (first === undefined || first >= segment.baseOffset || this.hasEarlier("data", producerId, first)) return;
     const seen = this.seen.get(producerId);
     if (seen === undefined) open.delete(producerId);
     else open.set(producerId, seen);
   }
 
-  /** Whether an earlier segment still has transactional data of the producer from that offset on. */
-  private isDataLeft(producerId: number, from: number): boolean {
+  /** Whether an earlier segment has such a transactional batch of the producer from that offset on. */
+  private hasEarlier(kind: "data" | "marker", producerId: number, from: number): boolean {
     const { segments, segment } = this;
     for (const earlier of segments.from(from)) {
       if (earlier === segment) return false;
       const walk = earlier.searchFor(from);
       while (walk.next()) {
         const { bytes, at } = walk;
-        if (walk.lastOffset < from || !batch.isTransactional(bytes, at) || batch.isControl(bytes, at)) continue;
+        if (walk.lastOffset < from || !batch.isTransactional(bytes, at)) continue;
+        if (batch.isControl(bytes, at) !== (kind === "marker")) continue;
         if (batch.producerId(bytes, at) === producerId) return true;
       }
     }
