@@ -8,11 +8,15 @@ const RESERVE_BYTES = 800;
 
 function disk(spareBytes: number) {
   const clock = new FakeClock();
-  const state = { spareBytes, measurements: 0, lines: [] as string[] };
+  const state = { spareBytes, measurements: 0, lines: [] as string[], error: "" };
+  const error = (message) => {
+    state.error = message;
+    state.lines.push("full");
+  };
   const reserve = new DiskReserve({
     path: "/data",
     clock,
-    logger: { ...silent, error: () => state.lines.push("full"), info: () => state.lines.push("free") },
+    logger: { ...silent, error, info: () => state.lines.push("free") },
     reserveBytes: () => RESERVE_BYTES,
     space() {
       state.measurements++;
@@ -36,6 +40,12 @@ test.each([
   ["replication", 100 + RESERVE_BYTES / 2],
 ] as const)("with 100 bytes above the reserve, a %s append may take %d", (origin, bytes) => {
   expect([disk(100).admits(bytes, origin), disk(100).admits(bytes + 1, origin)]).toEqual([true, false]);
+});
+
+test("the error says why a disk with more free space than its reserve is full", () => {
+  const { state, admits } = disk(100);
+  expect(admits(101)).toBe(false);
+  expect(state.error).toContain("(900 bytes are free, 800 are reserved, and a write needs 101)");
 });
 
 test("the disk is measured once a second, and again when the appends since then may have filled it", async () => {

@@ -118,10 +118,9 @@ export class DiskReserve {
     this.full = isFull;
     const { path, logger } = this.options;
     const free = `${this.usableBytes} bytes are free, ${this.reserveBytes} are reserved`;
-    if (isFull)
-      logger.error(
-        `The disk of log directory ${path} is full (${free}): producers are refused until there is more free space`,
-      );
+    const write = this.neededBytes > 0 ? `, and a write needs ${this.neededBytes}` : "";
+    const effect = "producers are refused until there is more free space";
+    if (isFull) logger.error(`The disk of log directory ${path} is full (${free}${write}): ${effect}`);
     else logger.info(`The disk of log directory ${path} is no longer full (${free}): accepting produce requests again`);
   }
 }
