@@ -59,6 +59,7 @@ describe.skipIf(!canRun)("the manual's site", () => {
       // These use other words than the manual does.
       "how long are messages kept": "docs/concepts.html#retention-and-compaction",
       "rewind a consumer group": "docs/cli.html#resetting-offsets",
+      "How do I replace a dead broker?": "docs/clusters.html#replace-a-dead-broker-or-its-disk",
       "cannot connect from another machine": "docs/getting-started.html#accept-remote-clients",
       "log.retention.ms": "docs/generated/config.html#row-log-retention-ms",
       NOT_LEADER_OR_FOLLOWER: "docs/generated/errors.html#row-not_leader_or_follower",
