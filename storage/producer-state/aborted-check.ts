@@ -100,7 +100,10 @@ export class AbortedCheck {
     return this.mayBegin(firstOffset, producerId) || this.mayBeginBelowStart(firstOffset, producerId);
   }
 
-  /** Such an entry covers all readable batches of its producer, so none of them may have had an earlier marker. */
+  /**
+   * Whether a transaction may have begun at an offset below the log start. Consumers would then skip every batch of the
+   * producer from the log start on, so no other transaction of it may have ended since. Remote segments are not read.
+   */
   private mayBeginBelowStart(offset: number, producerId: number): boolean {
     const { logStartOffset, segments } = this;
     const isAllLocal = segments.first.baseOffset <= logStartOffset;
