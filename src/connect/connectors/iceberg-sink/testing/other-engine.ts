@@ -4,23 +4,12 @@ import type { TableFile } from "../format/manifests.ts";
 import { ancestorsOf, currentIdOf } from "../format/metadata.ts";
 import type { Row } from "../format/types.ts";
 import { DataFiles } from "../table/data-files.ts";
-import { Deletes } from "../table/deletes.ts";
+import { liveRowGroups } from "../table/live-rows.ts";
 import { nextSnapshot } from "../table/snapshots.ts";
 import type { Table } from "../table/table.ts";
 
 export async function liveRowsOf(table: Table): Promise<Row[]> {
-  const deletes = new Deletes(table);
-  await deletes.sync();
-  const rows: Row[] = [];
-  for (const deleted of deletes.byFile.values()) {
-    for (const group of await table.rowGroups(deleted.file, table.schema.fields)) {
-      const cells = await group.read();
-      for (let row = 0; row < group.rows; row++) {
-        if (!deleted.has(group.start + row)) rows.push(cells.map((column) => column[row] ?? null));
-      }
-    }
-  }
-  return rows;
+  return (await Array.fromAsync(liveRowGroups(table))).flat();
 }
 
 /** Puts all rows into new files in another order, expires every older snapshot, and deletes the old files at once. */
