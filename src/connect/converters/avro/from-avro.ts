@@ -6,9 +6,11 @@ import {
   branchName,
   isNamed,
 } from "../../../common/schemas/avro/types.ts";
+import { AvroReader } from "../../../common/schemas/codec/avro-reader.ts";
 import { decimalTypeOf, jsonKindOf } from "../../../common/schemas/codec/avro-types.ts";
-import { type JsonObject, type JsonValue, parseJson } from "../../../common/schemas/codec/json-value.ts";
-import { DEPTH_MAX } from "../../../common/schemas/codec/limits.ts";
+import { encodeAvro } from "../../../common/schemas/codec/avro-writer.ts";
+import { type JsonObject, type JsonValue, jsonText, parseJson } from "../../../common/schemas/codec/json-value.ts";
+import { DEPTH_MAX, PAYLOAD_BYTES_MAX } from "../../../common/schemas/codec/limits.ts";
 import { type Json, JsonNumber, printJson } from "../../../common/schemas/json-text.ts";
 import { DataError } from "../../api/errors.ts";
 import { type Schema, setField, type Value } from "../../api/schema.ts";
@@ -48,7 +50,7 @@ class Mapper {
   }
 
   map(type: AvroType, fieldDefault?: Json): FromAvro {
-    if (this.#open.has(type)) throw new DataError(`The recursive Avro type ${branchName(type)} is not supported`);
+    if (this.#open.has(type)) return asJsonText(type);
     if (++this.#types > TYPES_MAX || this.#open.size > 2 * DEPTH_MAX) {
       throw new DataError(`The Avro schema has more than ${TYPES_MAX} types or ${2 * DEPTH_MAX} levels`);
     }
@@ -199,6 +201,22 @@ class Mapper {
     const present = entries.filter((entry): entry is [string, string] => entry[1] !== undefined);
     return this.#options.connectMetaData ? Object.fromEntries(present) : {};
   }
+}
+
+const reader = new AvroReader();
+
+/**
+ * A Connect schema cannot contain itself, so a record inside a record of its own type becomes JSON text. The text is
+ * in the plain style, which has `{"next":7}` where Avro's own JSON encoding has `{"next":{"int":7}}`.
+ */
+function asJsonText(type: AvroType): FromAvro {
+  return {
+    schema: STRING,
+    convert(json) {
+      const bytes = encodeAvro(type, json, "standard", PAYLOAD_BYTES_MAX);
+      return jsonText(reader.read(type, bytes, 0, bytes.length, "plain"));
+    },
+  };
 }
 
 /** An invalid default value is ignored, as by Confluent's converter. */

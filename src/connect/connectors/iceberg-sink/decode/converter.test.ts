@@ -96,6 +96,24 @@ test("Protobuf's types become columns, and a recursive one becomes JSON", async 
   ]);
 });
 
+test("an Avro record inside one of its own type becomes JSON", async () => {
+  const fields = [
+    { name: "n", type: ["null", "long"] },
+    { name: "next", type: ["null", "Node"] },
+    { name: "named", type: { type: "map", values: ["null", "string", { type: "array", items: "Node" }] } },
+  ];
+  const leaf = { n: 2, next: null, named: { a: "x" } };
+  const value = { n: 1, next: { n: null, next: leaf, named: {} }, named: { b: [leaf] } };
+  expect(await tableOf("AVRO", JSON.stringify({ type: "record", name: "Node", fields }), value)).toEqual([
+    "n long, next string, named map",
+    {
+      n: 1n,
+      next: JSON.stringify(value.next),
+      named: [{ key: "b", value: { string: null, array: [JSON.stringify(leaf)] } }],
+    },
+  ]);
+});
+
 test("JSON Schema's types become columns, and a choice of types becomes JSON", async () => {
   const properties = {
     n: { type: ["null", "number"] },
