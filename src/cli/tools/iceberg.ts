@@ -28,6 +28,14 @@ export const command = tool({
         context.print(`\nTopic ${topic} goes to table ${table}, which exists from its first record on.`);
         for (const line of readingLines(plan, table, url)) context.print(line);
       }
+      if (given["topics-regex"] !== undefined) {
+        const table = `${given.namespace}.TABLE`;
+        context.print(
+          `\nEach topic that matches ${given["topics-regex"]} goes to a table ${table}, which exists from its first ` +
+            "record on. TABLE is the topic's name, with _ for . and -.",
+        );
+        for (const line of readingLines(plan, table, url)) context.print(line);
+      }
       context.print("\nThe Iceberg sink is ready.");
       context.io.flush().catch(() => {});
     };

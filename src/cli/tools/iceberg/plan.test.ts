@@ -22,9 +22,16 @@ test("the client's credentials go to the consumer and the registry, and its othe
   expect(JSON.stringify([worker, connector])).not.toContain("latest");
 });
 
+test("a pattern of topics becomes topics.regex", () => {
+  const { connector } = plan({ topics: undefined, "topics-regex": "shop\\..*" });
+  expect([connector.topics, connector["topics.regex"]]).toEqual([undefined, "shop\\..*"]);
+});
+
 test.each([
   [{ topics: "a.b,a-b" }, "would share the table kafka.a_b"],
-  [{ topics: "a.*" }, "names of topics"],
+  [{ topics: "a.*" }, "For a pattern, use --topics-regex"],
+  [{ topics: undefined }, "either --topics or --topics-regex"],
+  [{ "topics-regex": "a.*" }, "either --topics or --topics-regex"],
   [{ warehouse: undefined }, "--warehouse takes"],
 ])("%j is rejected", (given, message) => expect(() => plan(given)).toThrow(message));
 

@@ -17,7 +17,12 @@ const formats = ["auto", "string", "bytes"] as const;
 
 export const options = {
   ...connectionOptions,
-  topics: { value: "name,...", required: true, help: "Each topic becomes the table of its name." },
+  topics: { value: "name,...", help: "Each topic becomes the table of its name." },
+  "topics-regex": {
+    value: "regex",
+    aliases: ["include"],
+    help: "Instead of --topics: the topics whose whole names match, also those that are created later.",
+  },
   warehouse: {
     value: "location",
     help: "A directory or s3://bucket/prefix; with --catalog-uri, that catalog's name for it.",
@@ -68,7 +73,7 @@ export interface Inputs {
 export interface Plan {
   readonly worker: RawConfig;
   readonly connector: RawConfig;
-  /** By topic. */
+  /** By topic. Empty with a pattern of topics. */
   readonly tables: ReadonlyMap<string, string>;
 }
 
@@ -80,10 +85,16 @@ function copied(settings: RawConfig, names: RegExp, prefixes: readonly string[])
   return Object.fromEntries(prefixes.flatMap((prefix) => entries.map(([name, text]) => [prefix + name, text])));
 }
 
-function tablesOf({ topics, namespace }: Options): Map<string, string> {
+function tablesOf({ topics, "topics-regex": pattern, namespace }: Options): Map<string, string> {
+  if ((topics === undefined) === (pattern === undefined))
+    throw new ToolError("Give either --topics or --topics-regex.");
   const tables = new Map<string, string>();
-  for (const topic of new Set(topics.split(",").map((name) => name.trim()))) {
-    if (!/^[\w.-]{1,249}$/.test(topic)) throw new ToolError("--topics takes the names of topics, separated by commas.");
+  for (const topic of new Set(topics?.split(",").map((name) => name.trim()))) {
+    if (!/^[\w.-]{1,249}$/.test(topic)) {
+      throw new ToolError(
+        "--topics takes the names of topics, separated by commas. For a pattern, use --topics-regex.",
+      );
+    }
     const table = tableOfTopic(namespace, topic);
     const other = [...tables].find(([, each]) => each === table)?.[0];
     if (other !== undefined) throw new ToolError(`The topics ${other} and ${topic} would share the table ${table}.`);
@@ -109,10 +120,10 @@ export function planOf(given: Options, inputs: Inputs): Plan {
   const [tables, warehouse] = [tablesOf(given), warehouseOf(given, inputs)];
   const { "schema-registry-url": url, "catalog-uri": uri, "partition-by": terms } = given;
   const registry = { ...inputs.client, ...(url !== undefined && { "schema.registry.url": url }) };
-  const deadLetters = given["dead-letter-topic"];
+  const { "dead-letter-topic": deadLetters, "topics-regex": pattern } = given;
   const connector = {
     "connector.class": CLASS_NAME,
-    topics: [...tables.keys()].join(","),
+    ...(pattern === undefined ? { topics: [...tables.keys()].join(",") } : { "topics.regex": pattern }),
     "key.converter": CONVERTERS[given["key-format"] ?? given.format],
     "value.converter": CONVERTERS[given.format],
     "header.converter": CONVERTERS.bytes,
