@@ -66,7 +66,19 @@ const AS_NESTED = {
 
 /** Each source, and its value in the columns that take it. Every other column must reject it. */
 const TABLE: [source: string, schema: Schema | null, value: Value, cells: Record<string, Cell>][] = [
-  ["boolean", typed("boolean"), true, { boolean: true, string: "true" }],
+  ["boolean", typed("boolean"), true, { boolean: true, int: 1, long: 1n, string: "true" }],
+  [
+    "MySQL's BOOLEAN as a number",
+    typed("int8"),
+    1,
+    { boolean: true, int: 1, long: 1n, float: 1, double: 1, decimal: 100n, string: "1", date: 1, time: 1_000n },
+  ],
+  ...["02134", "007", "+7", "-07", "00.5", ".5", "7."].map((text): (typeof TABLE)[number] => [
+    `the text ${text}`,
+    typed("string"),
+    text,
+    { string: text },
+  ]),
   ...["int8", "int16", "int32"].map((type): (typeof TABLE)[number] => [
     type,
     typed(type),
@@ -161,6 +173,15 @@ test.each<[Value, string, Cell | typeof REJECTED]>([
   [LONG_MAX + 1n, "long", REJECTED],
   ["9223372036854775808", "long", REJECTED],
   ["7 ", "int", REJECTED],
+  ["-0", "long", REJECTED],
+  ["-0.0", "double", -0],
+  ["12.50", "double", 12.5],
+  ["1.0E-7", "double", 1e-7],
+  ["12345678901234567891", "double", REJECTED],
+  ["0.1234567890123456789", "double", REJECTED],
+  ["16777217", "float", REJECTED],
+  [50.123456789, "float", REJECTED],
+  [NaN, "float", NaN],
   ["", "double", REJECTED],
   ["0x10", "double", REJECTED],
   ["1e999", "double", REJECTED],

@@ -58,18 +58,24 @@ type Conversion = (value: NonNullable<Value>, pair: Pair) => Scalar | undefined;
 type Conversions = Readonly<Partial<Record<ColumnKind, Conversion>>>;
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-const NUMBER = /^([+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?|NaN|-?Infinity)$/i;
+/**
+ * Text is a number only if a number is printed so. "02134" and "+420" are a postal code and a dialing code: a column of
+ * numbers would drop their first character, and would take the keys "007" and "7" for one.
+ */
+const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
+const INTEGER = /^(0|-?[1-9]\d{0,18})$/;
+const NOT_FINITE = /^(NaN|-?Infinity)$/;
 /** The days from 1970 to the years 1 and 10000. */
 const [FIRST_DAY, END_DAY] = [-719_162, 2_932_897];
 
 const toInt = (value: Value | undefined): number | undefined => (isInteger(value, 32) ? Number(value) + 0 : undefined);
 const toLong = (value: Value | undefined): bigint | undefined => (isInteger(value, 64) ? BigInt(value) : undefined);
 
+/** 0.1 fits, because the nearest float is also printed as 0.1. 0.123456789 would lose digits. */
 function toFloat(double: number | undefined): number | undefined {
   if (double === undefined) return undefined;
   const float = Math.fround(double);
-  const isOutOfRange = Number.isFinite(double) !== Number.isFinite(float) || (float === 0 && double !== 0);
-  return isOutOfRange ? undefined : float;
+  return Object.is(float, double) || floatValue(float) === double ? float : undefined;
 }
 
 function toDecimal(text: string, { decimal, decimalLimit }: Pair): bigint | undefined {
@@ -96,11 +102,17 @@ function losslessOf(text: string, type: "float" | "double"): number | undefined 
   return Number.isInteger(rounded) && rescaled(exact, 0) === BigInt(rounded) ? rounded : undefined;
 }
 
-function parseDouble(value: Value): number | undefined {
-  if (typeof value !== "string" || value.length > 1_000 || !NUMBER.test(value)) return undefined;
-  const double = Number(value);
-  return Number.isFinite(double) || `${double}` === value ? double : undefined;
+const isNumberText = (value: Value): value is string =>
+  typeof value === "string" && value.length <= 1_000 && NUMBER.test(value);
+
+function parseNumber(value: Value, type: "float" | "double"): number | undefined {
+  if (isNumberText(value)) return losslessOf(value, type);
+  return typeof value === "string" && NOT_FINITE.test(value) ? Number(value) : undefined;
 }
+
+/** MySQL's BOOLEAN is a TINYINT, so its field is a boolean or a small integer, depending on the table's last DDL. */
+const isSmallInteger = ({ schema }: Pair): boolean => schema?.type === "int8" || schema?.type === "int16";
+const bitOf = (value: Value, { schema }: Pair): number | undefined => (schema === null ? undefined : Number(value));
 
 /** Format version 2 has microseconds, so nanoseconds are rounded down. */
 function microsOf(count: Value, unitNanos = 1e6): bigint | undefined {
@@ -205,8 +217,14 @@ const fromTimestamp = (zone: string): Conversions => ({
 });
 
 const CONVERSIONS: Readonly<Record<SourceType, Conversions>> = {
-  boolean: { boolean: (value) => (typeof value === "boolean" ? value : undefined), string: asJson },
+  boolean: {
+    boolean: (value) => (typeof value === "boolean" ? value : undefined),
+    int: bitOf,
+    long: (value, pair) => toLong(bitOf(value, pair)),
+    string: asJson,
+  },
   integer: {
+    boolean: (value, pair) => (isSmallInteger(pair) && (value === 0 || value === 1) ? value === 1 : undefined),
     int: toInt,
     long: toLong,
     float: (value) => (isInteger(value, 24) ? Number(value) : losslessOf(`${value}`, "float")),
@@ -235,11 +253,11 @@ const CONVERSIONS: Readonly<Record<SourceType, Conversions>> = {
   },
   string: {
     boolean: (value) => value === "true" || (value === "false" ? false : undefined),
-    int: (value) => (/^-?\d{1,19}$/.test(value as string) ? toInt(BigInt(value as string)) : undefined),
-    long: (value) => (/^-?\d{1,19}$/.test(value as string) ? toLong(BigInt(value as string)) : undefined),
-    float: (value) => toFloat(parseDouble(value)),
-    double: parseDouble,
-    decimal: (value, pair) => toDecimal(`${value}`, pair),
+    int: (value) => (INTEGER.test(value as string) ? toInt(BigInt(value as string)) : undefined),
+    long: (value) => (INTEGER.test(value as string) ? toLong(BigInt(value as string)) : undefined),
+    float: (value) => parseNumber(value, "float"),
+    double: (value) => parseNumber(value, "double"),
+    decimal: (value, pair) => (isNumberText(value) ? toDecimal(value, pair) : undefined),
     string: (value, pair) => (typeof value === "string" ? value.toWellFormed() : asJson(value, pair)),
     uuid: uuidOf,
     date: daysOf,
