@@ -181,6 +181,11 @@ export interface LinkEvents {
 }
 
 export interface ConnectEvents extends LinkEvents {
+  /**
+   * With TLS: the TCP connection is open. If the peer closes it during the handshake, as a proxy does whose broker has
+   * died, only `closed` follows. `handshakeFailed` is for a handshake that one side rejected.
+   */
+  handshakeStarted?(): void;
   opened(): void;
   /** The system refused at once: nobody listens there, or (Bun reports it alike) no route exists. `closed` follows. */
   refused?(): void;

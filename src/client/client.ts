@@ -181,7 +181,7 @@ export class Client<Via extends Transport = Transport> {
 
   /**
    * Repeats an attempt, with backoff, while it fails in a retriable way and time is left; then throws its last failure,
-   * a ChannelError as ClientError. A failed TLS handshake or authentication is never repeated.
+   * a ChannelError as ClientError. A rejected TLS handshake or authentication is never repeated.
    */
   async retry<T>(attempt: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
     const { timeoutMs = this.retryTimeoutMs, retries = Infinity, when = isRetriable } = options;

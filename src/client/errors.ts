@@ -74,6 +74,8 @@ export function explainChannelError(error: ChannelError, securityProtocol: strin
   switch (error.step) {
     case "connect":
       return `Cannot connect to ${target} (${detail}); check the host name and the network.`;
+    case "handshake":
+      return `${target} did not finish the TLS handshake (${detail}); check that the listener uses TLS, as ${protocol} needs, and that the broker behind a proxy is running.`;
     case "tls":
       return `Cannot connect to ${target} (${detail}); check ${protocol} and the ssl.* client properties.`;
     case "versions":
@@ -89,7 +91,7 @@ export function explainChannelError(error: ChannelError, securityProtocol: strin
   }
 }
 
-/** The node was reached, and the TLS handshake or the authentication failed. */
+/** The node was reached, and either side rejected the TLS handshake, or the authentication failed. */
 export function isRejection(failure: unknown): boolean {
   return failure instanceof ChannelError && (failure.step === "tls" || failure.step === "login");
 }

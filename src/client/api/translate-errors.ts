@@ -59,6 +59,7 @@ function connectionError({ message, failure, step, followsTimeout }: ChannelErro
   }
   const hints = {
     connect: "check the brokers option, and the broker's advertised.listeners",
+    handshake: "check that the listener uses TLS, and that the broker behind a proxy is running",
     tls: "check the ssl option",
     versions: "check the port, and whether the listener needs the ssl option or a client certificate",
     token: "check the token provider of the sasl option",

@@ -12,8 +12,11 @@ export type ChannelFailure =
   /** This side closed the channel. */
   | "closed";
 
-/** The steps of setting up a connection, in order. In "token", the client gets its token from a provider. */
-export type SetupStep = "connect" | "tls" | "versions" | "token" | "login";
+/**
+ * The steps of setting up a connection, in order. "handshake" is a TLS handshake that did not finish, and "tls" one that
+ * either side rejected. In "token", the client gets its token from a provider.
+ */
+export type SetupStep = "connect" | "handshake" | "tls" | "versions" | "token" | "login";
 
 /** Why a connection was closed under the other requests on it. */
 export const REQUEST_TIMED_OUT = "request timed out";

@@ -249,6 +249,9 @@ export class Channel {
     this.link = net.connect(this.address, (link) => {
       const isCurrent = (): boolean => this.link === link && this.current !== "closed";
       return {
+        handshakeStarted: () => {
+          if (isCurrent()) this.step = "handshake";
+        },
         opened: () => {
           if (!isCurrent()) return;
           this.outbox = new Outbox(link);
@@ -263,7 +266,7 @@ export class Channel {
         },
         closed: () => {
           if (!isCurrent()) return;
-          this.disconnect("peer", this.outbox === null ? "unknown or unreachable host" : "connection closed");
+          this.disconnect("peer", this.step === "connect" ? "unknown or unreachable host" : "connection closed");
         },
         handshakeFailed: (reason) => {
           if (!isCurrent()) return;

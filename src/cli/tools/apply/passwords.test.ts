@@ -3,7 +3,9 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type PasswordSource, passwordOf } from "./passwords.ts";
+import { ClientError } from "../../../client/errors.ts";
+import { ChannelError } from "../../../client/network/channel-error.ts";
+import { checkByLogin, type PasswordSource, passwordOf } from "./passwords.ts";
 import { declare } from "./testing/plans.ts";
 
 const workingDirectory = mkdtempSync(join(tmpdir(), "odradek-passwords-"));
@@ -45,3 +47,14 @@ test.each([
   [secret("app", "../app/password"), {}, "is not the key of a Secret"],
   [secret("app", "password"), { secretsDirectory: undefined }, "name a secrets directory"],
 ])("%j is rejected", (password, more, message) => expect(() => find("u", password, more)).toThrow(message));
+
+test.each([
+  ["login", false],
+  ["tls", "an error"],
+  ["handshake", "an error"],
+])("a check of a password that fails at the step %s gives %s", async (step, expected) => {
+  const cause = new ChannelError("disconnected", false, "broker:9092: failed", step);
+  const client = { retry: () => Promise.reject(new ClientError("failed", { cause })), close() {} };
+  const check = checkByLogin({ properties: { string: () => "SASL_SSL" } }, async () => client);
+  expect(await check("app", "secret").catch(() => "an error")).toBe(expected);
+});

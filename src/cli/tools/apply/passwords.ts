@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Client } from "../../../client/client.ts";
-import { ClientError, isRejection } from "../../../client/errors.ts";
+import { ClientError } from "../../../client/errors.ts";
+import type { ChannelError } from "../../../client/network/channel-error.ts";
 import type { Surroundings } from "../../../client/security.ts";
 import { formatJaas } from "../../../common/config/jaas.ts";
 import { resolvePlaceholders } from "../../../common/config/providers.ts";
@@ -80,7 +81,10 @@ export function checkByLogin(
       await client.retry(() => client.metadata([]));
       return true;
     } catch (failure) {
-      if (!(failure instanceof ClientError) || !isRejection(failure.cause)) throw failure;
+      // A failed TLS handshake says nothing about the password.
+      const isLoginRejected =
+        failure instanceof ClientError && (failure.cause as ChannelError | undefined)?.step === "login";
+      if (!isLoginRejected) throw failure;
       if (failure.message.includes("enabled mechanisms")) isPossible = false;
       return isPossible ? false : null;
     } finally {

@@ -73,7 +73,9 @@ export class BunNet implements Net {
         ...(tls === undefined ? handlers : tlsHandlers),
         open(socket) {
           tune(socket, address);
-          if (link.opened(socket) && tls === undefined) told.opened();
+          if (!link.opened(socket)) return;
+          if (tls === undefined) told.opened();
+          else told.handshakeStarted?.();
         },
         connectError: (_, failure) => {
           if (!link.isClosed && codeOf(failure) === "ECONNREFUSED") told.refused?.();

@@ -14,6 +14,8 @@ export const HANDSHAKE_MS = 30_000;
 /** How long to wait for the peer's close_notify: without a limit Bun keeps a socket that is no longer counted. */
 const CLOSE_NOTIFY_MS = 2_000;
 
+/** Bun's code for any end of the connection during the handshake, also an orderly one. */
+const CLOSED_BY_PEER = "ECONNRESET";
 const OTHER_HOST = "ERR_TLS_CERT_ALTNAME_INVALID";
 /** On the client side Bun reports these as a failed handshake, although the handshake is complete. */
 const certificateErrors: ReadonlySet<string | undefined> = new Set([
@@ -186,7 +188,12 @@ export class TlsLink extends BunLink {
   onHandshake(socket: Socket, isDone: boolean, failure: NodeJS.ErrnoException | null): void {
     clearTimeout(this.#deadline);
     if (this.isClosed || this.#isRefused) return;
-    const isSettled = isDone || (this.#carrier === null && certificateErrors.has(failure?.code));
+    const isClient = this.#carrier === null;
+    if (isClient && !isDone && failure?.code === CLOSED_BY_PEER) {
+      this.destroy();
+      return;
+    }
+    const isSettled = isDone || (isClient && certificateErrors.has(failure?.code));
     const refusal = isSettled ? this.#checkPeer(socket, failure) : (failure?.message ?? "the handshake failed");
     if (refusal !== null) {
       this.#refuse(refusal);

@@ -20,6 +20,17 @@ export function nodeNetOver(open: SocketOpener): Net {
   return { ...nodeNet, connect: (address, events) => new NodeLink(address, events, open) };
 }
 
+/** During a TLS handshake these mean that the peer or the route has gone, which is worth another attempt. */
+const networkErrors: ReadonlySet<string> = new Set([
+  "ECONNRESET",
+  "ECONNABORTED",
+  "EPIPE",
+  "ETIMEDOUT",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "ENETDOWN",
+]);
+
 const tlsModule = (): typeof import("node:tls") => require("node:tls");
 
 class NodeLink implements Link {
@@ -50,7 +61,10 @@ class NodeLink implements Link {
     socket.once("connect", () => {
       socket.setNoDelay(true);
       if (how === undefined) opened();
-      else if (state === "connecting") state = "handshake";
+      else if (state === "connecting") {
+        state = "handshake";
+        if ("encrypted" in socket) events.handshakeStarted?.();
+      }
     });
     socket.once("secureConnect", () => {
       if (tls === undefined) return;
@@ -62,8 +76,7 @@ class NodeLink implements Link {
     socket.on("data", (bytes: Buffer) => events.data(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)));
     socket.on("error", ({ code = "", message }: NodeJS.ErrnoException) => {
       if (code === "ECONNREFUSED") events.refused?.();
-      // A reset during the handshake is also what a broker that stops looks like, and is worth another attempt.
-      else if (code.startsWith("ERR_SSL_") || (state === "handshake" && code !== "ECONNRESET" && code !== "EPIPE")) {
+      else if (code.startsWith("ERR_SSL_") || (state === "handshake" && !networkErrors.has(code))) {
         events.handshakeFailed?.(message);
       }
     });
