@@ -63,6 +63,11 @@ export interface SinkTaskContext extends TaskContext {
    * Null for a partition whose leader does not respond. @throws RetriableError
    */
   offsetRanges(topic: string): Promise<readonly ({ readonly start: number; readonly end: number } | null)[]>;
+  /**
+   * The offsets that the connector's tasks have committed for the first `count` partitions of a topic. Null for a
+   * partition without one. @throws RetriableError @internal
+   */
+  committedOffsets?(topic: string, count: number): Promise<readonly (number | null)[]>;
   /** Skips a record and writes it to the dead-letter topic, if there is one. Throws unless `errors.tolerance=all`. */
   reject(record: SinkRecord, error: Error): Promise<void>;
   /** Makes the worker call `flush` soon. */

@@ -1,4 +1,5 @@
 /** A sink's member of its consumer group. It commits only what it is told to, and lets the task see rebalances. */
+import { messageOf } from "../../../../base/message-of.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { askLeaders, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
 import type { Client } from "../../../client/client.ts";
@@ -21,6 +22,7 @@ import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts
 import { sendListPositions } from "../../../client/requests/list-offsets.ts";
 import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
+import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, TopicPartition } from "../../api/records.ts";
 
 interface Assigned extends TopicPartition {
@@ -78,6 +80,17 @@ export class SinkConsumer {
   topicIdOf(topic: string): string | null {
     const topicId = this.#topicIds.get(topic) ?? ZERO_UUID;
     return topicId === ZERO_UUID ? null : topicId;
+  }
+
+  /** Also of the partitions that other members have. @throws RetriableError */
+  async committedOffsets(topic: string, count: number): Promise<(number | null)[]> {
+    const partitions = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
+    try {
+      const committed = await fetchCommitted(this.#coordinator, this.#groupSettings.groupId, partitions);
+      return partitions.map((each) => committed.get(partitionName(each))?.offset ?? null);
+    } catch (cause) {
+      throw new RetriableError(`Cannot fetch the committed offsets of topic ${topic}: ${messageOf(cause)}`, { cause });
+    }
   }
 
   join(): void {

@@ -92,6 +92,7 @@ export class SinkLoop implements TaskLoop {
       ...run.context(plan.raw),
       topicId: (topic) => this.#consumer.topicIdOf(topic),
       offsetRanges: (topic) => offsetRangesOf(client, topic),
+      committedOffsets: (topic, count) => this.#consumer.committedOffsets(topic, count),
       reject: (record, error) =>
         this.#reader.reject(record, error).catch((failure: unknown) => {
           // Also if the task swallows the error, the record must not be committed.

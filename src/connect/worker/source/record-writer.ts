@@ -43,6 +43,10 @@ export class RecordWriter {
     const nowMs = Date.now();
     for (let i = 0; i < records.length; i++) {
       let record: SourceRecord | null = records[i] as SourceRecord;
+      if (record.awaitsEarlier) {
+        await producer.flush();
+        if (this.#run.failure !== null) return;
+      }
       let step: Step = PRODUCE;
       let key: Uint8Array | null | Promise<Uint8Array | null>;
       let value: typeof key;
