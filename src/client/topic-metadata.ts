@@ -47,8 +47,8 @@ export class TopicMetadata {
    * One attempt; null asks for all topics. A topic that does not exist is removed from `topics`.
    * @throws KafkaError for an invalid name or a denied topic
    */
-  async refresh(names: readonly string[] | null): Promise<void> {
-    const response = await this.#client.metadata(names, names !== null && this.#allowAutoCreation);
+  async refresh(names: readonly string[] | null, mayCreate = true): Promise<void> {
+    const response = await this.#client.metadata(names, names !== null && mayCreate && this.#allowAutoCreation);
     this.#refreshedMs = this.#client.ports.clock.ticksMs();
     if (names === null) this.topics.clear();
     for (const topic of response.topics) {

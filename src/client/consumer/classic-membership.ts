@@ -134,7 +134,10 @@ export class ClassicMembership implements Membership {
     const sentMs = this.#client.ports.clock.ticksMs();
     const synced = await this.#coordinator.send(SyncGroup, sync, (response) => [response], options);
     this.#listener.renewed?.(sentMs);
-    const target = decodeAssignment(synced.assignment);
+    // An application's own assignor may name a partition twice.
+    const target = [
+      ...new Map(decodeAssignment(synced.assignment).map((each) => [partitionName(each), each])).values(),
+    ];
     const removed = without(this.#owned, target);
     await this.#revoke(removed, false);
     await this.#keepingSession(this.#listener.assigned(without(target, this.#owned)));

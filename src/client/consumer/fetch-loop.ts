@@ -88,6 +88,8 @@ export class FetchLoop {
   remove(feed: PartitionFeed): void {
     this.#feeds.delete(feed);
     this.release(feed);
+    // `StartPositions` keeps the feed, but has no use for its records.
+    feed.buffered = null;
     this.#buffered.delete(feed);
     this.#options.outages.ended(partitionName(feed));
   }

@@ -50,6 +50,7 @@ export class BatchRun implements RunningHandler {
     this.#batch = new FetchedBatch(owned.feed, this.#records);
     this.#endOffset = owned.feed.offset;
     this.#lastOffset = Number(this.#batch.messages.at(-1)?.offset ?? -1);
+    owned.beginDelivery(this.#startOffset);
   }
 
   get hasProgressed(): boolean {
@@ -206,7 +207,9 @@ export class BatchRun implements RunningHandler {
     if (this.#wasSought) return;
     const nextOffset = offset === this.#lastOffset ? this.#endOffset : offset + 1;
     this.#host.committer.resolvedCount += Math.max(0, nextOffset - this.#nextOffset);
-    this.owned.resolved = this.#nextOffset = nextOffset;
+    this.#nextOffset = nextOffset;
+    if (this.#host.config.eachMessage) this.owned.advance(nextOffset);
+    else this.owned.resolve(nextOffset);
   }
 
   #pause(): () => void {

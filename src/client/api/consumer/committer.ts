@@ -1,11 +1,9 @@
-/** Commits the offsets of a public consumer, one request at a time, so that a retry cannot move an offset back. */
-
-import type { TopicPartition } from "../../admin/topics.ts";
+/** When a public consumer commits, and what the application learns of it. */
 import type { Client } from "../../client.ts";
-import { type CommittedOffset, commit, deletedTopicError } from "../../consumer/committed-offsets.ts";
-import { isError, type Membership } from "../../consumer/membership.ts";
-import type { GroupSettings } from "../../consumer/settings.ts";
-import type { CoordinatorConnection } from "../../coordinator-connection.ts";
+import type { NextOffset, NextPosition } from "../../consumer/commit-queue.ts";
+import { deletedTopicError } from "../../consumer/committed-offsets.ts";
+import type { GroupConsumer } from "../../consumer/group-consumer.ts";
+import { isError } from "../../consumer/membership.ts";
 import { isOutage } from "../../errors.ts";
 import { byTopic, partitionName } from "../../topic-partitions.ts";
 import type { Connection } from "../connection.ts";
@@ -14,24 +12,12 @@ import { protocolError, translate } from "../translate-errors.ts";
 import type { Offsets } from "../types/config.ts";
 import type { CommitConfig } from "../types/consumer.ts";
 import { consumerEvents } from "./events.ts";
-import type { OwnedPartition } from "./owned-partition.ts";
-
-export interface NextOffset extends TopicPartition {
-  readonly offset: number;
-  readonly metadata?: string;
-}
-
-type NextPosition = TopicPartition & CommittedOffset;
 
 export interface CommitterOptions {
   readonly connection: Connection;
   readonly client: Client;
-  readonly coordinator: CoordinatorConnection;
-  readonly settings: GroupSettings;
-  readonly membership: Membership;
+  readonly group: GroupConsumer;
   readonly config: CommitConfig;
-  /** By partition name. */
-  readonly owned: ReadonlyMap<string, OwnedPartition>;
   /** An automatic commit was rejected for good. */
   onFatal(failure: unknown): void;
 }
@@ -42,12 +28,9 @@ export class Committer {
   readonly isAutomatic: boolean;
   /** Messages that were resolved since the last commit. */
   resolvedCount = 0;
-  /** A request has named its topics, so its offsets may have reached a topic that was created again. */
-  hasCommittedByName = false;
   readonly #options: CommitterOptions;
   #lastMs: number;
   #isBehind = false;
-  #last: Promise<unknown> = Promise.resolve();
   #queued: Promise<void> | null = null;
 
   constructor(options: CommitterOptions) {
@@ -65,35 +48,24 @@ export class Committer {
     );
   }
 
-  uncommitted(): NextOffset[] {
-    const changed = [...this.#options.owned.values()].filter(({ isUncommitted }) => isUncommitted);
-    return changed.map(({ feed: { topic, partition }, resolved: offset }) => ({ topic, partition, offset }));
+  uncommitted(): NextPosition[] {
+    return this.#options.group.commits.uncommitted();
   }
 
   /** Offsets that the application names. They belong to the topics whose messages it was given last. */
   commitGiven(offsets: readonly NextOffset[]): Promise<void> {
-    const deleted = offsets.find((each) => this.#options.owned.get(partitionName(each))?.hasReadDeletedTopic);
-    if (deleted !== undefined) return Promise.reject(deletedTopic(deleted.topic));
-    const positions = offsets.map((each) => this.positionOf(each));
+    const { group } = this.#options;
+    const deleted = group.ownedOf(offsets).find(({ hasReadDeletedTopic }) => hasReadDeletedTopic);
+    if (deleted !== undefined) return Promise.reject(deletedTopic(deleted.feed.topic));
+    const positions = offsets.map((each) => group.commits.positionOf(each));
     return this.#inTurn(() => {
-      for (const each of positions) {
-        const owned = this.#options.owned.get(partitionName(each));
-        // Otherwise the next automatic commit would undo this one, though no message has been processed since.
-        if (this.isAutomatic && owned?.isUncommitted === false) owned.resolved = -1;
-      }
+      for (const owned of group.ownedOf(positions)) owned.yieldToGivenOffset();
       return positions;
     });
   }
 
   commitUncommitted(): Promise<void> {
-    return this.#inTurn(() => this.#resolvedPositions());
-  }
-
-  /** With the leader epoch and the topic id, where this member knows them. */
-  positionOf(next: NextOffset): NextPosition {
-    const feed = this.#options.owned.get(partitionName(next))?.feed;
-    const leaderEpoch = feed?.positionAt(next.offset).leaderEpoch ?? -1;
-    return { ...next, leaderEpoch, topicId: feed?.topicId };
+    return this.#inTurn(() => this.uncommitted());
   }
 
   /** A quiet partition has no next batch whose commit would make up for one that has failed. */
@@ -103,28 +75,40 @@ export class Committer {
 
   /** Commits what is resolved, with `autoCommit`. Calls share a request that has not left yet. Never rejects. */
   commitResolved(): Promise<void> {
-    if (!this.isAutomatic) return this.settled();
+    if (!this.isAutomatic) return this.#options.group.commits.settled();
     this.#queued ??= this.#inTurn(() => {
       this.#queued = null;
       this.#isBehind = false;
-      return this.#resolvedPositions();
+      return this.uncommitted();
     }).catch((failure: unknown) => this.#failed(failure));
     return this.#queued;
   }
 
-  async settled(): Promise<void> {
-    await this.#last;
-  }
-
-  #resolvedPositions(): NextPosition[] {
-    return this.uncommitted().map((each) => this.positionOf(each));
+  /** Emits the event for stored offsets. As in kafkajs, it is about processed messages, which a start position has none of. */
+  report(positions: readonly NextPosition[]): void {
+    const { owned, settings, membership } = this.#options.group;
+    const processed = positions.filter(
+      (each) => !this.isAutomatic || each.offset !== owned.get(partitionName(each))?.start?.offset,
+    );
+    if (processed.length === 0) return;
+    this.#options.connection.events.emit(consumerEvents.COMMIT_OFFSETS, () => ({
+      groupId: settings.groupId,
+      memberId: membership.memberId,
+      groupGenerationId: membership.epoch,
+      ...nestedOffsets(processed),
+    }));
   }
 
   /** `positions` is read when it is this commit's turn. */
-  #inTurn(positions: () => readonly NextPosition[]): Promise<void> {
-    const committed = this.#last.then(() => this.#send(positions()));
-    this.#last = committed.catch(() => {});
-    return committed;
+  async #inTurn(positions: () => readonly NextPosition[]): Promise<void> {
+    const { client, group } = this.#options;
+    const begin = (): readonly NextPosition[] => {
+      this.resolvedCount = 0;
+      this.#lastMs = client.ports.clock.ticksMs();
+      return positions();
+    };
+    const [rejected] = await group.commits.commit(begin, Math.min(client.requestTimeoutMs, COMMIT_TIMEOUT_MS));
+    if (rejected !== undefined) throw deletedTopic(rejected.topic);
   }
 
   #failed(failure: unknown): void {
@@ -143,36 +127,6 @@ export class Committer {
     const isDeleted = failure instanceof KafkaJSProtocolError;
     if (!isStale && !isDeleted && !isOutage(failure)) onFatal(failure);
     else connection.warn(`Cannot commit offsets, so messages may be delivered again: ${translate(failure).message}`);
-  }
-
-  async #send(positions: readonly NextPosition[]): Promise<void> {
-    const { connection, client, coordinator, settings, membership, owned } = this.#options;
-    this.resolvedCount = 0;
-    this.#lastMs = client.ports.clock.ticksMs();
-    if (positions.length === 0) return;
-    const owners = positions.map((each) => owned.get(partitionName(each)));
-    const timeoutMs = Math.min(client.requestTimeoutMs, COMMIT_TIMEOUT_MS);
-    const unknownIds = await commit(coordinator, settings, membership, positions, timeoutMs, () => {
-      this.hasCommittedByName = true;
-    });
-    const isRejected = ({ topicId = "" }: NextPosition): boolean => unknownIds.includes(topicId);
-    const isStart = ({ offset }: NextPosition, owner: OwnedPartition | undefined): boolean =>
-      this.isAutomatic && offset === owner?.start?.offset;
-    // As in kafkajs, the event is about processed messages, which a start position has none of.
-    const processed = positions.filter((each, at) => !isRejected(each) && !isStart(each, owners[at]));
-    for (const [at, each] of positions.entries()) {
-      if (!isRejected(each) && each.topicId === owners[at]?.feed.topicId) owners[at]?.setCommitted(each);
-    }
-    if (processed.length > 0) {
-      connection.events.emit(consumerEvents.COMMIT_OFFSETS, () => ({
-        groupId: settings.groupId,
-        memberId: membership.memberId,
-        groupGenerationId: membership.epoch,
-        ...nestedOffsets(processed),
-      }));
-    }
-    const rejected = positions.find(isRejected);
-    if (rejected !== undefined) throw deletedTopic(rejected.topic);
   }
 }
 

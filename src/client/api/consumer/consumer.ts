@@ -1,5 +1,6 @@
 /** The public consumer: its subscription, and the methods that steer its running session. */
 import type { Client } from "../../client.ts";
+import { StartPositions } from "../../consumer/start-positions.ts";
 import { describeGroups } from "../admin/groups.ts";
 import { Connection, type Context } from "../connection.ts";
 import { KafkaJSError, KafkaJSNonRetriableError } from "../errors.ts";
@@ -36,10 +37,10 @@ import { MessageIterator } from "./iterator.ts";
 import { retryPlan } from "./retry-plan.ts";
 import { checkRunOptions, commitRules } from "./run-options.ts";
 import { groupProperties, groupRules, progressTimeoutMs } from "./settings.ts";
-import { type Reset, StartPositions } from "./start-positions.ts";
 import { findTopics } from "./subscribe.ts";
 import { Supervisor } from "./supervisor.ts";
 
+type Reset = "earliest" | "latest";
 type Subscription = Partial<ConsumerSubscribeTopic & ConsumerSubscribeTopics>;
 const subscribeRules: Rules<Subscription> = {
   topic: rule("a name or a RegExp", () => true),
@@ -200,7 +201,8 @@ class ConsumerState {
       controls,
       members,
       assigners: partitionAssigners ?? [PartitionAssigners.roundRobin, PartitionAssigners.range],
-      starts: new StartPositions(new Map(plan === undefined ? subscribed : resets), config.autoCommit ?? true),
+      resets: new Map(plan === undefined ? subscribed : resets),
+      starts: new StartPositions(),
       retryPlan: plan ?? null,
       progressTimeoutMs: progressTimeoutMs(this.#config),
       inContext: captureContext(),

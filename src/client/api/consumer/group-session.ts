@@ -5,21 +5,12 @@
 import { withResolvers } from "../../../../base/portable.ts";
 import type { TopicPartition } from "../../admin/topics.ts";
 import type { Client } from "../../client.ts";
-import { ClassicMembership } from "../../consumer/classic-membership.ts";
-import { fetchCommitted } from "../../consumer/committed-offsets.ts";
-import { FetchLoop } from "../../consumer/fetch-loop.ts";
-import { HeartbeatMembership } from "../../consumer/heartbeat-membership.ts";
-import type { AssignedPartition, AssignmentListener, Membership } from "../../consumer/membership.ts";
-import { Outages } from "../../consumer/outages.ts";
-import type { PartitionFeed, Position } from "../../consumer/partition-feed.ts";
-import { CLOSE_TIMEOUT_MS, fetchSettings, type GroupSettings, groupSettings } from "../../consumer/settings.ts";
-import { Subscription } from "../../consumer/subscription.ts";
-import { CoordinatorConnection } from "../../coordinator-connection.ts";
+import type { FetchLoop } from "../../consumer/fetch-loop.ts";
+import { GroupConsumer } from "../../consumer/group-consumer.ts";
+import type { AssignedPartition, AssignmentListener } from "../../consumer/membership.ts";
+import { CLOSE_TIMEOUT_MS, type OffsetReset } from "../../consumer/settings.ts";
+import type { StartPositions } from "../../consumer/start-positions.ts";
 import { OVERDUE_MS } from "../../overdue.ts";
-import { atLeaders } from "../../partition-leaders.ts";
-import { offsetTimes, sendListPositions } from "../../requests/list-offsets.ts";
-import { TopicMetadata } from "../../topic-metadata.ts";
-import { partitionName } from "../../topic-partitions.ts";
 import { partitionMetadataOf } from "../bytes.ts";
 import { decompressCustom } from "../codecs.ts";
 import type { Connection } from "../connection.ts";
@@ -38,7 +29,6 @@ import { findStuckHandler } from "./progress-watch.ts";
 import type { RetryPlan } from "./retry-plan.ts";
 import { RetryTopics } from "./retry-topics.ts";
 import { nested, SessionEvents } from "./session-events.ts";
-import type { Reset, StartPositions } from "./start-positions.ts";
 import type { Session } from "./supervisor.ts";
 import { TransactionMember } from "./transaction-member.ts";
 import { TurnTaker } from "./turn-taker.ts";
@@ -50,6 +40,8 @@ export interface GroupSessionOptions {
   readonly controls: Controls;
   readonly members: LocalMembers;
   readonly assigners: readonly PartitionAssigner[];
+  /** Where each subscribed topic starts without a committed offset. */
+  readonly resets: ReadonlyMap<string, OffsetReset>;
   readonly starts: StartPositions;
   readonly retryPlan: RetryPlan | null;
   readonly progressTimeoutMs: number;
@@ -68,16 +60,13 @@ export class GroupSession implements Session, HandlerHost {
   readonly turns: TurnTaker;
   readonly loop: FetchLoop;
   readonly retryTopics: RetryTopics | null;
-  readonly owned = new Map<string, OwnedPartition>();
+  readonly owned: ReadonlyMap<string, OwnedPartition>;
   readonly member: TransactionMember;
   isRunning = true;
   hasFailed = false;
   sessionEndMs = -Infinity;
   readonly #options: GroupSessionOptions;
-  readonly #settings: GroupSettings;
-  readonly #metadata: TopicMetadata;
-  readonly #coordinator: CoordinatorConnection;
-  readonly #membership: Membership;
+  readonly #group: GroupConsumer<OwnedPartition>;
   readonly #dispatcher: Dispatcher;
   readonly #events: SessionEvents;
   readonly #ended = withResolvers<void>();
@@ -87,52 +76,47 @@ export class GroupSession implements Session, HandlerHost {
   #onJoined: () => void = () => {};
 
   constructor(client: Client, options: GroupSessionOptions) {
-    const { connection, config, starts, retryPlan } = options;
-    const { warn } = connection;
-    const { owned } = this;
+    const { connection, config, resets, starts, retryPlan } = options;
+    const groupId = client.properties.string("group.id") as string;
     const onFatal = (failure: unknown): void => this.fail(failure);
-    const metadata = new TopicMetadata(client, client.properties.boolean("allow.auto.create.topics", true));
     const cluster: Cluster = {
-      findTopicPartitionMetadata: (topic) => metadata.topics.get(topic)?.partitions.map(partitionMetadataOf) ?? [],
+      findTopicPartitionMetadata: (topic) =>
+        group.metadata.topics.get(topic)?.partitions.map(partitionMetadataOf) ?? [],
     };
-    const usual = groupSettings(client.properties);
-    const { groupId } = usual;
-    const settings = {
-      ...usual,
+    const group: GroupConsumer<OwnedPartition> = new GroupConsumer(client, {
+      topics: [...resets.keys()],
+      listener: this.#listener(),
+      Progress: OwnedPartition,
       assignors: assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }),
-    };
-    const coordinator = new CoordinatorConnection(client, "group", groupId);
-    const subscription = new Subscription(client, metadata, [...starts.resets.keys()], warn);
-    const membership =
-      settings.protocol === "classic"
-        ? new ClassicMembership(client, coordinator, settings, subscription, this.#listener())
-        : new HeartbeatMembership("consumer", client, coordinator, settings, subscription, this.#listener());
+      isAutomatic: config.autoCommit ?? true,
+      starts,
+      // The offsets are found before `run` resolves, so that a message sent after it is not missed.
+      startLookup: { retries: 0 },
+      resetOf: (topic) => resets.get(topic) as OffsetReset,
+      warn: connection.warn,
+      watch: (task) => void task.then(() => this.#dispatcher.advance(), onFatal),
+      rewrite: decompressCustom,
+      onFetch: (nodeId) => this.#events.fetchStarted(nodeId),
+      onCommitted: (positions) => this.committer.report(positions),
+      onRecreated: () => void this.committer.commitResolved(),
+      // A start position is committed before its first message is handled, so that no other member chooses a later one.
+      onMoved: (owned) => {
+        if (this.isRunning && owned.isUncommitted) this.hold(owned, this.committer.commitResolved());
+      },
+    });
     this.connection = connection;
     this.client = client;
     this.groupId = groupId;
     this.config = config;
-    this.committer = new Committer({ connection, client, coordinator, settings, membership, config, owned, onFatal });
+    this.loop = group.loop;
+    this.owned = group.owned;
+    this.committer = new Committer({ connection, client, group, config, onFatal });
     this.turns = new TurnTaker(client.ports.clock);
     this.retryTopics = retryPlan && new RetryTopics(retryPlan, connection, client, groupId);
-    this.member = new TransactionMember({ host: this, coordinator, settings, membership, topics: starts.resets });
+    this.member = new TransactionMember({ host: this, group, topics: resets });
     this.#options = options;
-    this.#settings = settings;
-    this.#metadata = metadata;
-    this.#coordinator = coordinator;
-    this.#membership = membership;
-    this.#events = new SessionEvents(connection, groupId, membership);
-    this.loop = new FetchLoop({
-      client,
-      settings: fetchSettings(client.properties),
-      metadata,
-      outages: new Outages(client, warn),
-      watch: (task) => void task.then(() => this.#dispatcher.advance(), onFatal),
-      warn,
-      rewrite: decompressCustom,
-      onRecreated: (feed) => this.#recreated(feed),
-      onMoved: (feed, cause) => this.#moved(feed, cause),
-      onFetch: (nodeId) => this.#events.fetchStarted(nodeId),
-    });
+    this.#group = group;
+    this.#events = new SessionEvents(connection, groupId, group.membership);
     this.#dispatcher =
       config.concurrency === undefined ? new BatchDispatcher(this) : new KeyDispatcher(this, config.concurrency);
   }
@@ -145,14 +129,14 @@ export class GroupSession implements Session, HandlerHost {
     this.#onJoined = onJoined;
     const join = async (): Promise<void> => {
       await this.retryTopics?.open();
-      if (this.isRunning) await this.#membership.run();
+      if (this.isRunning) await this.#group.membership.run();
     };
     join().catch((failure: unknown) => this.fail(failure));
     void findStuckHandler({
       client: this.client,
       running: this.#dispatcher.running,
       timeoutMs: this.#options.progressTimeoutMs,
-      lastOutageMs: () => this.#coordinator.lastOutageMs,
+      lastOutageMs: () => this.#group.coordinator.lastOutageMs,
     }).then((handler) => handler && this.#giveUp(handler));
     return this.#ended.promise;
   }
@@ -170,7 +154,7 @@ export class GroupSession implements Session, HandlerHost {
 
   async close(): Promise<void> {
     const { connection, groupId } = this;
-    const timeoutMs = this.#settings.rebalanceTimeoutMs;
+    const timeoutMs = this.#group.settings.rebalanceTimeoutMs;
     this.#dispatcher.advance();
     if (!this.#isStuck) await connection.within(timeoutMs, this.handlersReturned);
     if (!this.#isStuck && this.#dispatcher.running.size > 0) {
@@ -182,9 +166,8 @@ export class GroupSession implements Session, HandlerHost {
     if (this.committer.isAutomatic && this.committer.uncommitted().length > 0) {
       connection.logger.error("The last offsets were not committed, so messages may be delivered again.", { groupId });
     }
-    for (const owned of this.owned.values()) this.#release(owned);
-    // If the request is lost, the member's session expires.
-    const left = this.#membership.leave();
+    for (const owned of this.owned.values()) this.#group.release(owned);
+    const left = this.#group.leave();
     this.#closed.resolve();
     await connection.within(CLOSE_TIMEOUT_MS, left);
   }
@@ -234,15 +217,8 @@ export class GroupSession implements Session, HandlerHost {
   handled(owned: OwnedPartition): void {
     owned.handling = null;
     owned.handlingSinceMs = Infinity;
-    this.#resolveUpToPosition(owned);
+    owned.endDelivery();
     this.member.followTransaction(owned);
-  }
-
-  /** Without a handler, all messages before the feed's position are processed, or were never to be. */
-  #resolveUpToPosition(owned: OwnedPartition): void {
-    const { offset } = owned.feed;
-    if (!this.committer.isAutomatic || owned.isOfOtherTopic) return;
-    if (owned.handling === null && offset >= 0) owned.resolved = offset;
   }
 
   /** A partition of a retry topic is paused with that of its source. */
@@ -272,7 +248,7 @@ export class GroupSession implements Session, HandlerHost {
       renewed: (sentMs) => {
         const { clock } = this.client.ports;
         const wasOver = clock.ticksMs() >= this.sessionEndMs;
-        this.sessionEndMs = Math.max(this.sessionEndMs, sentMs + this.#settings.sessionTimeoutMs);
+        this.sessionEndMs = Math.max(this.sessionEndMs, sentMs + this.#group.settings.sessionTimeoutMs);
         this.#events.heartbeat();
         if (this.isRunning) this.committer.repeatFailed();
         if (wasOver) clock.turnEnd(() => this.#dispatcher.advance());
@@ -282,39 +258,12 @@ export class GroupSession implements Session, HandlerHost {
   }
 
   async #assigned(all: readonly AssignedPartition[]): Promise<void> {
-    const { starts } = this.#options;
-    const metadata = this.#metadata;
-    const topics = [...starts.resets.keys()];
-    const added = all.filter(({ topic }) => starts.resets.has(topic));
-    if (added.length < all.length) this.#events.unsubscribed(all, topics);
-    // The ids are read just before the offsets. An older id would discard an offset of a topic that was created again,
-    // and a later one would apply an offset of the deleted topic to the new one.
-    if (added.length > 0) await this.client.retry(() => metadata.refresh(topics));
-    const known = new Map(metadata.topics);
-    starts.observe(known);
-    const committed = added.length === 0 ? new Map() : await fetchCommitted(this.#coordinator, this.groupId, added);
-    const wanted = added.map(({ topic, partition, topicId: assignedTopicId }) => {
-      const offset: Position | undefined = committed.get(partitionName({ topic, partition }));
-      const topicId = known.get(topic)?.topicId;
-      const start = starts.of({ topic, partition }, offset, topicId);
-      return { topic, partition, offset, topicId, assignedTopicId, start };
-    });
-    const found = await this.#findStarts(wanted);
+    const { resets } = this.#options;
+    const added = all.filter(({ topic }) => resets.has(topic));
+    if (added.length < all.length) this.#events.unsubscribed(all, [...resets.keys()]);
+    const starts = await this.#group.findStarts(added);
     if (!this.isRunning) return;
-    const unsaved: OwnedPartition[] = [];
-    for (const each of wanted) {
-      const result = found.get(partitionName(each));
-      const start = result === undefined || result instanceof Error || result.offset < 0 ? each.start : result;
-      const reset = starts.resets.get(each.topic) as Reset;
-      const feed = this.loop.add(each, start, { reset, knownTopicId: each.topicId });
-      const owned = new OwnedPartition(feed, each.offset, each.assignedTopicId);
-      if (feed.position === start && feed.offset >= 0 && feed.offset !== each.offset?.offset)
-        owned.start = start as Position;
-      this.owned.set(partitionName(each), owned);
-      starts.owns(owned);
-      this.#resolveUpToPosition(owned);
-      if (owned.isUncommitted) unsaved.push(owned);
-    }
+    const unsaved = starts.map((start) => this.#group.add(start)).filter(({ isUncommitted }) => isUncommitted);
     this.followControls();
     // This also repeats the commits that a cooperative group has rejected while it rebalanced.
     const saved = this.committer.commitResolved();
@@ -324,67 +273,21 @@ export class GroupSession implements Session, HandlerHost {
     this.#onJoined();
   }
 
-  /** Found before `run` resolves, so that a message sent after it is not missed. Failures are left to the fetch loop. */
-  #findStarts(
-    partitions: readonly (TopicPartition & { readonly start: Position | Reset })[],
-  ): Promise<Map<string, Position | Error>> {
-    const { isolationLevel } = fetchSettings(this.client.properties);
-    const queries = partitions.flatMap(({ topic, partition, start }) =>
-      typeof start === "object" ? [] : { topic, partition, timestamp: offsetTimes[start] },
-    );
-    return atLeaders(
-      ({ topic, partition }) => this.#metadata.leaderOf(topic, partition).leaderId,
-      queries,
-      (leaderId, own) => sendListPositions(this.client, leaderId, own, { isolationLevel }).catch(() => []),
-    );
-  }
-
-  /** A start position is committed before its first message is handled, so that no other member chooses a later one. */
-  #moved(feed: PartitionFeed, cause: "reset" | "truncation"): void {
-    const owned = this.owned.get(partitionName(feed));
-    if (owned === undefined || !this.isRunning) return;
-    if (cause === "reset") owned.start = feed.position as Position;
-    this.#resolveUpToPosition(owned);
-    if (owned.isUncommitted) this.hold(owned, this.committer.commitResolved());
-  }
-
-  #recreated(feed: PartitionFeed): void {
-    const hasPartition = this.#metadata.topics.get(feed.topic)?.partitions[feed.partition] !== undefined;
-    const owned = this.owned.get(partitionName(feed));
-    // A commit for another member's partition could undo that member's, so it needs a reason.
-    owned?.forgetOffsets(hasPartition && (!owned.isOfOtherTopic || this.committer.hasCommittedByName));
-    void this.committer.commitResolved();
-  }
-
   async #revoked(partitions: readonly TopicPartition[], isLost: boolean): Promise<void> {
-    const removed = partitions.flatMap((partition) => this.owned.get(partitionName(partition)) ?? []);
-    for (const owned of removed) owned.isLost ||= isLost;
+    const removed = this.#group.ownedOf(partitions);
+    if (isLost) for (const owned of removed) owned.lose();
     // A session that closes keeps its partitions until it has committed.
     if (!this.isRunning) return this.#closed.promise;
     for (const owned of removed) owned.isRevoked = true;
     this.#dispatcher.advance();
     await Promise.all(removed.map(({ handling }) => handling));
     await this.#commitLast(removed);
-    for (const owned of removed) {
-      this.#release(owned);
-      this.owned.delete(partitionName(owned.feed));
-    }
+    this.#group.remove(removed);
   }
 
   /** Before these partitions go to another member, which must not start at an offset of a deleted topic. */
   async #commitLast(partitions: readonly OwnedPartition[]): Promise<void> {
-    const topics = new Set(partitions.filter((each) => each.isUncommitted).map(({ feed }) => feed.topic));
-    // A broker before Kafka 4.2 takes the offset by the topic's name, so the member checks the id itself.
-    if (this.committer.isAutomatic && topics.size > 0)
-      await this.connection.within(OVERDUE_MS, this.#metadata.refresh([...topics]));
-    for (const { feed } of partitions) this.loop.followTopicId(feed);
+    if (this.committer.isAutomatic) await this.connection.within(OVERDUE_MS, this.#group.checkTopicIds(partitions));
     await this.committer.commitResolved();
-  }
-
-  #release(owned: OwnedPartition): void {
-    owned.isLost = true;
-    // `StartPositions` keeps the partition, but has no use for its records.
-    owned.feed.buffered = null;
-    this.loop.remove(owned.feed);
   }
 }

@@ -2,7 +2,6 @@
  * Runs many `eachMessage` handlers at once, also within a partition, and in order for each key. A partition has a
  * bounded window of messages, which begins at its oldest unfinished one. Only offsets below the window are committed.
  */
-import { assert } from "../../../../base/assert.ts";
 import { withResolvers } from "../../../../base/portable.ts";
 import { type Keyed, KeyedQueue } from "../../consumer/keyed-queue.ts";
 import type { PartitionFeed } from "../../consumer/partition-feed.ts";
@@ -128,6 +127,7 @@ export class KeyDispatcher implements Dispatcher {
 
   #open(owned: OwnedPartition, nowMs: number): Window {
     const window = new Window(owned);
+    owned.beginDelivery(window.startOffset);
     owned.handling = window.closed.promise;
     owned.handlingSinceMs = nowMs;
     this.#windows.set(owned, window);
@@ -249,8 +249,8 @@ export class KeyDispatcher implements Dispatcher {
     call.record = null;
     window.sizeBytes -= call.sizeBytes;
     for (let done = queue.shift(); done !== undefined && !window.wasSought; done = queue.shift()) {
-      assert(done.offset >= window.startOffset, "a window moves forward");
-      owned.resolved = window.startOffset = done.offset + 1;
+      window.startOffset = done.offset + 1;
+      owned.advance(window.startOffset);
       this.#host.committer.resolvedCount++;
       this.#commitSoon();
     }

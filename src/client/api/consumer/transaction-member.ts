@@ -2,9 +2,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicPartition } from "../../admin/topics.ts";
 import { fetchCommitted } from "../../consumer/committed-offsets.ts";
-import type { Membership } from "../../consumer/membership.ts";
-import type { GroupSettings } from "../../consumer/settings.ts";
-import type { CoordinatorConnection } from "../../coordinator-connection.ts";
+import type { GroupConsumer } from "../../consumer/group-consumer.ts";
 import { partitionName } from "../../topic-partitions.ts";
 import { KafkaJSNonRetriableError } from "../errors.ts";
 import type { LocalMember, PartitionOffset } from "../local-members.ts";
@@ -14,9 +12,7 @@ import type { OwnedPartition } from "./owned-partition.ts";
 
 export interface TransactionMemberOptions {
   readonly host: HandlerHost;
-  readonly coordinator: CoordinatorConnection;
-  readonly settings: GroupSettings;
-  readonly membership: Membership;
+  readonly group: GroupConsumer;
   readonly topics: { has(topic: string): boolean };
 }
 
@@ -25,7 +21,7 @@ export class TransactionMember implements LocalMember {
   readonly #options: TransactionMemberOptions;
 
   constructor(options: TransactionMemberOptions) {
-    this.groupId = options.settings.groupId;
+    this.groupId = options.group.settings.groupId;
     this.#options = options;
   }
 
@@ -46,7 +42,8 @@ export class TransactionMember implements LocalMember {
   }
 
   claim(offsets: readonly PartitionOffset[]): ReturnType<LocalMember["claim"]> {
-    const { host, settings, membership } = this.#options;
+    const { host, group } = this.#options;
+    const { settings, membership } = group;
     if (host.config.concurrency !== undefined || host.retryTopics !== null) {
       throw new KafkaJSNonRetriableError(
         "A transaction cannot send the offsets of a consumer with concurrency or retryTopics, whose messages finish out of order.",
@@ -61,7 +58,7 @@ export class TransactionMember implements LocalMember {
       throw protocolError(new KafkaError("ILLEGAL_GENERATION", message));
     };
     requireOwnership();
-    for (const { owned, offset } of claimed) (owned as OwnedPartition).sentOffset = offset;
+    for (const { owned, offset } of claimed) (owned as OwnedPartition).sentInTransaction(offset);
     const member = {
       groupId: this.groupId,
       instanceId: settings.instanceId,
@@ -71,7 +68,7 @@ export class TransactionMember implements LocalMember {
         return membership.epoch;
       },
     };
-    return { member, positions: offsets.map((each) => host.committer.positionOf(each)) };
+    return { member, positions: offsets.map((each) => group.commits.positionOf(each)) };
   }
 
   /**
@@ -79,18 +76,12 @@ export class TransactionMember implements LocalMember {
    * Handling the messages again would then repeat the output, so the partition waits for the transaction's outcome.
    */
   followTransaction(owned: OwnedPartition): void {
-    const { host, coordinator } = this.#options;
+    const { host, group } = this.#options;
     const { feed, sentOffset, seekCount } = owned;
     if (sentOffset <= feed.offset || owned.isRevoked || !host.isRunning) return;
     const follow = async (): Promise<void> => {
-      const committed = (await fetchCommitted(coordinator, this.groupId, [feed])).get(partitionName(feed));
-      if (owned.seekCount !== seekCount) return;
-      owned.sentOffset = -1;
-      if (committed?.offset !== sentOffset) return;
-      owned.setCommitted(committed);
-      owned.resolved = sentOffset;
-      feed.seek(committed);
-      feed.validatedEpoch = -1;
+      const committed = (await fetchCommitted(group.coordinator, this.groupId, [feed])).get(partitionName(feed));
+      if (owned.seekCount === seekCount) owned.transactionEnded(sentOffset, committed);
     };
     host.hold(owned, follow());
   }
