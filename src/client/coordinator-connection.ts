@@ -15,7 +15,7 @@ interface Result {
   readonly errorMessage?: string | null;
 }
 
-interface CoordinatorOptions extends SendOptions {
+export interface CoordinatorOptions extends SendOptions {
   readonly retry?: RetryOptions;
   /** Called for each attempt that fails. */
   onFailure?(failure: unknown): void;

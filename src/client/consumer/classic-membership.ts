@@ -1,10 +1,5 @@
-/** A member of a group with the classic protocol: JoinGroup, SyncGroup and Heartbeat, eager or cooperative. */
+/** A consumer in a classic group, with eager or cooperative rebalances. */
 
-import { code } from "../../../protocol/errors.ts";
-import { Heartbeat } from "../../../protocol/generated/heartbeat.ts";
-import { JoinGroup, type JoinGroupResponse } from "../../../protocol/generated/join-group.ts";
-import { LeaveGroup } from "../../../protocol/generated/leave-group.ts";
-import { SyncGroup, type SyncGroupRequestAssignment } from "../../../protocol/generated/sync-group.ts";
 import type { TopicPartition } from "../admin/topics.ts";
 import type { Client } from "../client.ts";
 import type { CoordinatorConnection } from "../coordinator-connection.ts";
@@ -17,26 +12,17 @@ import {
 } from "../requests/consumer-protocol.ts";
 import { partitionName } from "../topic-partitions.ts";
 import { assign } from "./assignors.ts";
-import {
-  type AssignmentListener,
-  isError,
-  keepingSession,
-  type Membership,
-  MISSING_TOPIC_INTERVAL_MS,
-} from "./membership.ts";
+import { ClassicGroup, type Joined, type MemberAssignment, NO_GENERATION } from "./classic-group.ts";
+import { type AssignmentListener, keepingSession, type Membership, MISSING_TOPIC_INTERVAL_MS } from "./membership.ts";
 import { CLOSE_TIMEOUT_MS, type GroupSettings } from "./settings.ts";
 import type { Subscription } from "./subscription.ts";
 
-const PROTOCOL_TYPE = "consumer";
-/** The coordinator holds JoinGroup and SyncGroup for up to the rebalance timeout. */
-const REBALANCE_MARGIN_MS = 5_000;
-
 export class ClassicMembership implements Membership {
   memberId = "";
-  epoch = -1;
+  epoch = NO_GENERATION;
   generation: NonNullable<Membership["generation"]> | null = null;
   readonly #client: Client;
-  readonly #coordinator: CoordinatorConnection;
+  readonly #group: ClassicGroup;
   readonly #settings: GroupSettings;
   readonly #subscription: Subscription;
   readonly #listener: AssignmentListener;
@@ -53,7 +39,7 @@ export class ClassicMembership implements Membership {
     listener: AssignmentListener,
   ) {
     this.#client = client;
-    this.#coordinator = coordinator;
+    this.#group = new ClassicGroup(coordinator, { ...settings, protocolType: "consumer" }, this);
     this.#settings = settings;
     this.#subscription = subscription;
     this.#listener = listener;
@@ -66,73 +52,38 @@ export class ClassicMembership implements Membership {
         const names = this.#subscription.names;
         if (await this.#rebalance(names)) await this.#heartbeatWhileStable(names);
       } catch (failure) {
-        if (isError(failure, "UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION")) {
-          if (isError(failure, "UNKNOWN_MEMBER_ID")) this.memberId = "";
-          this.epoch = -1;
-          await this.#revoke(this.#owned, true);
-        } else if (isError(failure, "REBALANCE_IN_PROGRESS")) this.#listener.rebalancing?.();
+        const cause = this.#group.rejoinCause(failure);
+        if (cause === "fenced") await this.#revoke(this.#owned, true);
+        else if (cause === "rebalance") this.#listener.rebalancing?.();
         else throw failure;
       }
     }
   }
 
-  /** A static member stays in the group until its session ends, as in Java. */
   async leave(): Promise<void> {
-    const { groupId, instanceId } = this.#settings;
-    const { memberId } = this;
     this.#hasLeft = true;
-    if (memberId === "" || instanceId !== null) return;
-    const members = [{ memberId, groupInstanceId: null, reason: "the consumer is being closed" }];
-    await this.#coordinator.send(
-      LeaveGroup,
-      (version) => (version < 3 ? { groupId, memberId, members: [] } : { groupId, memberId: "", members }),
-      (response) => [response],
-      { timeoutMs: CLOSE_TIMEOUT_MS, retry: { timeoutMs: 0 } },
-    );
+    await this.#group.leave("the consumer is being closed", { timeoutMs: CLOSE_TIMEOUT_MS, retry: { timeoutMs: 0 } });
   }
 
   /** False if another round must follow at once. */
   async #rebalance(names: readonly string[]): Promise<boolean> {
-    const { groupId, instanceId: groupInstanceId, assignors, rebalanceTimeoutMs } = this.#settings;
+    const { assignors, rackId } = this.#settings;
     if (!assignors.every(({ isCooperative }) => isCooperative)) await this.#revoke(this.#owned, false);
     if (this.#hasLeft) return false;
-    const options = { purpose: "rebalance", timeoutMs: rebalanceTimeoutMs + REBALANCE_MARGIN_MS };
-    const needsMemberId = ({ errorCode }: JoinGroupResponse): boolean => errorCode === code("MEMBER_ID_REQUIRED");
-    const metadata = encodeSubscription(names, this.#owned, this.epoch, this.#settings.rackId);
-    const join = {
-      groupId,
-      sessionTimeoutMs: this.#settings.sessionTimeoutMs,
-      rebalanceTimeoutMs,
-      memberId: this.memberId,
-      groupInstanceId,
-      protocolType: PROTOCOL_TYPE,
-      protocols: assignors.map((each) => ({
-        name: each.name,
-        metadata: "subscription" in each ? each.subscription(names) : metadata,
-      })),
-      reason: null,
-    };
-    const joined = await this.#coordinator.send(
-      JoinGroup,
-      join,
-      (each) => (needsMemberId(each) ? [] : [each]),
-      options,
-    );
-    this.memberId = joined.memberId;
-    if (needsMemberId(joined)) return false;
-    this.epoch = joined.generationId;
-    this.generation = { leaderId: joined.leader, protocolName: joined.protocolName ?? "" };
-    const sync = {
-      groupId,
-      generationId: this.epoch,
-      memberId: this.memberId,
-      groupInstanceId,
-      protocolType: PROTOCOL_TYPE,
-      protocolName: joined.protocolName,
-      assignments: await this.#assignAsLeader(joined),
-    };
-    const sentMs = this.#client.ports.clock.ticksMs();
-    const synced = await this.#coordinator.send(SyncGroup, sync, (response) => [response], options);
+    const metadata = encodeSubscription(names, this.#owned, this.epoch, rackId);
+    const protocols = assignors.map((each) => ({
+      name: each.name,
+      metadata: "subscription" in each ? each.subscription(names) : metadata,
+    }));
+    let sentMs = 0;
+    const synced = await this.#group.rebalance(protocols, async (joined, isLeader) => {
+      this.generation = { leaderId: joined.leader, protocolName: joined.protocolName ?? "" };
+      this.#assignedCounts = new Map();
+      const assignments = isLeader ? await this.#assignAsLeader(joined) : [];
+      sentMs = this.#client.ports.clock.ticksMs();
+      return assignments;
+    });
+    if (synced === null) return false;
     this.#listener.renewed?.(sentMs);
     // An application's own assignor may name a partition twice.
     const target = [
@@ -145,9 +96,7 @@ export class ClassicMembership implements Membership {
     return removed.length === 0;
   }
 
-  async #assignAsLeader(joined: JoinGroupResponse): Promise<SyncGroupRequestAssignment[]> {
-    this.#assignedCounts = new Map();
-    if (joined.leader !== joined.memberId) return [];
+  async #assignAsLeader(joined: Joined): Promise<MemberAssignment[]> {
     const assignor = this.#settings.assignors.find(({ name }) => name === joined.protocolName);
     if (assignor === undefined) throw new ClientError(`The group chose the unknown assignor ${joined.protocolName}.`);
     const members = joined.members.map(decodeSubscriber);
@@ -196,10 +145,8 @@ export class ClassicMembership implements Membership {
   }
 
   async #heartbeat(): Promise<void> {
-    const { groupId, instanceId: groupInstanceId } = this.#settings;
-    const request = { groupId, generationId: this.epoch, memberId: this.memberId, groupInstanceId };
     const sentMs = this.#client.ports.clock.ticksMs();
-    await this.#coordinator.send(Heartbeat, request, (response) => [response]);
+    await this.#group.heartbeat();
     this.#listener.renewed?.(sentMs);
   }
 }

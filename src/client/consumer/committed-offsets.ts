@@ -17,8 +17,8 @@ import { isRetriable, nullIfUnsupported } from "../errors.ts";
 import { ChannelError } from "../network/channel-error.ts";
 import type { Transaction } from "../producer/producer-session.ts";
 import { byTopic, partitionName } from "../topic-partitions.ts";
-import type { Position } from "./fetcher.ts";
 import { isError, type Membership } from "./membership.ts";
+import type { Position } from "./partition-feed.ts";
 import type { GroupSettings } from "./settings.ts";
 
 /** The last version of both APIs that names topics, not their ids. */

@@ -14,6 +14,7 @@ import type { TopicPartition } from "../admin/topics.ts";
 import { failureOf, isOutage } from "../errors.ts";
 import { whileOverdue } from "../overdue.ts";
 import { type FetchOptions, type FetchResult, sendFetch } from "../requests/fetch.ts";
+import type { ConsumerRecord } from "../requests/fetched-records.ts";
 import { sendRawFetch } from "../requests/raw-fetch.ts";
 import type { TopicMetadata } from "../topic-metadata.ts";
 import { partitionName } from "../topic-partitions.ts";
@@ -106,6 +107,20 @@ export class FetchLoop {
       else if (!feed.isPaused && (accepts?.(feed) ?? true)) return feed;
     }
     return null;
+  }
+
+  /** For a consumer that polls: buffered records of one partition. Also starts the requests that are due. */
+  take(countMax: number, accepts?: (feed: PartitionFeed) => boolean): ConsumerRecord[] {
+    let records: ConsumerRecord[] = [];
+    let hasIdlePartitions = false;
+    while (records.length === 0) {
+      const feed = this.nextBuffered(accepts);
+      if (feed !== null) records = feed.read(countMax);
+      hasIdlePartitions ||= feed === null || feed.buffered === null;
+      if (feed === null) break;
+    }
+    if (hasIdlePartitions) this.fetch(false);
+    return records;
   }
 
   /**

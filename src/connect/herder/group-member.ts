@@ -5,12 +5,13 @@
 
 import { messageOf } from "../../../base/message-of.ts";
 import type { Logger } from "../../../base/ports.ts";
-import { code } from "../../../protocol/errors.ts";
-import { Heartbeat } from "../../../protocol/generated/heartbeat.ts";
-import { JoinGroup, type JoinGroupResponse } from "../../../protocol/generated/join-group.ts";
-import { LeaveGroup } from "../../../protocol/generated/leave-group.ts";
-import { SyncGroup, type SyncGroupRequestAssignment } from "../../../protocol/generated/sync-group.ts";
 import type { Client } from "../../client/client.ts";
+import {
+  ClassicGroup,
+  type Joined,
+  type MemberAssignment,
+  NO_GENERATION,
+} from "../../client/consumer/classic-group.ts";
 import { isError } from "../../client/consumer/membership.ts";
 import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
 import { ClientError, causeOf, isRetriable } from "../../client/errors.ts";
@@ -54,10 +55,7 @@ interface Assignment {
   readonly hold: Hold | null;
 }
 
-const PROTOCOL_TYPE = "connect";
 const PROTOCOL_NAME = "odradek-1";
-/** The coordinator holds JoinGroup and SyncGroup for up to the rebalance timeout. */
-const REBALANCE_MARGIN_MS = 5_000;
 const LEAVE_TIMEOUT_MS = 2_000;
 
 const encode = (value: Subscription | Assignment): Uint8Array => Buffer.from(JSON.stringify(value));
@@ -66,9 +64,8 @@ const decode = <T>(bytes: Uint8Array): T => JSON.parse(new TextDecoder().decode(
 export class GroupMember {
   readonly #options: GroupMemberOptions;
   readonly #client: Client;
-  readonly #coordinator: CoordinatorConnection;
-  #memberId = "";
-  #generation = -1;
+  readonly #group: ClassicGroup;
+  readonly #member = { memberId: "", epoch: NO_GENERATION };
   /** Null while the worker may run nothing. */
   #assignment: Assignment | null = null;
   #previous: (PreviousRound & { readonly atMs: number }) | null = null;
@@ -81,7 +78,9 @@ export class GroupMember {
   constructor(options: GroupMemberOptions) {
     this.#options = options;
     this.#client = options.client;
-    this.#coordinator = new CoordinatorConnection(options.client, "group", options.settings.groupId);
+    const coordinator = new CoordinatorConnection(options.client, "group", options.settings.groupId);
+    const settings = { ...options.settings, instanceId: null, protocolType: "connect" };
+    this.#group = new ClassicGroup(coordinator, settings, this.#member);
   }
 
   /** Stays in the group until `release`, through outages of any length. Rejects if the group does not accept the worker. */
@@ -104,15 +103,7 @@ export class GroupMember {
 
   /** If the request is lost, the session expires. */
   async leave(): Promise<void> {
-    const [{ groupId }, memberId] = [this.#options.settings, this.#memberId];
-    if (memberId === "") return;
-    const members = [{ memberId, groupInstanceId: null, reason: "the worker is stopping" }];
-    const left = this.#coordinator.send(
-      LeaveGroup,
-      (version) => (version < 3 ? { groupId, memberId, members: [] } : { groupId, memberId: "", members }),
-      (response) => [response],
-      { retry: { timeoutMs: 0 } },
-    );
+    const left = this.#group.leave("the worker is stopping", { retry: { timeoutMs: 0 } });
     await succeedsWithin(this.#client.ports.clock, LEAVE_TIMEOUT_MS, left);
   }
 
@@ -150,47 +141,28 @@ export class GroupMember {
   }
 
   async #rebalance(): Promise<void> {
-    const { settings, config } = this.#options;
-    const { groupId, rebalanceTimeoutMs, sessionTimeoutMs } = settings;
-    const options = { purpose: "rebalance", timeoutMs: rebalanceTimeoutMs + REBALANCE_MARGIN_MS };
-    const common = { groupId, groupInstanceId: null, protocolType: PROTOCOL_TYPE };
-    const needsMemberId = ({ errorCode }: JoinGroupResponse): boolean => errorCode === code("MEMBER_ID_REQUIRED");
-    const metadata = encode({
-      workerId: this.#options.workerId,
-      owned: this.#assignment?.units ?? [],
-      generation: this.#generation,
-    });
-    const protocols = [{ name: PROTOCOL_NAME, metadata }];
+    const { settings, config, workerId } = this.#options;
+    const metadata = encode({ workerId, owned: this.#assignment?.units ?? [], generation: this.#member.epoch });
     this.#isJoining = true;
     try {
-      const joined = await this.#coordinator.send(
-        JoinGroup,
-        { ...common, sessionTimeoutMs, rebalanceTimeoutMs, memberId: this.#memberId, protocols, reason: null },
-        (response) => (needsMemberId(response) ? [] : [response]),
-        options,
+      const synced = await this.#group.rebalance([{ name: PROTOCOL_NAME, metadata }], async (joined, isLeader) =>
+        isLeader ? this.#assignAsLeader(joined) : [],
       );
-      const { memberId, generationId } = joined;
-      this.#memberId = memberId;
-      if (needsMemberId(joined)) return;
-      this.#generation = generationId;
-      const isLeader = joined.leader === memberId;
-      const assignments = isLeader ? await this.#assignAsLeader(joined) : [];
-      const sync = { ...common, generationId, memberId, protocolName: PROTOCOL_NAME, assignments };
-      const synced = await this.#coordinator.send(SyncGroup, sync, (response) => [response], options);
+      if (synced === null) return;
       const syncedMs = this.#client.ports.clock.ticksMs();
       const assignment = decode<Assignment>(synced.assignment);
       if (this.#assignment !== null) this.#renewLease(syncedMs);
       if (config.state.offset < assignment.configOffset) await config.readToEnd();
       if (this.#hasLeft) return;
-      if (this.#client.ports.clock.ticksMs() - syncedMs >= sessionTimeoutMs) return this.#release();
+      if (this.#client.ports.clock.ticksMs() - syncedMs >= settings.sessionTimeoutMs) return this.#release();
       this.#renewLease(syncedMs);
-      this.#accept(assignment, isLeader);
+      this.#accept(assignment, synced.isLeader);
     } finally {
       this.#isJoining = false;
     }
   }
 
-  async #assignAsLeader({ members }: JoinGroupResponse): Promise<SyncGroupRequestAssignment[]> {
+  async #assignAsLeader({ members }: Joined): Promise<MemberAssignment[]> {
     const { config, settings } = this.#options;
     await config.readToEnd();
     const subscribed = members.map(({ memberId, metadata }) => ({ ...decode<Subscription>(metadata), memberId }));
@@ -212,7 +184,7 @@ export class GroupMember {
   #accept(assignment: Assignment, isLeader: boolean): void {
     const { config, logger, settings, workerId, onAssignment } = this.#options;
     const { units, workerIds, hold } = assignment;
-    const generation = this.#generation;
+    const generation = this.#member.epoch;
     const sharers = (ids: readonly string[] = []): number => ids.filter((each) => each === workerId).length;
     if (sharers(workerIds) > Math.max(1, sharers(this.#previous?.workerIds))) {
       logger.warn(`Several workers have the id ${workerId}; set rest.advertised.host.name to tell them apart`);
@@ -235,22 +207,19 @@ export class GroupMember {
 
   /** It runs during a rebalance too, where it tells a slow rebalance from a lost coordinator. */
   async #heartbeatLoop(): Promise<void> {
-    const { groupId, heartbeatIntervalMs, sessionTimeoutMs } = this.#options.settings;
+    const { heartbeatIntervalMs, sessionTimeoutMs } = this.#options.settings;
     const options = { timeoutMs: sessionTimeoutMs / 2, retry: { timeoutMs: 0 } };
     for (let pauseMs = heartbeatIntervalMs; !this.#client.isClosed; ) {
       await this.#client.sleep(pauseMs);
       pauseMs = heartbeatIntervalMs;
-      const [memberId, generationId] = [this.#memberId, this.#generation];
+      const generationId = this.#member.epoch;
       if (generationId < 0) continue;
       const sentMs = this.#client.ports.clock.ticksMs();
-      const request = { groupId, generationId, memberId, groupInstanceId: null };
-      const failure = await this.#coordinator
-        .send(Heartbeat, request, (response) => [response], options)
-        .then(
-          () => null,
-          (cause: unknown) => cause,
-        );
-      if (generationId !== this.#generation || this.#hasLeft) continue;
+      const failure = await this.#group.heartbeat(options).then(
+        () => null,
+        (cause: unknown) => cause,
+      );
+      if (generationId !== this.#member.epoch || this.#hasLeft) continue;
       if (failure === null || isError(failure, "REBALANCE_IN_PROGRESS")) this.#renewLease(sentMs);
       if (failure === null || this.#isJoining) continue;
       if (this.#handleMembershipError(failure)) this.#rejoin.resolve();
@@ -261,11 +230,9 @@ export class GroupMember {
 
   /** True if the failure asks the worker to join again. */
   #handleMembershipError(failure: unknown): boolean {
-    if (!isError(failure, "UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION")) return isError(failure, "REBALANCE_IN_PROGRESS");
-    if (isError(failure, "UNKNOWN_MEMBER_ID")) this.#memberId = "";
-    this.#generation = -1;
-    this.#lose("the coordinator has removed it");
-    return true;
+    const cause = this.#group.rejoinCause(failure);
+    if (cause === "fenced") this.#lose("the coordinator has removed it");
+    return cause !== null;
   }
 
   /** The coordinator keeps the member for a session timeout after a request that it received after `sinceMs`. */

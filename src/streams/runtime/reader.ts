@@ -4,16 +4,16 @@
  */
 
 import { messageOf } from "../../../base/message-of.ts";
-import { getOrInsert } from "../../../base/portable.ts";
 import type { TopicPartition } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { FetchLoop } from "../../client/consumer/fetch-loop.ts";
+import { Outages } from "../../client/consumer/outages.ts";
 import type { PartitionFeed, Position } from "../../client/consumer/partition-feed.ts";
+import { PartitionProgress } from "../../client/consumer/partition-progress.ts";
 import { fetchSettings } from "../../client/consumer/settings.ts";
-import { isOutage } from "../../client/errors.ts";
+import { StartPositions } from "../../client/consumer/start-positions.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
 import { TopicMetadata } from "../../client/topic-metadata.ts";
-import { partitionName } from "../../client/topic-partitions.ts";
 import { StreamsError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import type { PartitionInput } from "../task/input-queue.ts";
@@ -84,52 +84,44 @@ export interface ReaderEvents {
 export class Reader {
   readonly metadata: TopicMetadata;
   readonly #loop: FetchLoop;
-  /** By partition name: where the reset policy has last put the partition. */
-  readonly #starts = new Map<string, { readonly position: Position; readonly topicId: string | undefined }>();
-  /** By partition name: the first topic id under which an earlier task has read the partition. */
-  readonly #firstTopicIds = new Map<string, string | undefined>();
+  /** They outlast the tasks, so that an instance chooses the end of a log only once. */
+  readonly #starts = new StartPositions();
+  /** Of the tasks' inputs. Only their start positions are kept there: the writer commits a task's offsets. */
+  readonly #inputs = new WeakMap<PartitionFeed, PartitionProgress>();
 
   constructor(client: Client, events: ReaderEvents) {
-    const failingSinceMs = new Map<string, number>();
-    const failed = (name: string, failure: unknown): void => {
-      if (client.isClosed) return;
-      const message = `Cannot fetch ${name}: ${messageOf(client.explain(failure))}`;
-      if (!isOutage(failure)) throw new StreamsError(message, { cause: failure });
-      const nowMs = performance.now();
-      if (nowMs - getOrInsert(failingSinceMs, name, () => nowMs) >= WARN_AFTER_MS) events.warn(message);
+    const warn = (message: string, partition: string): void => events.warn(`Cannot read ${partition}: ${message}`);
+    const failed = (cause: unknown): void => {
+      if (!client.isClosed) events.failed(new StreamsError(messageOf(cause), { cause }));
     };
     this.metadata = new TopicMetadata(client, false);
     this.#loop = new FetchLoop({
       client,
       settings: fetchSettings(client.properties),
       metadata: this.metadata,
-      outages: { failed, ended: (name) => failingSinceMs.delete(name) },
-      watch: (task) => void task.catch((failure) => events.failed(failure)).finally(() => events.wake()),
+      outages: new Outages(client, warn, { warnAfterMs: WARN_AFTER_MS, timeoutMs: Infinity }),
+      watch: (task) => void task.catch(failed).finally(() => events.wake()),
       warn: (message) => events.warn(message),
       onMoved: (feed, cause) => {
-        const topicId = this.metadata.topics.get(feed.topic)?.topicId;
-        if (cause === "reset") this.#starts.set(partitionName(feed), { position: feed.position as Position, topicId });
+        if (cause === "reset") this.#inputs.get(feed)?.markStart();
       },
     });
   }
 
-  /**
-   * A task's input. Without a committed offset it starts where `reset` says, but only once: a later session of this
-   * instance would find a later end of the log, and skip the records in between. For the same reason, a topic
-   * that was created again since this instance read it starts at its beginning. `place` has the id of the topic that
-   * `committed` was read for.
-   */
+  /** A task's input. `place` has the id of the topic that `committed` was read for. */
   addInput(
     place: TopicPartition & { readonly topicId: string | undefined },
     committed: Position | null,
     reset: Settings["offsetReset"],
   ): ReadPartition {
-    const start = this.#starts.get(partitionName(place));
-    const topicId = this.metadata.topics.get(place.topic)?.topicId;
-    const chosen = start === undefined || start.topicId !== topicId ? reset : start.position;
-    const firstTopicId = committed === null ? this.#firstTopicIds.get(partitionName(place)) : undefined;
-    const knownTopicId = firstTopicId ?? place.topicId;
-    return new ReadPartition(this.#loop.add(place, committed ?? chosen, { reset, knownTopicId }));
+    const query = { ...place, committed: committed ?? undefined, reset };
+    this.#starts.observe([place.topic], this.metadata.topics);
+    const feed = this.#loop.add(place, this.#starts.of(query), { reset, knownTopicId: place.topicId });
+    const progress = new PartitionProgress(feed, { committed: query.committed, isAutomatic: false });
+    if (feed.offset >= 0 && feed.offset !== committed?.offset) progress.markStart();
+    this.#inputs.set(feed, progress);
+    this.#starts.owns(progress);
+    return new ReadPartition(feed);
   }
 
   /** An offset of -1 starts where `reset` says. */
@@ -138,7 +130,6 @@ export class Reader {
   }
 
   remove({ feed }: ReadPartition): void {
-    this.#firstTopicIds.set(partitionName(feed), feed.deletedTopicIds[0] ?? feed.topicId);
     this.#loop.remove(feed);
   }
 

@@ -37,6 +37,8 @@ const PARTITIONS_PER_FETCH = 16;
 const FETCH_BYTES = 2 << 20;
 /** About what the objects of a rendered record take in memory. */
 const RECORD_MEMORY_BYTES = 500;
+/** The next round applies `auto.offset.reset`. */
+const NO_OFFSET = -1;
 const NULL = Buffer.from("null");
 const BEFORE_VALUE = Buffer.from(',"value":');
 
@@ -92,7 +94,7 @@ export class ConsumerRead {
   advance(): void {
     const { partitions } = this.#consumer;
     for (const [state, offset] of this.#nextOffsets) {
-      state.offset = offset;
+      state.seek(offset);
       if (this.#owns(state) && partitions.delete(partitionName(state))) partitions.set(partitionName(state), state);
     }
   }
@@ -109,7 +111,7 @@ export class ConsumerRead {
   }
 
   #offsetOf(state: AssignedPartition): number {
-    return this.#nextOffsets.get(state) ?? (state.offset as number);
+    return this.#nextOffsets.get(state) ?? state.feed.offset;
   }
 
   async #round(): Promise<void> {
@@ -128,13 +130,13 @@ export class ConsumerRead {
   async #withRecords(states: readonly AssignedPartition[]): Promise<AssignedPartition[]> {
     const { offsetReset, isCommitted } = this.#consumer.settings;
     const ends = await listOffsets(this.#session, states, LATEST, isCommitted);
-    const unset = states.filter(({ offset }) => offset === null);
+    const unset = states.filter(({ feed }) => feed.offset < 0);
     const starts =
       offsetReset === "earliest" && unset.length > 0 ? await listOffsets(this.#session, unset, EARLIEST) : ends;
     return states.filter((state) => {
       try {
-        if (state.offset === null && offsetReset === "none") throw noOffset(state);
-        state.offset ??= starts.require(state);
+        if (state.feed.offset < 0 && offsetReset === "none") throw noOffset(state);
+        if (state.feed.offset < 0) state.seek(starts.require(state));
         return this.#offsetOf(state) !== ends.require(state);
       } catch (failure) {
         this.#failed(failure);
@@ -164,7 +166,7 @@ export class ConsumerRead {
       if (!(records instanceof KafkaError))
         await this.#take(state, records).catch((failure: unknown) => this.#failed(failure));
       else if (records.error !== "OFFSET_OUT_OF_RANGE") this.#failed(records);
-      else if (!this.#nextOffsets.has(state)) state.offset = null;
+      else if (!this.#nextOffsets.has(state)) state.seek(NO_OFFSET);
     }
     memory.set(memory.bytes - heldBytes);
   }

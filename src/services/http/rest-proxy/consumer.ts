@@ -8,8 +8,11 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Peers } from "../../../broker/internode/peers.ts";
 import type { Client } from "../../../client/client.ts";
 import { ClassicMembership } from "../../../client/consumer/classic-membership.ts";
-import { type CommittedOffset, commit, fetchCommitted } from "../../../client/consumer/committed-offsets.ts";
+import { CommitQueue, type NextOffset, type NextPosition } from "../../../client/consumer/commit-queue.ts";
+import { deletedTopicError, fetchCommitted } from "../../../client/consumer/committed-offsets.ts";
 import { isError } from "../../../client/consumer/membership.ts";
+import { PartitionFeed, type Position } from "../../../client/consumer/partition-feed.ts";
+import { PartitionProgress } from "../../../client/consumer/partition-progress.ts";
 import { CLOSE_TIMEOUT_MS, type GroupSettings, groupSettings } from "../../../client/consumer/settings.ts";
 import type { Topics } from "../../../client/consumer/subscription.ts";
 import { CoordinatorConnection } from "../../../client/coordinator-connection.ts";
@@ -32,16 +35,20 @@ export interface ConsumerSettings {
   readonly timeoutMs: number;
 }
 
-export interface AssignedPartition extends TopicPartition {
-  /** Of the topic that the offsets belong to; undefined until it exists. */
-  topicId: string | undefined;
-  /** Of the next record to return; null until `offsetReset` has been applied. */
-  offset: number | null;
-  /** The last offset that this instance has read from the group or committed. */
-  committedOffset: number | null;
+/** No fetch loop fills its feed: a read moves the position with `seek`, once its response is sent. */
+export class AssignedPartition extends PartitionProgress {
+  readonly topic: string;
+  readonly partition: number;
+
+  /** `topicId` is undefined until the topic exists. */
+  constructor(place: TopicPartition, topicId: string | undefined, committed?: Position) {
+    super(new PartitionFeed(place, committed ?? "none", { reset: "none", topicId }), { committed, isAutomatic: false });
+    this.topic = place.topic;
+    this.partition = place.partition;
+  }
 }
 
-export type PartitionOffset = TopicPartition & Pick<CommittedOffset, "offset" | "metadata">;
+export type PartitionOffset = NextOffset;
 
 interface Member {
   readonly topics: Topics;
@@ -56,7 +63,7 @@ interface Member {
 
 /** About what an instance takes in memory, and each partition that it knows. */
 const INSTANCE_BYTES = 24 << 10;
-const PARTITION_BYTES = 500;
+const PARTITION_BYTES = 1_000;
 const JOIN_WAIT_MS = 10_000;
 const JOIN_CHECK_MS = 20;
 const noMember = { memberId: "", epoch: -1 };
@@ -70,13 +77,13 @@ export class ConsumerInstance {
   readonly #group: GroupSettings;
   readonly #client: Client;
   readonly #coordinator: CoordinatorConnection;
+  readonly #commits: CommitQueue;
   readonly #memory: Reservation;
   readonly #releaseMemory: () => void;
   #member: Member | null = null;
   /** Resolved when the records of the last response are processed. */
   #processing: PromiseWithResolvers<void> | null = null;
   #revoking: Promise<void> | null = null;
-  #lastCommit: Promise<unknown> = Promise.resolve();
 
   /** @throws TooManyRequests */
   constructor(session: Session, groupId: string, settings: ConsumerSettings, memory: Reservation) {
@@ -93,6 +100,12 @@ export class ConsumerInstance {
     this.#group = groupSettings(this.#properties);
     this.#client = session.openClient(this.#properties);
     this.#coordinator = new CoordinatorConnection(this.#client, "group", groupId);
+    this.#commits = new CommitQueue({
+      coordinator: this.#coordinator,
+      settings: this.#group,
+      owned: this.partitions,
+      member: () => this.#member?.membership ?? noMember,
+    });
   }
 
   get subscribedTopics(): readonly string[] {
@@ -168,10 +181,10 @@ export class ConsumerInstance {
     const { topicsByName } = this.#session.image;
     for (const [name, state] of this.partitions) {
       const topicId = topicsByName.get(state.topic)?.id;
-      state.topicId ??= topicId;
-      if (topicId === undefined || topicId === state.topicId) continue;
+      state.feed.topicId ??= topicId;
+      if (topicId === undefined || topicId === state.feed.topicId) continue;
       // A new object, so that a read that is under way drops its records.
-      this.partitions.set(name, { ...state, topicId, offset: null, committedOffset: null });
+      this.partitions.set(name, new AssignedPartition(state, topicId));
     }
   }
 
@@ -184,7 +197,7 @@ export class ConsumerInstance {
   seek(offsets: readonly PartitionOffset[]): void {
     this.followTopicIds();
     const states = offsets.map((each) => this.requireAssigned(each));
-    for (const [index, state] of states.entries()) state.offset = (offsets[index] as PartitionOffset).offset;
+    for (const [index, state] of states.entries()) state.seek((offsets[index] as PartitionOffset).offset);
   }
 
   /** @throws ProxyError */
@@ -200,7 +213,14 @@ export class ConsumerInstance {
   /** Null commits the positions. @throws KafkaError */
   async commit(offsets: readonly PartitionOffset[] | null): Promise<void> {
     try {
-      await this.#commit(offsets ?? this.#positions([...this.partitions.values()]));
+      this.followTopicIds();
+      const named =
+        offsets ??
+        [...this.partitions.values()].flatMap(({ topic, partition, feed: { offset } }) =>
+          offset < 0 ? [] : { topic, partition, offset },
+        );
+      const [rejected] = await this.#commit(named.map((each) => this.#commits.positionOf(each)));
+      if (rejected !== undefined) throw deletedTopicError(rejected.topic);
     } finally {
       // With automatic commits, a rebalance would commit more than the caller has named.
       if (offsets === null || !this.settings.commitsAutomatically) this.#markProcessed();
@@ -254,10 +274,9 @@ export class ConsumerInstance {
   async #revoke(member: Member, partitions: readonly TopicPartition[], isLost: boolean): Promise<void> {
     await this.#processing?.promise;
     if (this.#member !== member) return;
-    const states = partitions.flatMap((each) => this.partitions.get(partitionName(each)) ?? []);
     // After a failure the next owner reads the records again.
-    if (!isLost) await this.#commitAutomatically(states).catch(() => {});
-    if (this.#member === member) for (const each of states) this.partitions.delete(partitionName(each));
+    if (!isLost) await this.#commitAutomatically(partitions).catch(() => {});
+    if (this.#member === member) for (const each of partitions) this.partitions.delete(partitionName(each));
   }
 
   async #leave(): Promise<void> {
@@ -283,40 +302,24 @@ export class ConsumerInstance {
   }
 
   async #startsOf(partitions: readonly TopicPartition[]): Promise<AssignedPartition[]> {
-    const committed = new Map((await this.committed(partitions)).map((each) => [partitionName(each), each.offset]));
-    return partitions.map(({ topic, partition }) => {
-      const offset = committed.get(partitionName({ topic, partition })) ?? null;
-      const topicId = this.#session.image.topicsByName.get(topic)?.id;
-      return { topic, partition, topicId, offset, committedOffset: offset };
-    });
-  }
-
-  #positions(states: readonly AssignedPartition[]): PartitionOffset[] {
+    if (partitions.length === 0) return [];
+    const committed = await fetchCommitted(this.#coordinator, this.#group.groupId, partitions);
     const { topicsByName } = this.#session.image;
-    return states.flatMap(({ topic, partition, topicId, offset }) => {
-      const isRecreated = topicId !== undefined && (topicsByName.get(topic)?.id ?? topicId) !== topicId;
-      return offset === null || isRecreated ? [] : { topic, partition, offset };
-    });
-  }
-
-  async #commitAutomatically(states = [...this.partitions.values()]): Promise<void> {
-    if (!this.settings.commitsAutomatically) return;
-    await this.#commit(this.#positions(states.filter(({ offset, committedOffset }) => offset !== committedOffset)));
-  }
-
-  /** One at a time, so that the retry of an older commit cannot move an offset back. */
-  async #commit(offsets: readonly PartitionOffset[]): Promise<void> {
-    const member = this.#member?.membership ?? noMember;
-    const positions = offsets.map((each) => ({ ...each, leaderEpoch: -1 }));
-    const committed = this.#lastCommit.then(() =>
-      commit(this.#coordinator, this.#group, member, positions, CLOSE_TIMEOUT_MS),
+    return partitions.map(
+      (each) => new AssignedPartition(each, topicsByName.get(each.topic)?.id, committed.get(partitionName(each))),
     );
-    this.#lastCommit = committed.catch(() => {});
-    await committed.catch(explainCommitFailure);
-    for (const each of offsets) {
-      const state = this.partitions.get(partitionName(each));
-      if (state !== undefined) state.committedOffset = each.offset;
-    }
+  }
+
+  async #commitAutomatically(partitions: readonly TopicPartition[] = [...this.partitions.values()]): Promise<void> {
+    if (!this.settings.commitsAutomatically) return;
+    this.followTopicIds();
+    await this.#commit(
+      this.#commits.uncommitted(partitions.flatMap((each) => this.partitions.get(partitionName(each)) ?? [])),
+    );
+  }
+
+  #commit(positions: readonly NextPosition[]): Promise<NextPosition[]> {
+    return this.#commits.commit(() => positions, CLOSE_TIMEOUT_MS).catch(explainCommitFailure);
   }
 }
 
