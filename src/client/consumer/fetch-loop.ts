@@ -109,6 +109,13 @@ export class FetchLoop {
     return null;
   }
 
+  /** Of the fetched batches that are not read to their end. */
+  get bufferedBytes(): number {
+    let bytes = 0;
+    for (const { buffered } of this.#buffered) bytes += buffered?.sizeBytes ?? 0;
+    return bytes;
+  }
+
   /** For a consumer that polls: buffered records of one partition. Also starts the requests that are due. */
   take(countMax: number, accepts?: (feed: PartitionFeed) => boolean): ConsumerRecord[] {
     let records: ConsumerRecord[] = [];
@@ -125,9 +132,10 @@ export class FetchLoop {
 
   /**
    * Starts the requests that are due. A broker is asked only when all its records have been taken, so that at most
-   * fetch.max.bytes are held for it; with `isEager` also when only some of its partitions are empty.
+   * fetch.max.bytes are held for it; with `isEager` also when only some of its partitions are empty. A partition
+   * for which `hasRoom` is false is left out.
    */
-  fetch(isEager: boolean): void {
+  fetch(isEager: boolean, hasRoom: (feed: PartitionFeed) => boolean = () => true): void {
     const { settings, watch } = this.#options;
     for (const round of this.#rounds.values()) {
       for (const feed of [...round.feeds, ...round.failures.keys()]) {
@@ -137,7 +145,9 @@ export class FetchLoop {
     const unpaused = [...this.#feeds].filter((feed) => !feed.isPaused);
     for (const [brokerId, all] of groupBy(unpaused, (feed) => this.#brokerOf(feed))) {
       if (this.#rounds.has(brokerId)) continue;
-      const empty = all.filter((feed) => feed.buffered === null && !feed.isBusy && feed.owner?.isReady !== false);
+      const empty = all.filter(
+        (feed) => feed.buffered === null && !feed.isBusy && feed.owner?.isReady !== false && hasRoom(feed),
+      );
       if (empty.length === 0 || (!isEager && all.some((feed) => feed.buffered !== null))) continue;
       const busyWaitMs = empty.length < all.length ? (this.#busyWaitsMs.get(brokerId) ?? BUSY_WAIT_MS) : Infinity;
       // The first response says where a partition ends, which an eager caller may be waiting for.

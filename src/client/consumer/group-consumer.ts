@@ -73,6 +73,7 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
   readonly #options: GroupConsumerOptions<Owned>;
   readonly #subscription: Subscription;
   readonly #starts: StartPositions;
+  readonly #outages: Outages;
 
   constructor(client: Client, options: GroupConsumerOptions<Owned>) {
     const { listener, warn } = options;
@@ -85,6 +86,7 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     this.#options = options;
     this.#subscription = subscription;
     this.#starts = options.starts ?? new StartPositions();
+    this.#outages = new Outages(client, warn);
     this.settings = settings;
     this.metadata = metadata;
     this.coordinator = coordinator;
@@ -99,10 +101,15 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
       client,
       settings: fetchSettings(client.properties),
       metadata,
-      outages: new Outages(client, warn),
+      outages: this.#outages,
       onRecreated: (feed) => this.#recreated(feed),
       onMoved: (feed, cause) => this.#moved(feed, cause),
     });
+  }
+
+  /** The fetch loop has been retrying a partition for longer than the client's retry timeout. */
+  get hasUnreadablePartition(): boolean {
+    return [...this.owned].some(([name, { feed }]) => feed.isBusy && this.#outages.isLong(name));
   }
 
   /** Those of the partitions that this member owns. */

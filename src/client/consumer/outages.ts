@@ -43,6 +43,14 @@ export class Outages {
     if (durationMs >= warnAfterMs) this.#warn(message, partition);
   }
 
+  /** The partition has failed for `timeoutMs`, and has not been read since. */
+  isLong(partition: string): boolean {
+    const { ports, retryTimeoutMs } = this.#client;
+    return (
+      ports.clock.ticksMs() - (this.#sinceMs.get(partition) ?? Infinity) >= (this.#limits.timeoutMs ?? retryTimeoutMs)
+    );
+  }
+
   ended(partition: string): void {
     this.#sinceMs.delete(partition);
   }

@@ -15,7 +15,7 @@ export interface Member extends ClientProcess {
   readonly consumer: Consumer;
   /** The value of each message whose `eachMessage` has returned. */
   readonly seen: string[];
-  /** The names of its events, except for those of requests and batches. */
+  /** The names of its events, except for those of requests and batches, and a GROUP_JOIN without a rebalance. */
   readonly events: string[];
   readonly crashes: { readonly error: Error; readonly restart: boolean }[];
 }
@@ -73,7 +73,10 @@ export class Scenario {
     const consumer = own.kafka.consumer({ groupId: "g", ...times, ...config });
     const member: Member = { ...own, consumer, seen: [], events: [], crashes: [] };
     for (const name of ["GROUP_JOIN", "CRASH", "STOP", "COMMIT_OFFSETS"] as const)
-      consumer.on(consumer.events[name], () => member.events.push(name));
+      consumer.on(
+        consumer.events[name],
+        ({ payload }) => (payload !== null && "isResumed" in payload) || member.events.push(name),
+      );
     consumer.on(consumer.events.CRASH, ({ payload }) => member.crashes.push(payload));
     await consumer.subscribe({ topics: ["t"], fromBeginning });
     return member;

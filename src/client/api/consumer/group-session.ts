@@ -121,6 +121,17 @@ export class GroupSession implements Session, HandlerHost {
       config.concurrency === undefined ? new BatchDispatcher(this) : new KeyDispatcher(this, config.concurrency);
   }
 
+  get isInOutage(): boolean {
+    return this.#events.isInOutage;
+  }
+
+  outageLasts(): void {
+    const lastHeartbeatMs = this.sessionEndMs - this.#group.settings.sessionTimeoutMs;
+    const isCutOff = this.client.ports.clock.ticksMs() - lastHeartbeatMs >= this.client.retryTimeoutMs;
+    // Otherwise a handler has reported it, whose producer may even use another cluster.
+    if (isCutOff || this.#group.hasUnreadablePartition) this.#events.outageBegan();
+  }
+
   get handlersReturned(): Promise<unknown> {
     return Promise.all([...this.owned.values()].map(({ handling }) => handling));
   }
@@ -249,7 +260,8 @@ export class GroupSession implements Session, HandlerHost {
         const { clock } = this.client.ports;
         const wasOver = clock.ticksMs() >= this.sessionEndMs;
         this.sessionEndMs = Math.max(this.sessionEndMs, sentMs + this.#group.settings.sessionTimeoutMs);
-        this.#events.heartbeat();
+        // Nothing is fetched once the session is over, so only a later heartbeat can tell that an outage has ended.
+        this.#events.heartbeat(() => wasOver || this.#group.hasUnreadablePartition);
         if (this.isRunning) this.committer.repeatFailed();
         if (wasOver) clock.turnEnd(() => this.#dispatcher.advance());
       },

@@ -6,6 +6,7 @@ import { withResolvers } from "../../../../base/portable.ts";
 import { type Keyed, KeyedQueue } from "../../consumer/keyed-queue.ts";
 import type { PartitionFeed } from "../../consumer/partition-feed.ts";
 import type { ConsumerRecord } from "../../requests/fetched-records.ts";
+import { partitionName } from "../../topic-partitions.ts";
 import { asBuffer } from "../bytes.ts";
 import { processTracer } from "../tracing.ts";
 import type { ConsumerRunConfig, EachMessagePayload } from "../types/consumer.ts";
@@ -16,8 +17,12 @@ import type { OwnedPartition } from "./owned-partition.ts";
 /** Of one partition's window. A larger `concurrency` raises the number. */
 const WINDOW_MESSAGES = 1_000;
 const WINDOW_MESSAGES_PER_HANDLER = 4;
-/** Of the keys and values of its unfinished messages. The last record batch that was taken may exceed it. */
-const WINDOW_BYTES = 16 << 20;
+/**
+ * The default of `bufferMemory`, for fetched batches and the keys and values of unfinished messages. Any window may
+ * grow while all together hold less than half of it. The other half is divided equally, so that a partition whose
+ * handlers hang cannot starve the others: with 32 MiB and 16 partitions, each can always have 1 MiB.
+ */
+const BUFFER_MEMORY_BYTES = 32 << 20;
 /** Handlers finish one by one, and their offsets share a commit. */
 const COMMIT_DELAY_MS = 100;
 /**
@@ -70,6 +75,9 @@ export class KeyDispatcher implements Dispatcher {
   readonly #host: HandlerHost;
   readonly #concurrency: number;
   readonly #messagesMax: number;
+  readonly #bytesMax: number;
+  /** Of the unfinished messages of all windows. */
+  #windowBytes = 0;
   /** A window that has started a handler moves to the end, so that the partitions take turns. */
   readonly #windows = new Map<OwnedPartition, Window>();
   #isAdvanceScheduled = false;
@@ -79,6 +87,7 @@ export class KeyDispatcher implements Dispatcher {
     this.#host = host;
     this.#concurrency = concurrency;
     this.#messagesMax = Math.max(WINDOW_MESSAGES, WINDOW_MESSAGES_PER_HANDLER * concurrency);
+    this.#bytesMax = host.config.bufferMemory ?? BUFFER_MEMORY_BYTES;
   }
 
   advance(): void {
@@ -92,7 +101,24 @@ export class KeyDispatcher implements Dispatcher {
       readFailed(host, failure);
     }
     this.#startCalls();
-    if (isActive) host.loop.fetch(true);
+    if (isActive) this.#fetch();
+  }
+
+  /** Beyond the limit only for idle handlers: all that is held may be waiting, for a retry or for a hanging key. */
+  #fetch(): void {
+    const { loop, owned } = this.#host;
+    const isFull = this.#windowBytes + loop.bufferedBytes >= this.#bytesMax;
+    if (isFull && this.running.size >= this.#concurrency) return;
+    loop.fetch(true, (feed) => {
+      const window = this.#windows.get(owned.get(partitionName(feed)) as OwnedPartition);
+      return window === undefined || this.#hasRoom(window);
+    });
+  }
+
+  /** The last record batch that a window takes may exceed its room. */
+  #hasRoom({ sizeBytes }: Window): boolean {
+    const halfBytes = this.#bytesMax / 2;
+    return this.#windowBytes < halfBytes || sizeBytes < halfBytes / this.#host.owned.size;
   }
 
   #advanceSoon(): void {
@@ -112,7 +138,7 @@ export class KeyDispatcher implements Dispatcher {
     const { items } = window.queue;
     // After a seek or a truncation, the next messages may have the offsets of those in the window. They wait for it.
     while (feed.position === window.end && feed.buffered !== null) {
-      if (items.length >= this.#messagesMax || window.sizeBytes >= WINDOW_BYTES) return;
+      if (items.length >= this.#messagesMax || !this.#hasRoom(window)) return;
       try {
         for (const record of feed.read(this.#messagesMax - items.length)) this.#add(window, record);
         window.end = feed.position;
@@ -138,6 +164,7 @@ export class KeyDispatcher implements Dispatcher {
     const key = record.key === null ? null : asBuffer(record.key).toString("latin1");
     const sizeBytes = (record.key?.length ?? 0) + (record.value?.length ?? 0);
     window.sizeBytes += sizeBytes;
+    this.#windowBytes += sizeBytes;
     window.queue.add({
       key,
       sequence: window.addedCount++,
@@ -248,6 +275,7 @@ export class KeyDispatcher implements Dispatcher {
     queue.finish(call);
     call.record = null;
     window.sizeBytes -= call.sizeBytes;
+    this.#windowBytes -= call.sizeBytes;
     for (let done = queue.shift(); done !== undefined && !window.wasSought; done = queue.shift()) {
       window.startOffset = done.offset + 1;
       owned.advance(window.startOffset);
@@ -266,6 +294,7 @@ export class KeyDispatcher implements Dispatcher {
       owned.feed.rewind(window.startOffset);
     }
     this.#windows.delete(owned);
+    this.#windowBytes -= window.sizeBytes;
     host.handled(owned);
     window.closed.resolve();
     this.#commitSoon();

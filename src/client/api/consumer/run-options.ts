@@ -14,6 +14,7 @@ const runRules: Rules<ConsumerRunConfig> = {
   ...commitRules,
   eachBatchAutoResolve: is.boolean,
   partitionsConsumedConcurrently: is.amount(1),
+  bufferMemory: is.amount(1),
   concurrency: is.integer(1),
   retryTopics: is.object,
   eachBatch: is.function,
@@ -26,6 +27,8 @@ export function checkRunOptions(given: ConsumerRunConfig, warn: (message: string
   if (config.eachMessage && config.eachBatch) warn("Ignoring eachBatch, because eachMessage is given too.");
   if (config.concurrency !== undefined && config.partitionsConsumedConcurrently !== undefined)
     warn("Ignoring partitionsConsumedConcurrently, because concurrency applies to all partitions together.");
+  if (config.bufferMemory !== undefined && config.concurrency === undefined)
+    throw new KafkaJSNonRetriableError("The option bufferMemory needs concurrency; without it, set maxBytes.");
   for (const name of ["concurrency", "retryTopics"] as const) {
     if (config[name] === undefined) continue;
     if (config.eachMessage === undefined) throw new KafkaJSNonRetriableError(`The option ${name} needs eachMessage.`);

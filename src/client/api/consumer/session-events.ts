@@ -12,6 +12,10 @@ export class SessionEvents {
   readonly #groupId: string;
   readonly #membership: Membership;
   #joiningSinceMs: number;
+  /** Of the last GROUP_JOIN; null while the member joins. */
+  #joined: object | null = null;
+  /** After an outage, `resuming` lasts until GROUP_JOIN. */
+  #state: "connected" | "outage" | "resuming" = "connected";
 
   constructor(connection: Connection, groupId: string, membership: Membership) {
     this.#connection = connection;
@@ -20,7 +24,28 @@ export class SessionEvents {
     this.#joiningSinceMs = connection.ports.clock.ticksMs();
   }
 
-  heartbeat(): void {
+  get isInOutage(): boolean {
+    return this.#state === "outage";
+  }
+
+  /**
+   * In an outage, kafkajs emits STOP, DISCONNECT and CRASH, and later CONNECT and GROUP_JOIN. Health checkers rely on
+   * that. This consumer does not crash, so STOP comes last: checkers take it for "alive, but not ready".
+   */
+  outageBegan(): void {
+    if (this.isInOutage) return;
+    this.#state = "outage";
+    this.#connection.events.emit(consumerEvents.DISCONNECT);
+    this.#connection.events.emit(consumerEvents.STOP);
+  }
+
+  /** An accepted heartbeat ends an outage, unless a partition may still be unreadable. */
+  heartbeat(mayBeUnreadable: () => boolean): void {
+    if (this.#state === "resuming" && this.#joined !== null) {
+      // One heartbeat after CONNECT, since the first response may have begun a rebalance, which has its own GROUP_JOIN.
+      this.#state = "connected";
+      this.#connection.events.emit(consumerEvents.GROUP_JOIN, () => ({ ...this.#joined, isResumed: true }));
+    } else if (this.isInOutage && !mayBeUnreadable()) this.#outageEnded();
     this.#connection.events.emit(consumerEvents.HEARTBEAT, () => ({
       ...this.#member(),
       groupGenerationId: this.#membership.epoch,
@@ -28,6 +53,7 @@ export class SessionEvents {
   }
 
   rebalancing(): void {
+    this.#joined = null;
     this.#joiningSinceMs = this.#connection.ports.clock.ticksMs();
     this.#connection.events.emit(consumerEvents.REBALANCING, () => this.#member());
   }
@@ -56,6 +82,9 @@ export class SessionEvents {
       duration: Math.round(ports.clock.ticksMs() - this.#joiningSinceMs),
     };
     logger.info("Consumer has joined the group", payload);
+    this.#joined = payload;
+    if (this.isInOutage) this.#outageEnded();
+    this.#state = "connected";
     events.emit(consumerEvents.GROUP_JOIN, () => payload);
   }
 
@@ -74,6 +103,12 @@ export class SessionEvents {
       payload,
     );
     this.#connection.events.emit(consumerEvents.RECEIVED_UNSUBSCRIBED_TOPICS, () => payload);
+  }
+
+  #outageEnded(): void {
+    this.#state = "resuming";
+    this.#connection.logger.info("The cluster is available again", { groupId: this.#groupId });
+    this.#connection.events.emit(consumerEvents.CONNECT);
   }
 
   #member(): { groupId: string; memberId: string } {

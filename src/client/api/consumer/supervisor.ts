@@ -19,6 +19,10 @@ export interface Session {
   close(): Promise<void>;
   /** After `close`, which does not wait for ever. */
   readonly handlersReturned: Promise<unknown>;
+  /** It has emitted DISCONNECT and STOP for an outage that has not ended. */
+  readonly isInOutage?: boolean;
+  /** A request has failed for longer than `retry` allows. */
+  outageLasts?(): void;
 }
 
 /** While an outage outlasts `retry`, a `brokers` function and `restartOnFailure` are called this often. */
@@ -40,6 +44,7 @@ export class Supervisor<Own extends Session> {
   /** The outage in which `restartOnFailure` has chosen to end the consumer. */
   #finalOutage: Error | null = null;
   #nextOutageReportMs = -Infinity;
+  #hasEndedInOutage = false;
 
   constructor(connection: Connection, groupId: string, open: (client: Client) => Own, signal?: AbortSignal) {
     this.#connection = connection;
@@ -82,8 +87,10 @@ export class Supervisor<Own extends Session> {
       logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack });
       const restart = error !== this.#finalOutage && (await this.#shouldRestart(error));
       if (!restart) this.#state = "ended";
-      events.emit(consumerEvents.STOP);
-      events.emit(consumerEvents.DISCONNECT);
+      if (!this.#hasEndedInOutage) {
+        events.emit(consumerEvents.STOP);
+        events.emit(consumerEvents.DISCONNECT);
+      }
       events.emit(consumerEvents.CRASH, () => ({ error, groupId, restart }));
       if (!restart) return error;
       onStarted();
@@ -111,6 +118,7 @@ export class Supervisor<Own extends Session> {
     } finally {
       await this.session?.close();
       this.#handlersReturned = this.session?.handlersReturned ?? this.#handlersReturned;
+      this.#hasEndedInOutage = this.session?.isInOutage === true;
       this.session = null;
       this.#connection.close();
     }
@@ -135,6 +143,7 @@ export class Supervisor<Own extends Session> {
   async #reportOutage(failure: unknown): Promise<void> {
     const connection = this.#connection;
     const { clock } = connection.ports;
+    if (this.#state === "running") this.session?.outageLasts?.();
     if (this.#state !== "running" || clock.ticksMs() < this.#nextOutageReportMs) return;
     this.#nextOutageReportMs = Infinity;
     const error = connection.explainRetried(failure);

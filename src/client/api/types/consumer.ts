@@ -250,6 +250,8 @@ export interface ConsumerRunConfig extends CommitConfig {
   partitionsConsumedConcurrently?: number | undefined;
   /** This many `eachMessage` handlers run at once, also within a partition. Messages with the same key stay in order. */
   concurrency?: number | undefined;
+  /** With `concurrency`: how many bytes of messages the consumer holds, for all partitions together. Default: 32 MiB. */
+  bufferMemory?: number | undefined;
   /** A message whose `eachMessage` fails goes to another topic, and its partition goes on. That gives up order by key. */
   retryTopics?: RetryTopicsConfig | undefined;
   /** Called with each fetched batch of a partition. */
@@ -333,6 +335,8 @@ export type ConsumerGroupJoinEvent = InstrumentationEvent<
     leaderId: string;
     groupProtocol: string;
     memberAssignment: IMemberAssignment;
+    /** An outage has ended, and the member has kept its partitions: there was no rebalance. */
+    isResumed?: true;
   }
 >;
 /** The consumer is fetching from a broker. */
