@@ -1,21 +1,24 @@
-/** Avro, Protobuf and JSON Schema in Confluent's framing. The subject of a topic is TOPIC-key or TOPIC-value. */
+/**
+ * Avro, Protobuf and JSON Schema in Confluent's framing. The subject of a topic is TOPIC-key or TOPIC-value.
+ *
+ * What the application reads back must mean what it wrote. So a value in an internal topic keeps the schema that it
+ * was read with, and a key has one encoding whatever its version (registry/key-encoding.ts).
+ */
 
 import { messageOf } from "../../base/message-of.ts";
 import { getOrInsert } from "../../base/portable.ts";
-import { Frame } from "../common/schemas/codec/framing.ts";
 import type { JsonValue } from "../common/schemas/codec/json-value.ts";
-import { explain, PayloadError } from "../common/schemas/codec/payload-error.ts";
-import { RecordEncoder } from "../common/schemas/codec/record-encoder.ts";
+import { explain } from "../common/schemas/codec/payload-error.ts";
 import {
-  RegistryClient,
+  type NewSchema,
   type RegistryClientOptions,
   RegistryRequestError,
-  subjectPath,
 } from "../common/schemas/codec/registry-client.ts";
-import { codecOf } from "../common/schemas/codec/schema-codec.ts";
-import type { RegisteredSchema } from "../common/schemas/codec/schema-source.ts";
 import { int32 } from "./bytes.ts";
 import { StreamsError, UnavailableError } from "./errors.ts";
+import { KeyEncoding, withLaterFields } from "./registry/key-encoding.ts";
+import type { SchemaVersion } from "./registry/schema-version.ts";
+import { Subjects } from "./registry/subjects.ts";
 import type { Serde, SerdeUse } from "./serdes.ts";
 
 /** The options of `Serdes.SchemaRegistry`. */
@@ -33,62 +36,84 @@ export interface RegistrySerdeOptions extends RegistryClientOptions {
   readonly message?: string;
 }
 
-type Definition = Parameters<RegistryClient["register"]>[1];
-
-/** How the serde writes one topic. */
+/** How the serde writes the keys or the values of one topic. */
 interface Output {
   readonly subject: string;
+  readonly isInternal: boolean;
+  /** The subjects that its records come from. */
+  readonly inputs: readonly string[];
   /** The schema chosen at startup, and then those of the input that have been registered here since. */
-  readonly encoders: RecordEncoder[];
+  readonly versions: SchemaVersion[];
   /** Its schema is one of the input's, so it takes the input's other versions too. */
   readonly followsInput: boolean;
-  /** Ids that the subject's compatibility rule has rejected. */
-  readonly rejected: Set<number>;
+  /** Versions that the subject's compatibility rule has rejected. */
+  readonly rejected: Set<SchemaVersion>;
 }
 
+type Part = "key" | "value";
+
 const PREFIX_BYTES = 5;
-/** Data that is not framed can name any number of ids. */
-const UNKNOWN_IDS_MAX = 1_000;
-const FORBIDDEN = 403;
-const NOT_FOUND = 404;
-const INCOMPATIBLE = 409;
 const TOO_MANY = 429;
 
 export class RegistrySerde<T> implements Serde<T> {
   readonly #options: RegistrySerdeOptions;
-  readonly #client: RegistryClient;
-  readonly #schemas = new Map<number, RegisteredSchema>();
-  readonly #unknownIds = new Set<number>();
+  readonly #subjects: Subjects;
   /** By topic. */
-  readonly #outputs = new Map<string, Output>();
-  /** By subject that is read: its ids by version, oldest first. */
-  readonly #inputs = new Map<string, Map<number, number>>();
-  readonly #encoders = new Map<number, RecordEncoder>();
-  /** The schema id of each decoded object, so that one that passes through is written as it was read. */
-  readonly #origins = new WeakMap<object, number>();
+  readonly #outputs: Record<Part, Map<string, Output>> = { key: new Map(), value: new Map() };
+  /** The subjects of the topics that it reads. */
+  readonly #inputs = new Set<string>();
+  /** By topic: the schemas of the keys that it has read, in the order in which they appeared. */
+  readonly #seenKeys = new Map<string, Set<SchemaVersion>>();
+  /** The schema of each decoded object, so that one that passes through is written as it was read. */
+  readonly #origins = new WeakMap<object, SchemaVersion>();
   /** Ids whose records need no more requests. */
   readonly #loadedIds = new Set<number>();
-  readonly #frame = new Frame();
+  /** The serdes of the application, whose keys may reach this one's stores and topics. */
+  #peers: ReadonlySet<object> = new Set([this]);
+  /** What is derived from the schemas, by purpose and topic. */
+  readonly #derived = {
+    written: new Map<string, unknown>(),
+    read: new Map<string, unknown>(),
+    later: new Map<string, unknown>(),
+  };
+  #revision = -1;
+  #keySerde: Serde<T> | null = null;
 
   constructor(options: RegistrySerdeOptions) {
     this.#options = options;
-    this.#client = new RegistryClient(options);
+    this.#subjects = new Subjects(options, options.message);
   }
 
-  async open({ topic, isKey, isWritten, isInternal }: SerdeUse): Promise<void> {
-    const subject = `${topic}-${isKey ? "key" : "value"}`;
+  /** One serde may be given for both the keys and the values of a topic, and its methods are not told which. */
+  forKeys(): Serde<T> {
+    this.#keySerde ??= {
+      join: (peers) => this.join(peers),
+      open: (use) => this.open(use),
+      load: (bytes, topic) => this.#loadKey(bytes, topic),
+      serialize: (key, topic) => this.#serializeKey(key as JsonValue, topic),
+      deserialize: (bytes, topic) => this.#deserializeKey(bytes, topic) as T,
+      stableKey: (key, topic) => this.#stableKey(key as JsonValue, topic),
+    };
+    return this.#keySerde;
+  }
+
+  join(peers: Set<object>): void {
+    this.#peers = peers.add(this);
+    Subjects.revision++;
+  }
+
+  async open(use: SerdeUse): Promise<void> {
+    const { topic, isKey, isWritten, isInternal } = use;
+    const subject = subjectOf(topic, isKey);
     try {
-      if (isWritten) await this.#openOutput(topic, subject, isInternal);
-      else if (!isInternal)
-        await this.#fetchVersions(
-          subject,
-          getOrInsert(this.#inputs, subject, () => new Map()),
-        );
+      if (isWritten) await this.#openOutput(use);
+      else if (!isInternal) await this.#openInput(subject);
       else {
         // A store is read in the middle of a record, where nothing can wait for the registry.
-        await this.#fetchVersions(subject, new Map());
-        await this.#followInputs();
+        await this.#subjects.refresh(subject);
+        for (const each of isKey ? this.#relatives() : [this]) await each.#followInputs();
       }
+      Subjects.revision++;
     } catch (cause) {
       const message = `Cannot ${isWritten ? "write to" : "read"} ${topic} with the subject ${subject}: ${messageOf(cause)}`;
       throw new (isUnavailable(cause) ? UnavailableError : StreamsError)(message, { cause });
@@ -101,80 +126,200 @@ export class RegistrySerde<T> implements Serde<T> {
     return this.#loadedIds.has(id) ? undefined : this.#load(id);
   }
 
-  serialize(value: T, topic: string): Uint8Array {
-    const output = this.#outputs.get(topic);
-    if (output === undefined) throw new StreamsError(`The registry serde has not been opened for the topic ${topic}.`);
-    const { encoders } = output;
-    const origin = encoders.length > 1 && typeof value === "object" ? this.#origins.get(value as object) : undefined;
-    const encoder = encoders.find(({ schemaId }) => schemaId === origin) ?? (encoders[0] as RecordEncoder);
-    try {
-      return encoder.encode(value as JsonValue);
-    } catch (cause) {
-      const bytes = this.#encodeOtherVersion(output, value as JsonValue);
-      if (bytes !== null) return bytes;
-      throw new TypeError(`It ${explain(cause, `schema id ${encoder.schemaId}`)}`, { cause });
-    }
+  serialize(given: T, topic: string): Uint8Array {
+    const value = given as JsonValue;
+    // Callers that do not use `forKeys`, such as a typed topic, come here with their keys too.
+    const output = this.#outputs.value.get(topic) ?? this.#outputs.key.get(topic);
+    return output === undefined ? this.#serializeInput(value, topic, false) : this.#write(output, value);
   }
 
   deserialize(bytes: Uint8Array, topic: string): T {
-    if (!isFramed(bytes)) throw new TypeError("It does not start with the byte 0 and a schema id.");
-    const id = int32(bytes, 1);
-    const schema = this.#schemas.get(id);
-    if (this.#unknownIds.has(id)) throw new TypeError(`Its schema id ${id} is not registered.`);
-    if (schema === undefined) {
-      throw new StreamsError(`${topic} has schema id ${id}, which is newer than this instance; restart it to load it.`);
-    }
+    const version = this.#writerOf(bytes, topic);
     try {
-      const frame = this.#frame;
-      frame.read(id, schema.schemaType === "PROTOBUF", null, bytes, 0, bytes.length);
-      const value = codecOf(schema).at(frame.messageIndexes).decode(bytes, frame.payloadStart, bytes.length, "plain");
-      if (this.#loadedIds.size > 1 && typeof value === "object" && value !== null) this.#origins.set(value, id);
+      const value = version.decode(bytes);
+      const hasChoice = this.#subjects.schemas.size > 1;
+      if (hasChoice && typeof value === "object" && value !== null) this.#origins.set(value, version);
       return value as T;
     } catch (cause) {
-      throw new TypeError(`It ${explain(cause, `schema id ${id}`)}`, { cause });
+      throw new TypeError(`It ${explain(cause, `schema id ${version.id}`)}`, { cause });
     }
   }
 
-  /** Of a value from another version of the input. A `schema` option keeps only its own fields of it. */
-  #encodeOtherVersion({ encoders, followsInput, rejected }: Output, value: JsonValue): Uint8Array | null {
-    const ids = this.#inputIds().filter((id) => !rejected.has(id));
-    const encodeAsInput = (): Uint8Array | null => {
-      for (const id of ids.toReversed()) {
-        const bytes = encodeIfValid(() => this.#encoderOf(id).encode(value));
-        if (bytes !== null) return bytes;
-      }
-      return null;
+  *encodings(value: T, topic: string): Generator<Uint8Array> {
+    const bytes = this.serialize(value, topic);
+    const writer = this.#writerOf(bytes, topic);
+    for (const version of this.#subjects.schemas.values()) {
+      const other = version.encodeIfValid(value as JsonValue) ?? version.translate(bytes, writer);
+      if (other !== null) yield other;
+    }
+  }
+
+  #writerOf(bytes: Uint8Array, topic: string): SchemaVersion {
+    if (!isFramed(bytes)) throw new TypeError("It does not start with the byte 0 and a schema id.");
+    const id = int32(bytes, 1);
+    const version =
+      this.#subjects.schemas.get(id) ?? this.#relatives().flatMap((each) => each.#subjects.schemas.get(id) ?? [])[0];
+    if (version !== undefined) return version;
+    if (this.#subjects.unknownIds.has(id)) throw new TypeError(`Its schema id ${id} is not registered.`);
+    throw new StreamsError(`${topic} has schema id ${id}, which is newer than this instance; restart it to load it.`);
+  }
+
+  #write(output: Output, value: JsonValue): Uint8Array {
+    const { versions, isInternal, followsInput, rejected } = output;
+    const origin = typeof value === "object" && value !== null ? this.#origins.get(value) : undefined;
+    const keepsOrigin = origin !== undefined && ((isInternal && followsInput) || versions.includes(origin));
+    const version = keepsOrigin ? origin : (versions.at(isInternal ? -1 : 0) as SchemaVersion);
+    try {
+      return version.encode(value);
+    } catch (cause) {
+      const inputs = [...this.#inputVersions(), ...this.#versionsOf(output.inputs), ...(isInternal ? versions : [])];
+      const asInput = encodeWithLast(isInternal ? inputs : inputs.filter((each) => !rejected.has(each)), value);
+      if (asInput !== null && (followsInput || isInternal)) return asInput;
+      // A `schema` option keeps only its own fields of a value from another version of the input.
+      const known = asInput === null || this.#options.schema === undefined ? null : version.encodeKnownFields(value);
+      if (known !== null) return known;
+      throw new TypeError(`It ${explain(cause, `schema id ${version.id}`)}`, { cause });
+    }
+  }
+
+  /** As a producer of a topic that the application reads, for the test driver. */
+  #serializeInput(value: JsonValue, topic: string, isKey: boolean): Uint8Array {
+    const text = this.#options.schema?.replace(/\s/g, "");
+    const all = this.#relatives().flatMap((each) => each.#subjects.versionsOf(subjectOf(topic, isKey)));
+    const versions = all.filter(({ schema }) => text === undefined || schema.schema.replace(/\s/g, "") === text);
+    const latest = versions.at(-1);
+    if (latest === undefined) throw new StreamsError(`The registry serde has not been opened for the topic ${topic}.`);
+    return encodeWithLast(versions, value) ?? encodeOrExplain(latest, value);
+  }
+
+  #serializeKey(key: JsonValue, topic: string): Uint8Array {
+    const output = this.#outputs.key.get(topic);
+    if (output === undefined) return this.#serializeInput(key, topic, true);
+    const chosen = output.versions[0] as SchemaVersion;
+    const isStable = output.isInternal || output.followsInput;
+    const encoding = this.#derive("written", topic, () => {
+      const own = isStable ? this.#subjects.versionsOf(output.subject) : [];
+      const inputs = this.#inputVersions();
+      const first = own.find((each) => output.isInternal || inputs.includes(each)) ?? chosen;
+      return new KeyEncoding(first, [chosen, ...own, ...this.#keyVersions()]);
+    });
+    const bytes = encoding.encode(key);
+    return bytes !== null && (isStable || int32(bytes, 1) === chosen.id) ? bytes : this.#write(output, key);
+  }
+
+  #deserializeKey(bytes: Uint8Array, topic: string): JsonValue {
+    const key = this.deserialize(bytes, topic) as JsonValue;
+    const output = this.#outputs.key.get(topic);
+    if (output?.isInternal !== true) return key;
+    const writer = this.#writerOf(bytes, topic);
+    const lineages = this.#derive("later", topic, () =>
+      [output.subject, ...output.inputs].map((subject) => this.#versionsOf([subject])),
+    );
+    for (const versions of lineages) {
+      const next = versions.findIndex(({ id }) => id === writer.id) + 1;
+      if (next > 0 && next < versions.length) return withLaterFields(key, writer, versions.slice(next));
+    }
+    return key;
+  }
+
+  /** In a topic that others write, the schema of the first key read is that of its producers. */
+  #stableKey(key: JsonValue, topic: string): Uint8Array | null {
+    if (this.#outputs.key.get(topic)?.isInternal === true) return this.#serializeKey(key, topic);
+    const encoding = this.#derive("read", topic, () => {
+      const [first = this.#subjects.versionsOf(subjectOf(topic, true)).at(-1)] = this.#seenKeys.get(topic) ?? [];
+      return first === undefined ? null : new KeyEncoding(first, this.#keyVersions());
+    });
+    return encoding?.encode(key) ?? null;
+  }
+
+  #derive<Value>(purpose: "written" | "read" | "later", topic: string, create: () => Value): Value {
+    if (this.#revision !== Subjects.revision) for (const each of Object.values(this.#derived)) each.clear();
+    this.#revision = Subjects.revision;
+    return getOrInsert(this.#derived[purpose], topic, create) as Value;
+  }
+
+  /** This serde first, and then the application's others of the same registry. */
+  #relatives(): RegistrySerde<unknown>[] {
+    const isRelative = (each: object): each is RegistrySerde<unknown> =>
+      each !== this && each instanceof RegistrySerde && each.#options.url === this.#options.url;
+    return [this, ...[...this.#peers].filter(isRelative)];
+  }
+
+  /** The schemas of the keys of all topics that the application reads. */
+  #keyVersions(): SchemaVersion[] {
+    return this.#relatives().flatMap((each) => [
+      ...each.#versionsOf([...each.#inputs].filter((subject) => subject.endsWith("-key"))),
+      ...[...each.#seenKeys.values()].flatMap((seen) => [...seen]),
+    ]);
+  }
+
+  #versionsOf(subjects: readonly string[]): SchemaVersion[] {
+    return subjects.flatMap((subject) => this.#subjects.versionsOf(subject));
+  }
+
+  #inputVersions(): SchemaVersion[] {
+    return this.#versionsOf([...this.#inputs]);
+  }
+
+  async #openInput(subject: string): Promise<void> {
+    this.#inputs.add(subject);
+    await this.#subjects.refresh(subject);
+    const versions = this.#subjects.versionsOf(subject);
+    await this.#followOutputs();
+    for (const { id } of versions) this.#loadedIds.add(id);
+  }
+
+  async #openOutput({ topic, isKey, isInternal, inputTopics = [] }: SerdeUse): Promise<void> {
+    const subject = subjectOf(topic, isKey);
+    const upstream = inputTopics.map((each) => subjectOf(each, isKey)).filter((each) => this.#inputs.has(each));
+    const ofPart = [...this.#inputs].filter((each) => each.endsWith(isKey ? "-key" : "-value"));
+    const inputs = upstream.length > 0 ? upstream : ofPart;
+    const choices = [...new Set([...inputs, ...this.#inputs])];
+    const chosen = await this.#choose(subject, isInternal ? [...choices, subject] : [subject, ...choices], isInternal);
+    const followsInput = this.#options.schema === undefined && this.#inputVersions().includes(chosen);
+    const output = {
+      subject,
+      isInternal,
+      inputs,
+      followsInput,
+      versions: [chosen],
+      rejected: new Set<SchemaVersion>(),
     };
-    if (followsInput) return encodeAsInput();
-    if (this.#options.schema === undefined || encodeAsInput() === null) return null;
-    return encodeKnownFields(encoders[0] as RecordEncoder, value);
-  }
-
-  #inputIds(): number[] {
-    return [...this.#inputs.values()].flatMap((versions) => [...versions.values()]);
-  }
-
-  #encoderOf(id: number): RecordEncoder {
-    const schema = this.#schemas.get(id) as RegisteredSchema;
-    return getOrInsert(this.#encoders, id, () => new RecordEncoder(schema, "plain", this.#options.message));
-  }
-
-  async #openOutput(topic: string, subject: string, isInternal: boolean): Promise<void> {
-    const own = isInternal && this.#inputs.size > 0 ? [] : [subject];
-    const id = await this.#client.register(subject, await this.#definition([...own, ...this.#inputs.keys()]));
-    await this.#fetch(id);
-    const followsInput = this.#options.schema === undefined && this.#inputIds().includes(id);
-    const output = { subject, encoders: [this.#encoderOf(id)], followsInput, rejected: new Set<number>() };
     await this.#registerLaterVersions(output);
-    this.#outputs.set(topic, output);
-    if (isInternal) await this.#fetchVersions(subject, new Map());
+    if (isInternal || isKey) await this.#subjects.refresh(subject);
+    this.#outputs[isKey ? "key" : "value"].set(topic, output);
+  }
+
+  /** Registers the `schema` option, or the latest version of the first of `choices` that has one. */
+  async #choose(subject: string, choices: readonly string[], isInternal: boolean): Promise<SchemaVersion> {
+    const { schema, schemaType = "AVRO", references } = this.#options;
+    if (schema !== undefined) return this.#subjects.register(subject, { schema, schemaType, references });
+    for (const choice of choices) {
+      const definition: NewSchema | null = await this.#subjects.definitionOf(choice, "latest");
+      if (definition === null) continue;
+      if (!isInternal) return this.#subjects.register(subject, definition);
+      // The subject may hold the schema of another input. Records of this one are then written by their ids alone.
+      const registered = await this.#subjects.registerIfCompatible(subject, definition);
+      if (registered !== null) return registered;
+    }
+    throw new Error("it has no schema; register one, or pass `schema` to the serde");
+  }
+
+  #loadKey(bytes: Uint8Array, topic: string): Promise<void> | undefined {
+    const remember = (): undefined => {
+      const version = isFramed(bytes) ? this.#subjects.schemas.get(int32(bytes, 1)) : undefined;
+      const seen = getOrInsert(this.#seenKeys, topic, () => new Set<SchemaVersion>());
+      if (version === undefined || seen.has(version)) return;
+      seen.add(version);
+      Subjects.revision++;
+    };
+    return this.load(bytes)?.then(remember) ?? remember();
   }
 
   async #load(id: number): Promise<void> {
     try {
-      const isNew = !this.#inputIds().includes(id);
-      await this.#fetch(id);
-      if (this.#unknownIds.has(id)) return;
+      const isNew = !this.#inputVersions().some((each) => each.id === id);
+      if ((await this.#subjects.fetch(id)) === null) return;
       await (isNew ? this.#followInputs() : this.#followOutputs());
       this.#loadedIds.add(id);
     } catch (cause) {
@@ -183,100 +328,50 @@ export class RegistrySerde<T> implements Serde<T> {
   }
 
   async #followInputs(): Promise<void> {
-    for (const [subject, versions] of this.#inputs) await this.#fetchVersions(subject, versions);
+    for (const subject of this.#inputs) await this.#subjects.refresh(subject);
     await this.#followOutputs();
   }
 
   async #followOutputs(): Promise<void> {
-    for (const output of this.#outputs.values()) await this.#registerLaterVersions(output);
+    const { key, value } = this.#outputs;
+    for (const output of [...key.values(), ...value.values()]) await this.#registerLaterVersions(output);
   }
 
   /** Earlier versions are written by their ids alone: registering one would make it the subject's latest. */
-  async #registerLaterVersions({ subject, encoders, followsInput, rejected }: Output): Promise<void> {
-    const has = (id: number): boolean => encoders.some(({ schemaId }) => schemaId === id);
-    for (const [input, versions] of followsInput ? this.#inputs : []) {
-      const all = [...versions];
-      const last = all.findLastIndex(([, id]) => has(id));
-      for (const [version, id] of last < 0 ? [] : all.slice(last + 1).filter(([, each]) => !rejected.has(each))) {
-        try {
-          const registered = await this.#client.register(subject, await this.#definitionAt(input, version));
-          await this.#fetch(registered);
-          if (!has(registered)) encoders.push(this.#encoderOf(registered));
-        } catch (cause) {
-          if (!(cause instanceof RegistryRequestError) || cause.status !== INCOMPATIBLE) throw cause;
-          rejected.add(id);
-        }
+  async #registerLaterVersions({ subject, inputs, versions, followsInput, rejected }: Output): Promise<void> {
+    for (const input of followsInput ? inputs : []) {
+      const all = this.#subjects.versionsOf(input);
+      const last = all.findLastIndex((each) => versions.includes(each));
+      for (const version of last < 0 ? [] : all.slice(last + 1).filter((each) => !rejected.has(each))) {
+        const definition = await this.#subjects.definitionOf(input, version);
+        const registered = definition && (await this.#subjects.registerIfCompatible(subject, definition));
+        if (registered === null) rejected.add(version);
+        else if (!versions.includes(registered)) versions.push(registered);
       }
     }
   }
-
-  async #definition(subjects: readonly string[]): Promise<Definition> {
-    const { schema, schemaType = "AVRO", references } = this.#options;
-    if (schema !== undefined) return { schema, schemaType, references };
-    for (const subject of subjects) {
-      if ((await this.#client.version(subject, "latest")) !== null) return this.#definitionAt(subject, "latest");
-    }
-    throw new Error("it has no schema; register one, or pass `schema` to the serde");
-  }
-
-  async #definitionAt(subject: string, version: number | "latest"): Promise<Definition> {
-    const found = await this.#client.request<Definition>("GET", `${subjectPath(subject)}/versions/${version}`);
-    return { schema: found.schema, schemaType: found.schemaType ?? "AVRO", references: found.references };
-  }
-
-  async #fetch(id: number): Promise<void> {
-    const schema = this.#schemas.get(id) ?? (await this.#client.find(id));
-    if (this.#unknownIds.size >= UNKNOWN_IDS_MAX) this.#unknownIds.clear();
-    if (schema === null) this.#unknownIds.add(id);
-    else {
-      this.#unknownIds.delete(id);
-      this.#schemas.set(id, schema);
-    }
-  }
-
-  /** Adds the versions that `ids` lacks. A principal may be allowed to read schemas by id, but not their subject. */
-  async #fetchVersions(subject: string, ids: Map<number, number>): Promise<void> {
-    const versions = await this.#client.request<number[]>("GET", `${subjectPath(subject)}/versions`).catch((cause) => {
-      if (cause instanceof RegistryRequestError && (cause.status === NOT_FOUND || cause.status === FORBIDDEN))
-        return [];
-      throw cause;
-    });
-    for (const version of versions.filter((each) => !ids.has(each))) {
-      const schema = await this.#client.version(subject, version);
-      if (schema === null || schema.id === null) continue;
-      getOrInsert(this.#schemas, schema.id, () => schema);
-      ids.set(version, schema.id);
-    }
-  }
 }
+
+const subjectOf = (topic: string, isKey: boolean): string => `${topic}-${isKey ? "key" : "value"}`;
 
 const isFramed = (bytes: Uint8Array): boolean => bytes.length >= PREFIX_BYTES && bytes[0] === 0;
 
 const isUnavailable = (cause: unknown): boolean =>
   cause instanceof RegistryRequestError && (cause.status === 0 || cause.status === TOO_MANY || cause.status >= 500);
 
-function encodeIfValid(encode: () => Uint8Array): Uint8Array | null {
-  try {
-    return encode();
-  } catch (cause) {
-    if (cause instanceof PayloadError) return null;
-    throw cause;
+/** With the last of the versions that the value matches. */
+function encodeWithLast(versions: readonly SchemaVersion[], value: JsonValue): Uint8Array | null {
+  for (const version of new Set(versions.toReversed())) {
+    const bytes = version.encodeIfValid(value);
+    if (bytes !== null) return bytes;
   }
+  return null;
 }
 
-/** As a reader with an older schema sees the value. Null if more than its unknown fields are wrong. */
-function encodeKnownFields(encoder: RecordEncoder, value: JsonValue): Uint8Array | null {
-  const copy = structuredClone(value);
-  type Fields = Record<string | number, unknown> | undefined;
-  for (;;) {
-    try {
-      return encoder.encode(copy);
-    } catch (cause) {
-      if (!(cause instanceof PayloadError) || !/^is not in the schema/.test(cause.reason)) return null;
-      const parent = cause.path.slice(0, -1).reduce((fields, step) => fields?.[step] as Fields, copy as Fields);
-      const name = cause.path.at(-1) as string;
-      if (typeof parent !== "object" || parent === null || !Object.hasOwn(parent, name)) return null;
-      delete parent[name];
-    }
+function encodeOrExplain(version: SchemaVersion, value: JsonValue): Uint8Array {
+  try {
+    return version.encode(value);
+  } catch (cause) {
+    throw new TypeError(`It ${explain(cause, `schema id ${version.id}`)}`, { cause });
   }
 }

@@ -17,6 +17,19 @@ export interface Serde<T> {
   load?(bytes: Uint8Array, topic: string): Promise<void> | undefined;
   /** The bytes that choose the partition of a serialized key. Default: all. */
   partitionKey?(bytes: Uint8Array): Uint8Array;
+  /** @internal Adds itself to the serdes of an application, so that they can use each other's schemas. */
+  join?(peers: Set<object>): void;
+  /** @internal The serde to use for keys. It is the same object at each call. */
+  forKeys?(): Serde<T>;
+  /**
+   * @internal Of a serde that can read one key from different bytes: the bytes that stand for the key in a topic that
+   * the application reads. Null if that topic cannot have the key.
+   */
+  stableKey?(key: T, topic: string): Uint8Array | null;
+  /** @internal The other bytes that it may have written for this value, at other times. */
+  encodings?(value: T, topic: string): Iterable<Uint8Array>;
+  /** @internal Of a serde of windowed keys: that of the key without its window. */
+  readonly inner?: Serde<unknown>;
 }
 
 /** Tells a serde's `open` what it is used for. */
@@ -29,6 +42,8 @@ export interface SerdeUse {
   readonly isWritten: boolean;
   /** True for a changelog or repartition topic, which the application also reads. */
   readonly isInternal: boolean;
+  /** @internal Of a written topic: the source topics that these keys or values come from, the likeliest first. */
+  readonly inputTopics?: readonly string[];
 }
 
 /** Up to this length a loop is faster than a call into the runtime. */
@@ -188,6 +203,8 @@ export function deserialize<T>(serde: Serde<T>, bytes: Uint8Array | null, topic:
 
 export type SerdePair = Readonly<Record<"keySerde" | "valueSerde", Serde<unknown>>>;
 
+export const forKeys = <T>(serde: Serde<T>): Serde<T> => serde.forKeys?.() ?? serde;
+
 export const canLoad = ({ keySerde, valueSerde }: SerdePair): boolean =>
   keySerde.load !== undefined || valueSerde.load !== undefined;
 
@@ -203,7 +220,12 @@ export function loadRecord(
   return forKey === undefined && forValue === undefined ? undefined : Promise.all([forKey, forValue]);
 }
 
-export async function openPair({ keySerde, valueSerde }: SerdePair, use: Omit<SerdeUse, "isKey">): Promise<void> {
-  await keySerde.open?.({ ...use, isKey: true });
+/** `keyTopics` come before `use.inputTopics` for the keys. */
+export async function openPair(
+  { keySerde, valueSerde }: SerdePair,
+  use: Omit<SerdeUse, "isKey">,
+  keyTopics: readonly string[] = [],
+): Promise<void> {
+  await keySerde.open?.({ ...use, isKey: true, inputTopics: [...keyTopics, ...(use.inputTopics ?? [])] });
   await valueSerde.open?.({ ...use, isKey: false });
 }

@@ -4,6 +4,7 @@ import { type HostTasks, splitTaskId, taskId } from "./runtime/group-member.ts";
 import type { Instance } from "./runtime/instance.ts";
 import { serialize } from "./serdes.ts";
 import type { HostInfo, Settings } from "./settings.ts";
+import { homeOfStore, partitionBytes } from "./topology/key-homes.ts";
 import type { Plan } from "./topology/plan.ts";
 import type { StoreSpec } from "./topology/specs.ts";
 import { changelogTopic } from "./topology/topics.ts";
@@ -63,8 +64,9 @@ export async function locateKey(
   if (!instance.hosts.some(({ active }) => active.length > 0)) return null;
   const topic = changelogTopic(applicationId, store);
   const bytes = serialize(store.keySerde, key, topic) as Uint8Array;
+  const home = homeOfStore(plan, applicationId, store);
   const partition = partitionForKey(
-    store.keySerde.partitionKey?.(bytes) ?? bytes,
+    (home && partitionBytes(home, store.keySerde, key)) ?? store.keySerde.partitionKey?.(bytes) ?? bytes,
     await instance.partitionCount(topic),
   );
   const id = taskId(subtopology.id, partition);

@@ -8,10 +8,10 @@ import { getOrInsert } from "../../base/portable.ts";
 import type { NewRecord } from "../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../client/requests/fetched-records.ts";
 import { StreamsError } from "./errors.ts";
-import { loadRecord, type Serde, serialize, stringSerde } from "./serdes.ts";
+import { forKeys, loadRecord, openPair, type Serde, type SerdePair, serialize, stringSerde } from "./serdes.ts";
 import { type StreamsConfig, settingsOf } from "./settings.ts";
 import { MemoryDatabase } from "./state/database.ts";
-import { globalStore } from "./state/global-store.ts";
+import { globalStore, UndecodableRecord } from "./state/global-store.ts";
 import type { StateStore } from "./state/state-store.ts";
 import {
   keyValueQueries,
@@ -33,9 +33,10 @@ import {
   type TestOutputTopic,
   type TestTopicOptions,
 } from "./test-topics.ts";
+import { openSerdes } from "./topology/open-serdes.ts";
 import { isGlobal, type Plan, subtopology } from "./topology/plan.ts";
 import type { NodeSpec, SourceSpec } from "./topology/specs.ts";
-import { matches, openSerdes, sinkTopics, sourceTopics } from "./topology/topics.ts";
+import { matches, sinkTopics, sourceTopics } from "./topology/topics.ts";
 import type { Topology } from "./topology/topology.ts";
 
 class MemoryInput implements PartitionInput {
@@ -70,6 +71,7 @@ export class TopologyTestDriver {
   readonly #task: Task;
   readonly #failures: Failures;
   readonly #globals = new Map<string, StateStore>();
+  readonly #globalOffsets = new Map<string, number>();
   readonly #inputs = new Map<string, MemoryInput>();
   readonly #patterns: readonly SourceSpec[];
   readonly #outputs = new Map<string, NewRecord[]>();
@@ -80,9 +82,11 @@ export class TopologyTestDriver {
   /** The wall clock of the topology, and that of the test, which is ahead while input waits. */
   #testMs: number;
   #nowMs: number;
-  /** For records of global tables. */
+  /** The work of serdes for global tables and for the test's topics. Input waits for it. */
   readonly #loading = new Set<Promise<unknown>>();
   #loadFailure: StreamsError | null = null;
+  #opened: Promise<void> | null = null;
+  readonly #peers = new Set<object>();
   #wake: () => void = () => {};
 
   constructor(topology: Topology, config: Partial<StreamsConfig> = {}, wallClockMs: number = Date.now()) {
@@ -101,6 +105,8 @@ export class TopologyTestDriver {
       cacheBytesMax: settings.cacheBytes,
       failures: this.#failures,
       globals: this.#globals,
+      plan: this.#plan,
+      partitionCount: () => 1,
       nowMs: () => this.#nowMs,
       wake: () => this.#wake(),
       requestCommit: () => {},
@@ -131,17 +137,28 @@ export class TopologyTestDriver {
 
   /** Prepares the serdes. Only those that load something need it, such as those of the schema registry. */
   open(): Promise<void> {
-    return openSerdes(this.#plan, this.#task.applicationId, [...this.#inputs.keys()]);
+    this.#opened ??= openSerdes(this.#plan, this.#task.applicationId, [...this.#inputs.keys()], this.#peers).catch(
+      (cause) => {
+        this.#opened = null;
+        throw cause;
+      },
+    );
+    return this.#opened;
   }
 
   /** Returns an object that sends records to a topic that the topology reads. */
   createInputTopic<K = string, V = string>(topic: string, options: TestTopicOptions<K, V> = {}): TestInputTopic<K, V> {
-    const { keySerde = stringSerde as Serde<unknown>, valueSerde = stringSerde as Serde<unknown> } = options;
     if (!this.#isRead(topic)) throw new StreamsError(`The topology does not read ${topic}.`);
-    return inputTopic((typedKey, typedValue, timestamp = this.#testMs, headers = []) => {
-      const [key, value] = [serialize(keySerde, typedKey, topic), serialize(valueSerde, typedValue, topic)];
-      const apply = (): void => this.#deliver(topic, { timestamp, key, value, headers });
-      this.#waiting.push({ isRecord: this.#inputs.has(topic), apply });
+    const serdes = this.#serdesOf(options);
+    return inputTopic((key, value, timestamp = this.#testMs, headers = []) => {
+      const encode = (): NewRecord => ({
+        timestamp,
+        headers,
+        key: serialize(serdes.keySerde, key, topic),
+        value: serialize(serdes.valueSerde, value, topic),
+      });
+      const record = this.#encodeOrOpen(topic, serdes, encode);
+      this.#waiting.push({ isRecord: this.#inputs.has(topic), apply: () => this.#deliver(topic, record ?? encode()) });
       this.#run();
     });
   }
@@ -151,7 +168,7 @@ export class TopologyTestDriver {
     topic: string,
     options: TestTopicOptions<K, V> = {},
   ): TestOutputTopic<K, V> {
-    return outputTopic(topic, () => this.#outputs.get(topic) ?? [], options);
+    return outputTopic(topic, () => this.#outputs.get(topic) ?? [], this.#serdesOf(options) as TestTopicOptions<K, V>);
   }
 
   /** The names of the topics that the topology has written to so far. */
@@ -247,14 +264,54 @@ export class TopologyTestDriver {
     const { key, value, timestamp } = record;
     for (const store of this.#globals.values()) {
       if (store.topic !== topic || key === null) continue;
-      store.bytes.put(key, value, timestamp);
-      const loading = loadRecord(store.spec, topic, key, value)?.catch((cause) => {
-        this.#loadFailure = new StreamsError(`The serde of ${topic} could not load: ${messageOf(cause)}`, { cause });
-      });
-      if (loading === undefined) continue;
-      this.#loading.add(loading);
-      void loading.then(() => this.#loading.delete(loading) && this.#wake());
+      const offset = this.#globalOffsets.get(topic) ?? 0;
+      this.#globalOffsets.set(topic, offset + 1);
+      const follow = (): void => {
+        try {
+          store.follow({ key, value, timestamp, partition: 0 });
+        } catch (cause) {
+          if (!(cause instanceof UndecodableRecord)) throw cause;
+          this.#failures.failedInGlobalTable(store.spec.name, { topic, partition: 0, offset }, cause.cause);
+        }
+      };
+      const loading = loadRecord(store.spec, topic, key, value);
+      if (loading === undefined && this.#loading.size === 0) follow();
+      else this.#waitFor(topic, Promise.all([loading, ...this.#loading]).then(follow));
     }
+  }
+
+  #serdesOf<K, V>({ keySerde, valueSerde }: TestTopicOptions<K, V>): SerdePair {
+    const serdes = {
+      keySerde: forKeys<unknown>(keySerde ?? stringSerde),
+      valueSerde: (valueSerde ?? stringSerde) as Serde<unknown>,
+    };
+    for (const serde of Object.values(serdes)) serde.join?.(this.#peers);
+    return serdes;
+  }
+
+  /** Null if the serdes have to be opened for the topic first, as when they register their schema. */
+  #encodeOrOpen(topic: string, serdes: SerdePair, encode: () => NewRecord): NewRecord | null {
+    try {
+      return encode();
+    } catch (cause) {
+      if (!(cause instanceof StreamsError) || (serdes.keySerde.open ?? serdes.valueSerde.open) === undefined)
+        throw cause;
+      const open = async (): Promise<void> => {
+        await openPair(serdes, { topic, isWritten: true, isInternal: false });
+        await this.open();
+      };
+      this.#waitFor(topic, Promise.all(this.#loading).then(open));
+      return null;
+    }
+  }
+
+  #waitFor(topic: string, work: Promise<unknown>): void {
+    const loading = work.catch((cause) => {
+      const message = `The serde of ${topic} could not load: ${messageOf(cause)}`;
+      this.#loadFailure ??= cause instanceof StreamsError ? cause : new StreamsError(message, { cause });
+    });
+    this.#loading.add(loading);
+    void loading.then(() => this.#loading.delete(loading) && this.#wake());
   }
 
   /** Copies the bytes, as a producer does. */

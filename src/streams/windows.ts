@@ -1,7 +1,7 @@
 /** Window definitions, and the serdes of windowed keys. All times are in milliseconds. */
 import { concat, int64, int64Bytes } from "./bytes.ts";
 import { requireInteger, TopologyError } from "./errors.ts";
-import type { Serde } from "./serdes.ts";
+import { forKeys, type Serde } from "./serdes.ts";
 
 /**
  * A span of event time. A time window includes `start` and excludes `end`. A session and a sliding window include both.
@@ -148,11 +148,16 @@ export class JoinWindows {
 
 /** The inner key, and then `suffixBytes` that describe the window. All windows of a key share a partition. */
 function windowedSerde<K>(
-  inner: Serde<K>,
+  given: Serde<K>,
   suffixBytes: number,
   write: (window: Window) => Uint8Array,
   read: (bytes: Uint8Array, at: number) => Window,
 ): Serde<Windowed<K>> {
+  const inner = forKeys(given);
+  const stableKey = ({ key, window }: Windowed<K>, topic: string): Uint8Array | null => {
+    const bytes = inner.stableKey?.(key, topic) ?? null;
+    return bytes && concat(bytes, write(window));
+  };
   const keyOf = (bytes: Uint8Array): Uint8Array => {
     if (bytes.length < suffixBytes) throw new RangeError(`A windowed key has at least ${suffixBytes} bytes.`);
     return bytes.subarray(0, bytes.length - suffixBytes);
@@ -165,7 +170,10 @@ function windowedSerde<K>(
     }),
     ...(inner.open && { open: async (use) => inner.open?.(use) }),
     ...(inner.load && { load: (bytes, topic) => inner.load?.(keyOf(bytes), topic) }),
+    ...(inner.stableKey && { stableKey }),
+    join: (peers) => inner.join?.(peers),
     partitionKey: keyOf,
+    inner,
   };
 }
 

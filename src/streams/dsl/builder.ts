@@ -48,7 +48,8 @@ export class StreamsBuilder {
   table<K = string, V = string>(topic: string, options: TableOptions<K, V> = {}): KTable<K, V> {
     const { storeName, sourceName, name } = this.#tableNames(topic, options);
     const flow = this.#source(sourceSpec(sourceName, topic, options));
-    return new KTable(tableFlow(flow, name, sourceTable(keyValueSpec(storeName, flow, options as Named))));
+    const store = { ...keyValueSpec(storeName, flow, options as Named), sourceTopic: topic };
+    return new KTable(tableFlow(flow, name, sourceTable(store)));
   }
 
   /**

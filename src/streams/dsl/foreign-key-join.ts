@@ -1,5 +1,6 @@
 /** Adds the nodes, topics and store of a foreign-key join to the topology. */
 import {
+  adoptSubscription,
   type ForeignKeyJoin,
   notifySubscribers,
   resolveResponses,
@@ -33,7 +34,9 @@ export function joinByForeignKey<K, R>(
   const source = nameOf("KTABLE-SOURCE", "subscription-registration-source");
   const content = { keySerde: foreign.keySerde, valueSerde: subscriptionSerde(primary) };
   const name = own("SUBSCRIPTION-STATE-STORE", "subscription-store");
-  const subscriptions: StoreSpec = { kind: "keyValue", name, ...content, keySerde: bytesSerde, content };
+  const hasStableKeys = [primary, foreign].some(({ keySerde }) => keySerde.stableKey !== undefined);
+  const adoption = hasStableKeys ? { adopt: adoptSubscription(primary, foreign) } : {};
+  const subscriptions: StoreSpec = { kind: "keyValue", name, ...content, keySerde: bytesSerde, content, ...adoption };
   const join: ForeignKeyJoin = { ...functions, primary, foreign, subscriptionTopic, subscriptions };
   graph.processor(sender, [primaryFlow.node], sendSubscriptions(join));
   const requests = { ...primaryFlow, node: sender, ...content };

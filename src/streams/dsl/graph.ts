@@ -1,7 +1,7 @@
 /** The topology that a `StreamsBuilder` is building. Generated names are numbered as Java numbers them. */
 import { requireInteger, TopologyError } from "../errors.ts";
 import type { TableOperator } from "../operators/table.ts";
-import { type Serde, stringSerde } from "../serdes.ts";
+import { forKeys, type Serde, stringSerde } from "../serdes.ts";
 import type { ProcessorSpec, SinkSpec, StoreSpec } from "../topology/specs.ts";
 import { type SerdeOptions, Topology } from "../topology/topology.ts";
 import type { KStream } from "./kstream.ts";
@@ -134,12 +134,16 @@ export class Graph {
 }
 
 export function serdesOf(flow: Pick<Flow, "keySerde" | "valueSerde">): Pick<StoreSpec, "keySerde" | "valueSerde"> {
-  return { keySerde: flow.keySerde ?? stringSerde, valueSerde: flow.valueSerde ?? stringSerde };
+  return { keySerde: forKeys(flow.keySerde ?? stringSerde), valueSerde: flow.valueSerde ?? stringSerde };
 }
 
 /** The flow with the serdes that the options name. */
 export function withSerdes<F extends Flow, K, V>(flow: F, { keySerde, valueSerde }: SerdeOptions<K, V>): F {
-  return { ...flow, keySerde: keySerde ?? flow.keySerde, valueSerde: valueSerde ?? flow.valueSerde };
+  return {
+    ...flow,
+    keySerde: keySerde === undefined ? flow.keySerde : forKeys(keySerde),
+    valueSerde: valueSerde ?? flow.valueSerde,
+  };
 }
 
 export function keyValueSpec<K, V>(

@@ -15,6 +15,7 @@ import {
   type Materialized,
   type Named,
   type StreamFlow,
+  serdesOf,
   tableFlow,
   withSerdes,
 } from "./graph.ts";
@@ -177,10 +178,11 @@ export class KStream<K, V> {
     if (left.graph !== right.graph) throw new TopologyError("Only streams of one builder can be merged.");
     const node = left.graph.name("KSTREAM-MERGE", options.name);
     left.graph.processor(node, [left.node, right.node], (context) => (record) => context.forward(record));
+    const isSameKeySerde = right.keySerde !== undefined && serdesOf(left).keySerde === serdesOf(right).keySerde;
     return new KStream({
       graph: left.graph,
       node,
-      keySerde: left.keySerde === right.keySerde ? left.keySerde : undefined,
+      keySerde: isSameKeySerde ? left.keySerde : undefined,
       valueSerde: left.valueSerde === right.valueSerde ? left.valueSerde : undefined,
       sources: [...left.sources, ...right.sources],
       needsRepartition: left.needsRepartition || right.needsRepartition,

@@ -1,6 +1,6 @@
 /** A table: the latest value of each key. */
 import { requireSync, syncResult, TopologyError } from "../errors.ts";
-import { Suppressed, suppressedTable } from "../operators/suppress.ts";
+import { adoptBufferRow, Suppressed, suppressedTable } from "../operators/suppress.ts";
 import { derivedTable } from "../operators/table.ts";
 import { type Joiner, type JoinKind, tableJoin } from "../operators/table-join.ts";
 import { bytesSerde } from "../serdes.ts";
@@ -110,7 +110,7 @@ export class KTable<K, V, Deleted extends null = null> {
     const table = suppressedTable(flow.table, {
       suppressed,
       delayMs,
-      spec: { kind: "keyValue", name: storeName, ...serdes },
+      spec: { kind: "keyValue", name: storeName, ...serdes, adopt: adoptBufferRow, differsFromJava: true },
     });
     return new KTable(tableFlow(flow, name, table, flow.closeDelayMs));
   }

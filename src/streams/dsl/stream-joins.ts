@@ -1,6 +1,6 @@
 /** Adds the nodes and stores of a stream's joins to the topology. */
 import { getOrInsert } from "../../../base/portable.ts";
-import { joinSide, joinWindow, type StreamJoin } from "../operators/stream-join.ts";
+import { adoptUnmatchedRow, joinSide, joinWindow, type StreamJoin } from "../operators/stream-join.ts";
 import { storeView } from "../operators/table.ts";
 import { type Joiner, type JoinKind, streamTableJoin } from "../operators/table-join.ts";
 import { bytesSerde, type Serde } from "../serdes.ts";
@@ -98,7 +98,14 @@ export function joinStreams<K, V, VO>(
   const unmatched: StoreSpec | null =
     kind === "inner"
       ? null
-      : { kind: "keyValue", name: `${shared}-store`, keySerde: bytesSerde, valueSerde: bytesSerde };
+      : {
+          kind: "keyValue",
+          name: `${shared}-store`,
+          keySerde: bytesSerde,
+          valueSerde: bytesSerde,
+          adopt: adoptUnmatchedRow(stores),
+          differsFromJava: true,
+        };
   const join: StreamJoin = { name, kind, windows, joiner, stores, unmatched };
   const andShared = (store: StoreSpec) => (): StoreSpec[] => (unmatched === null ? [store] : [store, unmatched]);
   graph.processor(leftWindow, [left.node], joinWindow(stores.left), () => [stores.left]);

@@ -3,14 +3,14 @@
  * the task that has the foreign key. That task responds now and at each change of the key, through a second topic. A
  * response counts only if the primary value is still the one that it was requested for.
  */
-import { compareBytes, concat, int32Bytes } from "../bytes.ts";
+import { compareBytes, concat, int32, int32Bytes } from "../bytes.ts";
 import { syncResult } from "../errors.ts";
 import type { SerdePair } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { Change, NodeContext, ProcessorSpec, StoreSpec } from "../topology/specs.ts";
 import { murmur3 } from "./murmur3.ts";
 import { instructions, primaryKeyTopic, type Response, type Subscription, valueHashTopic } from "./subscriptions.ts";
-import type { TableView } from "./table.ts";
+import type { Lookup, TableView } from "./table.ts";
 import type { Joiner } from "./table-join.ts";
 
 export interface ForeignKeyJoin {
@@ -71,6 +71,17 @@ function prefixOf(join: ForeignKeyJoin, store: StateStore, foreignKey: unknown):
   return concat(int32Bytes(bytes.length), bytes);
 }
 
+export const adoptSubscription =
+  (primary: SerdePair, foreign: SerdePair): NonNullable<StoreSpec["adopt"]> =>
+  (row, { store, stableKey }) => {
+    const end = 4 + int32(row.key, 0);
+    const [oldForeign, oldPrimary] = [row.key.subarray(4, end), row.key.subarray(end)];
+    const foreignKey = stableKey(foreign.keySerde, store.topic, oldForeign);
+    const primaryKey = stableKey(primary.keySerde, primaryKeyTopic(store.topic), oldPrimary);
+    if (foreignKey === oldForeign && primaryKey === oldPrimary) return null;
+    return [{ ...row, key: concat(int32Bytes(foreignKey.length), foreignKey, primaryKey) }];
+  };
+
 export const storeSubscriptions =
   (join: ForeignKeyJoin): Create =>
   (context) => {
@@ -130,11 +141,22 @@ export const resolveResponses =
   (context) => {
     const lookUp = primaryTable.open(context);
     const hashOf = hasher(join, context);
+    const topic = valueHashTopic(topicOf(join, context));
+    // A subscription can be years old. Its hash is of the bytes that the serde wrote then, maybe with another schema.
+    const hadHash = (found: ReturnType<Lookup>, hash: Uint8Array | null): boolean => {
+      if (found === null || found.value === null || hash === null) return false;
+      if (found.bytes !== undefined && isSame(hash, murmur3(found.bytes))) return true;
+      for (const bytes of join.primary.valueSerde.encodings?.(found.value, topic) ?? []) {
+        if (isSame(hash, murmur3(bytes))) return true;
+      }
+      return false;
+    };
     return (record) => {
       const { hash, foreignValue } = record.value as Response;
-      const value = lookUp(record.key)?.value ?? null;
+      const found = lookUp(record.key);
+      const value = found?.value ?? null;
       // The newer value has sent its own subscription.
-      if (!isSame(hash, hashOf(value))) return;
+      if (!isSame(hash, hashOf(value)) && !hadHash(found, hash)) return;
       const hasResult = value !== null && (foreignValue !== null || join.isLeft);
       context.forward({ ...record, value: hasResult ? (join.joiner(value, foreignValue, record.key) ?? null) : null });
     };

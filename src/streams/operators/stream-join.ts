@@ -7,6 +7,7 @@ import type { Row } from "../state/byte-store.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { NodeContext, ProcessorSpec, StoreSpec, StreamRecord, TaskServices } from "../topology/specs.ts";
 import type { JoinWindows, Windowed } from "../windows.ts";
+import { isPartList, javaUnmatchedValues, unknownRow } from "./java-rows.ts";
 import type { Joiner, JoinKind } from "./table-join.ts";
 
 type Side = "left" | "right";
@@ -75,6 +76,19 @@ function emit(context: NodeContext, { joiner }: StreamJoin, side: Side, record: 
   const result = side === "left" ? joiner(value, other, key) : joiner(other, value, key);
   context.forward({ key, value: result ?? null, timestamp, headers });
 }
+
+/** Java's rows have the same keys as those of `Unmatched`, and another format for the list of values. */
+export const adoptUnmatchedRow =
+  (stores: StreamJoin["stores"]): NonNullable<StoreSpec["adopt"]> =>
+  ({ key, value, timestamp }, { task, store, stableKey }) => {
+    const ofJava = javaUnmatchedValues(value, key[8] as number);
+    if (key.length < 9 || (ofJava === null && !isPartList(value))) throw unknownRow(store);
+    const { spec, topic } = task.store(stores[key[8] === 1 ? "left" : "right"].name);
+    const inner = key.subarray(9);
+    const stable = stableKey(spec.keySerde, topic, inner);
+    if (ofJava === null && stable === inner) return null;
+    return [{ key: concat(key.subarray(0, 9), stable), value: ofJava === null ? value : joinParts(ofJava), timestamp }];
+  };
 
 /** Rows of timestamp (8) | side (1) | key, whose value lists the values of the records. Both sides share one. */
 class Unmatched {

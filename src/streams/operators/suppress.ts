@@ -4,13 +4,14 @@
  *     0 | key          the buffer time, the value before the first change, the last value, the headers
  *     1 | time | key   empty: the order in which keys leave
  */
-import { concat, int64, int64Bytes, joinParts, splitParts } from "../bytes.ts";
+import { concat, int32, int64, int64Bytes, joinParts, splitParts } from "../bytes.ts";
 import { requireInteger, StreamsError } from "../errors.ts";
 import { deserialize, type Serde, serialize } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { Change, NodeContext, RecordHeader, StoreSpec, StreamRecord } from "../topology/specs.ts";
 import type { Windowed } from "../windows.ts";
 import { observe } from "./aggregate.ts";
+import { type Buffered, isPartList, javaBufferRow, unknownRow } from "./java-rows.ts";
 import type { TableOperator } from "./table.ts";
 
 /** Limits the buffer in which `suppress` holds changes back. */
@@ -51,14 +52,6 @@ export interface Suppression {
   readonly delayMs: number;
   /** Bytes to bytes, with the table's serdes as `content`. */
   readonly spec: StoreSpec;
-}
-
-interface Buffered {
-  readonly timeMs: number;
-  readonly timestamp: number;
-  readonly oldValue: Uint8Array | null;
-  readonly newValue: Uint8Array | null;
-  readonly headers: readonly RecordHeader[];
 }
 
 const BY_KEY = Uint8Array.of(0);
@@ -130,11 +123,35 @@ class BufferRows {
     return { timeMs: int64(time as Uint8Array, 0), timestamp: entry.timestamp, oldValue, newValue, headers };
   }
 
-  put(key: Uint8Array, { timeMs, timestamp, oldValue, newValue, headers }: Buffered): void {
-    const headerParts = headers.flatMap((header) => [Buffer.from(header.key), header.value]);
-    this.store.put(concat(BY_KEY, key), joinParts([int64Bytes(timeMs), oldValue, newValue, ...headerParts]), timestamp);
+  put(key: Uint8Array, buffered: Buffered): void {
+    this.store.put(concat(BY_KEY, key), rowValue(buffered), buffered.timestamp);
   }
 }
+
+function rowValue({ timeMs, oldValue, newValue, headers }: Buffered): Uint8Array {
+  const headerParts = headers.flatMap((header) => [Buffer.from(header.key), header.value]);
+  return joinParts([int64Bytes(timeMs), oldValue, newValue, ...headerParts]);
+}
+
+/** Java has one row for each key, without a prefix. */
+export const adoptBufferRow: NonNullable<StoreSpec["adopt"]> = (row, { store, stableKey }) => {
+  const { key, value } = row;
+  const stable = (bytes: Uint8Array): Uint8Array =>
+    stableKey((store.spec.content ?? store.spec).keySerde, store.topic, bytes);
+  const isIndex = key[0] === BY_TIME[0] && value.length === 0;
+  if (isIndex || (key[0] === BY_KEY[0] && value.length >= 12 && int32(value, 0) === 8 && isPartList(value))) {
+    const inner = key.subarray(isIndex ? 9 : 1);
+    const rewritten = stable(inner);
+    return rewritten === inner ? null : [{ ...row, key: concat(key.subarray(0, isIndex ? 9 : 1), rewritten) }];
+  }
+  const buffered = javaBufferRow(value);
+  if (buffered === null) throw unknownRow(store);
+  const { timeMs, timestamp } = buffered;
+  return [
+    { key: concat(BY_KEY, stable(key)), value: rowValue(buffered), timestamp },
+    { key: concat(BY_TIME, int64Bytes(timeMs), stable(key)), value: EMPTY, timestamp },
+  ];
+};
 
 class SuppressionBuffer {
   readonly #context: NodeContext;
@@ -186,10 +203,13 @@ class SuppressionBuffer {
         return;
       }
       const key = indexKey.subarray(9);
-      const { timestamp, oldValue, newValue, headers } = rows.get(key) as Buffered;
-      rows.store.put(indexKey, null, timestamp);
-      rows.store.put(concat(BY_KEY, key), null, timestamp);
+      const buffered = rows.get(key);
+      rows.store.put(indexKey, null, buffered?.timestamp ?? row.timestamp);
       this.#count--;
+      // Two encodings of a key that were adopted as one have left two rows in the order.
+      if (buffered === null) continue;
+      const { timestamp, oldValue, newValue, headers } = buffered;
+      rows.store.put(concat(BY_KEY, key), null, timestamp);
       // No result of the window has been forwarded, so there is nothing to delete.
       if (newValue === null && this.#suppression.suppressed.timeLimitMs === null) continue;
       const change: Change = { newValue: rows.valueOf(newValue), oldValue: rows.valueOf(oldValue) };

@@ -5,7 +5,7 @@ import type { VersionedByteStore } from "../state/versioned-store.ts";
 import type { Change, NodeContext, ProcessorSpec, StoreSpec, StreamRecord } from "../topology/specs.ts";
 
 /** Only a versioned table looks at `asOfMs`. */
-export type Lookup = (key: unknown, asOfMs?: number) => Pick<Entry, "value" | "timestamp"> | null;
+export type Lookup = (key: unknown, asOfMs?: number) => Pick<Entry, "value" | "timestamp" | "bytes"> | null;
 
 /** The current value of a key, from a store or computed from the tables before. */
 export interface TableView {
@@ -186,7 +186,8 @@ export function derivedTable(
           return (key, asOfMs) => {
             const found = lookUp(key, asOfMs);
             const value = found === null ? null : derived(key, found.value);
-            return found === null || value === null ? null : { value, timestamp: found.timestamp };
+            if (found === null || value === null) return null;
+            return isFilter ? found : { value, timestamp: found.timestamp };
           };
         },
       };

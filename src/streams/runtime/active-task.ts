@@ -6,6 +6,7 @@ import { partitionName } from "../../client/topic-partitions.ts";
 import { openPair } from "../serdes.ts";
 import type { Settings } from "../settings.ts";
 import type { StateDirectory } from "../state/state-directory.ts";
+import { ADOPTED_MARK, Adoption } from "../task/adoption.ts";
 import { decodeOffsetMetadata, encodeOffsetMetadata } from "../task/offset-metadata.ts";
 import { Task, type TaskHost } from "../task/task.ts";
 import type { Subtopology } from "../topology/plan.ts";
@@ -13,6 +14,7 @@ import type { SourceSpec } from "../topology/specs.ts";
 import { type MatchedTopics, sinkTopics, sourceTopics } from "../topology/topics.ts";
 import type { ReadPartition } from "./reader.ts";
 import { Restoration, type RestoreContext } from "./restore.ts";
+import { checkTakeover } from "./takeover.ts";
 import type { TaskOffset, Writer } from "./writer.ts";
 
 export interface TaskContext extends RestoreContext {
@@ -47,6 +49,7 @@ export class ActiveTask {
   /** Merged topics that do not have the task's partition yet. */
   absentTopics: readonly string[] = [];
   #inputs: Input[] = [];
+  #adoption: Adoption | null = null;
   #opened: Promise<void> = Promise.resolve();
 
   constructor(context: TaskContext, subtopology: Subtopology, partition: number, matched: MatchedTopics) {
@@ -69,7 +72,9 @@ export class ActiveTask {
   restore(): boolean {
     const hasMoved = this.restorations.map((each) => each.step()).includes(true);
     if (!this.restorations.every(({ isDone }) => isDone)) return hasMoved;
-    const { reader, settings, warn } = this.#context;
+    const { reader, settings, warn, host } = this.#context;
+    this.#adoption ??= new Adoption(this.task, host);
+    if (!this.#adoption.step()) return true;
     if (this.#inputs.every(({ committed }) => committed < 0) && this.#hasState()) {
       warn(`Task ${this.task.id} has state, but no committed offset: input that it reads again is applied twice.`);
     }
@@ -80,11 +85,11 @@ export class ActiveTask {
         input.committed < 0 ? null : { offset: input.committed, leaderEpoch: input.committedEpoch },
         source.isInternal ? "earliest" : (source.offsetReset ?? settings.offsetReset),
       );
-      const { time, marks } = decodeOffsetMetadata(input.metadata);
-      this.task.addInput(source, input.read).time = time;
-      for (const [name, mark] of marks) this.task.marks.set(name, Math.max(mark, this.task.marks.get(name) ?? -1));
+      this.task.addInput(source, input.read).time = decodeOffsetMetadata(input.metadata).time;
     }
     this.state = "running";
+    this.#adoption.apply();
+    this.#adoption = null;
     this.task.start();
     return true;
   }
@@ -167,6 +172,21 @@ export class ActiveTask {
     return this.restorations.some(({ store }) => !store.bytes.isEmpty);
   }
 
+  async #checkTakeover(): Promise<void> {
+    const { client, host, warn } = this.#context;
+    // An offset that a tool has set has no time.
+    const processed = this.#inputs.filter(({ metadata }) => decodeOffsetMetadata(metadata).time >= 0);
+    if (processed.length === 0 || this.restorations.length === 0) return;
+    await checkTakeover({
+      client,
+      plan: host.plan,
+      applicationId: host.applicationId,
+      emptyStores: this.restorations.filter(({ isLogEmpty }) => isLogEmpty).map(({ store }) => store),
+      processedTopics: processed.map(({ topic }) => topic),
+      warn,
+    });
+  }
+
   async #open(): Promise<void> {
     const { client, reader, writer, coordinator, settings } = this.#context;
     const { applicationId, failures } = settings;
@@ -200,9 +220,13 @@ export class ActiveTask {
       const { offset = -1, leaderEpoch = -1, metadata = "" } = committed.get(partitionName(place)) ?? {};
       return { ...place, committed: offset, committedEpoch: leaderEpoch, metadata, read: null };
     });
+    for (const [name, mark] of this.#inputs.flatMap(({ metadata }) => [...decodeOffsetMetadata(metadata).marks])) {
+      this.task.marks.set(name, Math.max(mark, this.task.marks.get(name) ?? -1));
+    }
     for (const store of stores) {
       if (this.state === "opening") this.restorations.push(await Restoration.begin(this.#context, store, partition));
     }
+    if (!this.task.marks.has(ADOPTED_MARK)) await this.#checkTakeover();
     for (const { source, topic } of inputs.filter((each) => each.source.pattern !== undefined)) {
       await openPair(source, { topic, isWritten: false, isInternal: false });
     }

@@ -12,12 +12,13 @@ import { globalStore } from "../state/global-store.ts";
 import { StateDirectory } from "../state/state-directory.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { Failures, type Logger } from "../task/failures.ts";
+import { openSerdes } from "../topology/open-serdes.ts";
 import { hasPatterns, type Plan } from "../topology/plan.ts";
 import { isAsync } from "../topology/stages.ts";
-import { openSerdes } from "../topology/topics.ts";
 import { connect, isRecoverable, isTransactionLost, isUnavailable } from "./connection.ts";
 import type { HostTasks } from "./group-member.ts";
 import { groupTopology } from "./group-topology.ts";
+import { sampleKeys } from "./key-samples.ts";
 import { Membership } from "./membership.ts";
 import { Reader } from "./reader.ts";
 import { needsCheckpoint, Restoration, type RestoreContext, type RestoreProgress } from "./restore.ts";
@@ -33,6 +34,7 @@ export interface InstanceEvents {
 }
 
 const RECOVERY_BACKOFF_MS = 500;
+const FETCH_WAIT_MS = 100;
 const ABORT_TIMEOUT_MS = 5_000;
 const MISSING_TOPIC_TIMEOUT_MS = 10_000;
 
@@ -107,6 +109,7 @@ export class Instance {
       const existing = async (): Promise<string[]> =>
         (hasPatterns(this.#plan) ? await listTopics(client) : []).map(({ name }) => name);
       await this.#untilStopped(existing().then((topics) => openSerdes(this.#plan, applicationId, topics)));
+      await this.#untilStopped(sampleKeys(this.#plan, context, () => this.#waitForFetch()));
       if (this.#isStopping) return;
       await this.#loadGlobals(context, directory);
       if (this.#isStopping) return;
@@ -166,6 +169,12 @@ export class Instance {
     });
   }
 
+  async #waitForFetch(): Promise<void> {
+    await this.#signal.wait(FETCH_WAIT_MS);
+    if (this.#failure !== null) throw this.#failure;
+    this.#stop.signal.throwIfAborted();
+  }
+
   async #loadGlobals(context: RestoreContext, directory: StateDirectory): Promise<void> {
     const { client, reader } = context;
     for (const spec of this.#plan.globals) {
@@ -208,7 +217,7 @@ export class Instance {
 
   async #runSessions(context: RestoreContext, directory: StateDirectory, membership: Membership): Promise<void> {
     const settings = this.#settings;
-    const host = { failures: this.failures, globals: this.globals };
+    const host = { failures: this.failures, globals: this.globals, plan: this.#plan };
     const shared = { ...context, plan: this.#plan, settings, directory, membership, host, signal: this.#signal };
     const holds = settings.isExactlyOnce && this.#plan.subtopologies.some(({ nodes }) => nodes.some(isAsync));
     while (!this.#isStopping) {

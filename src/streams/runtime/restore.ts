@@ -6,9 +6,9 @@ import { allOffsets, listOffsets, offsetTimes } from "../../client/admin/leaders
 import type { Client } from "../../client/client.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { RecordError } from "../errors.ts";
-import { canLoad, loadRecord } from "../serdes.ts";
 import type { ByteStore } from "../state/byte-store.ts";
-import type { StateStore } from "../state/state-store.ts";
+import { GlobalStore, UndecodableRecord } from "../state/global-store.ts";
+import type { FollowedRecord, StateStore } from "../state/state-store.ts";
 import type { Failures } from "../task/failures.ts";
 import { RecordLoader } from "../task/record-loader.ts";
 import type { Reader, ReadPartition } from "./reader.ts";
@@ -62,15 +62,6 @@ export function needsCheckpoint(stores: readonly ByteStore[]): boolean {
   return stores.reduce((total, each) => total + each.dirtyBytes, 0) >= DIRTY_BYTES_MAX;
 }
 
-/** The rows of a global table that an earlier process has stored can have any schema. */
-async function loadRows({ spec, bytes, topic }: StateStore): Promise<void> {
-  if (!canLoad(spec)) return;
-  for (const { key, value } of bytes.range(null, null)) {
-    const loading = loadRecord(spec, topic, key, value);
-    if (loading !== undefined) await loading;
-  }
-}
-
 export class Restoration {
   readonly store: StateStore;
   readonly #context: RestoreContext;
@@ -111,14 +102,14 @@ export class Restoration {
     const savedAt = (index: number): number => saved?.offsets[index] ?? 0;
     const isUsable =
       saved?.topicId === topicId &&
-      ranges.every(({ place, start, end }) => savedAt(place.partition) >= start && savedAt(place.partition) <= end);
+      ranges.every(({ place, start, end }) => savedAt(place.partition) >= start && savedAt(place.partition) <= end) &&
+      (!(store instanceof GlobalStore) || (await store.loadRows()));
     if (partition !== null && saved !== null && saved.topicId !== topicId) {
       context.warn(
         `Discarding partition ${partition} of the store ${store.spec.name}: ${topic} was deleted and created again.`,
       );
     }
     if (!isUsable) await store.bytes.clear();
-    else if (partition === null) await loadRows(store);
     const partitions = ranges.map(({ place, start, end: endOffset }): Restoring => {
       const startOffset = isUsable ? savedAt(place.partition) : start;
       return {
@@ -151,6 +142,11 @@ export class Restoration {
 
   get isDone(): boolean {
     return this.#partitions.every(({ isDone }) => isDone);
+  }
+
+  /** No record had ever been written when the restoration began. */
+  get isLogEmpty(): boolean {
+    return this.#partitions.every(({ endOffset }) => endOffset === 0);
   }
 
   get restored(): number {
@@ -191,10 +187,12 @@ export class Restoration {
       const record = input.peek();
       if (record === null || loader?.isReady(record) === false) return;
       try {
-        if (record.key !== null) this.store.bytes.put(record.key, record.value, record.timestamp);
+        if (record.key !== null) this.store.follow(record as FollowedRecord);
         else this.#context.failures.dropped(this.store.spec.name, record, "its key is null");
       } catch (cause) {
-        throw cause instanceof RangeError ? new RecordError("decode", this.store.spec.name, record, cause) : cause;
+        if (cause instanceof UndecodableRecord)
+          this.#context.failures.failedInGlobalTable(this.store.spec.name, record, cause.cause);
+        else throw cause instanceof RangeError ? new RecordError("decode", this.store.spec.name, record, cause) : cause;
       }
       input.advance();
       restoring.restored++;

@@ -19,7 +19,7 @@ export interface SessionOptions extends Omit<TaskContext, "host" | "coordinator"
   readonly plan: Plan;
   readonly membership: GroupMember;
   readonly signal: Signal;
-  readonly host: Pick<TaskHost, "failures" | "globals">;
+  readonly host: Pick<TaskHost, "failures" | "globals" | "plan">;
 }
 
 /** How long the tasks may hold the event loop. */
@@ -72,6 +72,7 @@ export class Session {
       },
       send: (topic, record, partition) => writer.send(topic, record, partition),
       prepare: (topic) => writer.prepare([topic]),
+      partitionCount: (topic) => options.reader.metadata.topics.get(topic)?.partitions.length ?? 1,
       changelog: (topic, partition) => writer.changelog(topic, partition),
     };
     this.#context = { ...options, host: this.#host, coordinator: membership.coordinator };

@@ -14,6 +14,8 @@ export interface Entry<K = unknown, V = unknown> {
   readonly key: K;
   readonly value: V;
   readonly timestamp: number;
+  /** The value as it is stored, if it was looked up by its key. */
+  readonly bytes?: Uint8Array;
 }
 
 /** The place of one key, found once for a read and the write that follows it. */
@@ -27,6 +29,13 @@ export interface Slot {
   dirtySince: number;
   origin: Origin | null;
   headers: readonly RecordHeader[];
+}
+
+export interface FollowedRecord {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+  readonly timestamp: number;
+  readonly partition: number;
 }
 
 export interface StoreHost {
@@ -104,7 +113,7 @@ export class StateStore {
   write(slot: Slot, value: unknown, timestamp: number, headers: readonly RecordHeader[] = noHeaders): void {
     const bytes = this.valueBytes(value);
     if (this.#cache === null) {
-      this.#store(slot.key, bytes, timestamp);
+      this.putBytes(slot.key, bytes, timestamp);
       return;
     }
     const { host } = this.#options;
@@ -124,18 +133,23 @@ export class StateStore {
     const id = this.#cache === null ? "" : this.#keySerde === stringSerde ? (key as string) : latin1(bytes);
     const found = this.#cache?.get(id) ?? this.bytes.get(bytes);
     if (found === null || found.value === null) return null;
-    return { key, value: this.valueOf(found.value), timestamp: found.timestamp };
+    return { key, value: this.valueOf(found.value), timestamp: found.timestamp, bytes: found.value };
   }
 
   /** Of a versioned store. */
   asOf(key: unknown, timestamp: number): (Entry & { readonly validTo: number | null }) | null {
     const found = (this.bytes as VersionedByteStore).asOf(this.keyBytes(key), timestamp);
-    return found && { ...found, key, value: this.valueOf(found.value) };
+    return found && { ...found, key, value: this.valueOf(found.value), bytes: found.value };
   }
 
   put(key: unknown, value: unknown, timestamp: number): void {
-    if (this.#cache === null) this.#store(this.keyBytes(key), this.valueBytes(value), timestamp);
+    if (this.#cache === null) this.putBytes(this.keyBytes(key), this.valueBytes(value), timestamp);
     else this.write(this.slot(key), value, timestamp);
+  }
+
+  /** Applies a record of the store's topic, without writing to the changelog. */
+  follow({ key, value, timestamp }: FollowedRecord): void {
+    this.bytes.put(key, value, timestamp);
   }
 
   /** Of a "duplicates" store: serializes a row now, and adds it when the result is called. */
@@ -143,7 +157,7 @@ export class StateStore {
     const [keyBytes, valueBytes] = [this.keyBytes(key), this.valueBytes(value)];
     return (timestamp) => {
       putInt32(keyBytes, keyBytes.length - 4, (this.bytes.sequence + 1) & 0x7fff_ffff);
-      this.#store(keyBytes, valueBytes, timestamp);
+      this.putBytes(keyBytes, valueBytes, timestamp);
     };
   }
 
@@ -179,7 +193,7 @@ export class StateStore {
       this.#options.host.origin = origin;
       this.#options.host.cacheBytes -= oldValue?.length ?? 0;
       try {
-        this.#store(slot.key, value, slot.timestamp);
+        this.putBytes(slot.key, value, slot.timestamp);
       } catch (cause) {
         // No dead letter: the value holds the changes of other records too.
         throw cause instanceof StreamsError ? cause : new RecordError("process", this.spec.name, origin, cause);
@@ -221,8 +235,8 @@ export class StateStore {
     return deserialize(this.spec.valueSerde, bytes, this.topic);
   }
 
-  /** The changelog comes first: if it rejects the record, the store has not changed. */
-  #store(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+  /** Past the cache. The changelog comes first: if it rejects the record, the store has not changed. */
+  putBytes(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     this.#options.log(key, value, timestamp);
     this.bytes.put(key, value, timestamp);
   }

@@ -1,6 +1,6 @@
 /** Stores as users define, query and change them. */
 import { InvalidStateStoreError, requireInteger } from "../errors.ts";
-import { type Serde, stringSerde } from "../serdes.ts";
+import { forKeys, type Serde, stringSerde } from "../serdes.ts";
 import type { StoreSpec } from "../topology/specs.ts";
 import type { Windowed } from "../windows.ts";
 import { isWindowed } from "./byte-store.ts";
@@ -92,7 +92,7 @@ export interface StoreOptions<K, V> {
 
 function specOf<K, V>(name: string, options: StoreOptions<K, V>): Omit<StoreSpec, "kind"> {
   const { keySerde = stringSerde, valueSerde = stringSerde, topicConfig } = options;
-  return { name, keySerde, valueSerde, topicConfig, isQueryable: true };
+  return { name, keySerde: forKeys<unknown>(keySerde), valueSerde, topicConfig, isQueryable: true };
 }
 
 /** Describes stores for processors. */

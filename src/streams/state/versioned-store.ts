@@ -63,6 +63,15 @@ export class VersionedByteStore extends ByteStore {
     return { value: found[1].subarray(1), timestamp: validFrom, validTo: this.nextTimestamp(key, validFrom) };
   }
 
+  /** The versions of a key, oldest first. One that began before the history begins with it. */
+  history(key: Uint8Array): { readonly value: Uint8Array | null; readonly timestamp: number }[] {
+    const prefix = prefixOf(key);
+    return this.#database.scan(prefix, concat(prefix, AFTER_ALL_TIMES), Infinity).map(([versionKey, value]) => ({
+      value: value[0] === DELETED[0] ? null : value.subarray(1),
+      timestamp: Math.max(timeOfVersion(versionKey), this.observedMs - this.#historyMs),
+    }));
+  }
+
   override put(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     if (this.isExpired(timestamp)) return;
     this.observedMs = Math.max(this.observedMs, timestamp);

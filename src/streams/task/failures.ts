@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../base/message-of.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
-import { describePosition, RecordError, StreamsError } from "../errors.ts";
+import { describePosition, RecordError, type RecordPosition, StreamsError } from "../errors.ts";
 import type { Origin } from "../topology/specs.ts";
 
 export type FailedStep = "decode" | "process";
@@ -69,11 +69,25 @@ export class Failures {
     }
   }
 
+  /** Every instance reads a global table, and outside of any transaction, so its records get no dead letter. */
+  failedInGlobalTable(store: string, position: RecordPosition, cause: unknown): void {
+    if (cause instanceof StreamsError) throw cause;
+    const error = new RecordError("decode", store, position, cause);
+    if (!this.settings.continuesAfter.decode) throw error;
+    this.failedRecords++;
+    this.#logger.warn(`${error.message.replace(/\.?$/, ".")} The record is skipped.`);
+  }
+
   dropped(node: string, origin: Origin | null, reason: string): void {
     this.droppedRecords++;
     if (!this.#isDue(`${reason} ${node}`)) return;
     const what = origin === null ? "a record of a punctuation" : describePosition(origin);
     this.#logger.warn(`${node} dropped ${what}: ${reason} (${this.droppedRecords} dropped so far).`);
+  }
+
+  /** At most every ten seconds for each `kind`. */
+  warn(kind: string, message: string): void {
+    if (this.#isDue(kind)) this.#logger.warn(message);
   }
 
   waiting(node: string, cause: unknown): void {

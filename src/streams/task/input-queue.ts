@@ -4,6 +4,7 @@ import { deserialize } from "../serdes.ts";
 import { copyHeader } from "../state/state-store.ts";
 import type { Origin, SourceSpec, StreamRecord } from "../topology/specs.ts";
 import type { Failures } from "./failures.ts";
+import type { KeyCheck } from "./key-placement.ts";
 import { RecordLoader } from "./record-loader.ts";
 
 export interface PartitionInput {
@@ -31,9 +32,17 @@ export class InputQueue {
   time = -1;
   readonly #failures: Failures;
   readonly #loader: RecordLoader;
+  readonly #checkKey: KeyCheck | null;
   #head: Head | null = null;
 
-  constructor(source: SourceSpec, input: PartitionInput, failures: Failures, wake: () => void) {
+  constructor(
+    source: SourceSpec,
+    input: PartitionInput,
+    failures: Failures,
+    wake: () => void,
+    checkKey: KeyCheck | null,
+  ) {
+    this.#checkKey = checkKey;
     this.source = source;
     this.input = input;
     this.#failures = failures;
@@ -70,6 +79,7 @@ export class InputQueue {
     try {
       if (!this.#loader.isReady(raw)) return null;
       const key = deserialize(keySerde, raw.key, raw.topic);
+      if (key !== null) this.#checkKey?.(key, raw);
       const value = deserialize(valueSerde, raw.value, raw.topic);
       const record = { key, value, timestamp: raw.timestamp, headers: raw.headers };
       if (timestampExtractor !== undefined) record.timestamp = timestampExtractor(record);

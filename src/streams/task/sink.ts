@@ -3,11 +3,13 @@ import { getOrInsert } from "../../../base/portable.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { syncResult } from "../errors.ts";
 import { openPair, serialize } from "../serdes.ts";
-import { illegalName } from "../topology/plan.ts";
+import { homeOfSink, inputTopicsOf, partitionBytes } from "../topology/key-homes.ts";
+import { illegalName, type Plan } from "../topology/plan.ts";
 import type { NodeContext, SinkSpec, StreamRecord } from "../topology/specs.ts";
 import { sinkTopics } from "../topology/topics.ts";
 
 export interface SinkHost {
+  readonly plan: Plan;
   /** To a partition, to that of a key, or to any. @throws for a record that is too large */
   send(topic: string, record: NewRecord, partition: Uint8Array | number | null): void;
   /** Before the first record of a topic that the topology does not name. */
@@ -22,11 +24,13 @@ interface Preparation {
 export function sinkOperator(spec: SinkSpec, context: NodeContext, host: SinkHost): (record: StreamRecord) => void {
   const { topic: topicOf, keySerde, valueSerde, partitionOf } = spec;
   const { task } = context;
+  const home = homeOfSink(host.plan, task.applicationId, spec);
   const send = (topic: string, record: StreamRecord): void => {
     const key = serialize(keySerde, record.key, topic);
     const value = serialize(valueSerde, record.value, topic);
     const partitionKey = key === null || keySerde.partitionKey === undefined ? key : keySerde.partitionKey(key);
-    const partition = partitionOf === undefined ? partitionKey : partitionOf(record);
+    const homeKey = home === null || key === null ? null : partitionBytes(home, keySerde, record.key);
+    const partition = partitionOf === undefined ? (homeKey ?? partitionKey) : partitionOf(record);
     host.send(topic, { timestamp: record.timestamp, key, value, headers: record.headers }, partition);
   };
   if (typeof topicOf === "string") {
@@ -64,9 +68,7 @@ function prepare(spec: SinkSpec, topic: string, { task }: NodeContext, host: Sin
     preparation.failure = failure;
     task.wake();
   };
-  Promise.all([host.prepare?.(topic), openPair(spec, { topic, isWritten: true, isInternal: false })]).then(
-    () => finish(null),
-    finish,
-  );
+  const use = { topic, isWritten: true, isInternal: false, inputTopics: inputTopicsOf(host.plan, spec) };
+  Promise.all([host.prepare?.(topic), openPair(spec, use)]).then(() => finish(null), finish);
   return preparation;
 }

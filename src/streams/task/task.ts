@@ -15,6 +15,7 @@ import { mayWait, stagesOf } from "../topology/stages.ts";
 import { changelogTopic } from "../topology/topics.ts";
 import type { Failures } from "./failures.ts";
 import { InputQueue, type PartitionInput } from "./input-queue.ts";
+import { placementCheck } from "./key-placement.ts";
 import { Node, type NodeOwner } from "./node.ts";
 import { Pipeline } from "./pipeline.ts";
 import { Punctuations, type Turn } from "./punctuations.ts";
@@ -29,6 +30,8 @@ export interface TaskHost extends SinkHost {
   readonly cacheBytesMax: number;
   readonly failures: Failures;
   readonly globals: ReadonlyMap<string, StateStore>;
+  /** Of a topic that the task reads. */
+  partitionCount(topic: string): number;
   nowMs(): number;
   wake(): void;
   requestCommit(): void;
@@ -98,7 +101,8 @@ export class Task implements NodeOwner {
   }
 
   addInput(source: SourceSpec, input: PartitionInput): InputQueue {
-    const queue = new InputQueue(source, input, this.failures, () => this.wake());
+    const checkKey = placementCheck(source, input, this.#host);
+    const queue = new InputQueue(source, input, this.failures, () => this.wake(), checkKey);
     this.queues.push(queue);
     this.#sources.push(this.#nodes.get(source.name) as Node);
     return queue;

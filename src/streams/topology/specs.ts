@@ -2,6 +2,7 @@
 import type { RecordHeader } from "../../../protocol/records/builder.ts";
 import type { RecordPosition } from "../errors.ts";
 import type { Serde } from "../serdes.ts";
+import type { Row } from "../state/byte-store.ts";
 import type { StateStore } from "../state/state-store.ts";
 
 export type { RecordHeader };
@@ -101,6 +102,12 @@ export interface StoreSpec {
   readonly valueSerde: Serde<unknown>;
   /** Of a store of bytes: the serdes of what its operator puts into the rows. */
   readonly content?: Pick<StoreSpec, "keySerde" | "valueSerde">;
+  /** The topic that the store is the table of. */
+  readonly sourceTopic?: string;
+  /** Of a store of bytes: the rows that replace one that another program has written, or null if it stays. */
+  readonly adopt?: (row: Row, context: AdoptionContext) => readonly AdoptedRow[] | null;
+  /** Java's rows have another format. */
+  readonly differsFromJava?: boolean;
   readonly windowSizeMs?: number;
   readonly retentionMs?: number;
   readonly isCached?: boolean;
@@ -108,6 +115,19 @@ export interface StoreSpec {
   readonly isQueryable?: boolean;
   /** Settings of the changelog topic. */
   readonly topicConfig?: Readonly<Record<string, string>> | undefined;
+}
+
+export interface AdoptedRow {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+  readonly timestamp: number;
+}
+
+export interface AdoptionContext {
+  readonly task: TaskServices;
+  readonly store: StateStore;
+  /** The bytes with which the serde writes this key now. They are the same object if they have not changed. */
+  stableKey(serde: Serde<unknown>, topic: string, bytes: Uint8Array): Uint8Array;
 }
 
 /** A table that every instance reads whole. It has no changelog: its topic is one. */

@@ -1,6 +1,5 @@
 /** The topics of an application: the names and settings of the internal ones are those of Java's Kafka Streams. */
 import { groupBy } from "../../../base/portable.ts";
-import { openPair } from "../serdes.ts";
 import type { Plan } from "./plan.ts";
 import type { SinkSpec, SourceSpec, StoreSpec } from "./specs.ts";
 
@@ -66,31 +65,4 @@ export function changelogConfig(
   if (kind === "versioned") return { ...compacted, "min.compaction.lag.ms": `${retentionMs + VERSIONS_EXTRA_MS}` };
   const policy = kind === "duplicates" ? "delete" : "compact,delete";
   return { ...common, "cleanup.policy": policy, "retention.ms": `${retentionMs + extraRetentionMs}` };
-}
-
-/** Lets the serdes that need it, such as those of the schema registry, prepare for their topics. */
-export async function openSerdes(
-  { subtopologies, globals }: Plan,
-  applicationId: string,
-  existing: readonly string[],
-): Promise<void> {
-  const sources = [...subtopologies.flatMap((each) => each.sources), ...globals.map(({ source }) => source)];
-  for (const source of sources.filter(({ isInternal }) => !isInternal)) {
-    const topics = [...source.topics, ...existing.filter((topic) => matches(applicationId, source, topic))];
-    for (const topic of topics) await openPair(source, { topic, isWritten: false, isInternal: false });
-  }
-  for (const { sinks, stores } of subtopologies) {
-    for (const sink of sinks) {
-      for (const topic of sinkTopics(applicationId, sink)) {
-        await openPair(sink, { topic, isWritten: true, isInternal: sink.isInternal });
-      }
-    }
-    for (const store of stores) {
-      await openPair(store.content ?? store, {
-        topic: changelogTopic(applicationId, store),
-        isWritten: true,
-        isInternal: true,
-      });
-    }
-  }
 }

@@ -1,7 +1,7 @@
 /** A graph of sources, processors and sinks. `StreamsBuilder` builds one; the `add…` methods are the processor API. */
 import { requireSync, TopologyError } from "../errors.ts";
 import { type ProcessorSupplier, userProcessor } from "../operators/processor.ts";
-import { type Serde, stringSerde } from "../serdes.ts";
+import { forKeys, type Serde, stringSerde } from "../serdes.ts";
 import type { StoreBuilder } from "../state/stores.ts";
 import { describePlan } from "./describe.ts";
 import { isGlobal, type Plan, planOf, type TopologyParts } from "./plan.ts";
@@ -59,7 +59,7 @@ export function sourceSpec<K, V>(
     pattern:
       topics instanceof RegExp ? new RegExp(`^(?:${topics.source})$`, topics.flags.replace(/[gy]/g, "")) : undefined,
     isInternal: false,
-    keySerde: keySerde ?? stringSerde,
+    keySerde: forKeys<unknown>(keySerde ?? stringSerde),
     valueSerde: valueSerde ?? stringSerde,
     timestampExtractor: timestampExtractor as TimestampExtractor | undefined,
     offsetReset,
@@ -117,7 +117,7 @@ export class Topology {
     parents: string | readonly string[],
     { keySerde, valueSerde }: SerdeOptions<K, V> = {},
   ): this {
-    const serdes = { keySerde: keySerde ?? stringSerde, valueSerde: valueSerde ?? stringSerde };
+    const serdes = { keySerde: forKeys<unknown>(keySerde ?? stringSerde), valueSerde: valueSerde ?? stringSerde };
     if (typeof topic === "function") requireSync("addSink", topic);
     const target = topic as string | TopicExtractor;
     this.parts.nodes.push({

@@ -1,0 +1,46 @@
+/**
+ * Producers choose a partition by the bytes of the key, and so by its schema id. When they change to another version,
+ * a key moves to a task that has none of its state. This finds such records, which would give wrong results in silence.
+ */
+import { partitionForKey } from "../../../protocol/partitioner.ts";
+import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
+import { compareBytes } from "../bytes.ts";
+import { describePosition, StreamsError } from "../errors.ts";
+import { feedsStore, homeOfSource, partitionBytes } from "../topology/key-homes.ts";
+import type { Plan } from "../topology/plan.ts";
+import type { SourceSpec } from "../topology/specs.ts";
+import type { Failures } from "./failures.ts";
+
+/** @throws StreamsError */
+export type KeyCheck = (key: unknown, record: ConsumerRecord) => void;
+
+interface Host {
+  readonly plan: Plan;
+  readonly applicationId: string;
+  readonly failures: Failures;
+  partitionCount(topic: string): number;
+}
+
+/** Null if the source needs no check. */
+export function placementCheck(source: SourceSpec, { topic }: { readonly topic: string }, host: Host): KeyCheck | null {
+  const { keySerde } = source;
+  if (source.isInternal || keySerde.stableKey === undefined || host.partitionCount(topic) === 1) return null;
+  const home = homeOfSource(host.plan, host.applicationId, source);
+  if (home === null || !feedsStore(host.plan, source)) return null;
+  return (key, record) => {
+    const bytes = record.key as Uint8Array;
+    const written = keySerde.partitionKey?.(bytes) ?? bytes;
+    const expected = partitionBytes(home, keySerde, key);
+    if (expected === null || compareBytes(expected, written) === 0) return;
+    const count = host.partitionCount(topic);
+    const partition = partitionForKey(expected, count);
+    // A producer with a partitioner of its own may well ignore the schema id.
+    if (partition === record.partition || partitionForKey(written, count) !== record.partition) return;
+    const problem =
+      `The key of ${describePosition(record)} is encoded differently from the first key of ${home.topic}, ` +
+      `as with another schema id. Its state and the records that it joins belong in partition ${partition}. ` +
+      `Read ${topic} with stream(…).repartition(), and toTable() for a table, and reset the application.`;
+    if (home.isFollowed && home.source === source) throw new StreamsError(problem);
+    host.failures.warn(`placement ${topic}`, problem);
+  };
+}

@@ -1,0 +1,175 @@
+/** Applications whose keys and values have registered schemas: shared serdes, new versions, and the test driver. */
+import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { until } from "../../compat-tests/lib/wait.ts";
+import { Serdes, StreamsBuilder, TopologyTestDriver } from "../../src/streams/index.ts";
+import { producerOf, schemaOf } from "./encodings/schemas.ts";
+import { application, broker, reaches, useBroker } from "./support.ts";
+
+setDefaultTimeout(120_000);
+
+useBroker();
+
+const serde = (more = {}) => Serdes.SchemaRegistry({ url: broker.schemaRegistryUrl, ...more });
+const ids = [...Array(20).keys()];
+const all = (textOf) => Object.fromEntries(ids.map((id) => [id, textOf(id)]));
+const toText = (table, name) =>
+  table
+    .toStream()
+    .selectKey(({ id }) => `${id}`)
+    .to(name("out"), { valueSerde: Serdes.String() });
+
+/** A new builder with new serdes for each start, as in a new process. */
+async function restartable(define, topics, config) {
+  const app = await application(() => {}, topics, config);
+  const start = async () => {
+    const builder = new StreamsBuilder();
+    define(builder, app.name);
+    const instance = app.create({}, builder);
+    await instance.start();
+    return instance;
+  };
+  return { ...app, start };
+}
+
+describe.each(["AVRO", "PROTOBUF", "JSON"])("with %s", (format) => {
+  const keys = (name, added) => schemaOf(format, name, ["id"], added);
+  const orderValues = (added) => schemaOf(format, "Order", ["customer"], added);
+
+  test("a foreign-key join with one serde for all keys joins every row, also after new versions", async () => {
+    const define = (builder, name) => {
+      const keySerde = serde();
+      const customers = builder.table(name("customers"), { keySerde });
+      const orders = builder
+        .table(name("orders"), { keySerde, valueSerde: serde() })
+        .mapValues((order) => ({ ...order }), { valueSerde: serde({ ...orderValues(version) }) });
+      toText(
+        orders.join(
+          customers,
+          ({ customer }) => ({ id: customer }),
+          (_order, customer) => customer,
+        ),
+        name,
+      );
+    };
+    let version = [];
+    const app = await restartable(define, { orders: 3, customers: 3, out: 1 });
+    const orders = await producerOf(broker, app.name("orders"), keys("OrderKey"), orderValues());
+    const customers = await producerOf(broker, app.name("customers"), keys("CustomerKey"));
+    await orders(ids.map((id) => [{ id }, { customer: id + 100 }]));
+    await customers(ids.map((id) => [{ id: id + 100 }, `old ${id}`]));
+    const first = await app.start();
+    await reaches(
+      () => app.table("out"),
+      all((id) => `old ${id}`),
+    );
+    await first.close();
+
+    version = ["discount"];
+    await producerOf(broker, app.name("orders"), keys("OrderKey", ["region"]), orderValues(version));
+    await producerOf(broker, app.name("customers"), keys("CustomerKey", ["region"]));
+    await app.start();
+    await customers(ids.map((id) => [{ id: id + 100 }, `new ${id}`]));
+    await reaches(
+      () => app.table("out"),
+      all((id) => `new ${id}`),
+    );
+    await orders(ids.map((id) => [{ id }, { customer: 100 }]));
+    await reaches(
+      () => app.table("out"),
+      all(() => "new 0"),
+    );
+    expect([app.errors, app.log]).toEqual([[], []]);
+  });
+
+  test("a global table finds a key in either version", async () => {
+    const define = (builder, name) =>
+      builder
+        .stream(name("in"))
+        .leftJoin(
+          builder.globalTable(name("names"), { keySerde: serde() }),
+          (id) => ({ id: Number(id) }),
+          (_value, text) => `${text}`,
+        )
+        .to(name("out"));
+    const app = await restartable(define, { in: 1, names: 3, out: 1 });
+    const older = await producerOf(broker, app.name("names"), keys("Key"));
+    await older(
+      ids.map((id) => [{ id }, "old"]),
+      1_000,
+    );
+    const newer = await producerOf(broker, app.name("names"), keys("Key", ["region"]));
+    const changes = [
+      (id) => [{ id, region: 0 }, "new"],
+      (id) => [{ id, region: 0 }, null],
+      (id) => [{ id, region: 1 }, "other"],
+    ];
+    await newer(
+      ids.map((id) => changes[id % 3](id)),
+      2_000,
+    );
+    for (const round of [1, 2]) {
+      const instance = await app.start();
+      await app.seed(
+        "in",
+        ids.map((id) => ({ key: `${id}`, value: "" })),
+      );
+      await until(async () => (await app.values("out")).length === round * ids.length);
+      expect(await app.table("out")).toEqual(all((id) => ["new", "null", "old"][id % 3]));
+      await instance.close();
+    }
+  });
+
+  test.each(["the topology's serde", "another serde", "a serde with an unregistered schema"])(
+    "the test driver pipes with %s",
+    async (kind) => {
+      const topic = `driver-${format}-${kind.length}`;
+      const isRegistered = !kind.includes("unregistered");
+      if (isRegistered) await producerOf(broker, topic, keys("Key"), orderValues());
+      const create = () => ({
+        keySerde: serde(isRegistered ? {} : keys("Key")),
+        valueSerde: serde(isRegistered ? {} : orderValues()),
+      });
+      const serdes = create();
+      const builder = new StreamsBuilder();
+      builder
+        .table(topic, { ...serdes, store: "orders" })
+        .toStream()
+        .to(`${topic}-out`);
+      const driver = new TopologyTestDriver(builder.build(), { "application.id": topic });
+      await driver.open();
+      const ofTest = () => (kind === "the topology's serde" ? serdes : create());
+      driver.createInputTopic(topic, ofTest()).pipeInput({ id: 1 }, { customer: 2 });
+      if (!isRegistered) await driver.settle();
+      expect(driver.createOutputTopic(`${topic}-out`, ofTest()).readKeyValuesToList()).toEqual([
+        [{ id: 1 }, { customer: 2 }],
+      ]);
+      expect(driver.keyValueStore("orders").get({ id: 1 })).toEqual({ customer: 2 });
+    },
+  );
+});
+
+test("a stream finds the partitions that a table's producers chose, and stops when they choose others", async () => {
+  const define = (builder, name) =>
+    builder
+      .stream(name("in"))
+      .selectKey((id) => ({ id: Number(id) }))
+      .leftJoin(builder.table(name("names"), { keySerde: serde() }), (_value, text) => `${text}`)
+      .selectKey(({ id }) => `${id}`)
+      .to(name("out"));
+  const app = await restartable(define, { in: 1, names: 3, out: 1 });
+  const older = await producerOf(broker, app.name("names"), schemaOf("AVRO", "Key", ["id"]));
+  const newer = await producerOf(broker, app.name("names"), schemaOf("AVRO", "Key", ["id"], ["region"]));
+  await older(ids.map((id) => [{ id }, `name ${id}`]));
+  await app.seed(
+    "in",
+    ids.map((id) => ({ key: `${id}`, value: "" })),
+  );
+  await app.start();
+  await reaches(
+    () => app.table("out"),
+    all((id) => `name ${id}`),
+  );
+  await newer(ids.map((id) => [{ id }, "moved"]));
+  await until(() => app.errors.length > 0);
+  expect(app.errors[0].message).toContain(`Read ${app.name("names")} with stream(…).repartition()`);
+});
