@@ -1,6 +1,10 @@
-/** A member of a share group (KIP-932). Records that it does not acknowledge are released when it closes. */
+/**
+ * A member of a share group (KIP-932). It renews the locks of the records that it holds until they are acknowledged.
+ * Records that it does not acknowledge are released when it closes.
+ */
 
 import { getOrInsert, groupBy } from "../../../base/portable.ts";
+import type { Cancel } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { Client } from "../client.ts";
 import { CoordinatorConnection } from "../coordinator-connection.ts";
@@ -33,7 +37,12 @@ const unsupportedProperties = [
   "group.remote.assignor",
 ];
 
+/** A lock is renewed three times in its duration, so that one late renewal does not lose it. */
+const RENEWALS_PER_LOCK = 3;
+
 export class ShareConsumer {
+  /** The most records that the next fetch from a broker acquires. `max.poll.records` limits it too. */
+  fetchRecordsMax: () => number = () => Infinity;
   readonly #client: Client;
   readonly #events: ConsumerEvents;
   readonly #settings: FetchSettings;
@@ -47,7 +56,11 @@ export class ShareConsumer {
   /** By broker; -1 stands for the partitions without a leader. */
   readonly #inFlight = new Map<number, Promise<unknown>>();
   readonly #buffered: { readonly session: ShareSession; readonly records: ConsumerRecord[] }[] = [];
-  #polledFrom: ShareSession | null = null;
+  /** By broker: cancels the timer of the next renewal. */
+  readonly #renewals = new Map<number, Cancel>();
+  /** The records that were polled and are not acknowledged yet. */
+  readonly #polled = new Map<ConsumerRecord, ShareSession>();
+  #isClosed = false;
   #acknowledgeFailure: string | null = null;
 
   /** Joins the group that `group.id` names. */
@@ -78,23 +91,26 @@ export class ShareConsumer {
     this.#poller.watch(this.#membership.run());
   }
 
-  /** None after the timeout or an interrupt. It acquires records only while none are buffered: their locks expire. */
+  /** None after the timeout or an interrupt. It acquires records only while none are buffered. */
   poll(timeoutMs: number, countMax = Infinity): Promise<ConsumerRecord[]> {
     return this.#poller.poll(timeoutMs, () => {
-      const [first] = this.#buffered;
-      if (first === undefined) {
-        this.#startFetches();
-        return [];
-      }
-      this.#polledFrom = first.session;
-      if (first.records.length <= countMax) this.#buffered.shift();
-      return first.records.splice(0, countMax);
+      const records = this.#takeBuffered(countMax);
+      if (records.length === 0) this.#startFetches();
+      return records;
     });
   }
 
-  /** For a record of the last poll. */
+  /** For a polled record. If its lock has ended, the broker would reject this and the acknowledgements beside it. */
   acknowledge(record: ConsumerRecord, type: Acknowledgement): void {
-    this.#polledFrom?.acknowledge(record, record.offset, record.offset, acknowledgeTypes[type]);
+    const session = this.#polled.get(record);
+    if (session === undefined) return;
+    this.#polled.delete(record);
+    if (session.locks.holds(record, this.#client.ports.clock.ticksMs())) {
+      session.acknowledge(record, record.offset, record.offset, acknowledgeTypes[type]);
+    } else {
+      this.#acknowledgeFailed(`The lock on offset ${record.offset} of ${partitionName(record)} has ended.`);
+    }
+    session.locks.forget(record);
   }
 
   interrupt(): void {
@@ -103,6 +119,8 @@ export class ShareConsumer {
 
   /** @throws ClientError if the last acknowledgements fail */
   async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const cancel of this.#renewals.values()) cancel();
     await Promise.allSettled(this.#inFlight.values());
     this.#acknowledgeFailure = null;
     await Promise.all([...this.#sessions.values()].map((session) => session.close()));
@@ -111,17 +129,55 @@ export class ShareConsumer {
     if (this.#acknowledgeFailure !== null) throw new ClientError(this.#acknowledgeFailure);
   }
 
+  /** Skips the records whose locks have ended while they waited: the broker delivers those again. */
+  #takeBuffered(countMax: number): ConsumerRecord[] {
+    const nowMs = this.#client.ports.clock.ticksMs();
+    const taken: ConsumerRecord[] = [];
+    for (let first = this.#buffered[0]; first !== undefined && taken.length === 0; first = this.#buffered[0]) {
+      const { session, records } = first;
+      if (records.length <= countMax) this.#buffered.shift();
+      for (const record of records.splice(0, countMax)) {
+        if (session.locks.holds(record, nowMs)) {
+          this.#polled.set(record, session);
+          taken.push(record);
+        } else session.locks.forget(record);
+      }
+    }
+    return taken;
+  }
+
   #startFetches(): void {
     const leaderOf = ({ topic, partition }: SharePartition): number =>
       this.#metadata.leaderOf(topic, partition).leaderId;
     const byLeader = groupBy(this.#assigned.values(), leaderOf);
     for (const [nodeId, session] of this.#sessions) if (!session.isEmpty) getOrInsert(byLeader, nodeId, () => []);
     for (const [nodeId, partitions] of byLeader) {
-      if (this.#inFlight.has(nodeId)) continue;
-      const fetch = this.#fetch(nodeId, partitions).finally(() => this.#inFlight.delete(nodeId));
-      this.#inFlight.set(nodeId, fetch);
-      this.#poller.watch(fetch);
+      if (!this.#inFlight.has(nodeId)) this.#inTurn(nodeId, () => this.#fetch(nodeId, partitions));
     }
+  }
+
+  /** Runs a session's request after the one in flight. */
+  #inTurn(nodeId: number, request: () => Promise<void>): void {
+    const running: Promise<void> = (this.#inFlight.get(nodeId)?.then(request) ?? request()).finally(() => {
+      if (this.#inFlight.get(nodeId) === running) this.#inFlight.delete(nodeId);
+    });
+    this.#inFlight.set(nodeId, running);
+    this.#poller.watch(running);
+  }
+
+  #scheduleRenewal(nodeId: number, session: ShareSession): void {
+    if (this.#isClosed || this.#renewals.has(nodeId) || !session.isBusy) return;
+    const renew = async (): Promise<void> => {
+      const failure = await session.renew();
+      if (failure !== null) {
+        const { message } = this.#client.explain(failure) as Error;
+        this.#events.warn(`The locks of records were not renewed, so they may be delivered again: ${message}`);
+      }
+      this.#renewals.delete(nodeId);
+      this.#scheduleRenewal(nodeId, session);
+    };
+    const delayMs = session.lockDurationMs / RENEWALS_PER_LOCK;
+    this.#renewals.set(nodeId, this.#client.ports.clock.after(delayMs, () => this.#inTurn(nodeId, renew)));
   }
 
   async #fetch(nodeId: number, partitions: readonly SharePartition[]): Promise<void> {
@@ -133,7 +189,8 @@ export class ShareConsumer {
     try {
       if (nodeId < 0) throw new KafkaError("LEADER_NOT_AVAILABLE", "The partition does not exist or has no leader.");
       const session = getOrInsert(this.#sessions, nodeId, () => this.#newSession(nodeId));
-      const result = await session.fetch(partitions);
+      const result = await session.fetch(partitions, this.fetchRecordsMax());
+      this.#scheduleRenewal(nodeId, session);
       if (result.records.length > 0) this.#buffered.push({ session, records: result.records });
       failures = result.failures;
     } catch (failure) {
@@ -162,11 +219,12 @@ export class ShareConsumer {
       nodeId,
       groupId: this.#groupId,
       memberId: this.#membership.memberId,
-      onAcknowledgeFailure: (failure) => {
-        const { message } = this.#client.explain(failure) as Error;
-        this.#acknowledgeFailure = `Records were not acknowledged, and may be delivered again: ${message}`;
-        this.#events.warn(this.#acknowledgeFailure);
-      },
+      onAcknowledgeFailure: (failure) => this.#acknowledgeFailed((this.#client.explain(failure) as Error).message),
     });
+  }
+
+  #acknowledgeFailed(reason: string): void {
+    this.#acknowledgeFailure = `Records were not acknowledged, and may be delivered again: ${reason}`;
+    this.#events.warn(this.#acknowledgeFailure);
   }
 }

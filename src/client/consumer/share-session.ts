@@ -1,7 +1,10 @@
-/** A share consumer's session with one broker: it acquires records, and carries their acknowledgements back. */
+/**
+ * A share consumer's session with one broker: it acquires records, renews their locks, and carries their
+ * acknowledgements back. Each request has the session's next epoch, so only one may be in flight.
+ */
 
 import { getOrInsert, groupBy } from "../../../base/portable.ts";
-import { ShareAcknowledge } from "../../../protocol/generated/share-acknowledge.ts";
+import { ShareAcknowledge, type ShareAcknowledgeResponse } from "../../../protocol/generated/share-acknowledge.ts";
 import {
   type AcknowledgementBatch,
   type FetchTopic,
@@ -10,12 +13,13 @@ import {
 } from "../../../protocol/generated/share-fetch.ts";
 import type { TopicPartition } from "../admin/topics.ts";
 import type { Client } from "../client.ts";
-import { check, failureOf } from "../errors.ts";
+import { check, failureOf, nullIfUnsupported } from "../errors.ts";
 import { type ConsumerRecord, FetchedRecords } from "../requests/fetched-records.ts";
 import { partitionName } from "../topic-partitions.ts";
 import { CLOSE_TIMEOUT_MS, type FetchSettings } from "./settings.ts";
+import { ShareLocks } from "./share-locks.ts";
 
-export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3 } as const;
+export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface SharePartition extends TopicPartition {
   readonly topicId: string;
@@ -40,12 +44,22 @@ export interface ShareFetchResult {
 const OPEN_EPOCH = 0;
 const CLOSE_EPOCH = -1;
 const purpose = "fetch";
+const BATCH_OPTIMIZED = 0;
+const RECORD_LIMIT = 1;
+/** Acknowledgements and renewals wait for the fetch in flight, so a fetch is short while records are held. */
+const BUSY_WAIT_MS = 250;
+/** The default of `share.record.lock.duration.ms`, until the broker has reported the group's value. */
+const LOCK_DURATION_MS = 30_000;
 
 export class ShareSession {
+  readonly locks = new ShareLocks();
+  lockDurationMs = LOCK_DURATION_MS;
   readonly #options: ShareSessionOptions;
   #epoch = OPEN_EPOCH;
   /** The partitions that the broker has in this session. */
   #partitions = new Map<string, SharePartition>();
+  /** Also those that have left the session: their records can still be held. */
+  readonly #everFetched = new Map<string, SharePartition>();
   #acknowledgements = new Map<string, AcknowledgementBatch[]>();
 
   constructor(options: ShareSessionOptions) {
@@ -53,37 +67,41 @@ export class ShareSession {
   }
 
   get isEmpty(): boolean {
-    return this.#partitions.size === 0;
+    return this.#partitions.size === 0 && this.#acknowledgements.size === 0;
+  }
+
+  /** Whether `renew` has anything to do. */
+  get isBusy(): boolean {
+    return !this.locks.isEmpty || this.#acknowledgements.size > 0;
   }
 
   /** It is sent with the next request. */
   acknowledge(partition: TopicPartition, firstOffset: number, lastOffset: number, type: number): void {
-    const batches = getOrInsert(this.#acknowledgements, partitionName(partition), () => []);
-    const last = batches.at(-1);
-    if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type) last.lastOffset = lastOffset;
-    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] });
+    addAcknowledgement(this.#acknowledgements, partition, firstOffset, lastOffset, type);
   }
 
-  /** After a rejection the next fetch opens a new session, and the broker releases the records of this one. */
-  async fetch(wanted: readonly SharePartition[]): Promise<ShareFetchResult> {
+  /**
+   * After a rejection the next fetch opens a new session, and the broker releases the records of this one. The broker
+   * keeps to a `recordsMax` below the settings' exactly, if it can (KIP-1206); otherwise it completes the last batch.
+   */
+  async fetch(wanted: readonly SharePartition[], recordsMax = Infinity): Promise<ShareFetchResult> {
     const { client, settings, nodeId, groupId, memberId } = this.#options;
     const previous = [...this.#partitions];
-    const acknowledged = previous.filter(([key]) => this.#acknowledgements.has(key));
-    this.#partitions = new Map([
-      ...acknowledged,
-      ...wanted.map((partition) => [partitionName(partition), partition] as const),
-    ]);
+    const acknowledged = this.#partitionsOf(this.#acknowledgements);
+    this.#partitions = new Map([...acknowledged, ...wanted].map((each) => [partitionName(each), each]));
+    for (const [key, partition] of this.#partitions) this.#everFetched.set(key, partition);
+    const maxRecords = Math.min(recordsMax, settings.pollRecordsMax);
     const forgotten = previous.filter(([key]) => !this.#partitions.has(key)).map(([, partition]) => partition);
     const request = {
       groupId,
       memberId,
       shareSessionEpoch: this.#epoch,
-      maxWaitMs: settings.maxWaitMs,
+      maxWaitMs: Math.min(settings.maxWaitMs, this.locks.isEmpty ? Infinity : BUSY_WAIT_MS),
       minBytes: settings.minBytes,
       maxBytes: settings.maxBytes,
-      maxRecords: settings.pollRecordsMax,
-      batchSize: settings.pollRecordsMax,
-      shareAcquireMode: acquireMode(client),
+      maxRecords,
+      batchSize: maxRecords,
+      shareAcquireMode: maxRecords < settings.pollRecordsMax ? RECORD_LIMIT : acquireMode(client),
       isRenewAck: false,
       topics: this.#takeAcknowledgements(this.#partitions.values()),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
@@ -91,8 +109,7 @@ export class ShareSession {
     try {
       const timeoutMs = client.requestTimeoutMs + settings.maxWaitMs;
       const response = await client.send(nodeId, ShareFetch, request, { purpose, timeoutMs });
-      check(response);
-      this.#epoch = this.#epoch === 0x7fff_ffff ? 1 : this.#epoch + 1;
+      this.#advance(response);
       const result: ShareFetchResult = { records: [], failures: new Map() };
       const byId = new Map([...this.#partitions.values()].map((each) => [`${each.topicId}-${each.partition}`, each]));
       for (const { topicId, partitions } of response.responses) {
@@ -101,13 +118,27 @@ export class ShareSession {
           if (partition !== undefined) this.#receive(partition, data, result);
         }
       }
+      this.locks.acquired(result.records, client.ports.clock.ticksMs() + this.lockDurationMs);
       return result;
     } catch (failure) {
       if (acknowledged.length > 0) this.#options.onAcknowledgeFailure(failure);
-      this.#epoch = OPEN_EPOCH;
-      this.#partitions.clear();
-      this.#acknowledgements.clear();
+      this.#reset();
       throw failure;
+    }
+  }
+
+  /**
+   * Sends the pending acknowledgements, and then renews the locks of the records that are still held (KIP-1222). These
+   * are two requests, because a broker that rejects a renewal also undoes the partition's acknowledgements beside it.
+   * Resolves with the reason if a lock was not renewed, and otherwise with null.
+   */
+  async renew(): Promise<unknown> {
+    try {
+      if (this.#acknowledgements.size > 0) await this.#flush();
+      return await this.#renewLocks();
+    } catch (failure) {
+      this.#reset();
+      return failure;
     }
   }
 
@@ -115,10 +146,7 @@ export class ShareSession {
   async close(): Promise<void> {
     if (this.#epoch === OPEN_EPOCH) return;
     const { client, nodeId, groupId, memberId } = this.#options;
-    const acknowledged = [...this.#partitions.values()].filter((each) =>
-      this.#acknowledgements.has(partitionName(each)),
-    );
-    const topics = this.#takeAcknowledgements(acknowledged);
+    const topics = this.#takeAcknowledgements(this.#partitionsOf(this.#acknowledgements));
     const request = { groupId, memberId, shareSessionEpoch: CLOSE_EPOCH, isRenewAck: false, topics };
     try {
       const response = await client.send(nodeId, ShareAcknowledge, request, { purpose, timeoutMs: CLOSE_TIMEOUT_MS });
@@ -128,16 +156,70 @@ export class ShareSession {
     }
   }
 
+  async #flush(): Promise<void> {
+    try {
+      const response = await this.#send(this.#takeAcknowledgements(this.#partitionsOf(this.#acknowledgements)), false);
+      const rejection = response.responses.flatMap(({ partitions }) => partitions).find((each) => each.errorCode !== 0);
+      if (rejection !== undefined) this.#options.onAcknowledgeFailure(failureOf(rejection));
+    } catch (failure) {
+      this.#options.onAcknowledgeFailure(failure);
+      throw failure;
+    }
+  }
+
+  async #renewLocks(): Promise<unknown> {
+    const { clock } = this.#options.client.ports;
+    const records = this.locks.renewable(clock.ticksMs());
+    if (records.length === 0) return null;
+    const renewals = new Map<string, AcknowledgementBatch[]>();
+    for (const each of records) addAcknowledgement(renewals, each, each.offset, each.offset, acknowledgeTypes.renew);
+    const response = await this.#send(topicsOf(this.#partitionsOf(renewals), renewals), true).catch(nullIfUnsupported);
+    let reason: unknown = response === null ? new Error("The broker cannot renew locks; Kafka 4.2 and later can.") : null;
+    const renewed = new Set<string>();
+    for (const { topicId, partitions } of response?.responses ?? []) {
+      for (const result of partitions) {
+        if (result.errorCode === 0) renewed.add(`${topicId}-${result.partitionIndex}`);
+        else reason = failureOf(result);
+      }
+    }
+    const endsMs = clock.ticksMs() + this.lockDurationMs;
+    for (const record of records) {
+      const topicId = this.#everFetched.get(partitionName(record))?.topicId;
+      this.locks.renewed(record, renewed.has(`${topicId}-${record.partition}`) ? endsMs : null);
+    }
+    return reason;
+  }
+
+  async #send(topics: FetchTopic[], isRenewAck: boolean): Promise<ShareAcknowledgeResponse> {
+    const { client, nodeId, groupId, memberId } = this.#options;
+    const request = { groupId, memberId, shareSessionEpoch: this.#epoch, isRenewAck, topics };
+    const response = await client.send(nodeId, ShareAcknowledge, request, { purpose });
+    this.#advance(response);
+    return response;
+  }
+
+  /** @throws the error of the response as a whole */
+  #advance(response: Omit<ShareAcknowledgeResponse, "responses">): void {
+    check(response);
+    this.#epoch = this.#epoch === 0x7fff_ffff ? 1 : this.#epoch + 1;
+    if (response.acquisitionLockTimeoutMs > 0) this.lockDurationMs = response.acquisitionLockTimeoutMs;
+  }
+
+  #reset(): void {
+    this.#epoch = OPEN_EPOCH;
+    this.#partitions.clear();
+    this.#acknowledgements.clear();
+    this.locks.forgetAll();
+  }
+
+  #partitionsOf(batches: ReadonlyMap<string, unknown>): SharePartition[] {
+    return [...batches.keys()].flatMap((key) => this.#everFetched.get(key) ?? []);
+  }
+
   #takeAcknowledgements(partitions: Iterable<SharePartition>): FetchTopic[] {
     const pending = this.#acknowledgements;
     this.#acknowledgements = new Map();
-    return [...groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, items]) => ({
-      topicId,
-      partitions: items.map((item) => ({
-        partitionIndex: item.partition,
-        acknowledgementBatches: (pending.get(partitionName(item)) ?? []).sort((a, b) => a.firstOffset - b.firstOffset),
-      })),
-    }));
+    return topicsOf(partitions, pending);
   }
 
   /** A batch may hold records that were not acquired. Acquired offsets without a record are acknowledged as gaps. */
@@ -169,5 +251,31 @@ export class ShareSession {
 
 function acquireMode({ properties }: Client): number {
   const mode = properties.choice("share.acquire.mode", ["batch_optimized", "record_limit"], "batch_optimized");
-  return mode === "record_limit" ? 1 : 0;
+  return mode === "record_limit" ? RECORD_LIMIT : BATCH_OPTIMIZED;
+}
+
+function addAcknowledgement(
+  byPartition: Map<string, AcknowledgementBatch[]>,
+  partition: TopicPartition,
+  firstOffset: number,
+  lastOffset: number,
+  type: number,
+): void {
+  const batches = getOrInsert(byPartition, partitionName(partition), () => []);
+  const last = batches.at(-1);
+  if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type) last.lastOffset = lastOffset;
+  else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] });
+}
+
+function topicsOf(
+  partitions: Iterable<SharePartition>,
+  batches: ReadonlyMap<string, AcknowledgementBatch[]>,
+): FetchTopic[] {
+  return [...groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, items]) => ({
+    topicId,
+    partitions: items.map((item) => ({
+      partitionIndex: item.partition,
+      acknowledgementBatches: (batches.get(partitionName(item)) ?? []).sort((a, b) => a.firstOffset - b.firstOffset),
+    })),
+  }));
 }

@@ -12,6 +12,7 @@ import type { ShareConsumer, ShareConsumerConfig, ShareConsumerRunConfig } from 
 import { consumerEvents } from "./events.ts";
 import { messageOf } from "./messages.ts";
 import { sharedProperties, sharedRules } from "./settings.ts";
+import { SharePace } from "./share-pace.ts";
 import { findTopics } from "./subscribe.ts";
 import { type Session, Supervisor } from "./supervisor.ts";
 import { TurnTaker } from "./turn-taker.ts";
@@ -86,16 +87,34 @@ class ShareSession implements Session {
 
   async run(onJoined: () => void): Promise<void> {
     this.#onJoined = onJoined;
-    while (this.#isRunning) {
-      const records = (await this.#member.poll(POLL_TIMEOUT_MS)).values();
-      const work = async (): Promise<void> => {
-        for (const record of records) {
-          await this.#turns.turnIfDue(this.#connection.ports.clock.ticksMs());
-          if (!this.#isRunning) return;
-          this.#member.acknowledge(record, await this.#handle(record));
+    const { clock } = this.#connection.ports;
+    const { concurrency = 1 } = this.#config;
+    const pace = new SharePace(clock);
+    let runningCount = 0;
+    let onFinished = (): void => {};
+    const nextFinish = (): Promise<void> =>
+      new Promise((resolve) => {
+        onFinished = resolve;
+      });
+    const start = async (record: ConsumerRecord): Promise<void> => {
+      const startMs = clock.ticksMs();
+      runningCount++;
+      this.#member.acknowledge(record, await this.#handle(record));
+      runningCount--;
+      pace.finished(startMs);
+      onFinished();
+    };
+    this.#member.fetchRecordsMax = () => pace.recordsWanted(concurrency - runningCount);
+    try {
+      while (this.#isRunning) {
+        await (runningCount === concurrency ? nextFinish() : null);
+        await this.#turns.turnIfDue(clock.ticksMs());
+        for (const record of await this.#member.poll(POLL_TIMEOUT_MS, concurrency - runningCount)) {
+          if (this.#isRunning) void start(record);
         }
-      };
-      await Promise.all(Array.from({ length: this.#config.concurrency ?? 1 }, work));
+      }
+    } finally {
+      while (runningCount > 0) await nextFinish();
     }
   }
 
