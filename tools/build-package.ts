@@ -17,7 +17,7 @@ function buildLibraries(): void {
   // `npm run typecheck` and tests/package/ check the types; an error there must not break `npm install`.
   const { success, stdout, stderr } = Bun.spawnSync([tsc, "-p", "tsconfig.lib.json", "--noCheck"], { cwd: root });
   if (!success) throw new Error(`tsc failed: ${stdout}${stderr}`);
-  prepareForBundlers(lib, [...new Bun.Glob("{protocol,src/client}/**/*.js").scanSync(lib)], ADDONS);
+  prepareForBundlers(lib, new Bun.Glob("**/*.js").scanSync(lib), ADDONS);
   writeFileSync(join(lib, "package.json"), '{ "type": "commonjs" }\n');
   // The sources import bin/locate.cjs by a relative path, and it finds the package by its own location.
   mkdirSync(join(lib, "bin"));

@@ -1,7 +1,8 @@
 /**
  * Prepares the compiled CommonJS of the libraries for the bundlers of their users. The sources name native addons in
  * plain `require` calls, because Bun embeds them into the binary that way. esbuild and webpack would follow those calls,
- * and fail at an addon or at a package that is not installed.
+ * and fail at an addon or at a package that is not installed. In a bundle that is an ES module `require` throws, so
+ * Node's own modules need a second way to load.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -12,10 +13,15 @@ export const ADDONS: readonly string[] = ["@node-rs/crc32", "lz4-napi", "snappy"
 const ES_MODULES: readonly string[] = ["@hpcc-js/wasm-zstd"];
 
 const LOADER_FILE = "load-optional.js";
+/** `require` comes first, so that mocks and tracing hooks see the call. Node has the other function from 20.16 on. */
+const builtIn = (name: string): string =>
+  `(() => { try { return require("${name}"); } catch { return process.getBuiltinModule("${name}"); } })()`;
 const LOADER = `"use strict";
 // Loads an optional package at run time, where a bundler does not look. A bundle finds it in a node_modules beside it.
-const nodeModule = require("node:module");
-module.exports = (name) => Reflect.get(nodeModule, "createRequire")(require("node:path").resolve(__filename))(name);
+// An ES module has no __filename, so there the search starts at the program.
+const from = typeof __filename === "string" ? __filename : (process.argv[1] ?? "program");
+const create = Reflect.get(${builtIn("node:module")}, "createRequire");
+module.exports = (name) => create(${builtIn("node:path")}.resolve(from))(name);
 `;
 
 /** "ajv/dist/2020.js" is of the package "ajv". */
@@ -23,8 +29,10 @@ export const packageOf = (path: string): string => path.split("/", path.startsWi
 
 /** Rewrites files below `folder`. The `optional` packages, and any whose name is computed, stay out of a bundle. */
 export function prepareForBundlers(folder: string, files: Iterable<string>, optional: readonly string[]): void {
+  const chosen = [...files];
+  if (chosen.length === 0) throw new Error(`No file of ${folder} was chosen to be prepared for bundlers`);
   writeFileSync(join(folder, LOADER_FILE), LOADER);
-  for (const file of files) {
+  for (const file of chosen) {
     const path = join(folder, file);
     const loader = `require("./${relative(dirname(file), LOADER_FILE).replaceAll("\\", "/")}")`;
     const text = readFileSync(path, "utf8");
@@ -32,9 +40,10 @@ export function prepareForBundlers(folder: string, files: Iterable<string>, opti
       .replace(/__importStar\(require\("([^"]+)"\)\)/g, (call, name: string) =>
         ES_MODULES.includes(name) ? `import(/* webpackMode: "eager" */ "${name}")` : call,
       )
-      .replace(/(?<![\w.])require\((?:"([^"]+)"|\w+)\)/g, (call, name: string | undefined) =>
-        name === undefined || optional.includes(packageOf(name)) ? call.replace("require", loader) : call,
-      );
+      .replace(/(?<![\w.])require\((?:"([^"]+)"|\w+)\)/g, (call, name: string | undefined) => {
+        if (name?.startsWith("node:")) return builtIn(name);
+        return name === undefined || optional.includes(packageOf(name)) ? call.replace("require", loader) : call;
+      });
     if (rewritten !== text) writeFileSync(path, rewritten);
   }
 }

@@ -20,6 +20,7 @@ import { Kafka } from "../../src/lib/client.ts";
 import { startBroker, type TestBroker } from "../../src/test-broker/kit/index.ts";
 import { lockedPackages } from "../../tools/locked-packages.ts";
 import { packLibraries } from "../../tools/pack-libraries.ts";
+import { BUNDLERS, bundlings, ESBUILD, runBundled } from "./support/bundlers.ts";
 import { run } from "./support/launched.ts";
 
 const root = join(import.meta.dir, "../..");
@@ -27,7 +28,6 @@ const folder = mkdtempSync(join(tmpdir(), "odradek-libraries-"));
 const install = ["npm", "install", "--prefer-offline", "--no-audit", "--no-fund"];
 const ALL_CODECS = "0 None\n1 GZIP\n2 Snappy\n3 LZ4\n4 ZSTD";
 const NEST = ["common", "core", "microservices"].map((name) => `@nestjs/${name}@11.1.6`);
-const ESBUILD = "esbuild@0.28.2";
 let broker: TestBroker;
 let tarballs: string[];
 let project: string;
@@ -126,23 +126,14 @@ test("TypeScript for release 0.4 compiles", () => {
 describe("installed as kafkajs", () => {
   let alias: string;
   beforeAll(() => {
-    alias = newProject("bundled", `kafkajs@file:${tarballs[0]}`, ESBUILD, "webpack@5.114.4", "webpack-cli@7.3.4");
+    alias = newProject("bundled", `kafkajs@file:${tarballs[0]}`, ...BUNDLERS);
   }, 300_000);
 
-  test.each([
-    ["esbuild", ["./main.cjs", "--bundle", "--platform=node", "--log-level=warning", "--outfile=esbuild/main.js"]],
-    [
-      "webpack",
-      ["./main.cjs", "--target=node", "--mode=none", "--stats=errors-warnings", "--fail-on-warnings", "-o", "webpack"],
-    ],
-  ])(
+  test.each(Object.keys(bundlings))(
     "%s bundles it without options for it, and the bundle has all codecs",
-    async (bundler, args) => {
-      copyFileSync(join(import.meta.dir, "support/bundled.cjs"), join(alias, "main.cjs"));
-      await output(alias, join(alias, "node_modules/.bin", bundler), ...args);
-      // No node_modules is above this folder.
-      copyFileSync(join(alias, bundler, "main.js"), join(folder, `${bundler}.cjs`));
-      expect(await output(folder, "node", `${bundler}.cjs`, broker.brokers[0], bundler)).toBe(ALL_CODECS);
+    async (name) => {
+      const where = { project: alias, tools: alias, library: "kafkajs", bootstrap: broker.brokers[0] };
+      expect(await runBundled(name, where)).toBe(ALL_CODECS);
     },
     300_000,
   );

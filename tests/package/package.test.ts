@@ -9,6 +9,7 @@ import manifest from "../../package.json";
 import { readBatches } from "../../protocol/index.ts";
 import fixtures from "../../protocol/records/testdata/batches.json";
 import { lockedPackages, staleBundledPackages } from "../../tools/locked-packages.ts";
+import { BUNDLERS, bundlings, runBundled } from "./support/bundlers.ts";
 import { checkConnectorTutorial, writeTutorialFiles } from "./support/connector.ts";
 import { consoleScript, freePorts, portOf, run, untilReady } from "./support/launched.ts";
 import { checkS3 } from "./support/s3.ts";
@@ -235,3 +236,21 @@ test("the libraries' sources use only what Node 20 has", () => {
 });
 
 describe("the examples", () => examplesPass(() => consumer));
+
+describe("odradek/client in a bundle", () => {
+  const tools = join(folder, "bundlers");
+  beforeAll(() => {
+    mkdirSync(tools);
+    writeFileSync(join(tools, "package.json"), "{}");
+    run(tools, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", ...BUNDLERS);
+  }, 300_000);
+
+  test.each(Object.keys(bundlings))(
+    "%s bundles it, and the bundle has all codecs",
+    async (name) => {
+      const where = { project: consumer, tools, library: "odradek/client", bootstrap: `localhost:${portOf(summary)}` };
+      expect(await runBundled(name, where)).toBe("0 None\n1 GZIP\n2 Snappy\n3 LZ4\n4 ZSTD");
+    },
+    300_000,
+  );
+});
