@@ -177,7 +177,10 @@ export class ShareConsumer {
       this.#scheduleRenewal(nodeId, session);
     };
     const delayMs = session.lockDurationMs / RENEWALS_PER_LOCK;
-    this.#renewals.set(nodeId, this.#client.ports.clock.after(delayMs, () => this.#inTurn(nodeId, renew)));
+    this.#renewals.set(
+      nodeId,
+      this.#client.ports.clock.after(delayMs, () => this.#inTurn(nodeId, renew)),
+    );
   }
 
   async #fetch(nodeId: number, partitions: readonly SharePartition[]): Promise<void> {

@@ -174,7 +174,8 @@ export class ShareSession {
     const renewals = new Map<string, AcknowledgementBatch[]>();
     for (const each of records) addAcknowledgement(renewals, each, each.offset, each.offset, acknowledgeTypes.renew);
     const response = await this.#send(topicsOf(this.#partitionsOf(renewals), renewals), true).catch(nullIfUnsupported);
-    let reason: unknown = response === null ? new Error("The broker cannot renew locks; Kafka 4.2 and later can.") : null;
+    let reason: unknown =
+      response === null ? new Error("The broker cannot renew locks; Kafka 4.2 and later can.") : null;
     const renewed = new Set<string>();
     for (const { topicId, partitions } of response?.responses ?? []) {
       for (const result of partitions) {

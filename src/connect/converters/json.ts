@@ -112,7 +112,7 @@ function readAll(format: Format, input: JsonInput): Value {
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** From `start` on. Only the whole text may begin with a byte order mark. */
-function inputOf(bytes: Uint8Array, start = 0): JsonInput {
+export function inputOf(bytes: Uint8Array, start = 0): JsonInput {
   try {
     const input = new JsonInput(utf8.decode(start === 0 ? bytes : bytes.subarray(start)));
     if (start === 0 && input.text.charCodeAt(0) === 0xfeff) input.at++;

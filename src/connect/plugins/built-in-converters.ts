@@ -16,6 +16,12 @@ const delegates: Loaders = {
   "io.confluent.connect.avro.AvroConverter": async () => ({
     default: (await import("../converters/avro/converter.ts")).avroConverter,
   }),
+  "io.confluent.connect.protobuf.ProtobufConverter": async () => ({
+    default: (await import("../converters/protobuf/converter.ts")).protobufConverter,
+  }),
+  "io.confluent.connect.json.JsonSchemaConverter": async () => ({
+    default: (await import("../converters/registered-json/converter.ts")).jsonSchemaConverter,
+  }),
 };
 
 async function binaryDataConverter(): Promise<{ readonly default: ConverterPlugin }> {

@@ -15,8 +15,11 @@ import { DAY_MS, INTEGER_BITS, isInteger, kindOf } from "./schemas.ts";
 
 export type JsonReader = (input: JsonInput) => Value;
 
-export function jsonReader(schema: Schema, replaceNullWithDefault: boolean): JsonReader {
-  const read = presentReader(schema, replaceNullWithDefault);
+/** For a dialect that has some types in another form: returns the reader of such a type's values other than null. */
+export type SpecialReader = (schema: Schema) => JsonReader | null;
+
+export function jsonReader(schema: Schema, replaceNullWithDefault: boolean, special?: SpecialReader): JsonReader {
+  const read = special?.(schema) ?? presentReader(schema, replaceNullWithDefault, special);
   return (input) => (input.acceptText("null") ? valueOfNull(schema, replaceNullWithDefault) : read(input));
 }
 
@@ -30,7 +33,7 @@ function fail(schema: Schema, input: JsonInput): never {
   throw invalidType(schema, kindOf(input.value()));
 }
 
-function presentReader(schema: Schema, replaceNull: boolean): JsonReader {
+function presentReader(schema: Schema, replaceNull: boolean, special?: SpecialReader): JsonReader {
   switch (schema.type) {
     case "string":
       return (input) => (input.peek() === QUOTE ? input.string() : fail(schema, input));
@@ -43,7 +46,7 @@ function presentReader(schema: Schema, replaceNull: boolean): JsonReader {
     case "bytes":
       return bytesReader(schema);
     case "array": {
-      const readItem = jsonReader(schema.valueSchema, replaceNull);
+      const readItem = jsonReader(schema.valueSchema, replaceNull, special);
       return (input) => {
         if (input.peek() !== OPEN_ARRAY) fail(schema, input);
         const items: Value[] = [];
@@ -52,9 +55,9 @@ function presentReader(schema: Schema, replaceNull: boolean): JsonReader {
       };
     }
     case "map":
-      return mapReader(schema, replaceNull);
+      return mapReader(schema, replaceNull, special);
     case "struct":
-      return structReader(schema, replaceNull);
+      return structReader(schema, replaceNull, special);
     default:
       return integerReader(schema, INTEGER_BITS[schema.type]);
   }
@@ -103,9 +106,9 @@ function isBase64(text: string): boolean {
   return text.split(/\s+/).every((line) => line.length % 4 === 0);
 }
 
-function mapReader(schema: MapSchema, replaceNull: boolean): JsonReader {
-  const readKey = jsonReader(schema.keySchema, replaceNull);
-  const readValue = jsonReader(schema.valueSchema, replaceNull);
+function mapReader(schema: MapSchema, replaceNull: boolean, special?: SpecialReader): JsonReader {
+  const readKey = jsonReader(schema.keySchema, replaceNull, special);
+  const readValue = jsonReader(schema.valueSchema, replaceNull, special);
   return (input) => {
     const map = new Map<Value, Value>();
     if (schema.keySchema.type === "string") {
@@ -127,11 +130,11 @@ function mapReader(schema: MapSchema, replaceNull: boolean): JsonReader {
   };
 }
 
-function structReader(schema: StructSchema, replaceNull: boolean): JsonReader {
+function structReader(schema: StructSchema, replaceNull: boolean, special?: SpecialReader): JsonReader {
   const fields = schema.fields.map((field) => ({
     ...field,
     label: `${JSON.stringify(field.name)}:`,
-    read: jsonReader(field.schema, replaceNull),
+    read: jsonReader(field.schema, replaceNull, special),
   }));
   const byName = new Map(fields.map((field) => [field.name, field]));
   // A copy has every field as its own property, so assigning to one named `__proto__` is safe.

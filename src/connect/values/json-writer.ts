@@ -21,6 +21,8 @@ export interface JsonOptions {
   /** A decimal is a number, not the Base64 of its bytes. */
   readonly numericDecimals: boolean;
   readonly replaceNullWithDefault: boolean;
+  /** For a dialect that writes some types in another form. `other` takes a null, and a value of another type. */
+  readonly special?: (schema: Schema, options: JsonOptions, other: JsonWriter) => JsonWriter | null;
 }
 
 /** Throws a `DataError` for a value that does not fit the schema. */
@@ -121,6 +123,8 @@ export function jsonWriter(schema: Schema, options: JsonOptions): JsonWriter {
 
 /** `other` gets a null, and a value of another type. */
 function typedWriter(schema: Schema, options: JsonOptions, other: JsonWriter): JsonWriter {
+  const special = options.special?.(schema, options, other);
+  if (special) return special;
   switch (schema.type) {
     case "string":
       return (output, value) => (typeof value === "string" ? writeString(output, value) : other(output, value));

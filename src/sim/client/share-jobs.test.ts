@@ -86,14 +86,17 @@ scenario("stop renews the lock of the job that it waits for", async (s) => {
   expect(starts).toEqual(["a:100 1"]);
 });
 
-scenario("in a group that forbids renewals, a job within the lock is accepted and a longer one is repeated", async (s) => {
-  await configure(s, { "share.renew.acknowledge.enable": "false" });
-  await s.send(["a:25", "b:40"]);
-  const starts = [];
-  await startWorker(s, starts);
-  await s.until(() => starts.length === 3);
-  expect(starts).toEqual(["a:25 1", "b:40 1", "b:40 2"]);
-});
+scenario(
+  "in a group that forbids renewals, a job within the lock is accepted and a longer one is repeated",
+  async (s) => {
+    await configure(s, { "share.renew.acknowledge.enable": "false" });
+    await s.send(["a:25", "b:40"]);
+    const starts = [];
+    await startWorker(s, starts);
+    await s.until(() => starts.length === 3);
+    expect(starts).toEqual(["a:25 1", "b:40 1", "b:40 2"]);
+  },
+);
 
 scenario("a job that was running when its broker restarted is delivered again, and later jobs once", async (s) => {
   await configure(s);

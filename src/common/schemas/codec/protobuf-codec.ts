@@ -46,6 +46,12 @@ export class ProtobufCodec implements SchemaCodec {
     return this.at(indexes);
   }
 
+  /** Validates a payload, and checks that its values are few enough to be held in memory. @throws PayloadError */
+  checkForDecoding({ name }: PayloadCodec, bytes: Uint8Array, start: number, end: number): void {
+    this.#budget.start(end - start, VALUES_MAX);
+    this.#validator.check(this.#schema.types.get(name as string) as ProtobufMessage, bytes, start, end, this.#budget);
+  }
+
   #create(message: ProtobufMessage, messageIndexes: readonly number[]): PayloadCodec {
     const name = message.fullName;
     const codec: PayloadCodec = {
@@ -53,8 +59,7 @@ export class ProtobufCodec implements SchemaCodec {
       messageIndexes,
       validate: (bytes, start, end) => this.#validator.check(message, bytes, start, end, null),
       decode: (bytes, start, end, style) => {
-        this.#budget.start(end - start, VALUES_MAX);
-        this.#validator.check(message, bytes, start, end, this.#budget);
+        this.checkForDecoding(codec, bytes, start, end);
         return this.#library().decode(name, bytes.subarray(start, end), style);
       },
       encode: (value: JsonValue) => {

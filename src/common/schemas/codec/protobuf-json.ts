@@ -38,6 +38,15 @@ const longTypes: ReadonlySet<ScalarType | undefined> = new Set([INT64, UINT64, S
 /** Changes the JSON of a scalar, a decimal or a well-known type. `scalar` is also set for a wrapper. */
 type Convert = (value: JsonValue, scalar: ScalarType | undefined, message: DescMessage | undefined) => JsonValue;
 
+/** The library's view of a schema and its imports. @throws UnusableSchemaError */
+export function fileRegistryOf(schema: ProtobufSchema): FileRegistry {
+  try {
+    return createFileRegistry(create(FileDescriptorSetSchema, { file: schema.descriptors() }));
+  } catch (cause) {
+    throw new UnusableSchemaError(shortened((cause as Error).message, 300));
+  }
+}
+
 export class ProtobufJson {
   readonly #registry: FileRegistry;
   readonly #fieldsByName = new Map<DescMessage, ReadonlyMap<string, DescField>>();
@@ -45,11 +54,7 @@ export class ProtobufJson {
 
   /** @throws UnusableSchemaError */
   constructor(schema: ProtobufSchema) {
-    try {
-      this.#registry = createFileRegistry(create(FileDescriptorSetSchema, { file: schema.descriptors() }));
-    } catch (cause) {
-      throw new UnusableSchemaError(shortened((cause as Error).message, 300));
-    }
+    this.#registry = fileRegistryOf(schema);
   }
 
   /** The bytes have passed validation. @throws PayloadError */
@@ -139,7 +144,7 @@ function mapMembers(object: JsonObject, map: (value: JsonValue, name: string) =>
   return result;
 }
 
-function asPayloadError<Result>(run: () => Result): Result {
+export function asPayloadError<Result>(run: () => Result): Result {
   try {
     return run();
   } catch (cause) {

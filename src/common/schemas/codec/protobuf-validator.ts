@@ -231,6 +231,7 @@ function mapEntryOf(map: ProtobufField): ProtobufMessage {
     fullName: "",
     localName: "",
     isImplied: true,
+    options: [],
     fields: [key, { ...plain, name: "value", number: 2 }],
     messages: [],
   };

@@ -110,6 +110,7 @@ export class Symbols {
         fullName,
         localName,
         isImplied,
+        options: each.options,
         fields: [],
         messages: [],
       });
@@ -176,6 +177,7 @@ export class Symbols {
       oneof,
       packed,
       isGroup: node.group !== null,
+      options,
     };
   }
 }

@@ -1,6 +1,7 @@
 /** A Protobuf schema with its type names resolved. A recursive message is a cyclic graph. */
 import type { FileDescriptorProto } from "@bufbuild/protobuf/wkt";
 import type { SchemaBase } from "../schema.ts";
+import type { Option } from "./ast.ts";
 
 /** Each scalar type with its number in `FieldDescriptorProto.Type`. */
 export const SCALAR_TYPES = {
@@ -42,6 +43,7 @@ export interface ProtobufField {
   readonly packed: boolean;
   /** Encoded between start-group and end-group tags, and not with a length. */
   readonly isGroup: boolean;
+  readonly options: readonly Option[];
 }
 
 export interface ProtobufMessage {
@@ -52,6 +54,7 @@ export interface ProtobufMessage {
   readonly localName: string;
   /** A map entry or a group, which exists for the sake of one field. */
   readonly isImplied: boolean;
+  readonly options: readonly Option[];
   /** In order of declaration, the members of oneofs last. */
   readonly fields: ProtobufField[];
   /** The nested messages, which the wire format's message indexes count. A `map` field adds none. */

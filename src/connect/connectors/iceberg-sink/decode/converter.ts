@@ -5,7 +5,7 @@ import { ConfigError, DataError } from "../../../api/errors.ts";
 import type { ConverterPlugin } from "../../../api/processing.ts";
 import type { Schema, SchemaAndValue } from "../../../api/schema.ts";
 import type { RawConfig, Settings } from "../../../api/settings.ts";
-import { settings as avroSettings, validate } from "../../../converters/avro/settings.ts";
+import { avroConverter } from "../../../converters/avro/converter.ts";
 import { jsonConverter } from "../../../converters/json.ts";
 import { parseSettings } from "../../../settings/parse-settings.ts";
 import { bufferOf, isStruct, OPTIONAL_STRING } from "../../../values/schemas.ts";
@@ -13,8 +13,8 @@ import { fieldsOf } from "../../sink-support/values.ts";
 import { type Read, RegisteredReader } from "./registered.ts";
 
 const settings = {
-  ...avroSettings,
-  "schema.registry.url": { ...avroSettings["schema.registry.url"], default: "" },
+  ...avroConverter.settings,
+  "schema.registry.url": { ...avroConverter.settings["schema.registry.url"], default: "" },
 } as const satisfies Settings;
 
 const BYTES: Schema = { type: "bytes", optional: true };
@@ -45,7 +45,7 @@ export const detectingConverter: ConverterPlugin<typeof settings> = {
   type: "converter",
   settings,
   validate(config, raw) {
-    if (config["schema.registry.url"] !== "") validate(config, raw);
+    if (config["schema.registry.url"] !== "") return avroConverter.validate?.(config, raw);
   },
   create(config, role, raw) {
     if (role === "header") throw new ConfigError("header.converter", "The DetectingConverter cannot convert headers.");

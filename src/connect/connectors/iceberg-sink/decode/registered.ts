@@ -9,8 +9,9 @@ import type { ProtobufMessage } from "../../../../common/schemas/protobuf/types.
 import { DataError } from "../../../api/errors.ts";
 import type { Converter } from "../../../api/processing.ts";
 import type { RawConfig } from "../../../api/settings.ts";
-import { avroConverter, load } from "../../../converters/avro/converter.ts";
-import { type AvroConfig, registryClientOf } from "../../../converters/avro/settings.ts";
+import { type AvroConfig, avroConverter } from "../../../converters/avro/converter.ts";
+import { load } from "../../../converters/registry/converter.ts";
+import { registryClientOf } from "../../../converters/registry/settings.ts";
 import { BoundedCache } from "../../../values/bounded-cache.ts";
 import { jsonSchemaMapping } from "./json-schema.ts";
 import { JSON_TEXT, type Mapping } from "./mapping.ts";

@@ -1,4 +1,4 @@
-/** The settings of the Avro converter, under Confluent's names, and the registry client that they describe. */
+/** The settings that the registry's three converters share, under Confluent's names, and the registry client that they describe. */
 
 import { ClientProperties } from "../../../client/properties.ts";
 import { RegistryClient, type RegistryClientOptions } from "../../../common/schemas/codec/registry-client.ts";
@@ -9,7 +9,7 @@ import type { ConfigOf, RawConfig, Settings } from "../../api/settings.ts";
 
 const PREFIX = "schema.registry.";
 
-const flag = (value: boolean, doc: string) => ({ type: "boolean", default: value, doc }) as const;
+export const flag = (value: boolean, doc: string) => ({ type: "boolean", default: value, doc }) as const;
 const secret = (doc: string) => ({ type: "password", default: null, doc }) as const;
 const path = (doc: string) => ({ type: "string", default: null, isPath: true, doc }) as const;
 const strategy = {
@@ -18,7 +18,7 @@ const strategy = {
   doc: "TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy.",
 } as const;
 
-export const settings = {
+export const registrySettings = {
   "schema.registry.url": { type: "string", doc: "The URLs of the schema registry, separated by commas." },
   "auto.register.schemas": flag(true, "Whether a schema that the subject lacks is registered."),
   "normalize.schemas": flag(false, "Whether the registry normalizes a schema to register or find it."),
@@ -26,9 +26,6 @@ export const settings = {
   "use.schema.id": { type: "int", default: -1, doc: "With auto.register.schemas=false, write with this schema." },
   "key.subject.name.strategy": strategy,
   "value.subject.name.strategy": strategy,
-  "connect.meta.data": flag(true, "Whether the Avro schema keeps Connect's names, versions and parameters."),
-  "enhanced.avro.schema.support": flag(false, "Write enums as enums, and name a union's fields by full names."),
-  "scrub.invalid.names": flag(false, "Replace the characters of a name that Avro does not allow."),
   "ignore.default.for.nullables": flag(false, "Write a field that is null as null, even if it has a default value."),
   "schemas.cache.config": { type: "int", default: 1000, min: 1, doc: "How many schemas of read records are kept." },
   "basic.auth.credentials.source": {
@@ -54,23 +51,16 @@ export const settings = {
   "schema.registry.ssl.key.password": secret("The password of the private key."),
 } as const satisfies Settings;
 
-export type AvroConfig = ConfigOf<typeof settings>;
+export type RegistryConfig = ConfigOf<typeof registrySettings>;
 
 /** Confluent's settings that would change the data or the route to the registry. They may only be empty or false. */
 const UNSUPPORTED = [
-  ...[
-    "allow.optional.map.keys",
-    "discard.type.doc.default",
-    "flatten.singleton.unions",
-    "generalized.sum.type.support",
-  ],
-  ...[
-    "use.latest.with.metadata",
-    "use.schema.guid",
-    "context.name.strategy",
-    "rule.executors",
-    "schema.backup.enabled",
-  ],
+  "generalized.sum.type.support",
+  "use.latest.with.metadata",
+  "use.schema.guid",
+  "context.name.strategy",
+  "rule.executors",
+  "schema.backup.enabled",
   "key.schema.id.serializer",
   "value.schema.id.serializer",
   "proxy.host",
@@ -81,16 +71,22 @@ const UNSUPPORTED = [
   "bearer.auth.identity.pool.id",
 ];
 
-function isUnsupported([name, text]: [string, string]): boolean {
+function isUnsupported([name, text]: [string, string], own: readonly string[]): boolean {
   if (name === "latest.cache.ttl.sec") return !/^(-1)?$/.test(text.trim());
-  return (UNSUPPORTED.includes(name) || name.startsWith("request.header.")) && !/^(false)?$/i.test(text.trim());
+  const isListed = UNSUPPORTED.includes(name) || own.includes(name) || name.startsWith("request.header.");
+  return isListed && !/^(false)?$/i.test(text.trim());
 }
 
-/** @throws ConfigError */
-export function validate(config: AvroConfig, raw: RawConfig): void {
-  const unsupported = Object.entries(raw).find(isUnsupported)?.[0];
+/** `ownUnsupported` has the further settings of this converter that may only be empty or false. @throws ConfigError */
+export function validateRegistry(
+  className: string,
+  config: RegistryConfig,
+  raw: RawConfig,
+  ownUnsupported: readonly string[],
+): void {
+  const unsupported = Object.entries(raw).find((entry) => isUnsupported(entry, ownUnsupported))?.[0];
   if (unsupported !== undefined)
-    throw new ConfigError(unsupported, `The AvroConverter does not support ${unsupported}.`);
+    throw new ConfigError(unsupported, `The ${className} does not support ${unsupported}.`);
   for (const name of ["key.subject.name.strategy", "value.subject.name.strategy"] as const) {
     if (strategyOf(config[name]) === null) throw new ConfigError(name, `${name} must be ${strategy.doc}`);
   }
@@ -101,7 +97,7 @@ export function validate(config: AvroConfig, raw: RawConfig): void {
   }
 }
 
-export async function registryClientOf(config: AvroConfig, raw: RawConfig): Promise<RegistryClient> {
+export async function registryClientOf(config: RegistryConfig, raw: RawConfig): Promise<RegistryClient> {
   const url = config["schema.registry.url"];
   return new RegistryClient({
     url,
