@@ -41,9 +41,10 @@ test("every export, method and event of kafkajs exists, and the constants are th
     const kafka = new lib.Kafka({ brokers: ["127.0.0.1:1"] });
     return [kafka.producer(), kafka.consumer({ groupId: "g" }), kafka.admin(), kafka.logger()];
   };
+  const ownEvents = [{}, { HANDLER_TIMEOUT: "consumer.handler_timeout" }];
   for (const [index, theirs] of clients(kafkajs).entries()) {
     expect(Object.keys(clients(ours)[index])).toEqual(expect.arrayContaining(Object.keys(theirs)));
-    expect(clients(ours)[index].events).toEqual(theirs.events);
+    expect(clients(ours)[index].events).toEqual(theirs.events && { ...theirs.events, ...ownEvents[index] });
   }
 });
 

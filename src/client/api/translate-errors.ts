@@ -14,6 +14,12 @@ import {
   KafkaJSServerDoesNotSupportApiKey,
 } from "./errors.ts";
 
+/** The messages of the errors for a call during and after the application's own `disconnect`. */
+export const disconnectedMessages = {
+  during: "The client has been disconnected.",
+  after: "The producer is disconnected",
+} as const;
+
 /** Kafka has renamed these since kafkajs took its names. */
 const formerNames: Partial<Record<ErrorName, string>> = {
   UNKNOWN_SERVER_ERROR: "UNKNOWN",
@@ -48,7 +54,7 @@ export function translate(failure: unknown): Error {
 
 function connectionError({ message, failure, step, followsTimeout }: ChannelError): KafkaJSError {
   const broker = /^(\S+:\d+): /.exec(message)?.[1];
-  if (failure === "closed") return new KafkaJSNonRetriableError("The client has been disconnected.");
+  if (failure === "closed") return new KafkaJSNonRetriableError(disconnectedMessages.during);
   if (followsTimeout) return new KafkaJSRequestTimeoutError(message);
   if (failure === "unsupportedVersion") return new KafkaJSServerDoesNotSupportApiKey(message);
   if (step === "login") return new KafkaJSSASLAuthenticationError(message);

@@ -1,4 +1,5 @@
 /** The assignors that the leader of a classic consumer group runs. No I/O. */
+import { groupBy } from "../../../base/portable.ts";
 import type { JoinGroupResponseMember } from "../../../protocol/generated/join-group.ts";
 import type { SyncGroupRequestAssignment } from "../../../protocol/generated/sync-group.ts";
 import type { TopicPartition } from "../admin/topics.ts";
@@ -62,6 +63,21 @@ export function assign(
     .map((topic) => Array.from({ length: partitionCounts.get(topic) ?? 0 }, (_, partition) => ({ topic, partition })));
   assignor.fill(assignment, topics);
   return assignment;
+}
+
+/**
+ * Balances each tier of topics by itself, for topics whose partitions carry very different loads. With 6 busy and 12
+ * idle partitions, an assignor that only counts partitions may give one of three members all the busy ones.
+ */
+export function inTiers(assignor: Assignor, tierOf: (topic: string) => number): Assignor {
+  const fill: Assignor["fill"] = (assignment, topics) => {
+    for (const tier of groupBy(topics, ([first]) => tierOf(first?.topic ?? "")).values()) {
+      const share: Assignment = new Map([...assignment.keys()].map((member) => [member, []]));
+      assignor.fill(share, tier);
+      for (const [member, list] of assignment) for (const partition of share.get(member) ?? []) list.push(partition);
+    }
+  };
+  return { ...assignor, fill };
 }
 
 /** The lists of the members that subscribe to the topic of these partitions. */

@@ -38,6 +38,8 @@ export interface GroupConsumerOptions<Owned>
   ) => Owned;
   /** Default: those of the client's properties. */
   readonly assignors?: GroupSettings["assignors"];
+  /** These replace the settings from the client's properties. */
+  readonly settings?: Partial<GroupSettings>;
   /** Those of an earlier membership of the same consumer. */
   readonly starts?: StartPositions;
   /** With it, `findStarts` turns `earliest` and `latest` into offsets. Otherwise the first fetch does. */
@@ -78,7 +80,7 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
   constructor(client: Client, options: GroupConsumerOptions<Owned>) {
     const { listener, warn } = options;
     const usual = groupSettings(client.properties);
-    const settings = { ...usual, assignors: options.assignors ?? usual.assignors };
+    const settings = { ...usual, assignors: options.assignors ?? usual.assignors, ...options.settings };
     const metadata = new TopicMetadata(client, client.properties.boolean("allow.auto.create.topics", true));
     const coordinator = new CoordinatorConnection(client, "group", settings.groupId);
     const subscription = new Subscription(client, metadata, options.topics, warn);

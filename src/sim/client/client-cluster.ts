@@ -3,8 +3,14 @@ import { stackOf } from "../../../base/stack.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import { committedOffsets } from "../../client/admin/groups.ts";
 import { createTopic, deleteTopics } from "../../client/admin/topics.ts";
-import { type ConsumerConfig, type KafkaConfig, PartitionAssigners } from "../../client/api/index.ts";
-import { partitionName } from "../../client/topic-partitions.ts";
+import {
+  AssignerProtocol,
+  type ConsumerConfig,
+  type KafkaConfig,
+  type PartitionAssigner,
+  PartitionAssigners,
+} from "../../client/api/index.ts";
+import { byTopic, partitionName } from "../../client/topic-partitions.ts";
 import { committedIn, type Entry } from "../mirror/logs.ts";
 import { Site } from "../mirror/site.ts";
 import { Network } from "../network.ts";
@@ -23,7 +29,39 @@ export const groupProtocols = {
   consumer: { groupProtocol: "consumer" },
 } satisfies Record<string, Partial<ConsumerConfig>>;
 
-const settings = {
+/** An application's own assigner, which gives each member a consecutive part of all partitions. */
+const inBlocks: PartitionAssigner = ({ cluster }) => ({
+  name: "blocks",
+  version: 7,
+  protocol: ({ topics }) => ({
+    name: "blocks",
+    metadata: AssignerProtocol.MemberMetadata.encode({ version: 7, topics }),
+  }),
+  async assign({ members }) {
+    const topics = new Set(
+      members.flatMap((each) => AssignerProtocol.MemberMetadata.decode(each.memberMetadata)?.topics ?? []),
+    );
+    const all = [...topics].flatMap((topic) =>
+      cluster.findTopicPartitionMetadata(topic).map(({ partitionId }) => ({ topic, partitionId })),
+    );
+    return members.map(({ memberId }, index) => {
+      const own = all.filter((_, at) => Math.floor((at * members.length) / all.length) === index);
+      const assignment = Object.fromEntries(
+        byTopic(own, (topic, items) => [topic, items.map((each) => each.partitionId)]),
+      );
+      return { memberId, memberAssignment: AssignerProtocol.MemberAssignment.encode({ version: 7, assignment }) };
+    });
+  },
+});
+
+export const groupAssignors = {
+  ...groupProtocols,
+  range: { ...classic, partitionAssigners: [PartitionAssigners.range] },
+  custom: { ...classic, partitionAssigners: [inBlocks] },
+  uniform: { groupProtocol: "consumer", groupRemoteAssignor: "uniform" },
+} satisfies Record<string, Partial<ConsumerConfig>>;
+
+const usualSettings = {
   "group.initial.rebalance.delay.ms": "0",
   "group.consumer.min.session.timeout.ms": "6000",
   "group.consumer.session.timeout.ms": "6000",
@@ -37,6 +75,14 @@ const settings = {
   "log.cleaner.backoff.ms": "60000",
 };
 
+export interface ClusterOptions {
+  readonly seed?: number;
+  readonly size?: number;
+  readonly print?: ((line: string) => void) | null;
+  /** Of the brokers. */
+  readonly settings?: Readonly<Record<string, string>>;
+}
+
 export class ClientCluster {
   readonly world: World;
   readonly site: Site;
@@ -44,11 +90,11 @@ export class ClientCluster {
 
   /** @throws Violation if the script fails, or does not end */
   static run(
-    { seed = 1, size = 1, print = null }: { seed?: number; size?: number; print?: ((line: string) => void) | null },
+    { seed = 1, size = 1, print = null, settings = {} }: ClusterOptions,
     script: (cluster: ClientCluster) => Promise<void>,
   ): void {
     const world = new World(seed, print);
-    const cluster = new ClientCluster(world, size);
+    const cluster = new ClientCluster(world, size, { ...usualSettings, ...settings });
     let isDone = false;
     cluster
       .restart()
@@ -64,7 +110,7 @@ export class ClientCluster {
     if (world.violation !== null) throw world.violation;
   }
 
-  private constructor(world: World, size: number) {
+  private constructor(world: World, size: number, settings: Readonly<Record<string, string>>) {
     this.world = world;
     this.site = new Site(new Network(world, { delayMeanMs: 1, cutsMax: 0, windowBytes: 1 << 20 }), "A", size, settings);
   }
@@ -115,9 +161,13 @@ export class ClientCluster {
   }
 
   async recreateTopic(name: string, partitionCount: number): Promise<void> {
+    await this.deleteTopic(name);
+    await this.createTopic(name, partitionCount);
+  }
+
+  async deleteTopic(name: string): Promise<void> {
     await deleteTopics(this.site.client, [name]);
     await this.until("the topic is deleted", () => this.site.replicas(name, 0).length === 0);
-    await this.createTopic(name, partitionCount);
   }
 
   /**

@@ -7,6 +7,8 @@ export interface MemberOptions {
   readonly config?: Partial<ConsumerConfig>;
   readonly kafka?: Partial<KafkaConfig>;
   readonly process?: ClientProcess;
+  /** Default: "t". */
+  readonly topics?: (string | RegExp)[];
   /** Default: true. */
   readonly fromBeginning?: boolean;
 }
@@ -17,6 +19,8 @@ export interface Member extends ClientProcess {
   readonly seen: string[];
   /** The names of its events, except for those of requests and batches, and a GROUP_JOIN without a rebalance. */
   readonly events: string[];
+  /** By topic, as of its last join. */
+  assignment: Record<string, number[]>;
   readonly crashes: { readonly error: Error; readonly restart: boolean }[];
 }
 
@@ -25,8 +29,8 @@ export class Scenario {
   readonly cluster: ClientCluster;
   readonly #producer: Producer;
 
-  static run(script: (scenario: Scenario) => Promise<void>, nodeCount = 1): void {
-    ClientCluster.run({ size: nodeCount }, async (cluster) => {
+  static run(script: (scenario: Scenario) => Promise<void>, nodeCount = 1, settings = {}): void {
+    ClientCluster.run({ size: nodeCount, settings }, async (cluster) => {
       const scenario = new Scenario(cluster);
       await cluster.createTopic("t", 2);
       await scenario.#producer.connect();
@@ -67,18 +71,27 @@ export class Scenario {
   }
 
   /** A member that has subscribed, and does not run yet. */
-  async member({ config = {}, kafka, process, fromBeginning = true }: MemberOptions = {}): Promise<Member> {
+  async member({
+    config = {},
+    kafka,
+    process,
+    topics = ["t"],
+    fromBeginning = true,
+  }: MemberOptions = {}): Promise<Member> {
     const own = process ?? this.cluster.process(kafka);
     const times = config.groupProtocol === "consumer" ? {} : groupProtocols.eager;
     const consumer = own.kafka.consumer({ groupId: "g", ...times, ...config });
-    const member: Member = { ...own, consumer, seen: [], events: [], crashes: [] };
-    for (const name of ["GROUP_JOIN", "CRASH", "STOP", "COMMIT_OFFSETS"] as const)
+    const member: Member = { ...own, consumer, seen: [], events: [], assignment: {}, crashes: [] };
+    for (const name of ["GROUP_JOIN", "CRASH", "STOP", "COMMIT_OFFSETS", "HANDLER_TIMEOUT"] as const)
       consumer.on(
         consumer.events[name],
         ({ payload }) => (payload !== null && "isResumed" in payload) || member.events.push(name),
       );
     consumer.on(consumer.events.CRASH, ({ payload }) => member.crashes.push(payload));
-    await consumer.subscribe({ topics: ["t"], fromBeginning });
+    consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+      member.assignment = payload.memberAssignment;
+    });
+    await consumer.subscribe({ topics, fromBeginning });
     return member;
   }
 
@@ -96,7 +109,14 @@ export class Scenario {
   }
 
   async start(options: ConsumerRunConfig & MemberOptions = {}): Promise<Member> {
-    const { config: _config, kafka: _kafka, process: _process, fromBeginning: _fromBeginning, ...run } = options;
+    const {
+      config: _config,
+      kafka: _kafka,
+      process: _process,
+      topics: _topics,
+      fromBeginning: _fromBeginning,
+      ...run
+    } = options;
     return this.run(await this.member(options), run);
   }
 }

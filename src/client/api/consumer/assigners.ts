@@ -4,11 +4,20 @@ import { Writer } from "../../../../protocol/bytes/writer.ts";
 import { ConsumerProtocolAssignment } from "../../../../protocol/generated/records/group/consumer-protocol-assignment.ts";
 import { ConsumerProtocolSubscription } from "../../../../protocol/generated/records/group/consumer-protocol-subscription.ts";
 import type { RecordSchema } from "../../../../protocol/message.ts";
-import { type Assignor, assign, assignors, type CustomAssignor } from "../../consumer/assignors.ts";
-import { decodeSubscriber, encodeAssignment, encodeSubscription } from "../../requests/consumer-protocol.ts";
+import { type Assignor, assign, assignors, type CustomAssignor, inTiers } from "../../consumer/assignors.ts";
+import {
+  assignmentUserData,
+  decodeAssignment,
+  decodeSubscriber,
+  encodeAssignment,
+  encodeSubscription,
+  subscriptionUserData,
+} from "../../requests/consumer-protocol.ts";
+import { byTopic } from "../../topic-partitions.ts";
 import { asBuffer } from "../bytes.ts";
 import { expect, is } from "../options.ts";
-import type { MemberAssignment, MemberMetadata, PartitionAssigner } from "../types/consumer.ts";
+import type { Cluster, MemberAssignment, MemberMetadata, PartitionAssigner } from "../types/consumer.ts";
+import type { RetryPlan } from "./retry-plan.ts";
 
 type WithOptionalUserData<Value> = Omit<Value, "userData"> & { userData?: Buffer };
 const noBytes = Buffer.alloc(0);
@@ -64,6 +73,9 @@ export const AssignerProtocol = {
 
 const named = (name: string): Assignor => [...assignors.values()].find((each) => each.name === name) as Assignor;
 
+const partitionCounts = (cluster: Cluster, topics: readonly string[]): Map<string, number> =>
+  new Map(topics.map((topic) => [topic, cluster.findTopicPartitionMetadata(topic).length]));
+
 /** The first is the one that an application gets if it calls the assigner itself. */
 const builtIns = new Map<PartitionAssigner, readonly Assignor[]>();
 
@@ -76,8 +88,7 @@ function builtIn(first: Assignor, ...others: Assignor[]): PartitionAssigner {
       const subscribers = members.map(({ memberId, memberMetadata: metadata }) =>
         decodeSubscriber({ memberId, groupInstanceId: null, metadata }),
       );
-      const counts = new Map(topics.map((topic) => [topic, cluster.findTopicPartitionMetadata(topic).length]));
-      return Array.from(assign(first, subscribers, counts), ([{ memberId }, partitions]) => ({
+      return Array.from(assign(first, subscribers, partitionCounts(cluster, topics)), ([{ memberId }, partitions]) => ({
         memberId,
         memberAssignment: asBuffer(encodeAssignment(partitions)),
       }));
@@ -97,14 +108,19 @@ export const PartitionAssigners: Readonly<Record<"roundRobin" | "range" | "coope
   cooperativeSticky: builtIn(named("cooperative-sticky")),
 };
 
-/** The assignors of the client layer, in order of preference. */
+/**
+ * The assignors of the client layer, in order of preference. Retry topics are nearly idle, so their partitions must not
+ * count toward a member's share of the source partitions.
+ */
 export function assignorsOf(
   assigners: readonly PartitionAssigner[],
   context: Parameters<PartitionAssigner>[0],
+  retryPlan: RetryPlan | null = null,
 ): (Assignor | CustomAssignor)[] {
   return assigners.flatMap((create): readonly (Assignor | CustomAssignor)[] => {
     const known = builtIns.get(create);
-    if (known !== undefined) return known;
+    if (known !== undefined)
+      return retryPlan === null ? known : known.map((each) => inTiers(each, retryPlan.failureCountOf));
     expect("partition assigner", create, is.function);
     const assigner = create(context);
     const custom: CustomAssignor = {
@@ -117,6 +133,43 @@ export function assignorsOf(
         return assignments.map(({ memberId, memberAssignment }) => ({ memberId, assignment: memberAssignment }));
       },
     };
-    return [custom];
+    return [retryPlan === null ? custom : forSourcesOnly(custom, retryPlan, context.cluster)];
   });
+}
+
+/** An application's assigner sees only the source topics. The partitions of the retry topics are dealt out in turn. */
+function forSourcesOnly(custom: CustomAssignor, plan: RetryPlan, cluster: Cluster): CustomAssignor {
+  const isRetry = (topic: string): boolean => plan.failureCountOf(topic) > 0;
+  const versionOf = (bytes: Uint8Array): number => (bytes.length === 0 ? 0 : new Reader(bytes).int16());
+  const assignAll: CustomAssignor["assign"] = async (joined, topics) => {
+    if (!topics.some(isRetry)) return custom.assign(joined, topics);
+    const members = joined.map((member) => {
+      const metadata = AssignerProtocol.MemberMetadata.encode({
+        version: versionOf(member.metadata),
+        topics: decodeSubscriber(member).topics.filter((topic) => !isRetry(topic)),
+        userData: asBuffer(subscriptionUserData(member.metadata) ?? noBytes),
+      });
+      return { ...member, metadata };
+    });
+    const sources = await custom.assign(
+      members,
+      topics.filter((topic) => !isRetry(topic)),
+    );
+    const retries = assign(
+      named("roundrobin"),
+      joined.map(decodeSubscriber),
+      partitionCounts(cluster, topics.filter(isRetry)),
+    );
+    return Array.from(retries, ([{ memberId }, added]) => {
+      const given = sources.find((each) => each.memberId === memberId)?.assignment ?? noBytes;
+      const all = [...decodeAssignment(given).filter(({ topic }) => !isRetry(topic)), ...added];
+      const assignment = AssignerProtocol.MemberAssignment.encode({
+        version: versionOf(given),
+        assignment: Object.fromEntries(byTopic(all, (topic, own) => [topic, own.map(({ partition }) => partition)])),
+        userData: asBuffer(assignmentUserData(given) ?? noBytes),
+      });
+      return { memberId, assignment };
+    });
+  };
+  return { ...custom, assign: assignAll };
 }

@@ -6,9 +6,10 @@ import { checkTopicPartition, parseOffset } from "../options.ts";
 import { processTracer } from "../tracing.ts";
 import { protocolError } from "../translate-errors.ts";
 import type { Offsets } from "../types/config.ts";
-import type { ConsumerRunConfig, EachMessagePayload, IBatchProcessEvent, KafkaMessage } from "../types/consumer.ts";
+import type { ConsumerRunConfig, EachMessagePayload, IBatchProcessEvent } from "../types/consumer.ts";
 import { nestedOffsets } from "./committer.ts";
 import { consumerEvents } from "./events.ts";
+import { Cancellation, callHandler } from "./handler-call.ts";
 import type { HandlerHost, RunningHandler } from "./handlers.ts";
 import { FetchedBatch } from "./messages.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
@@ -20,6 +21,8 @@ export const INTERRUPTED = Symbol("interrupted");
 export class BatchRun implements RunningHandler {
   readonly owned: OwnedPartition;
   progressMs = Infinity;
+  /** With `handlerTimeout`, each call of `eachMessage` has its own. Otherwise they share one. */
+  cancellation = new Cancellation();
   /** The batch has ended at a message of a retry topic, which is due after this time. */
   dueInMs: number | null = null;
   readonly #host: HandlerHost;
@@ -101,11 +104,13 @@ export class BatchRun implements RunningHandler {
   }
 
   async #eachMessage(handler: NonNullable<ConsumerRunConfig["eachMessage"]>): Promise<void> {
-    const { committer, turns, retryTopics } = this.#host;
+    const { committer, config, turns, retryTopics } = this.#host;
     const { topic, partition, messages } = this.#batch;
     const heartbeat = async (): Promise<void> => void (await turns.turnIfDue(this.#progressed()));
     const pause = (): (() => void) => this.#pause();
-    const isTraced = processTracer.isOn;
+    const hasTimeout = config.handlerTimeout !== undefined;
+    const isPlain = !hasTimeout && !processTracer.isOn;
+    let { signal } = this.cancellation;
     let index = 0;
     for (const message of messages) {
       let nowMs = this.#clock.ticksMs();
@@ -119,11 +124,16 @@ export class BatchRun implements RunningHandler {
       if (!this.#mayGoOn(nowMs)) return;
       this.progressMs = nowMs;
       const offset = Number(message.offset);
-      const payload = { topic, partition, message, heartbeat, pause };
+      if (hasTimeout) {
+        this.cancellation = new Cancellation();
+        signal = this.cancellation.signal;
+      }
+      const payload = { topic, partition, message, heartbeat, pause, signal };
       if (retryTopics === null) {
-        const handled = isTraced ? this.#traced([message], () => handler(payload)) : handler(payload);
+        const handled = isPlain ? handler(payload) : callHandler(this.#host, this, [message], () => handler(payload));
         if (handled !== undefined) await handled;
       } else if (!(await this.#withRetryTopics(handler, payload, index++))) return;
+      this.cancellation.throwIfCutOff();
       this.#resolve(offset);
     }
   }
@@ -139,7 +149,7 @@ export class BatchRun implements RunningHandler {
     this.dueInMs = retryTopics.dueInMs(record);
     if (this.dueInMs !== null) return false;
     await retryTopics.handle(record, payload, () =>
-      processTracer.isOn ? this.#traced([payload.message], () => handler(payload)) : handler(payload),
+      callHandler(this.#host, this, [payload.message], () => handler(payload)),
     );
     return true;
   }
@@ -159,6 +169,7 @@ export class BatchRun implements RunningHandler {
     const handle = (): Promise<void> | void =>
       handler({
         batch: this.#batch,
+        signal: this.cancellation.signal,
         resolveOffset: (offset) => this.#resolveByHandler(parseOffset(offset, -1)),
         heartbeat: () => this.#heartbeat(),
         pause: () => this.#pause(),
@@ -168,15 +179,17 @@ export class BatchRun implements RunningHandler {
           }),
         uncommittedOffsets: () => nestedOffsets(committer.uncommitted()),
         isRunning: () => !tell(!this.#host.isRunning),
-        isStale: () => tell(this.#wasSought || this.owned.isRevoked),
+        isStale: () => tell(this.#wasSought || this.owned.isRevoked || this.cancellation.reason !== null),
       });
-    await (processTracer.isOn ? this.#traced(this.#batch.messages, handle) : handle());
+    await callHandler(this.#host, this, this.#batch.messages, handle);
+    this.cancellation.throwIfCutOff();
     if ((config.eachBatchAutoResolve ?? true) && !this.#wasToldToStop) this.#resolve(this.#lastOffset);
   }
 
   /** It throws while a rebalance waits, so that a long batch need not hold the group up. */
   async #heartbeat(): Promise<void> {
     await this.#host.turns.turnIfDue(this.#progressed());
+    if (this.cancellation.reason !== null) throw this.cancellation.reason;
     if (!this.owned.isRevoked || this.#hasEnded) return;
     this.#wasToldToStop = true;
     this.#rebalanceError ??= protocolError(new KafkaError("REBALANCE_IN_PROGRESS"));
@@ -185,6 +198,8 @@ export class BatchRun implements RunningHandler {
 
   async #commitIfNecessary(offsets: Offsets | undefined): Promise<void> {
     const { committer } = this.#host;
+    // The partition may have moved on without this handler, so its offsets could take the group back.
+    if (this.cancellation.reason !== null) throw this.cancellation.reason;
     const given = offsets?.topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition, offset }) => checkTopicPartition({ topic, partition, offset: parseOffset(offset) })),
     );
@@ -194,6 +209,7 @@ export class BatchRun implements RunningHandler {
 
   /** A handler that collects messages may resolve them after it has returned. */
   #resolveByHandler(offset: number): void {
+    if (this.cancellation.reason !== null) return;
     this.#progressed();
     if (!this.#hasEnded) this.#resolve(offset);
     else if (offset >= this.owned.resolved && !this.#wasSought) {
@@ -215,11 +231,6 @@ export class BatchRun implements RunningHandler {
   #pause(): () => void {
     this.#host.setPaused(this.owned, true);
     return () => this.#host.setPaused(this.owned, false);
-  }
-
-  #traced(messages: readonly KafkaMessage[], handle: () => Promise<void> | void): Promise<void> {
-    const { topic, partition } = this.#batch;
-    return processTracer.trace({ groupId: this.#host.groupId, topic, partition, messages }, async () => handle());
   }
 
   #payload(batchSize: number): IBatchProcessEvent {

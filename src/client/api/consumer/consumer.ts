@@ -34,9 +34,9 @@ import { Controls } from "./controls.ts";
 import { consumerEvents } from "./events.ts";
 import { GroupSession } from "./group-session.ts";
 import { MessageIterator } from "./iterator.ts";
-import { retryPlan } from "./retry-plan.ts";
+import { isRetryTopicName, retryPlan } from "./retry-plan.ts";
 import { checkRunOptions, commitRules } from "./run-options.ts";
-import { groupProperties, groupRules, progressTimeoutMs } from "./settings.ts";
+import { groupProperties, groupRules, runSettings } from "./settings.ts";
 import { findTopics } from "./subscribe.ts";
 import { Supervisor } from "./supervisor.ts";
 
@@ -92,6 +92,8 @@ class ConsumerState {
   /** The object that the application has. */
   readonly #consumer: () => Consumer;
   readonly #topics = new Map<string, Reset>();
+  /** The topics that `subscribe` was given by name. A pattern has matched the others. */
+  readonly #named = new Set<string>();
   #run: Run | null = null;
 
   constructor(connection: Connection, config: ConsumerConfig, members: LocalMembers, consumer: () => Consumer) {
@@ -118,6 +120,7 @@ class ConsumerState {
     // Applications call `run` without awaiting this.
     const added = wanted.filter((topic) => is.name.accepts(topic) && !this.#topics.has(topic as string)) as string[];
     for (const topic of added) this.#topics.set(topic, reset);
+    for (const topic of wanted) if (typeof topic === "string") this.#named.add(topic);
     try {
       for (const topic of await this.#connection.call((client) => findTopics(client, wanted)))
         this.#topics.set(topic, reset);
@@ -189,7 +192,15 @@ class ConsumerState {
     const [connection, members] = [this.#connection, this.#members];
     const { groupId, partitionAssigners } = this.#config;
     const subscribed = this.#topics;
-    const plan = config.retryTopics && retryPlan(groupId, [...subscribed.keys()], config.retryTopics, connection.warn);
+    const matched = [...subscribed.keys()].filter((topic) => !this.#named.has(topic));
+    const plan =
+      config.retryTopics &&
+      retryPlan(groupId, [...subscribed.keys()], config.retryTopics, connection.warn, new Set(matched));
+    if (plan === undefined && matched.some(isRetryTopicName)) {
+      connection.warn(
+        `A pattern has matched the retry topics ${matched.filter(isRetryTopicName).join(", ")}, which repeat the messages that have failed in another group.`,
+      );
+    }
     // A retry topic has only messages of this group.
     const resets = [...(plan?.stages.values() ?? [])].map(
       ({ topic, source }) => [topic, topic === source ? (subscribed.get(topic) as Reset) : "earliest"] as const,
@@ -204,7 +215,7 @@ class ConsumerState {
       resets: new Map(plan === undefined ? subscribed : resets),
       starts: new StartPositions(),
       retryPlan: plan ?? null,
-      progressTimeoutMs: progressTimeoutMs(this.#config),
+      settings: runSettings(this.#config, config, connection.warn),
       inContext: captureContext(),
       onControls: () => this.session?.followControls(),
     };
@@ -217,7 +228,11 @@ class ConsumerState {
       return last;
     };
     const supervisor = new Supervisor(connection, groupId, open, config.signal);
-    void supervisor.ended.then(() => last?.handlersReturned).then(() => last && members.remove(last.member));
+    void supervisor.ended.then(async () => {
+      last?.cutOffHandlers();
+      await last?.handlersReturned;
+      if (last !== null) members.remove(last.member);
+    });
     this.#run = { supervisor, controls, iterator };
     return this.#run;
   }

@@ -13,6 +13,7 @@ export const consumerEvents: ConsumerEvents = {
   END_BATCH_PROCESS: "consumer.end_batch_process",
   STOP: "consumer.stop",
   CRASH: "consumer.crash",
+  HANDLER_TIMEOUT: "consumer.handler_timeout",
   REBALANCING: "consumer.rebalancing",
   RECEIVED_UNSUBSCRIBED_TOPICS: "consumer.received_unsubscribed_topics",
 };

@@ -22,13 +22,16 @@ import { assignorsOf } from "./assigners.ts";
 import { BatchDispatcher } from "./batch-dispatcher.ts";
 import { Committer } from "./committer.ts";
 import type { Controls } from "./controls.ts";
+import { reportTimeout } from "./handler-call.ts";
 import type { Dispatcher, HandlerHost, RunningHandler } from "./handlers.ts";
 import { KeyDispatcher } from "./key-dispatcher.ts";
 import { OwnedPartition } from "./owned-partition.ts";
-import { findStuckHandler } from "./progress-watch.ts";
+import { findStuckHandler, onlyStuckHandlersRun, type ProgressWatch } from "./progress-watch.ts";
 import type { RetryPlan } from "./retry-plan.ts";
 import { RetryTopics } from "./retry-topics.ts";
 import { nested, SessionEvents } from "./session-events.ts";
+import type { RunSettings } from "./settings.ts";
+import { ShutdownDeadline } from "./shutdown-deadline.ts";
 import type { Session } from "./supervisor.ts";
 import { TransactionMember } from "./transaction-member.ts";
 import { TurnTaker } from "./turn-taker.ts";
@@ -44,7 +47,7 @@ export interface GroupSessionOptions {
   readonly resets: ReadonlyMap<string, OffsetReset>;
   readonly starts: StartPositions;
   readonly retryPlan: RetryPlan | null;
-  readonly progressTimeoutMs: number;
+  readonly settings: RunSettings;
   /** The asynchronous context of `run`'s caller. */
   readonly inContext: InContext;
   /** `controls` has changed. The session may be a later one by now. */
@@ -64,19 +67,28 @@ export class GroupSession implements Session, HandlerHost {
   readonly member: TransactionMember;
   isRunning = true;
   hasFailed = false;
-  sessionEndMs = -Infinity;
   readonly #options: GroupSessionOptions;
   readonly #group: GroupConsumer<OwnedPartition>;
   readonly #dispatcher: Dispatcher;
   readonly #events: SessionEvents;
   readonly #ended = withResolvers<void>();
   readonly #closed = withResolvers<void>();
+  readonly #deadline = new ShutdownDeadline();
+  readonly #watch: ProgressWatch;
+  /** The session timeout after the last heartbeat that the coordinator has accepted. */
+  #renewedUntilMs = -Infinity;
+  /** While a rebalance waits for a handler: when the other partitions stop too. */
+  #revocationLimitMs = Infinity;
+  #nextFailureReportMs = -Infinity;
   /** A handler has made no progress for too long. */
   #isStuck = false;
+  #isStopping = false;
   #onJoined: () => void = () => {};
+  #onFailure: (error: Error) => Promise<unknown> = async () => {};
 
   constructor(client: Client, options: GroupSessionOptions) {
     const { connection, config, resets, starts, retryPlan } = options;
+    const { rebalanceTimeoutMs, serverAssignor, progressTimeoutMs } = options.settings;
     const groupId = client.properties.string("group.id") as string;
     const onFatal = (failure: unknown): void => this.fail(failure);
     const cluster: Cluster = {
@@ -87,7 +99,8 @@ export class GroupSession implements Session, HandlerHost {
       topics: [...resets.keys()],
       listener: this.#listener(),
       Progress: OwnedPartition,
-      assignors: assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }),
+      assignors: assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }, retryPlan),
+      settings: { rebalanceTimeoutMs, serverAssignor },
       isAutomatic: config.autoCommit ?? true,
       starts,
       // The offsets are found before `run` resolves, so that a message sent after it is not missed.
@@ -112,13 +125,23 @@ export class GroupSession implements Session, HandlerHost {
     this.owned = group.owned;
     this.committer = new Committer({ connection, client, group, config, onFatal });
     this.turns = new TurnTaker(client.ports.clock);
-    this.retryTopics = retryPlan && new RetryTopics(retryPlan, connection, client, groupId);
+    this.retryTopics = retryPlan && new RetryTopics(retryPlan, this);
     this.member = new TransactionMember({ host: this, group, topics: resets });
     this.#options = options;
     this.#group = group;
     this.#events = new SessionEvents(connection, groupId, group.membership);
     this.#dispatcher =
       config.concurrency === undefined ? new BatchDispatcher(this) : new KeyDispatcher(this, config.concurrency);
+    const { running } = this.#dispatcher;
+    this.#watch = { client, running, timeoutMs: progressTimeoutMs, lastOutageMs: () => this.lastOutageMs };
+  }
+
+  get sessionEndMs(): number {
+    return Math.min(this.#renewedUntilMs, this.#revocationLimitMs);
+  }
+
+  get lastOutageMs(): number {
+    return this.#group.coordinator.lastOutageMs;
   }
 
   get isInOutage(): boolean {
@@ -126,7 +149,7 @@ export class GroupSession implements Session, HandlerHost {
   }
 
   outageLasts(): void {
-    const lastHeartbeatMs = this.sessionEndMs - this.#group.settings.sessionTimeoutMs;
+    const lastHeartbeatMs = this.#renewedUntilMs - this.#group.settings.sessionTimeoutMs;
     const isCutOff = this.client.ports.clock.ticksMs() - lastHeartbeatMs >= this.client.retryTimeoutMs;
     // Otherwise a handler has reported it, whose producer may even use another cluster.
     if (isCutOff || this.#group.hasUnreadablePartition) this.#events.outageBegan();
@@ -136,25 +159,43 @@ export class GroupSession implements Session, HandlerHost {
     return Promise.all([...this.owned.values()].map(({ handling }) => handling));
   }
 
-  run(onJoined: () => void): Promise<void> {
+  run(onJoined: () => void, onFailure: (error: Error) => Promise<unknown>): Promise<void> {
+    this.#onFailure = onFailure;
     this.#onJoined = onJoined;
     const join = async (): Promise<void> => {
       await this.retryTopics?.open();
       if (this.isRunning) await this.#group.membership.run();
     };
     join().catch((failure: unknown) => this.fail(failure));
-    void findStuckHandler({
-      client: this.client,
-      running: this.#dispatcher.running,
-      timeoutMs: this.#options.progressTimeoutMs,
-      lastOutageMs: () => this.#group.coordinator.lastOutageMs,
-    }).then((handler) => handler && this.#giveUp(handler));
+    void findStuckHandler(this.#watch).then((handler) => handler && this.#giveUp(handler));
     return this.#ended.promise;
   }
 
   halt(): void {
     this.isRunning = false;
     this.#ended.resolve();
+  }
+
+  stopping(): void {
+    const { shutdownTimeoutMs } = this.#options.settings;
+    this.#isStopping = true;
+    if (shutdownTimeoutMs !== null) this.#deadline.start(this.client, shutdownTimeoutMs);
+  }
+
+  /** When a service is down, every message fails. The application is asked as often as a restart would have asked it. */
+  reportFailure(error: Error): void {
+    const { logger, ports, retry } = this.connection;
+    if (!this.isRunning || ports.clock.ticksMs() < this.#nextFailureReportMs) return;
+    this.#nextFailureReportMs = Infinity;
+    logger.error(
+      `A message has failed all its retries. It holds up its key, and is retried until it succeeds: ${error.message}`,
+      {
+        groupId: this.groupId,
+      },
+    );
+    void this.#onFailure(error).then(() => {
+      this.#nextFailureReportMs = ports.clock.ticksMs() + retry.totalMs;
+    });
   }
 
   fail(failure: unknown): void {
@@ -165,22 +206,25 @@ export class GroupSession implements Session, HandlerHost {
 
   async close(): Promise<void> {
     const { connection, groupId } = this;
-    const timeoutMs = this.#group.settings.rebalanceTimeoutMs;
+    const deadline = this.#deadline;
     this.#dispatcher.advance();
-    if (!this.#isStuck) await connection.within(timeoutMs, this.handlersReturned);
-    if (!this.#isStuck && this.#dispatcher.running.size > 0) {
-      connection.logger.warn(
-        `A handler has not returned within rebalanceTimeout (${timeoutMs} ms); it must not await stop() or disconnect().`,
-      );
-    }
-    await connection.within(2 * CLOSE_TIMEOUT_MS, this.#commitLast([...this.owned.values()]));
+    await this.#waitForHandlers();
+    const committed = this.#commitLast([...this.owned.values()]);
+    await connection.within(2 * CLOSE_TIMEOUT_MS, Promise.race([committed, deadline.commit.promise]));
     if (this.committer.isAutomatic && this.committer.uncommitted().length > 0) {
       connection.logger.error("The last offsets were not committed, so messages may be delivered again.", { groupId });
     }
     for (const owned of this.owned.values()) this.#group.release(owned);
     const left = this.#group.leave();
     this.#closed.resolve();
-    await connection.within(CLOSE_TIMEOUT_MS, left);
+    await connection.within(CLOSE_TIMEOUT_MS, Promise.race([left, deadline.leave.promise]));
+  }
+
+  /** Aborts the signals of the handlers that still run. Their messages do not count as processed. */
+  cutOffHandlers(): void {
+    this.hasFailed = true;
+    for (const { cancellation } of this.#dispatcher.running)
+      cancellation.abort(Object.assign(new Error("The consumer has stopped."), { name: "AbortError" }));
   }
 
   setPaused({ feed }: OwnedPartition, isPaused: boolean): void {
@@ -237,14 +281,36 @@ export class GroupSession implements Session, HandlerHost {
     return { topic: this.retryTopics?.sourceOf(topic) ?? topic, partition };
   }
 
+  /**
+   * Also beside a stuck handler, the others must end before their partitions move. Otherwise one of them could write an
+   * old state of its key after the next owner has written a newer one.
+   */
+  async #waitForHandlers(): Promise<void> {
+    const { connection } = this;
+    const { rebalanceTimeoutMs, shutdownTimeoutMs } = this.#options.settings;
+    const returned = this.#isStuck ? onlyStuckHandlersRun(this.#watch) : this.handlersReturned;
+    const ended = Promise.race([returned, this.#deadline.handlers.promise]);
+    await connection.within(rebalanceTimeoutMs, ended);
+    if (this.#deadline.hasStarted) await ended;
+    if (this.#dispatcher.running.size > 0 && !this.#isStuck) {
+      const limit = this.#deadline.hasStarted
+        ? `shutdownTimeout (${shutdownTimeoutMs} ms)`
+        : `rebalanceTimeout (${rebalanceTimeoutMs} ms)`;
+      connection.logger.warn(`A handler has not returned within ${limit}; it must not await stop() or disconnect().`);
+    }
+    if (this.#isStopping) this.cutOffHandlers();
+  }
+
   /** Heartbeats would keep the partitions from the other members for ever. */
-  #giveUp({ owned, offset }: RunningHandler): void {
+  #giveUp(handler: RunningHandler): void {
     if (!this.isRunning) return;
+    const { owned, offset } = handler;
     const { topic, partition } = owned.feed;
     this.connection.logger.warn(
-      `A handler has made no progress for ${this.#options.progressTimeoutMs} ms. The consumer leaves its group, and rejoins when the handler returns. If it needs longer, raise rebalanceTimeout or call heartbeat() in it.`,
+      `A handler has made no progress for ${this.#watch.timeoutMs} ms. The consumer leaves its group, and rejoins when the handler returns. If it needs longer, raise rebalanceTimeout or call heartbeat() in it. To count a hang as a failure of its message, set handlerTimeout.`,
       { groupId: this.groupId, topic, partition, offset: String(offset) },
     );
+    reportTimeout(this, handler);
     this.#isStuck = true;
     this.hasFailed = true;
     this.halt();
@@ -258,8 +324,8 @@ export class GroupSession implements Session, HandlerHost {
       revoked: (removed, isLost) => this.#revoked(removed, isLost),
       renewed: (sentMs) => {
         const { clock } = this.client.ports;
-        const wasOver = clock.ticksMs() >= this.sessionEndMs;
-        this.sessionEndMs = Math.max(this.sessionEndMs, sentMs + this.#group.settings.sessionTimeoutMs);
+        const wasOver = clock.ticksMs() >= this.#renewedUntilMs;
+        this.#renewedUntilMs = Math.max(this.#renewedUntilMs, sentMs + this.#group.settings.sessionTimeoutMs);
         // Nothing is fetched once the session is over, so only a later heartbeat can tell that an outage has ended.
         this.#events.heartbeat(() => wasOver || this.#group.hasUnreadablePartition);
         if (this.isRunning) this.committer.repeatFailed();
@@ -292,7 +358,12 @@ export class GroupSession implements Session, HandlerHost {
     if (!this.isRunning) return this.#closed.promise;
     for (const owned of removed) owned.isRevoked = true;
     this.#dispatcher.advance();
+    // At the rebalance timeout, the member loses its other partitions too. Their handlers must have ended by then.
+    const { clock } = this.client.ports;
+    this.#revocationLimitMs = clock.ticksMs() + this.#options.settings.rebalanceTimeoutMs / 2;
     await Promise.all(removed.map(({ handling }) => handling));
+    if (clock.ticksMs() >= this.#revocationLimitMs) clock.turnEnd(() => this.#dispatcher.advance());
+    this.#revocationLimitMs = Infinity;
     await this.#commitLast(removed);
     this.#group.remove(removed);
   }

@@ -6,6 +6,7 @@ import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded, KafkaJSProtoc
 import { translate } from "../translate-errors.ts";
 import type { ConsumerRunConfig } from "../types/consumer.ts";
 import type { Committer } from "./committer.ts";
+import type { Cancellation } from "./handler-call.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
 import type { RetryTopics } from "./retry-topics.ts";
 import type { TurnTaker } from "./turn-taker.ts";
@@ -25,8 +26,10 @@ export interface HandlerHost {
   readonly isRunning: boolean;
   /** The session has crashed or given its partitions up. After a mere `stop` this stays false. */
   readonly hasFailed: boolean;
-  /** After this time the coordinator may have given the partitions to another member. */
+  /** No handler starts after this time, because the coordinator may give the partitions to another member. */
   readonly sessionEndMs: number;
+  /** When the group's coordinator was last unavailable. */
+  readonly lastOutageMs: number;
   setPaused(owned: OwnedPartition, isPaused: boolean): void;
   /** Runs a handler in the asynchronous context of `run`'s caller. */
   runHandler<Result>(owned: OwnedPartition, handle: () => Result): Result;
@@ -34,6 +37,8 @@ export interface HandlerHost {
   hold(owned: OwnedPartition, work: Promise<unknown>): void;
   /** The messages that were taken from the partition's feed are processed or given back. */
   handled(owned: OwnedPartition): void;
+  /** Ends the session only if the application's `restartOnFailure` says so. */
+  reportFailure(error: Error): void;
   /** Ends the session. */
   fail(failure: unknown): void;
 }
@@ -44,6 +49,18 @@ export interface RunningHandler {
   readonly offset: number;
   /** When it began, resolved a message or called `heartbeat`. Infinity while the consumer itself makes it wait. */
   readonly progressMs: number;
+  readonly cancellation: Cancellation;
+}
+
+/** It has the name of the reason of `AbortSignal.timeout`. */
+export class HandlerTimeoutError extends Error {
+  override name = "TimeoutError";
+  /** The handler may only have waited for the cluster, so this is not the message's fault. */
+  wasInOutage = false;
+
+  constructor(timeoutMs: number) {
+    super(`The handler has not returned within handlerTimeout (${timeoutMs} ms).`);
+  }
 }
 
 export interface Dispatcher {
@@ -82,6 +99,7 @@ const isOutageError = (error: Error): boolean =>
 
 /** The handler has failed because of an outage, a rebalance or a deleted topic, and not because of its message. */
 export function isClusterFailure(error: Error): boolean {
+  if (error instanceof HandlerTimeoutError) return error.wasInOutage;
   return causesOf(error).some((each) => isOutageError(each) || lateCommitErrors.has(typeOf(each)));
 }
 
@@ -113,8 +131,13 @@ export function handlerFailed(
   // As in kafkajs, a first cause that is retriable outweighs the errors that wrap it.
   const isFinal = causes[0]?.retriable === false || programErrors.has(error.name);
   if (isFinal && causes.at(-1)?.retriable !== true) host.fail(new KafkaJSNonRetriableError(error, { cause: error }));
-  else if (attempts.failures >= retry.retries) host.fail(retry.exceeded(error));
-  else return retry.delayMs(attempts.failures++, ports.random);
+  else if (attempts.failures >= retry.retries && host.config.concurrency === undefined)
+    host.fail(retry.exceeded(error));
+  else {
+    // With `concurrency`, a restart would repeat all messages that have overtaken this one, so it is retried in place.
+    if (attempts.failures >= retry.retries) host.reportFailure(retry.exceeded(error));
+    return retry.delayMs(attempts.failures++, ports.random);
+  }
   return null;
 }
 

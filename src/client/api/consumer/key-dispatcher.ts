@@ -8,8 +8,8 @@ import type { PartitionFeed } from "../../consumer/partition-feed.ts";
 import type { ConsumerRecord } from "../../requests/fetched-records.ts";
 import { partitionName } from "../../topic-partitions.ts";
 import { asBuffer } from "../bytes.ts";
-import { processTracer } from "../tracing.ts";
 import type { ConsumerRunConfig, EachMessagePayload } from "../types/consumer.ts";
+import { Cancellation, callHandler } from "./handler-call.ts";
 import { type Dispatcher, type HandlerHost, handlerFailed, readFailed } from "./handlers.ts";
 import { messageOf } from "./messages.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
@@ -39,6 +39,8 @@ interface Call extends Keyed {
   record: ConsumerRecord | null;
   progressMs: number;
   failures: number;
+  /** Of its current attempt. */
+  cancellation: Cancellation;
 }
 
 class Window {
@@ -175,6 +177,7 @@ export class KeyDispatcher implements Dispatcher {
       record,
       progressMs: 0,
       failures: 0,
+      cancellation: new Cancellation(),
     });
   }
 
@@ -241,13 +244,17 @@ export class KeyDispatcher implements Dispatcher {
 
   async #handle(call: Call): Promise<void> {
     const host = this.#host;
-    const { groupId, retryTopics } = host;
+    const { retryTopics } = host;
+    const { cancellation } = call;
     const record = call.record as ConsumerRecord;
     const { topic, partition } = record;
     const payload: EachMessagePayload = {
       topic,
       partition,
       message: messageOf(record),
+      get signal() {
+        return cancellation.signal;
+      },
       heartbeat: async () => {
         call.progressMs = host.client.ports.clock.ticksMs();
       },
@@ -257,15 +264,14 @@ export class KeyDispatcher implements Dispatcher {
       },
     };
     const handler = host.config.eachMessage as NonNullable<ConsumerRunConfig["eachMessage"]>;
-    const handle = (): Promise<void> | void =>
-      processTracer.isOn
-        ? processTracer.trace({ groupId, topic, partition, messages: [payload.message] }, async () => handler(payload))
-        : handler(payload);
+    const handle = (): Promise<void> | void => callHandler(host, call, [payload.message], () => handler(payload));
     await (retryTopics === null ? handle() : retryTopics.handle(record, payload, handle));
+    cancellation.throwIfCutOff();
   }
 
   async #retry(window: Window, call: Call, delayMs: number): Promise<void> {
     await this.#host.client.sleep(delayMs);
+    call.cancellation = new Cancellation();
     window.queue.retry(call);
     this.advance();
   }

@@ -10,6 +10,11 @@ export interface ProgressWatch {
   lastOutageMs(): number;
 }
 
+const POLL_MS = 50;
+
+const stuckFromMs = (watch: ProgressWatch, { progressMs }: RunningHandler): number =>
+  Math.max(progressMs, watch.lastOutageMs()) + watch.timeoutMs;
+
 /** Resolves with the stuck handler, or with null when the client is closed. */
 export async function findStuckHandler(watch: ProgressWatch): Promise<RunningHandler | null> {
   const { client, running, timeoutMs } = watch;
@@ -17,10 +22,17 @@ export async function findStuckHandler(watch: ProgressWatch): Promise<RunningHan
     const nowMs = client.ports.clock.ticksMs();
     let dueMs = nowMs + timeoutMs;
     for (const handler of running) {
-      dueMs = Math.min(dueMs, Math.max(handler.progressMs, watch.lastOutageMs()) + timeoutMs);
+      dueMs = Math.min(dueMs, stuckFromMs(watch, handler));
       if (dueMs <= nowMs) return handler;
     }
     await client.sleep(dueMs - nowMs);
   }
   return null;
+}
+
+/** Resolves when each handler has returned or is stuck, or when the client is closed. */
+export async function onlyStuckHandlersRun(watch: ProgressWatch): Promise<void> {
+  const { client, running, timeoutMs } = watch;
+  const isHealthy = ({ progressMs }: RunningHandler): boolean => progressMs + timeoutMs > client.ports.clock.ticksMs();
+  while (!client.isClosed && [...running].some(isHealthy)) await client.sleep(POLL_MS);
 }

@@ -2,32 +2,22 @@
  * Writes a message whose handler has failed to the next retry topic, or to the dead-letter topic. The message counts as
  * processed only when all in-sync replicas have that copy.
  */
-import { KafkaError } from "../../../../protocol/errors.ts";
-import { CreateTopics } from "../../../../protocol/generated/create-topics.ts";
+import { code } from "../../../../protocol/errors.ts";
 import type { NewRecord } from "../../../../protocol/records/builder.ts";
-import { askController } from "../../admin/cluster.ts";
-import { describeConfigs } from "../../admin/configs.ts";
-import type { Client } from "../../client.ts";
-import { isError } from "../../consumer/membership.ts";
-import { failureOf } from "../../errors.ts";
+import { CLOSE_TIMEOUT_MS } from "../../consumer/settings.ts";
 import { contentBytes, Producer } from "../../producer/producer.ts";
 import type { Delivery } from "../../producer/producer-batch.ts";
 import { producerSettings } from "../../producer/settings.ts";
 import type { ConsumerRecord } from "../../requests/fetched-records.ts";
-import { TopicMetadata } from "../../topic-metadata.ts";
-import { creatable } from "../admin/topics.ts";
-import type { Connection } from "../connection.ts";
 import { KafkaJSNonRetriableError } from "../errors.ts";
 import { INT32_MAX } from "../options.ts";
-import { translate } from "../translate-errors.ts";
-import type { ITopicConfig } from "../types/admin.ts";
+import { disconnectedMessages, translate } from "../translate-errors.ts";
 import type { EachMessagePayload } from "../types/consumer.ts";
-import { isClusterFailure } from "./handlers.ts";
+import { causesOf, type HandlerHost, isClusterFailure } from "./handlers.ts";
 import { dueMsOf, failureHeaders, type Origin, originOf } from "./retry-headers.ts";
 import type { RetryPlan, Stage } from "./retry-plan.ts";
+import { setUpRetryTopics } from "./retry-setup.ts";
 
-/** A created topic takes messages that are this much larger than its source's, for the headers of the failure. */
-const HEADERS_BYTES = 64 << 10;
 /** A message of this size may have fitted into its topic only because it was compressed. */
 const COMPRESSED_FROM_BYTES = 64 << 10;
 const compressed: Delivery = { codec: "gzip", isTransactional: false };
@@ -38,18 +28,21 @@ const SLACK_MS_MAX = 1_000;
 const isFinal = (error: Error & { readonly retriable?: boolean }): boolean =>
   error.retriable === false && error.name !== "KafkaJSNumberOfRetriesExceeded";
 
+/** The application has disconnected a client that the handler uses. Every message would fail in this way. */
+const isDisconnected = (error: Error): boolean =>
+  causesOf(error).some(({ message }) =>
+    Object.values(disconnectedMessages).some((text) => String(message).includes(text)),
+  );
+
 export class RetryTopics {
   readonly #plan: RetryPlan;
-  readonly #connection: Connection;
-  readonly #client: Client;
-  readonly #groupId: string;
+  readonly #host: HandlerHost;
   #producer: Producer | null = null;
+  #isRepairing = false;
 
-  constructor(plan: RetryPlan, connection: Connection, client: Client, groupId: string) {
+  constructor(plan: RetryPlan, host: HandlerHost) {
     this.#plan = plan;
-    this.#connection = connection;
-    this.#client = client;
-    this.#groupId = groupId;
+    this.#host = host;
   }
 
   /** The subscribed topic that this one holds the messages of. */
@@ -59,17 +52,9 @@ export class RetryTopics {
 
   /** Before the first message: creates the topics that do not exist. @throws KafkaJSNonRetriableError */
   async open(): Promise<void> {
-    const client = this.#client;
-    const { stages, deadLetterTopic } = this.#plan;
-    const metadata = new TopicMetadata(client, false);
-    await client.retry(() => metadata.refresh([...stages.keys(), deadLetterTopic]));
-    const retries = [...stages.values()].filter(({ failureCount }) => failureCount > 0);
-    const missing = [
-      ...retries.map(({ topic, source }) => ({ topic, numPartitions: metadata.topics.get(source)?.partitions.length })),
-      { topic: deadLetterTopic },
-    ].filter(({ topic }) => !metadata.topics.has(topic));
-    if (missing.length > 0) await this.#create(missing);
-    this.#producer = await Producer.create(client, this.#connection.warn, {
+    const { client, connection } = this.#host;
+    await setUpRetryTopics(this.#plan, connection, client);
+    this.#producer = await Producer.create(client, connection.warn, {
       ...producerSettings(client.properties.with([["enable.idempotence", "false"]])),
       lingerMs: 0,
       sendsAlone: true,
@@ -86,13 +71,14 @@ export class RetryTopics {
     if (delayMs === 0) return null;
     // The header may be from a run with longer delays, and is in the past for a dead letter that was sent back.
     const dueMs = Math.min(dueMsOf(record) ?? 0, record.timestamp + delayMs);
-    const leftMs = dueMs - this.#client.ports.clock.nowMs();
-    return leftMs > 0 ? leftMs + Math.min(delayMs / 10, SLACK_MS_MAX) : null;
+    const leftMs = dueMs - this.#host.client.ports.clock.nowMs();
+    // A timer takes at most 24 days, after which the caller asks again.
+    return leftMs > 0 ? Math.min(leftMs + Math.min(delayMs / 10, SLACK_MS_MAX), INT32_MAX) : null;
   }
 
   /**
    * Calls the handler, which sees a retried message as it was in its own topic. Rejects if the handler has failed
-   * because of the cluster, or if the copy cannot be written.
+   * because of the cluster or a shutdown, or if the copy cannot be written.
    */
   async handle(record: ConsumerRecord, payload: EachMessagePayload, call: () => Promise<void> | void): Promise<void> {
     const stage = this.#stageOf(record.topic);
@@ -105,7 +91,8 @@ export class RetryTopics {
       await call();
     } catch (failure) {
       const error = translate(failure);
-      if (isClusterFailure(error)) throw failure;
+      // An application that shuts down closes what its handler needs, so such a failure says nothing about the message.
+      if (!this.#host.isRunning || isDisconnected(error) || isClusterFailure(error)) throw failure;
       await this.#forward(record, origin, stage, error);
     }
   }
@@ -117,25 +104,50 @@ export class RetryTopics {
   async #forward(record: ConsumerRecord, origin: Origin, stage: Stage, error: Error): Promise<void> {
     const next = isFinal(error) ? null : stage.next;
     const topic = next?.topic ?? this.#plan.deadLetterTopic;
-    const timestamp = this.#client.ports.clock.nowMs();
+    const timestamp = this.#host.client.ports.clock.nowMs();
     const headers = failureHeaders(record.headers, {
       origin,
-      groupId: this.#groupId,
+      groupId: this.#host.groupId,
       error,
       failureCount: stage.failureCount + 1,
       dueMs: timestamp + (next?.delayMs ?? 0),
     });
     const copy = { timestamp, key: record.key, value: record.value, headers };
-    await this.#send(topic, copy, origin.partition).catch((failure: unknown) => {
+    await this.#watch(topic, this.#send(topic, copy, origin.partition)).catch((failure: unknown) => {
       const reason = translate(failure).message;
       throw new KafkaJSNonRetriableError(
         `The handler failed (${error.message}), and so did the write to ${topic}: ${reason}`,
       );
     });
-    this.#connection.logger[next === null ? "error" : "warn"](
+    this.#host.connection.logger[next === null ? "error" : "warn"](
       `Error when calling eachMessage: ${error.message}; the message was written to ${topic}.`,
       { topic: origin.topic, partition: origin.partition, offset: String(origin.offset), stack: error.stack },
     );
+  }
+
+  /** A copy waits through an outage, but not for a consumer that stops, or for a topic that was deleted. */
+  async #watch(topic: string, sent: Promise<void>): Promise<void> {
+    const host = this.#host;
+    let isPending = true;
+    const settled = sent.finally(() => {
+      isPending = false;
+    });
+    for (;;) {
+      await host.connection.within(CLOSE_TIMEOUT_MS, settled);
+      if (!isPending) return settled;
+      if (!host.isRunning) throw new KafkaJSNonRetriableError("the consumer has stopped waiting for it.");
+      void this.#createIfDeleted(topic);
+    }
+  }
+
+  async #createIfDeleted(topic: string): Promise<void> {
+    const { client, connection } = this.#host;
+    if (this.#isRepairing) return;
+    this.#isRepairing = true;
+    const response = await client.metadata([topic]).catch(() => null);
+    if (response?.topics[0]?.errorCode === code("UNKNOWN_TOPIC_OR_PARTITION"))
+      await setUpRetryTopics(this.#plan, connection, client).catch((failure: unknown) => this.#host.fail(failure));
+    this.#isRepairing = false;
   }
 
   async #send(topic: string, record: NewRecord, partition: number): Promise<void> {
@@ -146,46 +158,5 @@ export class RetryTopics {
       const callback = (error: Error | null): void => (error === null ? resolve() : reject(error));
       producer.send(topic, record, callback, partition % producer.partitionCount(topic), delivery);
     });
-  }
-
-  async #create(topics: readonly ITopicConfig[]): Promise<void> {
-    const client = this.#client;
-    const failed = (reason: string): Error =>
-      new KafkaJSNonRetriableError(
-        `The retry and dead-letter topics ${topics.map(({ topic }) => topic).join(", ")} do not exist, and ${reason}`,
-      );
-    if (!client.properties.boolean("allow.auto.create.topics", true))
-      throw failed("allowAutoTopicCreation is false; create them first.");
-    const configEntries = await this.#sizeLimit();
-    const request = (version: number) => ({
-      topics: topics.map((topic) => creatable({ ...topic, configEntries }, version)),
-      timeoutMs: client.requestTimeoutMs,
-      validateOnly: false,
-    });
-    const create = (): Promise<void> =>
-      askController(client, CreateTopics, request, (response) => {
-        for (const failure of response.topics.map(failureOf))
-          if (failure !== null && failure.error !== "TOPIC_ALREADY_EXISTS") throw failure;
-      });
-    // In an outage, the controller may time out.
-    await client.retry(create).catch((failure: unknown) => {
-      if (!isError(failure, "INVALID_REPLICATION_FACTOR") && failure instanceof KafkaError)
-        throw failed(`cannot be created: ${failure.message}`);
-      // Too few brokers may be running for now, so the consumer starts again.
-      throw failure instanceof KafkaError ? this.#connection.retry.exceeded(translate(failure)) : failure;
-    });
-  }
-
-  /** Room for the largest message of any source. If their configs are denied, the broker's default holds. */
-  async #sizeLimit(): Promise<{ name: string; value: string }[]> {
-    const name = "max.message.bytes";
-    const sources = [...new Set([...this.#plan.stages.values()].map(({ source }) => source))];
-    const configs = await describeConfigs(this.#client, "topic", sources).catch((failure: unknown) => {
-      if (failure instanceof KafkaError) return new Map<string, never[]>();
-      throw failure;
-    });
-    const limits = [...configs.values()].flat().flatMap((entry) => (entry.name === name ? Number(entry.value) : []));
-    if (limits.length === 0) return [];
-    return [{ name, value: String(Math.min(Math.max(...limits) + HEADERS_BYTES, INT32_MAX)) }];
   }
 }

@@ -17,6 +17,7 @@ const runRules: Rules<ConsumerRunConfig> = {
   bufferMemory: is.amount(1),
   concurrency: is.integer(1),
   retryTopics: is.object,
+  handlerTimeout: is.amount(1),
   eachBatch: is.function,
   eachMessage: is.function,
 };
@@ -37,6 +38,11 @@ export function checkRunOptions(given: ConsumerRunConfig, warn: (message: string
         `The option ${name} needs autoCommit: with it, a handler cannot tell which offset is safe to commit.`,
       );
     }
+  }
+  if (config.handlerTimeout !== undefined && config.autoCommit === false) {
+    throw new KafkaJSNonRetriableError(
+      "The option handlerTimeout needs autoCommit: a handler that has timed out may go on, and commit an old offset.",
+    );
   }
   return config;
 }

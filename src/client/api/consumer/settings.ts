@@ -1,8 +1,9 @@
 /** The options of the public consumers, as properties of the client layer. */
+import type { GroupSettings } from "../../consumer/settings.ts";
 import type { ConnectionOptions } from "../connection.ts";
 import { KafkaJSNonRetriableError } from "../errors.ts";
 import { expect, is, type Rules, rule } from "../options.ts";
-import type { ConsumerConfig, ShareConsumerConfig } from "../types/consumer.ts";
+import type { ConsumerConfig, ConsumerRunConfig, ShareConsumerConfig } from "../types/consumer.ts";
 
 type Properties = ConnectionOptions["properties"];
 
@@ -24,6 +25,7 @@ export const groupRules: Rules<ConsumerConfig> = {
   sessionTimeout: is.amount(1),
   rebalanceTimeout: is.amount(1),
   heartbeatInterval: is.amount(0),
+  shutdownTimeout: is.amount(0),
   maxBytesPerPartition: is.amount(0),
   readUncommitted: is.boolean,
   groupProtocol: is.oneOf("classic", "consumer"),
@@ -34,6 +36,10 @@ export const groupRules: Rules<ConsumerConfig> = {
 /** With `minBytes` 1, a longer wait delivers no message differently; it only delays a seek, a resume or a new partition. */
 const IDLE_WAIT_MAX_MS = 500;
 const REBALANCE_TIMEOUT_MS = 60_000;
+/** What a rebalance needs beside a handler's own time: for overtaken messages, a retry's copy and the commit. */
+const REBALANCE_MARGIN_MS = 15_000;
+/** With its margins, it must fit the 32 bits of a timer and of JoinGroup. */
+const TIMEOUT_MS_MAX = 24 * 86_400_000;
 
 export function sharedProperties(config: ShareConsumerConfig): Properties {
   expect("option groupId", config.groupId, is.name);
@@ -50,12 +56,56 @@ export function sharedProperties(config: ShareConsumerConfig): Properties {
   };
 }
 
+/** The settings of a group member that depend on the options of `run`. */
+export interface RunSettings extends Pick<GroupSettings, "rebalanceTimeoutMs" | "serverAssignor"> {
+  /** How long a handler may make no progress. */
+  readonly progressTimeoutMs: number;
+  readonly shutdownTimeoutMs: number | null;
+}
+
+/** @throws KafkaJSNonRetriableError */
+export function runSettings(
+  config: ConsumerConfig,
+  run: ConsumerRunConfig,
+  warn: (message: string) => void,
+): RunSettings {
+  const { handlerTimeout = 0 } = run;
+  const rebalanceTimeoutMs =
+    config.rebalanceTimeout ?? Math.max(REBALANCE_TIMEOUT_MS, handlerTimeout + REBALANCE_MARGIN_MS);
+  if (handlerTimeout > TIMEOUT_MS_MAX)
+    throw new KafkaJSNonRetriableError(
+      `handlerTimeout (${handlerTimeout}) must be at most ${TIMEOUT_MS_MAX}, which is 24 days.`,
+    );
+  if (handlerTimeout >= rebalanceTimeoutMs) {
+    throw new KafkaJSNonRetriableError(
+      `handlerTimeout (${handlerTimeout}) must be less than rebalanceTimeout (${rebalanceTimeoutMs}), after which the consumer leaves its group. Leave rebalanceTimeout out, or raise it.`,
+    );
+  }
+  return {
+    rebalanceTimeoutMs,
+    serverAssignor: serverAssignorOf(config, run, warn),
+    // A program for kafkajs allows for a slow handler with a long `sessionTimeout`, and often leaves `rebalanceTimeout` as it is.
+    progressTimeoutMs: Math.max(rebalanceTimeoutMs, config.sessionTimeout ?? 0),
+    shutdownTimeoutMs: config.shutdownTimeout ?? null,
+  };
+}
+
 /**
- * How long a handler may make no progress. A program for kafkajs allows for a slow handler with a long
- * `sessionTimeout`, and often leaves `rebalanceTimeout` as it is.
+ * The broker's `uniform` assignor counts the nearly idle partitions of retry topics like any other, and so may give one
+ * member all source partitions. Its `range` assignor divides each topic by itself.
  */
-export function progressTimeoutMs({ rebalanceTimeout, sessionTimeout }: ConsumerConfig): number {
-  return Math.max(rebalanceTimeout ?? REBALANCE_TIMEOUT_MS, sessionTimeout ?? 0);
+function serverAssignorOf(
+  config: ConsumerConfig,
+  run: ConsumerRunConfig,
+  warn: (message: string) => void,
+): string | null {
+  const given = config.groupRemoteAssignor ?? null;
+  if (config.groupProtocol !== "consumer" || !run.retryTopics?.delays?.length) return given;
+  if (given === "uniform")
+    warn(
+      'Using the groupRemoteAssignor "range": with retry topics, "uniform" may give one member all source partitions.',
+    );
+  return given === null || given === "uniform" ? "range" : given;
 }
 
 export function groupProperties(config: ConsumerConfig): Properties {

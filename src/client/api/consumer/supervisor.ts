@@ -11,8 +11,13 @@ import { consumerEvents } from "./events.ts";
 
 /** One membership of a group, on one client. */
 export interface Session {
-  /** Resolves after `halt` or when it gives its partitions up, and rejects with the failure that ends the session. */
-  run(onJoined: () => void): Promise<void>;
+  /**
+   * Resolves after `halt` or when it gives its partitions up, and rejects with the failure that ends the session.
+   * `onFailure` is for one that it can outlast: the application's `restartOnFailure` then decides.
+   */
+  run(onJoined: () => void, onFailure: (error: Error) => Promise<unknown>): Promise<void>;
+  /** The application has called `stop`. The session may be closing already, after a crash. */
+  stopping?(): void;
   /** No further message is handed out. */
   halt(): void;
   /** Waits for the handlers, commits and leaves. Never rejects. */
@@ -41,8 +46,8 @@ export class Supervisor<Own extends Session> {
   readonly #stopped = withResolvers<void>();
   #state: "running" | "stopping" | "ended" = "running";
   #handlersReturned: Promise<unknown> = Promise.resolve();
-  /** The outage in which `restartOnFailure` has chosen to end the consumer. */
-  #finalOutage: Error | null = null;
+  /** The outage or lasting failure at which `restartOnFailure` has chosen to end the consumer. */
+  #finalError: Error | null = null;
   #nextOutageReportMs = -Infinity;
   #hasEndedInOutage = false;
 
@@ -70,6 +75,7 @@ export class Supervisor<Own extends Session> {
   async stop(): Promise<void> {
     if (this.#state === "running") this.#state = "stopping";
     this.#stopped.resolve();
+    this.session?.stopping?.();
     this.session?.halt();
     await this.ended;
   }
@@ -85,7 +91,7 @@ export class Supervisor<Own extends Session> {
         continue;
       }
       logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack });
-      const restart = error !== this.#finalOutage && (await this.#shouldRestart(error));
+      const restart = error !== this.#finalError && (await this.#shouldRestart(error));
       if (!restart) this.#state = "ended";
       if (!this.#hasEndedInOutage) {
         events.emit(consumerEvents.STOP);
@@ -106,13 +112,14 @@ export class Supervisor<Own extends Session> {
   /** Closing the client ends whatever the session still has in flight. */
   async #runSession(open: (client: Client) => Own, onJoined: () => void): Promise<Error | null> {
     try {
-      const client = await this.#connection.client();
-      if (this.isStopping) return null;
+      // A `brokers` function may hang.
+      const client = await Promise.race([this.#connection.client(), this.#stopped.promise]);
+      if (client === undefined || this.isStopping) return null;
       client.onLongOutage = (failure) => void this.#reportOutage(failure);
       this.session = open(client);
       this.#connection.events.emit(consumerEvents.CONNECT);
-      await this.session.run(onJoined);
-      return this.#finalOutage;
+      await this.session.run(onJoined, (error) => this.#mayOutlast(error));
+      return this.#finalError;
     } catch (failure) {
       return this.#connection.explainRetried(failure);
     } finally {
@@ -150,12 +157,15 @@ export class Supervisor<Own extends Session> {
     connection.warn(`The cluster is unavailable; the consumer keeps its positions and waits: ${error.message}`);
     // A `brokers` function that hangs must not keep `restartOnFailure` waiting.
     connection.findBrokersAgain().catch((cause: unknown) => connection.warn(translate(cause).message));
-    if (await this.#shouldRestart(error)) {
-      this.#nextOutageReportMs = clock.ticksMs() + OUTAGE_REPORT_INTERVAL_MS;
-      return;
-    }
-    this.#finalOutage = error;
+    if (await this.#mayOutlast(error)) this.#nextOutageReportMs = clock.ticksMs() + OUTAGE_REPORT_INTERVAL_MS;
+  }
+
+  /** Otherwise the consumer ends with this error. */
+  async #mayOutlast(error: Error): Promise<boolean> {
+    if (await this.#shouldRestart(error)) return true;
+    this.#finalError = error;
     this.session?.halt();
+    return false;
   }
 
   async #shouldRestart(error: Error): Promise<boolean> {

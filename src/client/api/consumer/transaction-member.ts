@@ -49,6 +49,11 @@ export class TransactionMember implements LocalMember {
         "A transaction cannot send the offsets of a consumer with concurrency or retryTopics, whose messages finish out of order.",
       );
     }
+    if (host.config.handlerTimeout !== undefined) {
+      throw new KafkaJSNonRetriableError(
+        "A transaction cannot send the offsets of a consumer with handlerTimeout: a handler that has timed out could commit its output beside the next attempt's.",
+      );
+    }
     const claimed = offsets.map((each) => ({ ...each, owned: this.#ownedOf(each) }));
     // A member that was removed from its group has no generation, and the coordinator checks none without one.
     const requireOwnership = (): void => {

@@ -9,6 +9,7 @@ import { KafkaJSError, KafkaJSNonRetriableError } from "../errors.ts";
 import { connectionEvents } from "../events.ts";
 import type { LocalMembers } from "../local-members.ts";
 import { checkOptions, is, type Rules } from "../options.ts";
+import { disconnectedMessages } from "../translate-errors.ts";
 import type { Abortable, ConnectionEventMap } from "../types/config.ts";
 import type { Producer, ProducerConfig, RecordMetadata, Transaction } from "../types/producer.ts";
 import { Partitioners } from "./partitioners.ts";
@@ -29,6 +30,7 @@ const rules: Rules<ProducerConfig> = {
   batchSize: is.amount(1),
   bufferMemory: is.amount(1),
   compression: compressionRule,
+  shutdownTimeout: is.amount(0),
 };
 
 const events = connectionEvents("producer");
@@ -52,7 +54,7 @@ export function createProducer(context: Context, given: ProducerConfig): Produce
   const state = new ProducerState(connection, context.members, { ...config, idempotent: isIdempotent, compression });
   return {
     ...connection.methods<ConnectionEventMap<"producer">>(() =>
-      state.disconnect(context.config.requestTimeout ?? 30_000),
+      state.disconnect(config.shutdownTimeout ?? context.config.requestTimeout ?? 30_000),
     ),
     ...createSender({
       connection,
@@ -121,9 +123,11 @@ class ProducerState {
 
   /** Sends that are stuck in an outage get `timeoutMs`, and then fail when the connections close. */
   async disconnect(timeoutMs: number): Promise<void> {
+    const { clock } = this.#connection.ports;
+    const endMs = clock.ticksMs() + timeoutMs;
     if (this.#connecting !== null && this.#running.size > 0) await this.#connection.within(timeoutMs, this.#connecting);
     this.#session = null;
-    await this.#connection.within(timeoutMs, this.flush());
+    await this.#connection.within(Math.max(0, endMs - clock.ticksMs()), this.flush());
   }
 
   async flush(): Promise<void> {
@@ -149,7 +153,7 @@ class ProducerState {
   };
 
   #current(): Session {
-    if (this.#session === null) throw new KafkaJSError("The producer is disconnected");
+    if (this.#session === null) throw new KafkaJSError(disconnectedMessages.after);
     return this.#session;
   }
 

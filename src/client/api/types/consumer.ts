@@ -46,8 +46,16 @@ export interface ConsumerConfig extends ShareConsumerConfig {
   partitionAssigners?: PartitionAssigner[] | undefined;
   /** How long the group waits for a heartbeat before it gives this member's partitions to others. Default: 30000. */
   sessionTimeout?: number | undefined;
-  /** How long a rebalance waits for a handler, and how long a handler may make no progress. Default: 60000. */
+  /**
+   * How long a rebalance waits for a handler, and how long a handler may make no progress. Default: 60000, or
+   * `handlerTimeout` plus 15000 if that is more.
+   */
   rebalanceTimeout?: number | undefined;
+  /**
+   * `stop` and `disconnect` resolve within this time. A handler that still runs after four fifths of it, or 5000 before
+   * its end if that is later, has its `signal` aborted. Default: handlers get `rebalanceTimeout`.
+   */
+  shutdownTimeout?: number | undefined;
   /** The time between two heartbeats, which must be less than `sessionTimeout`. Default: 3000. */
   heartbeatInterval?: number | undefined;
   /** The most bytes that one fetch asks for from each partition. Default: 1 MiB. */
@@ -191,10 +199,15 @@ export interface EachMessagePayload {
   heartbeat(): Promise<void>;
   /** Pauses this partition, and returns the function that resumes it. */
   pause(): () => void;
+  /**
+   * Aborted at `handlerTimeout`, and when the consumer stops without waiting for the handler. The message then does not
+   * count as processed. The consumer always sets it; only a payload written by hand may lack it.
+   */
+  signal?: AbortSignal;
 }
 
 /** What `eachBatch` gets. */
-export interface EachBatchPayload extends Pick<EachMessagePayload, "heartbeat" | "pause"> {
+export interface EachBatchPayload extends Pick<EachMessagePayload, "heartbeat" | "pause" | "signal"> {
   /** The messages to handle. */
   batch: Batch;
   /** Marks the messages up to this offset as processed. */
@@ -254,6 +267,8 @@ export interface ConsumerRunConfig extends CommitConfig {
   bufferMemory?: number | undefined;
   /** A message whose `eachMessage` fails goes to another topic, and its partition goes on. That gives up order by key. */
   retryTopics?: RetryTopicsConfig | undefined;
+  /** A call of the handler that takes longer counts as failed, and its `signal` is aborted. Default: no limit. */
+  handlerTimeout?: number | undefined;
   /** Called with each fetched batch of a partition. */
   eachBatch?: EachBatchHandler | undefined;
   /** Called with each message. If it throws, the message is delivered again. */
@@ -349,6 +364,8 @@ export type ConsumerStartBatchProcessEvent = InstrumentationEvent<IBatchProcessE
 export type ConsumerEndBatchProcessEvent = InstrumentationEvent<IBatchProcessEvent & { duration: number }>;
 /** The consumer has stopped because of `error`. `restart` says whether it starts again. */
 export type ConsumerCrashEvent = InstrumentationEvent<{ error: Error; groupId: string; restart: boolean }>;
+/** The handler of this message has exceeded `handlerTimeout`, or has made no progress for `rebalanceTimeout`. */
+export type ConsumerHandlerTimeoutEvent = InstrumentationEvent<TopicPartitionOffset & { groupId: string }>;
 /** The group has begun a rebalance. */
 export type ConsumerRebalancingEvent = InstrumentationEvent<Member>;
 /** The group has assigned topics to this member that it does not subscribe to. */
@@ -376,6 +393,8 @@ export interface ConsumerEventMap extends ConnectionEventMap<"consumer"> {
   "consumer.stop": InstrumentationEvent<null>;
   /** The event of `events.CRASH`. */
   "consumer.crash": ConsumerCrashEvent;
+  /** The event of `events.HANDLER_TIMEOUT`. */
+  "consumer.handler_timeout": ConsumerHandlerTimeoutEvent;
   /** The event of `events.REBALANCING`. */
   "consumer.rebalancing": ConsumerRebalancingEvent;
   /** The event of `events.RECEIVED_UNSUBSCRIBED_TOPICS`. */
@@ -402,6 +421,8 @@ export interface ConsumerEvents extends ConnectionEvents<"consumer"> {
   readonly STOP: "consumer.stop";
   /** The consumer has stopped because of an error, and may start again. */
   readonly CRASH: "consumer.crash";
+  /** A handler has exceeded `handlerTimeout`, or has made no progress for `rebalanceTimeout`. */
+  readonly HANDLER_TIMEOUT: "consumer.handler_timeout";
   /** The group has begun a rebalance. */
   readonly REBALANCING: "consumer.rebalancing";
   /** The group has assigned topics to this member that it does not subscribe to. */

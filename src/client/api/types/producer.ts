@@ -38,6 +38,8 @@ export interface ProducerConfig {
   bufferMemory?: number | undefined;
   /** The codec for sends that name none. Default: no compression. */
   compression?: CompressionTypes | undefined;
+  /** How long `disconnect` waits for the sends in flight, which then fail. Default: `requestTimeout`. */
+  shutdownTimeout?: number | undefined;
 }
 
 /** A message to send. */
