@@ -2,22 +2,16 @@
 import type { Dice } from "../../../base/testing/dice.ts";
 import type { Producer } from "../../client/api/index.ts";
 import type { Entry } from "../mirror/logs.ts";
-import {
-  Application,
-  type ApplicationSetup,
-  DEAD_LETTERS,
-  GROUP,
-  INPUT,
-  OUTPUT,
-  RETRY_DELAYS_MS,
-} from "./application.ts";
-import { ApplicationModel, type Behaviour } from "./application-model.ts";
-import type { ClientCluster } from "./client-cluster.ts";
+import { Application, type ApplicationSetup, DEAD_LETTERS, GROUP, INPUT, OUTPUT } from "./application.ts";
+import { ApplicationModel, type Behaviour, type ModelMessage } from "./application-model.ts";
+import { type ClientCluster, groupAssignors } from "./client-cluster.ts";
+import { OffsetWatch } from "./offset-watch.ts";
 import { isolate, kill } from "./processes.ts";
 
 const NOTHING_SKIPPED = "A1 every message from the first position on is processed or dead-lettered, and committed";
 const EXACTLY_ONCE = "A9 the output of transactions has each message once";
 const DEAD_LETTER = "A10 a dead letter has failed every retry";
+const GOOD_MESSAGE = "A12 a good message is never dead-lettered";
 /** The last one is quiet. */
 export const PARTITION_COUNT = 3;
 /**
@@ -25,18 +19,21 @@ export const PARTITION_COUNT = 3;
  * out what its successor has processed, until its next heartbeat is rejected. That takes at most this time.
  */
 const FENCING_MS = 3_000;
+const FOREIGN_RETRIES = `other.${INPUT}.retry-0`;
 const MEMBERS_MAX = 3;
 const KEYS = ["a", "b", "c", "d", "e"];
 
 export interface Setup extends ApplicationSetup {
   readonly nodeCount: 1 | 3;
+  /** The retry topics exist already, with a retention that is shorter than their delays. */
+  readonly hasShortRetention: boolean;
 }
 
 export type Step =
   | { readonly kind: "produce"; readonly partition: number; readonly behaviours: readonly Behaviour[] }
   | { readonly kind: "wait" | "outage"; readonly ms: number }
-  | { readonly kind: "join" | "settle" | "recreateTopic" | "abort" }
-  | { readonly kind: "stop" | "kill"; readonly member: number }
+  | { readonly kind: "join" | "settle" | "recreateTopic" | "deleteRetryTopic" | "abort" }
+  | { readonly kind: "stop" | "shutDown" | "kill"; readonly member: number }
   | { readonly kind: "pause" | "freeze" | "isolate" | "killNode"; readonly member: number; readonly ms: number }
   | { readonly kind: "uncleanElection"; readonly ms: number; readonly replacesMembers: boolean };
 
@@ -47,6 +44,7 @@ export class ApplicationHistory {
   readonly #count: (event: string) => void;
   readonly #model: ApplicationModel;
   readonly #producer: Producer;
+  readonly #offsets: OffsetWatch;
   #members: Application[] = [];
   /** Faults, pauses and stops that have not ended yet. */
   readonly #lasting: Promise<unknown>[] = [];
@@ -60,9 +58,10 @@ export class ApplicationHistory {
     this.#count = count;
     this.#model = new ApplicationModel({
       isKeyed: setup.style === "concurrency",
-      retryDelayMs: setup.hasRetryTopics ? Math.min(...RETRY_DELAYS_MS) : null,
+      retryDelayMs: setup.retryDelaysMs && (setup.retryDelaysMs[0] ?? 0),
       fail: (invariant, detail) => cluster.world.fail(invariant, detail),
     });
+    this.#offsets = new OffsetWatch(cluster, GROUP);
     this.#producer = cluster.process().kafka.producer({ idempotent: true, transactionalId: "writer" });
   }
 
@@ -71,6 +70,8 @@ export class ApplicationHistory {
     await cluster.createTopic(INPUT, PARTITION_COUNT);
     await cluster.site.createTopic(OUTPUT, 1);
     await this.#producer.connect();
+    await this.#createOldRetryTopics();
+    void this.#offsets.run();
     for (const partition of [0, 2]) await this.#produce(partition, [this.#setup.fromBeginning ? "quick" : "hidden"]);
     await this.#join();
     for (const step of steps) {
@@ -82,6 +83,20 @@ export class ApplicationHistory {
     await this.#produce(2, ["quick"]);
     await this.#settle();
     await Promise.all(this.#members.map(({ consumer }) => consumer.disconnect()));
+  }
+
+  get #retryTopics(): string[] {
+    return (this.#setup.retryDelaysMs ?? []).map((_, index) => `${GROUP}.${INPUT}.retry-${index}`);
+  }
+
+  /** The group's own, and one of another group, whose message this group must not get. */
+  async #createOldRetryTopics(): Promise<void> {
+    const { site } = this.#cluster;
+    for (const topic of this.#setup.hasShortRetention ? this.#retryTopics : [])
+      await site.createTopic(topic, PARTITION_COUNT, { "retention.ms": "100" });
+    if (!this.#setup.hasPattern) return;
+    await site.createTopic(FOREIGN_RETRIES, 1);
+    await this.#producer.send({ ...this.#messages(0, ["hidden"]), topic: FOREIGN_RETRIES });
   }
 
   async #apply(step: Step): Promise<void> {
@@ -101,9 +116,11 @@ export class ApplicationHistory {
         this.#fault("outage");
         return this.#cluster.outage(step.ms);
       case "recreateTopic":
-        return this.#recreateTopic();
+        return this.#offsets.excusing(() => this.#recreateTopic());
+      case "deleteRetryTopic":
+        return this.#deleteRetryTopic();
       case "uncleanElection":
-        return this.#electUncleanly(step.ms, step.replacesMembers);
+        return this.#offsets.excusing(() => this.#electUncleanly(step.ms, step.replacesMembers));
       case "killNode":
         this.#fault("a node was killed");
         this.#cluster.site.nodes[step.member % this.#setup.nodeCount]?.end("process");
@@ -119,15 +136,12 @@ export class ApplicationHistory {
     const member = this.#members[step.member % this.#members.length];
     if (member?.hasJoined !== true) return;
     const { client, consumer } = member;
-    if (step.kind === "stop" || step.kind === "kill") this.#members = this.#members.filter((each) => each !== member);
-    if (step.kind !== "stop" && step.kind !== "pause") this.#fault(`member: ${step.kind}`);
-    this.#mayHaveZombie ||= this.#setup.protocol === "consumer" && (step.kind === "freeze" || step.kind === "isolate");
-    if (step.kind === "stop")
-      this.#lasting.push(
-        consumer
-          .disconnect()
-          .then(() => this.#cluster.until("its handlers return", () => member.isStuck || member.runningCount === 0)),
-      );
+    const stops = step.kind === "stop" || step.kind === "shutDown";
+    if (stops || step.kind === "kill") this.#members = this.#members.filter((each) => each !== member);
+    if (!stops && step.kind !== "pause") this.#fault(`member: ${step.kind}`);
+    const isKip848 = "groupProtocol" in groupAssignors[this.#setup.protocol];
+    this.#mayHaveZombie ||= isKip848 && (step.kind === "freeze" || step.kind === "isolate");
+    if (stops) this.#lasting.push(member.stop(step.kind === "shutDown"));
     else if (step.kind === "kill") kill(site, client);
     else if (step.kind === "isolate") this.#lasting.push(isolate(site, client.host, site.nodes, step.ms));
     else if (step.kind === "freeze") {
@@ -178,6 +192,19 @@ export class ApplicationHistory {
     if (!this.#setup.fromBeginning) await this.#settle();
   }
 
+  /** An empty one, so that the deletion loses no message. The next failure needs it. */
+  async #deleteRetryTopic(): Promise<void> {
+    const [topic] = this.#retryTopics;
+    if (topic === undefined) return;
+    await this.#settle();
+    this.#count("a retry topic was deleted");
+    await this.#offsets.excusing(async () => {
+      await this.#cluster.deleteTopic(topic);
+      await this.#produce(0, ["failsOnce", "quick"]);
+      await this.#settle();
+    });
+  }
+
   /** The group reads records that the next leader lacks, and that one gets more records than it lacks. */
   async #electUncleanly(outageMs: number, replacesMembers: boolean): Promise<void> {
     const cluster = this.#cluster;
@@ -213,6 +240,15 @@ export class ApplicationHistory {
     this.#count("settled");
   }
 
+  /** Its handler succeeds within the attempts that it has. */
+  #isGood({ behaviour }: ModelMessage): boolean {
+    const { retryDelaysMs, hasHandlerTimeout } = this.#setup;
+    const hasRetry = retryDelaysMs?.length !== 0;
+    if (behaviour === "hangs") return hasRetry || !hasHandlerTimeout;
+    if (behaviour === "hangsForEver") return !hasHandlerTimeout;
+    return behaviour === "quick" || behaviour === "slow" || (behaviour === "failsOnce" && hasRetry);
+  }
+
   /** Null while the end of a partition is not settled. */
   #logs(topic: string): Entry[][] | null {
     const count = topic === OUTPUT || topic === DEAD_LETTERS ? 1 : PARTITION_COUNT;
@@ -222,17 +258,21 @@ export class ApplicationHistory {
 
   /** Why the group is not done yet; empty if it is. */
   async #lacking(): Promise<string> {
-    const { hasRetryTopics, style } = this.#setup;
+    const { retryDelaysMs, style } = this.#setup;
     const model = this.#model;
     const committed = await this.#cluster.committed(GROUP);
     if (this.#members.some((each) => !each.hasJoined || each.runningCount > 0)) return "a member is busy";
-    const retryTopics = hasRetryTopics ? RETRY_DELAYS_MS.map((_, index) => `${GROUP}.${INPUT}.retry-${index}`) : [];
+    const shares = this.#members.map(({ partitions }) => partitions.length);
+    if (Math.max(...shares) > Math.ceil(PARTITION_COUNT / shares.length) || shares.includes(0))
+      return `A14 every member gets its share of the source partitions, but they have ${shares}`;
     const [input, output] = [this.#logs(INPUT), this.#logs(OUTPUT)?.flat()];
-    const dead = hasRetryTopics ? this.#logs(DEAD_LETTERS)?.flat() : [];
+    const dead = retryDelaysMs !== null ? this.#logs(DEAD_LETTERS)?.flat() : [];
     if (input === null || output === undefined || dead === undefined) return "a log has no settled end";
     const deadLetters = new Set(model.visibleIn(dead));
-    const early = [...deadLetters].find(({ attempts }) => attempts <= RETRY_DELAYS_MS.length);
+    const early = [...deadLetters].find(({ attempts }) => attempts <= (retryDelaysMs?.length ?? 0));
     if (early !== undefined) this.#cluster.world.fail(DEAD_LETTER, early.id);
+    const good = [...deadLetters].find((each) => this.#isGood(each));
+    if (good !== undefined) this.#cluster.world.fail(GOOD_MESSAGE, good.id);
     if (deadLetters.size > 0) this.#count("dead letter");
     const written = new Set(model.visibleIn(output));
     if (style === "transaction" && written.size < output.length)
@@ -241,7 +281,7 @@ export class ApplicationHistory {
       .visibleIn(input.flat())
       .filter((each) => (style === "transaction" ? !written.has(each) : !each.isProcessed && !deadLetters.has(each)));
     if (missing.length > 0) return `missing ${missing.map(({ id }) => id)}`;
-    for (const topic of [INPUT, ...retryTopics]) {
+    for (const topic of [INPUT, ...this.#retryTopics]) {
       for (const [partition, log] of (this.#logs(topic) ?? [[{ offset: Infinity } as Entry]]).entries()) {
         const last = log.findLast(({ value }) => model.get(value)?.behaviour !== "hidden")?.offset ?? -1;
         if ((committed.get(`${topic}-${partition}`)?.offset ?? 0) <= last)

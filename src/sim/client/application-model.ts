@@ -9,7 +9,11 @@ export const NO_OVERLAP = "A11 even after a fault, one instance has one handler 
 export const FIRST_POSITION = "A5 no message before the first position, and no aborted one, is handed out";
 export const RETRY_DELAY = "A6 a retry waits for its delay";
 
-/** How the handler treats a message. Only the first attempt hangs, and a poison message fails every time. */
+/**
+ * How the handler treats a message. A poison message fails every time, and only the first attempt of `hangs` hangs.
+ * `failsUntilCrash` fails more often than `retry` allows; with `concurrency`, also until the other keys have passed it.
+ * `hangsForEver` ignores its signal, and hangs at every attempt if it can become a dead letter.
+ */
 export type Behaviour =
   "quick" | "slow" | "failsOnce" | "failsUntilCrash" | "poison" | "hangs" | "hangsForEver" | "hidden";
 
@@ -37,7 +41,7 @@ export interface ModelMessage {
 
 export interface ModelOptions {
   readonly isKeyed: boolean;
-  /** The shortest delay; null without retry topics. */
+  /** The shortest delay, or 0 if there is none; null without `retryTopics`. */
   readonly retryDelayMs: number | null;
   fail(invariant: string, detail: string): void;
 }
@@ -107,6 +111,26 @@ export class ApplicationModel {
     // With retry topics, the message goes there, and its partition goes on.
     if (this.#options.retryDelayMs === null) message.isHeldBack = true;
     else this.#passed(message);
+  }
+
+  /** The handler has failed while its consumer stops, which leaves the message to the next owner. */
+  givenBack(message: ModelMessage, isRetry: boolean): void {
+    message.isHeldBack = true;
+    // The retries that have overtaken it come again, and the model does not follow the order of a retry topic.
+    this.hasFault ||= isRetry && this.#options.isKeyed;
+  }
+
+  /** A later message of its partition is unprocessed, though no message of that one's key keeps failing. */
+  holdsUpOtherKeys(message: ModelMessage): boolean {
+    const waiting = this.#recent.filter(
+      (each) => each.partition === message.partition && each.incarnation === this.#incarnation && !each.isProcessed,
+    );
+    const failingKeys = new Set(
+      waiting.filter(({ behaviour }) => behaviour === "failsUntilCrash").map(({ key }) => key),
+    );
+    return (
+      waiting.includes(message) && waiting.slice(waiting.indexOf(message)).some(({ key }) => !failingKeys.has(key))
+    );
   }
 
   returned(instance: string, message: ModelMessage, isRetry: boolean): void {

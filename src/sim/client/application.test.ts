@@ -2,6 +2,7 @@
 import type { Dice } from "../../../base/testing/dice.ts";
 import { isLong } from "../../../base/testing/long.ts";
 import { type Model, modelTest, stepsOf } from "../../../base/testing/model.ts";
+import { RETRY_DELAYS_MS } from "./application.ts";
 import { ApplicationHistory, type Setup, type Step } from "./application-history.ts";
 import type { Behaviour } from "./application-model.ts";
 import { ClientCluster } from "./client-cluster.ts";
@@ -18,28 +19,33 @@ function setupOf(dice: Dice): Setup {
   ] as const);
   const isManual = style === "commitOffsets" || style === "transaction";
   const commits = dice.pick([{}, {}, { autoCommitThreshold: 2 }, { autoCommitInterval: 500 }]);
+  const hasRetryTopics = (style === "eachMessage" || style === "concurrency") && dice.chance(0.6);
   return {
     nodeCount: dice.chance(0.25) ? 3 : 1,
-    protocol: dice.pick(["eager", "cooperative", "consumer"] as const),
+    protocol: dice.pick(["eager", "cooperative", "cooperative", "consumer", "range", "custom", "uniform"] as const),
     style,
     // Without automatic commits, only the member that has chosen the end of the log knows where that was.
     fromBeginning: isManual || dice.chance(0.4),
-    hasRetryTopics: (style === "eachMessage" || style === "concurrency") && dice.chance(0.5),
-    sends: style !== "transaction" && dice.chance(0.3),
+    retryDelaysMs: hasRetryTopics ? dice.pick([RETRY_DELAYS_MS, RETRY_DELAYS_MS, []]) : null,
+    hasPattern: hasRetryTopics && dice.chance(0.3),
+    hasShortRetention: hasRetryTopics && dice.chance(0.3),
+    hasHandlerTimeout: !isManual && dice.chance(0.4),
+    hasShutdownTimeout: dice.chance(0.4),
+    sends: style !== "transaction" && dice.chance(0.4),
     options: style === "concurrency" ? commits : { ...commits, partitionsConsumedConcurrently: dice.between(1, 3) },
   };
 }
 
-function stepsFor(dice: Dice, { hasRetryTopics, nodeCount }: Setup): Step[] {
+function stepsFor(dice: Dice, { retryDelaysMs, hasHandlerTimeout, nodeCount }: Setup): Step[] {
   const behaviour = (): Behaviour =>
     dice.weighted<Behaviour>([
       [60, "quick"],
       [25, "slow"],
       [6, "failsOnce"],
       [2, "failsUntilCrash"],
-      [hasRetryTopics ? 6 : 0, "poison"],
-      [1, "hangs"],
-      [0.5, "hangsForEver"],
+      [retryDelaysMs ? 6 : 0, "poison"],
+      [hasHandlerTimeout ? 3 : 1, "hangs"],
+      [hasHandlerTimeout ? 2 : 0.5, "hangsForEver"],
     ]);
   const behaviours = () => Array.from({ length: dice.between(1, 8) }, behaviour);
   const member = () => dice.below(3);
@@ -52,17 +58,21 @@ function stepsFor(dice: Dice, { hasRetryTopics, nodeCount }: Setup): Step[] {
     [4, () => ({ kind: "wait", ms: 1_500 })],
     [6, () => ({ kind: "settle" })],
     [10, () => ({ kind: "join" })],
-    [6, () => ({ kind: "stop", member: member() })],
+    [4, () => ({ kind: "stop", member: member() })],
+    [4, () => ({ kind: "shutDown", member: member() })],
     [2, () => ({ kind: "pause", member: member(), ms: ms() })],
     [2, () => ({ kind: "kill", member: member() })],
     [2, () => ({ kind: "freeze", member: member(), ms: ms() })],
     [2, () => ({ kind: "isolate", member: member(), ms: ms() })],
     [2, () => ({ kind: "outage", ms: dice.pick([2_000, 25_000, 70_000]) })],
     [1.5, () => ({ kind: "recreateTopic" })],
+    [retryDelaysMs?.length ? 1.5 : 0, () => ({ kind: "deleteRetryTopic" })],
     [nodeCount === 3 ? 2 : 0, () => ({ kind: "killNode", member: member(), ms: ms() })],
     [nodeCount === 3 ? 4 : 0, () => ({ kind: "uncleanElection", ms: ms(), replacesMembers: dice.chance(0.5) })],
   ]);
 }
+
+const promptRetention = { "log.retention.check.interval.ms": "1000", "log.initial.task.delay.ms": "0" };
 
 const application: Model<Setup, Step> = {
   generate(dice) {
@@ -71,7 +81,8 @@ const application: Model<Setup, Step> = {
   },
   run({ setup, steps }, { seed, dice, count }) {
     const print = process.env.MODEL_TRACE ? console.log : null;
-    ClientCluster.run({ seed, size: setup.nodeCount, print }, (cluster) =>
+    const settings = setup.hasShortRetention ? promptRetention : {};
+    ClientCluster.run({ seed, size: setup.nodeCount, print, settings }, (cluster) =>
       new ApplicationHistory(cluster, setup, dice, count).run(steps),
     );
   },

@@ -1,8 +1,16 @@
 /** One instance of an application: a consumer whose handler reports to the model, in each style that the manual has. */
 import { stackOf } from "../../../base/stack.ts";
-import type { Consumer, ConsumerRunConfig, EachBatchPayload, KafkaMessage, Producer } from "../../client/api/index.ts";
+import { abortable } from "../../client/api/connection.ts";
+import type {
+  Consumer,
+  ConsumerRunConfig,
+  EachBatchPayload,
+  EachMessagePayload,
+  KafkaMessage,
+  Producer,
+} from "../../client/api/index.ts";
 import type { ApplicationModel, ModelMessage } from "./application-model.ts";
-import { type ClientCluster, groupProtocols } from "./client-cluster.ts";
+import { type ClientCluster, groupAssignors } from "./client-cluster.ts";
 import type { ClientProcess } from "./processes.ts";
 
 export const GROUP = "app";
@@ -12,16 +20,25 @@ export const DEAD_LETTERS = "dead-letters";
 export const RETRY_DELAYS_MS = [500, 2_000];
 const NO_CRASH = "A7 only a message that keeps failing makes the consumer crash, and it starts again";
 const CONCURRENCY_BOUND = "A8 no more handlers run than the options allow";
+const DEADLINE = "A15 disconnect resolves within shutdownTimeout";
+const HANDLER_TIMEOUT_MS = 4_000;
+const SHUTDOWN_TIMEOUT_MS = 3_000;
+const DEADLINE_SLACK_MS = 10;
 const REBALANCE_TIMEOUT_MS = 10_000;
 const HANG_MS = 25_000;
 const RETRIES = 4;
 const CONCURRENCY = 4;
 
 export interface ApplicationSetup {
-  readonly protocol: keyof typeof groupProtocols;
+  readonly protocol: keyof typeof groupAssignors;
   readonly style: "eachMessage" | "eachBatch" | "concurrency" | "commitOffsets" | "transaction";
   readonly fromBeginning: boolean;
-  readonly hasRetryTopics: boolean;
+  /** Null without `retryTopics`. */
+  readonly retryDelaysMs: readonly number[] | null;
+  /** It subscribes to a pattern, which also matches retry topics. */
+  readonly hasPattern: boolean;
+  readonly hasHandlerTimeout: boolean;
+  readonly hasShutdownTimeout: boolean;
   /** The handler awaits a send. */
   readonly sends: boolean;
   /** Such as `partitionsConsumedConcurrently`. */
@@ -35,12 +52,15 @@ export class Application {
   /** A handler never returns, so this instance no longer counts. */
   isStuck = false;
   runningCount = 0;
+  /** Of the input, as of its last join. */
+  partitions: readonly number[] = [];
   readonly #cluster: ClientCluster;
   readonly #model: ApplicationModel;
   readonly #setup: ApplicationSetup;
   readonly #count: (event: string) => void;
   readonly #producer: Producer;
   #mayCrash = false;
+  #isStopping = false;
 
   constructor(
     cluster: ClientCluster,
@@ -56,23 +76,25 @@ export class Application {
     const { kafka, host } = this.client;
     const transactional = { transactionalId: host, transactionTimeout: 15_000 };
     this.#producer = kafka.producer(setup.style === "transaction" ? transactional : {});
-    const config = { groupId: GROUP, rebalanceTimeout: REBALANCE_TIMEOUT_MS, ...groupProtocols[setup.protocol] };
-    this.consumer = kafka.consumer({ ...config, allowAutoTopicCreation: true });
-    this.consumer.on(this.consumer.events.GROUP_JOIN, ({ payload }) =>
-      model.assigned(payload.memberAssignment[INPUT] ?? []),
-    );
+    const config = { groupId: GROUP, rebalanceTimeout: REBALANCE_TIMEOUT_MS, ...groupAssignors[setup.protocol] };
+    const shutdownTimeout = setup.hasShutdownTimeout ? SHUTDOWN_TIMEOUT_MS : undefined;
+    this.consumer = kafka.consumer({ ...config, shutdownTimeout, allowAutoTopicCreation: true });
+    this.consumer.on(this.consumer.events.GROUP_JOIN, ({ payload }) => {
+      this.partitions = payload.memberAssignment[INPUT] ?? [];
+      model.assigned(this.partitions);
+    });
     this.consumer.on(this.consumer.events.CRASH, ({ payload }) => {
       count("crash");
-      // It has finished messages above the one that failed.
-      if (setup.style === "concurrency") model.hasFault = true;
       if (!payload.restart || !this.#mayCrash) cluster.world.fail(NO_CRASH, stackOf(payload.error));
     });
   }
 
   /** Resolves when the consumer has joined. */
   async start(): Promise<void> {
-    const { fromBeginning, hasRetryTopics, options } = this.#setup;
-    const subscribe = (): Promise<unknown> => this.consumer.subscribe({ topics: [INPUT], fromBeginning });
+    const { fromBeginning, retryDelaysMs, hasPattern, hasHandlerTimeout, options } = this.#setup;
+    // A pattern alone would match nothing while the input is being created again.
+    const topics = hasPattern ? [INPUT, /input/] : [INPUT];
+    const subscribe = (): Promise<unknown> => this.consumer.subscribe({ topics, fromBeginning });
     await this.#cluster.until("the consumer subscribes", () =>
       subscribe().then(
         () => true,
@@ -81,14 +103,33 @@ export class Application {
     );
     await this.consumer.run({
       ...options,
-      ...(hasRetryTopics && { retryTopics: { delays: RETRY_DELAYS_MS, deadLetterTopic: DEAD_LETTERS } }),
+      ...(retryDelaysMs !== null && { retryTopics: { delays: retryDelaysMs, deadLetterTopic: DEAD_LETTERS } }),
+      ...(hasHandlerTimeout && { handlerTimeout: HANDLER_TIMEOUT_MS }),
       ...this.#handlers(),
     });
     this.hasJoined = true;
   }
 
+  /** `withProducer`: as a handler of SIGTERM that disconnects both at once. */
+  async stop(withProducer: boolean): Promise<void> {
+    const { world } = this.#cluster;
+    const { hasShutdownTimeout, style } = this.#setup;
+    this.#isStopping = true;
+    // The process's own timer, which a frozen process does not run either.
+    let isLate = false;
+    void world.sleep(SHUTDOWN_TIMEOUT_MS + DEADLINE_SLACK_MS, this.client.life).then(async () => {
+      await world.sleep(DEADLINE_SLACK_MS, this.client.life);
+      isLate = true;
+    });
+    await Promise.all([
+      withProducer && style !== "transaction" && this.#producer.disconnect(),
+      this.consumer.disconnect().then(() => hasShutdownTimeout && isLate && world.fail(DEADLINE, this.client.host)),
+    ]);
+    await this.#cluster.until("its handlers return", () => this.isStuck || this.runningCount === 0);
+  }
+
   #handlers(): ConsumerRunConfig {
-    const eachMessage = ({ message }: { message: KafkaMessage }): Promise<void> => this.#handle(message);
+    const eachMessage = ({ message, signal }: EachMessagePayload): Promise<void> => this.#handle(message, signal);
     switch (this.#setup.style) {
       case "eachMessage":
         return { eachMessage };
@@ -99,8 +140,8 @@ export class Application {
       case "commitOffsets":
         return {
           autoCommit: false,
-          eachMessage: ({ topic, partition, message }) =>
-            this.#handle(message, () =>
+          eachMessage: ({ topic, partition, message, signal }) =>
+            this.#handle(message, signal, () =>
               this.consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]),
             ),
         };
@@ -108,15 +149,16 @@ export class Application {
         return {
           autoCommit: false,
           partitionsConsumedConcurrently: 1,
-          eachMessage: ({ partition, message }) => this.#handle(message, () => this.#transact(partition, message)),
+          eachMessage: ({ partition, message, signal }) =>
+            this.#handle(message, signal, () => this.#transact(partition, message)),
         };
     }
   }
 
-  async #eachBatch({ batch, resolveOffset, heartbeat, isRunning, isStale }: EachBatchPayload): Promise<void> {
+  async #eachBatch({ batch, resolveOffset, heartbeat, isRunning, isStale, signal }: EachBatchPayload): Promise<void> {
     for (const message of batch.messages) {
       if (!isRunning() || isStale()) return;
-      await this.#handle(message);
+      await this.#handle(message, signal);
       resolveOffset(message.offset);
       await heartbeat();
     }
@@ -139,7 +181,11 @@ export class Application {
     }
   }
 
-  async #handle({ value, headers }: KafkaMessage, commit?: () => Promise<void>): Promise<void> {
+  async #handle(
+    { value, headers }: KafkaMessage,
+    signal: AbortSignal | undefined,
+    commit?: () => Promise<void>,
+  ): Promise<void> {
     const { world } = this.#cluster;
     const model = this.#model;
     const message = model.get(String(value));
@@ -151,11 +197,7 @@ export class Application {
     if (message.isProcessed) this.#count("duplicate");
     model.began(this.client.host, message, isRetry, world.nowMs);
     try {
-      await this.#behave(message);
-      if (this.#setup.sends) {
-        await this.#producer.connect();
-        await this.#producer.send({ topic: OUTPUT, messages: [{ value }] });
-      }
+      await abortable(this.#work(message), signal);
       // If this fails, the message may still be committed.
       model.processed(message);
       await commit?.().catch((failure: unknown) => {
@@ -163,24 +205,55 @@ export class Application {
         throw failure;
       });
     } catch (failure) {
-      model.failed(message, world.nowMs);
-      throw failure;
+      if (signal?.aborted) this.#aborted(signal.reason);
+      if (this.#isStopping) model.givenBack(message, isRetry);
+      else model.failed(message, world.nowMs);
+      if (!signal?.aborted || message.behaviour !== "hangsForEver") throw failure;
     } finally {
       this.runningCount--;
       model.returned(this.client.host, message, isRetry);
     }
+    if (signal?.aborted && message.behaviour === "hangsForEver") await never();
   }
 
-  async #behave({ behaviour, attempts }: ModelMessage): Promise<void> {
+  #aborted({ name }: Error): void {
+    this.#count(name === "TimeoutError" ? "a handler timed out" : "a shutdown cut a handler off");
+    this.#model.hasFault ||= name !== "TimeoutError";
+    this.#mayCrash ||= this.#crashesAtFailures;
+  }
+
+  get #crashesAtFailures(): boolean {
+    return this.#setup.retryDelaysMs === null && this.#setup.style !== "concurrency";
+  }
+
+  async #work(message: ModelMessage): Promise<void> {
+    await this.#behave(message);
+    if (!this.#setup.sends) return;
+    if (!this.#isStopping) await this.#producer.connect();
+    await this.#producer.send({ topic: OUTPUT, messages: [{ value: message.id }] });
+  }
+
+  async #behave(message: ModelMessage): Promise<void> {
+    const { behaviour, attempts } = message;
+    const { style, retryDelaysMs, hasHandlerTimeout } = this.#setup;
     const sleep = (delayMs: number): Promise<void> => this.#cluster.world.sleep(delayMs, this.client.life);
     await sleep(behaviour === "slow" ? 700 : 2);
-    if (behaviour === "failsUntilCrash" && !this.#setup.hasRetryTopics) this.#mayCrash = true;
+    if (behaviour === "failsUntilCrash") {
+      this.#mayCrash ||= this.#crashesAtFailures;
+      const isRetriedInPlace = style === "concurrency" && retryDelaysMs === null;
+      if (isRetriedInPlace && attempts > RETRIES + 1) this.#count("a key outlasted its retries");
+      if (isRetriedInPlace && this.#model.holdsUpOtherKeys(message)) throw new Error("A message that others must pass");
+    }
     const failures = { failsOnce: 1, failsUntilCrash: RETRIES + 2, poison: Infinity }[behaviour as string] ?? 0;
     if (attempts <= failures) throw new Error(`A ${behaviour} message`);
-    if (attempts > 1 || !behaviour.startsWith("hangs")) return;
+    const hangsAgain = behaviour === "hangsForEver" && hasHandlerTimeout && retryDelaysMs !== null;
+    if (!behaviour.startsWith("hangs") || (attempts > 1 && !hangsAgain)) return;
     this.#count("a handler hung");
-    this.#model.hasFault = true;
-    this.isStuck ||= behaviour === "hangsForEver";
-    await (behaviour === "hangsForEver" ? new Promise(() => {}) : sleep(HANG_MS));
+    // With a timeout, a hang is a failure of one message, and excuses no duplicate of another.
+    this.#model.hasFault ||= !hasHandlerTimeout;
+    this.isStuck ||= behaviour === "hangsForEver" && !hasHandlerTimeout;
+    await (behaviour === "hangsForEver" ? never() : sleep(HANG_MS));
   }
 }
+
+const never = (): Promise<void> => new Promise(() => {});
