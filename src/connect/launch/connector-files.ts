@@ -11,6 +11,8 @@ import { isObject, type StoredValue } from "../herder/stored-record.ts";
 
 const INITIAL_STATES = ["RUNNING", "PAUSED", "STOPPED"] as const;
 
+const COMMENT_BEFORE_JSON = /^\s*(?:(?:(?:\/\/|#)[^\n]*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)\s*)+\{\s*"/;
+
 /** @throws ConfigError */
 export function parseConnectorFiles(files: readonly (readonly [path: string, bytes: Uint8Array])[]): ConnectorFile[] {
   const parsed = files.map(([path, bytes]) => parseFile(path, bytes));
@@ -24,7 +26,9 @@ export function parseConnectorFiles(files: readonly (readonly [path: string, byt
 function parseFile(path: string, bytes: Uint8Array): ConnectorFile {
   const content = contentOf(path, bytes);
   const request: StoredValue = isObject(content.config) ? content : { config: content };
-  const unknown = Object.keys(request).find((key) => !["name", "config", "initial_state"].includes(key));
+  // A response of `GET /connectors/NAME` also has `tasks` and `type`.
+  const known = ["name", "config", "initial_state", "tasks", "type"];
+  const unknown = Object.keys(request).find((key) => !known.includes(key));
   if (unknown !== undefined) throw invalid(path, `${unknown} is not one of name, config and initial_state`);
   const config = configOf(path, request.config as StoredValue);
   const name = request.name ?? config.name;
@@ -39,7 +43,10 @@ function parseFile(path: string, bytes: Uint8Array): ConnectorFile {
 function contentOf(path: string, bytes: Uint8Array): StoredValue {
   let content: unknown;
   try {
-    content = /^\s*[{[]/.test(decodeText(bytes))
+    const text = decodeText(bytes);
+    if (COMMENT_BEFORE_JSON.test(text))
+      throw new Error("it looks like JSON, but starts with a comment, which JSON does not allow.");
+    content = /^\s*[{[]/.test(text)
       ? parseJsonFile(bytes, { isSettings: true }).value
       : Object.fromEntries(parsePropertiesFile(bytes).settings);
   } catch (cause) {

@@ -16,7 +16,15 @@ test("a connector file has properties, a JSON config or a JSON request", () => {
   expect(request).toMatchObject({ name: "c", config: { on: "true" }, initialState: "STOPPED" });
 });
 
+test("a connector file may be a saved response of the REST API", () => {
+  const saved = { name: "a", config: { name: "a" }, tasks: [{ connector: "a", task: 0 }], type: "source" };
+  expect(parse(JSON.stringify(saved))).toMatchObject([{ name: "a", config: { name: "a" } }]);
+});
+
 test.each([
+  [['// The orders\n{"name":"a"}'], "starts with a comment"],
+  [['/* The\n orders */ {"name":"a"}'], "starts with a comment"],
+  [['# The orders\n{\n  "name": "a"\n}\n'], "starts with a comment"],
   [["topic=t"], "Cannot use file0: the connector has no name."],
   [["name=a", '{"name":"a"}'], "Cannot use file1: connector a is also defined in file0."],
   [['{"password": secret}'], "Cannot use file0: Line 1 is not valid JSON: unexpected text; strings"],
