@@ -39,7 +39,8 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     expect(records.filter(({ topic }) => topic.endsWith(".t")).map(({ value }) => value.after)).toEqual([
       { n: 0, id: 4, v: "d" },
     ]);
-    expect([source.warning, source.dropped]).toEqual([null, []]);
+    expect(source.dropped).toEqual([]);
+    expect(source.warning).toMatch(/^Copies may differ from \w+\.t \(column "v" has another definition\)[^(]*$/);
   });
 
   test("gh-ost's steps are followed while the connector is stopped", async () => {
@@ -64,7 +65,7 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
         { id: 4, v: "d" },
         { n: 0, id: 5 },
       ],
-      null,
+      expect.stringMatching(/^Copies may differ from \w+\.t \(column "v" was dropped or renamed\)[^(]*$/),
     ]);
   });
 
@@ -271,16 +272,17 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
       CREATE TABLE u (id int)`);
     const source = db.start();
     await source.streaming();
-    for (const [statement, operation] of [
-      ["ALTER TABLE t DROP PARTITION p", "DROP PARTITION"],
-      ["TRUNCATE t", "TRUNCATE"],
-      ["RENAME TABLE t TO x, u TO t", "RENAME TABLE"],
-      ["DROP TABLE t", "DROP TABLE"],
-      [`DROP DATABASE ${db.name}`, "DROP DATABASE"],
+    const command = (table) => `odradek reread db.${db.name}.${table}`;
+    for (const [statement, ...parts] of [
+      ["ALTER TABLE t DROP PARTITION p", `${db.name}.t (DROP PARTITION changed its rows)`, command("t")],
+      ["TRUNCATE u", `${db.name}.u (it was truncated)`],
+      ["RENAME TABLE t TO x, u TO t", `${db.name}.x (it has the rows of ${db.name}.t)`],
+      ["DROP TABLE t", `still have their rows: ${db.name}.u, ${db.name}.t`],
+      [`DROP DATABASE ${db.name}`, `still have their rows: ${db.name}.u, ${db.name}.t, ${db.name}.x`],
     ]) {
       await db.query(statement);
-      await source.pollUntil(() => source.warning?.startsWith(`${operation} at `));
+      await source.pollUntil(() => parts.every((part) => source.warning?.includes(part)));
     }
-    expect(source.warning).toEndWith(`the topic of ${db.name}.x still has its rows`);
+    expect(source.warning).not.toContain("odradek reread");
   });
 }

@@ -174,6 +174,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./iceberg.ts"),
   },
+  reread: {
+    summary: "Make a change capture source read a table again, which repairs its copies.",
+    own: true,
+    load: () => import("./reread.ts"),
+  },
   schemas: {
     summary: "List, show, compare, check and register schemas.",
     own: true,

@@ -54,6 +54,12 @@ export const CAPTURE_SETTINGS = {
     max: 1_000_000,
     doc: "The rows that an incremental snapshot reads and holds at a time.",
   },
+  "odradek.reread.mode": {
+    type: "string",
+    default: "warn",
+    oneOf: ["auto", "warn", "ignore"],
+    doc: "After a migration that changes existing rows: read the table again, name it in the task's status, or neither.",
+  },
 } as const satisfies Settings;
 
 export type CaptureConfig = ConfigOf<typeof CAPTURE_SETTINGS>;

@@ -1,6 +1,8 @@
 /** Builds Debezium's records for one connector: those of tables, of transactions, and heartbeats. */
+
 import type { ConnectRecord, Header, SourceMap, SourceRecord } from "../../api/records.ts";
 import type { RawConfig } from "../../api/settings.ts";
+import type { ReadingMarks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { RowFormats } from "./row-format.ts";
 import type { SourceBlock } from "./source-block.ts";
@@ -20,6 +22,7 @@ function contextHeaders(prefix: string, connectorName: string): Header[] {
 
 export class ChangeEvents<P extends Position> {
   readonly transactions: Transactions<P> | null;
+  readonly marks: ReadingMarks = new Map();
   readonly #shared: Shared<P>;
 
   /** `raw` has the settings whose names hold values, such as `column.mask.with.8.chars`. @throws ConfigError */
@@ -37,6 +40,7 @@ export class ChangeEvents<P extends Position> {
       source,
       sourcePartition: context.sourcePartition,
       headers: config["extended.headers.enabled"] ? contextHeaders(name, source.connector) : [],
+      marks: this.marks,
       transactions: this.transactions,
       keepsNulls:
         raw["value.converter"] !== undefined &&

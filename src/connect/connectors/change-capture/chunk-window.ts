@@ -4,8 +4,22 @@
  */
 import type { Row, TableDescription } from "./tables.ts";
 
-function valuesOf({ columns }: TableDescription, names: readonly string[], row: Row): (string | null | undefined)[] {
+export function valuesOf(
+  { columns }: TableDescription,
+  names: readonly string[],
+  row: Row,
+): (string | null | undefined)[] {
   return names.map((key) => row[columns.findIndex(({ name }) => name === key)]);
+}
+
+/** Identifies a row by the values of these columns, in whichever order they are named. */
+export function rowId(table: TableDescription, keyColumns: readonly string[], row: Row): string {
+  return JSON.stringify(valuesOf(table, keyColumns.length > 1 ? keyColumns.toSorted() : keyColumns, row));
+}
+
+/** Whether the table can be read in the order of its key. */
+export function hasChunkKey({ columns, keyColumns }: TableDescription): boolean {
+  return keyColumns.length > 0 && !columns.some(({ name, isNullable }) => isNullable && keyColumns.includes(name));
 }
 
 export class ChunkWindow {
@@ -14,11 +28,14 @@ export class ChunkWindow {
   readonly #table: TableDescription;
   readonly #rows = new Map<string, Row>();
 
-  /** `rows` is not empty. */
   constructor(table: TableDescription, rows: readonly Row[]) {
     this.#table = table;
     for (const row of rows) this.#rows.set(this.#idOf(table, row), row);
-    this.lastKey = valuesOf(table, table.keyColumns, rows.at(-1) as Row) as string[];
+    this.lastKey = valuesOf(table, table.keyColumns, rows.at(-1) ?? []) as string[];
+  }
+
+  get ids(): string[] {
+    return [...this.#rows.keys()];
   }
 
   get rows(): Row[] {
@@ -57,6 +74,6 @@ export class ChunkWindow {
   }
 
   #idOf(table: TableDescription, row: Row): string {
-    return JSON.stringify(valuesOf(table, this.#table.keyColumns, row));
+    return rowId(table, this.#table.keyColumns, row);
   }
 }

@@ -4,7 +4,7 @@ import * as v from "valibot";
 import type { TaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import type { CaptureConfig } from "./capture-settings.ts";
-import { ChunkWindow } from "./chunk-window.ts";
+import { ChunkWindow, hasChunkKey } from "./chunk-window.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { parseSnapshotSignal, WINDOW_CLOSE } from "./signals.ts";
 import { qualifiedName, type TableName } from "./table-filter.ts";
@@ -31,6 +31,10 @@ export interface ChunkRequest extends TableName {
   readonly filter: string | null;
   readonly after: readonly string[] | null;
   readonly size: number;
+  /** The key of the only row that is wanted. Only a database that leaves values out of its changes is asked for that. */
+  readonly only?: readonly string[] | undefined;
+  /** It is for a reading, which has no table of signals, and waits only briefly for a lock. */
+  readonly isReading?: boolean;
 }
 
 /** What an incremental snapshot needs of a database. */
@@ -44,6 +48,7 @@ export interface ChunkSource<P extends Position> {
   signal(id: string, type: string): Promise<void>;
   positionAt(offset: SourceMap): P;
   isTransient(error: unknown): boolean;
+  isLockTimeout?(error: unknown): boolean;
   /** Whether the server rejects writes for now. */
   isReadOnly(error: unknown): boolean;
 }
@@ -102,6 +107,7 @@ export class IncrementalSnapshots<P extends Position> {
       description,
       usedColumns,
       read: (out, row, position) => events.read(out, row, position),
+      empty: (out, position) => events.empty(out, position),
       insert: (out, row, position) => {
         if (isSignal) this.#signals.push(row);
         window()?.write(description, null, row, skipped.includes("c"));
@@ -206,7 +212,7 @@ export class IncrementalSnapshots<P extends Position> {
     const table = await this.#source.describe(wanted);
     if (table === null) throw new Error("the table no longer exists, or is not captured");
     const { columns, keyColumns } = table.description;
-    if (keyColumns.length === 0 || columns.some(({ name, isNullable }) => isNullable && keyColumns.includes(name))) {
+    if (!hasChunkKey(table.description)) {
       throw new Error("the table needs a primary key, or a unique index of NOT NULL columns");
     }
     // After a change of the key or of its types, the last key says nothing about which rows were read.

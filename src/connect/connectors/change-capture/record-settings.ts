@@ -115,6 +115,9 @@ export const RENAMED_EVENT_SETTINGS: RenamedSettings = {
 /** Settings whose names hold values, and so are not declared. */
 export const COLUMN_RULE_SETTING = /^column\.(mask|truncate)\./;
 
+/** All settings whose names hold values. */
+export const UNDECLARED_SETTING = /^(column\.(mask|truncate)|odradek\.reread\.request)\./;
+
 /** Settings that change Debezium's records in ways that we lack. */
 const UNSUPPORTED = {
   converters: [],

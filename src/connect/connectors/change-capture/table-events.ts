@@ -1,8 +1,11 @@
 /** Builds the records of one table's changes: Debezium's key and envelope. */
+
 import type { Header, SourceMap, SourceRecord } from "../../api/records.ts";
 import type { Schema, Struct } from "../../api/schema.ts";
 import { adjustName } from "../../values/avro-names.ts";
+import { hasChunkKey } from "./chunk-window.ts";
 import { topicOf } from "./names.ts";
+import type { ReadingMarks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import type { RowFormat, RowFormats } from "./row-format.ts";
 import { nanosFrom, type SourceBlock } from "./source-block.ts";
@@ -17,6 +20,7 @@ export interface Shared<P extends Position> {
   readonly source: SourceBlock<P>;
   readonly formats: RowFormats;
   readonly headers: readonly Header[];
+  readonly marks: ReadingMarks;
   readonly transactions: Transactions<P> | null;
   /** The user has told the value converter to write null as null. */
   readonly keepsNulls: boolean;
@@ -30,6 +34,12 @@ function envelopeSchema(name: string, row: Schema, source: Schema): Schema {
   const time = optional(plain("int64"));
   const rest = { transaction: TRANSACTION_BLOCK, op: plain("string"), ts_ms: time, ts_us: time, ts_ns: time };
   return struct(name, { before: row, after: row, source, ...rest }, { version: 2 });
+}
+
+/** A consumer may store a UUID or an enum in a column that rejects the empty text. */
+function emptyText({ name, parameters }: Schema): string {
+  if (name === "io.debezium.data.Uuid") return "00000000-0000-0000-0000-000000000000";
+  return name === "io.debezium.data.Enum" ? (parameters?.allowed?.split(",")[0] ?? "") : "";
 }
 
 export class TableRecords<P extends Position> implements TableEvents<P> {
@@ -55,6 +65,8 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   /** Takes over once the stream has shown that one of them is not. */
   private successor: TableRecords<P> | null = null;
   private readonly source: (position: P) => Struct;
+  /** A table that cannot be read again has no readings. */
+  private readonly isMarked: boolean;
   private readonly skips: Readonly<Record<"c" | "u" | "d" | "t", boolean>>;
 
   constructor(shared: Shared<P>, table: TableDescription) {
@@ -87,6 +99,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     const mayReplace = !shared.keepsNulls && this.rows.defaulted.length > 0;
     this.nullValueSchema = mayReplace ? valueSchemaOf(this.rows.withoutDefaults()) : null;
     if (shared.withNulls.has(this.nullsId)) this.dropDefaults();
+    this.isMarked = hasChunkKey(table);
     this.source = source.builder(table);
     const skips = (op: string): boolean => config["skipped.operations"].includes(op);
     this.skips = { c: skips("c"), u: skips("u"), d: skips("d"), t: skips("t") };
@@ -94,6 +107,13 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
 
   read(out: SourceRecord[], row: Row, position: P): void {
     out.push(this.record(this.keyOf(row), this.envelope("r", null, row, position), position.offset));
+  }
+
+  empty(out: SourceRecord[], position: P): void {
+    const row = this.description.columns.map(() => null);
+    const key = { ...this.keyOf(row) };
+    for (const { name, schema } of this.keys?.fields ?? []) if (key[name] === "") key[name] = emptyText(schema);
+    out.push(this.record(key, this.envelope("d", row, null, position), position.offset));
   }
 
   insert(out: SourceRecord[], row: Row, position: P): void {
@@ -233,6 +253,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     sourceOffset: SourceMap,
     headers = this.shared.headers,
   ): SourceRecord {
+    const mark = this.isMarked ? this.shared.marks.get(this.topic) : undefined;
     return {
       sourcePartition: this.shared.sourcePartition,
       sourceOffset,
@@ -241,7 +262,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
       key,
       valueSchema: value && this.valueSchema,
       value,
-      headers,
+      headers: mark === undefined ? headers : [...headers, mark],
     };
   }
 }

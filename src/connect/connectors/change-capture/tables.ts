@@ -54,6 +54,8 @@ export interface TableEvents<P extends Position> {
   /** The indexes of the columns that records use. A snapshot may select NULL in place of the others. */
   readonly usedColumns: readonly number[];
   read(out: SourceRecord[], row: Row, position: P): void;
+  /** For a table without rows: the delete of a key of empty values, without a tombstone. */
+  empty(out: SourceRecord[], position: P): void;
   insert(out: SourceRecord[], row: Row, position: P): void;
   /** `before` is the old row or its key as it was sent, or null if there was none. */
   update(out: SourceRecord[], before: Row | null, after: Row, position: P): void;

@@ -1,17 +1,20 @@
 /** Connects, takes the snapshot if one is due, and streams. After a failure it starts again at its last batch. */
+
 import { randomInt } from "node:crypto";
 import type { SourceTaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import { sharedTopicWarning } from "../change-capture/names.ts";
+import { READINGS } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
+import { Rereads } from "../change-capture/rereads.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import { Warnings } from "../change-capture/warnings.ts";
 import { errorNumber, isReadOnly, isTransient } from "../mysql/connection.ts";
 import { isValidGtids } from "./binlog/gtids.ts";
 import { BinlogStream } from "./binlog/stream.ts";
-import { binlogFiles, capturedTables } from "./catalog.ts";
+import { binlogFiles, binlogStatus, capturedTables } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource } from "./chunks.ts";
 import { offsetAt, PositionLostError, parseOffset, type StoredPoint } from "./offset.ts";
@@ -146,7 +149,10 @@ export class Capture {
     if (streams) await history.prepare(start);
     this.#context.log("info", `Taking a snapshot of ${tables.length} tables at ${point.file}:${point.pos}`);
     const { hasDebeziumTypes } = session;
-    yield* readSnapshot(session, reader, tables, { ...start, definitions: history.text, hasDebeziumTypes }, history);
+    const readings = this.#offset?.[READINGS];
+    const from = { ...start, definitions: history.text, hasDebeziumTypes };
+    for await (const batch of readSnapshot(session, reader, tables, from, history))
+      yield readings ? { ...batch, offset: { ...batch.offset, [READINGS]: readings } } : batch;
     this.#isSnapshotDue = false;
   }
 
@@ -186,13 +192,19 @@ export class Capture {
     const history = new SchemaHistory(session, warnings, from.definitions);
     const start = from.gtids === null || from.gtids === offset.gtids ? offset : { ...offset, gtids: from.gtids };
     const offsets = new StreamOffsets(from, start, session.server, (message) => context.log("warn", message));
-    const snapshots = new IncrementalSnapshots(config, chunkSource(session, history), offset, context, warnings);
-    const reader = new ChangeReader({ session, history, offsets, snapshots, warnings });
+    const chunks = chunkSource(session, history);
+    const snapshots = new IncrementalSnapshots(config, chunks, offset, context, warnings);
+    const watermark = async (): Promise<() => boolean> => {
+      const end = await binlogStatus(session.connection, session.server);
+      return () => reader.hasPassed(end);
+    };
+    const rereads = new Rereads({ config, context, warnings, marks: session.events.marks, chunks, watermark }, offset);
+    const reader: ChangeReader = new ChangeReader({ session, history, offsets, snapshots, rereads, warnings });
     context.log("info", `Streaming changes from ${from.gtids || `${from.file}:${from.pos}`}`);
     const heartbeatMs = config["heartbeat.interval.ms"] || Infinity;
     for (let [heartbeatAt, checkAt, checkedChanges] = [Date.now(), Date.now(), 0]; ; ) {
-      for await (const batch of reader.read(await stream.next(Math.min(heartbeatMs, 1000))))
-        yield* snapshots.follow(batch);
+      for await (const batch of reader.read(await stream.next(Math.min(heartbeatMs, 1000, rereads.waitMs))))
+        for await (const followed of snapshots.follow(batch)) yield* rereads.follow(followed);
       if (reader.schemaChanges > checkedChanges && Date.now() >= checkAt) {
         await this.#check(session, true);
         [checkAt, checkedChanges] = [Date.now() + CHECK_INTERVAL_MS, reader.schemaChanges];

@@ -1,16 +1,20 @@
 /** Turns the events of one binlog stream into records and offsets, without the changes that were read before. */
+
 import { assert } from "../../../../base/assert.ts";
 import type { SourceRecord } from "../../api/records.ts";
 import type { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
+import type { Rereads } from "../change-capture/rereads.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import type { Warnings } from "../change-capture/warnings.ts";
 import {
   type BinlogEvent,
+  comparePlaces,
   EventReader,
   EventType,
   endOf,
   isQuery,
+  type Place,
   placeText,
   type Query,
   readQuery,
@@ -23,6 +27,7 @@ import {
 } from "./binlog/events.ts";
 import { openRows, ROW_EVENTS, type RowEventKind, tableIdOf } from "./binlog/row-events.ts";
 import { Gaps } from "./gaps.ts";
+import { Migrations } from "./migrations.ts";
 import { isChange, isOnePhase, type Prepared, PreparedTransactions } from "./prepared-transactions.ts";
 import { statementOf } from "./scan.ts";
 import { type SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
@@ -52,6 +57,7 @@ export interface ReaderParts {
   readonly history: SchemaHistory;
   readonly offsets: StreamOffsets;
   readonly snapshots: IncrementalSnapshots<BinlogPosition>;
+  readonly rereads: Rereads<BinlogPosition>;
   readonly warnings: Warnings;
 }
 
@@ -63,24 +69,33 @@ export class ChangeReader {
   readonly #offsets: StreamOffsets;
   readonly #tables: StreamedTables;
   readonly #gaps: Gaps;
+  readonly #migrations: Migrations;
   readonly #prepared: PreparedTransactions;
   readonly #events = new EventReader();
   readonly #mapped = new Map<number, MappedTable>();
   #records: SourceRecord[] = [];
   /** The event of the stream that is being read. Nested events have its place. */
   #event!: BinlogEvent;
+  /** All events before it have given their records. */
+  #passed: Place | null = null;
   #isPrepared = false;
   #serverId = 0;
   #timeMicros = 0;
   #transaction: Transaction | null = null;
 
-  constructor({ session, history, offsets, snapshots, warnings }: ReaderParts) {
+  constructor({ session, history, offsets, snapshots, rereads, warnings }: ReaderParts) {
     this.#session = session;
     this.#history = history;
     this.#offsets = offsets;
-    this.#tables = new StreamedTables(session, history, snapshots);
+    this.#tables = new StreamedTables(session, history, snapshots, rereads);
+    this.#migrations = new Migrations(session.filter, history, rereads);
+    this.#passed = offsets.knownStart;
     this.#gaps = new Gaps(session, history, warnings);
     this.#prepared = new PreparedTransactions(session);
+  }
+
+  hasPassed(place: Place): boolean {
+    return this.#passed !== null && comparePlaces(this.#passed, place) >= 0;
   }
 
   /** Yields at least one batch. The records of one event with rows are always in one. */
@@ -102,6 +117,8 @@ export class ChangeReader {
       const pending = this.#apply(event);
       const nested = pending instanceof Promise ? await pending : pending;
       if (nested) for await (const inner of nested) yield* this.#consume(inner, true);
+      // The events that the server makes up for the stream have no place.
+      if (!areNested && event.end > 0 && event.file !== "") this.#passed = endOf(event);
       if (this.#records.length >= this.#session.config["max.batch.size"]) yield this.#takeBatch();
     }
   }
@@ -214,9 +231,10 @@ export class ChangeReader {
   async #statement(query: Query, transaction: Transaction): Promise<undefined> {
     const statement = transaction.hasNoEffect ? null : await statementOf(this.#session, query);
     if (statement?.kind === "schema") {
-      this.#gaps.schemaStatement(statement, this.#event);
       const serverCharset = this.#session.server.charsets.get(query.serverCollation)?.name;
-      for (const table of await this.#history.follow(statement.changes, serverCharset, endOf(this.#event))) {
+      const follow = (): Promise<TableName[]> =>
+        this.#history.follow(statement.changes, serverCharset, endOf(this.#event));
+      for (const table of await this.#migrations.around(statement, follow)) {
         this.#tables.changed(table);
         this.schemaChanges++;
       }
@@ -239,11 +257,6 @@ export class ChangeReader {
     if (table === null) return;
     const isNew = this.#offsets.advance();
     table.truncate(isNew ? this.#records : [], this.#position(0));
-    if (!this.#session.config["skipped.operations"].includes("t")) return;
-    this.#gaps.warn(
-      "rows",
-      `TRUNCATE at ${placeText(this.#event)} gave no record, because skipped.operations has t: the topic of ${qualifiedName(name)} still has the rows`,
-    );
   }
 
   #xaStart(transaction: Transaction): void {

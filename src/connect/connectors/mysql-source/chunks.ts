@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { type ChunkSource, chunkColumns } from "../change-capture/incremental-snapshots.ts";
 import type { Row, TableEvents } from "../change-capture/tables.ts";
-import { isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
+import { errorNumber, isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
 import { capturedTables } from "./catalog.ts";
 import { parseOffset } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
@@ -12,8 +12,18 @@ import { type BinlogPosition, OUTSIDE_TRANSACTION } from "./source-block.ts";
 import type { Column, Table } from "./table.ts";
 import { isBinary } from "./types.ts";
 
+const LOCK_WAIT_TIMEOUT = 1205;
+
 /** A number in quotes would be compared as a double. */
 function literalOf(column: Column, text: string): string {
+  // These are sorted by their numbers, but would be compared with a text by their labels.
+  const { type, labels } = column;
+  if (type === "enum") return String(labels.indexOf(text) + 1);
+  if (type === "set")
+    return String(
+      text.split(",").reduce((bits, label) => bits | (label === "" ? 0n : 1n << BigInt(labels.indexOf(label))), 0n),
+    );
+  if (type === "bit") return String(BigInt(`0x${text.slice(2)}`));
   if (isBinary(column)) return `X${quoteText(text.slice(2))}`;
   return /int|decimal|year/.test(column.type) && /^-?[\d.]+$/.test(text) ? text : quoteText(text);
 }
@@ -57,6 +67,7 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
     signal,
     isTransient,
     isReadOnly,
+    isLockTimeout: (error) => errorNumber(error) === LOCK_WAIT_TIMEOUT,
     tables: () => capturedTables(connection, filter),
     async describe(name) {
       const table = filter.captures(name) ? await loadTable(session, connection, history, name) : null;
@@ -65,13 +76,13 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
       described.set(events, table);
       return events;
     },
-    async read(events, { filter: condition, after, size }) {
+    async read(events, { filter: condition, after, size, isReading }) {
       const table = described.get(events) as Table;
       const key = table.keyColumns.flatMap((name) => table.columns.filter((column) => column.name === name));
-      const unordered = key.find(({ type }) => /^(enum|set|bit|float)$/.test(type));
+      const unordered = key.find(({ type }) => type === "float");
       if (unordered !== undefined) throw new Error(`a key column of the type ${unordered.type} is not supported`);
       // Commits become visible in the binlog's order. After this one, the query sees all that the stream has passed.
-      await signal(`${randomUUID()}-open`, "snapshot-window-open");
+      if (!isReading) await signal(`${randomUUID()}-open`, "snapshot-window-open");
       const where = `(${after === null ? "true" : rangeAfter(key, after)}) AND (${condition ?? "true"}\n)`;
       const order = key.map(({ name }) => `${quoteTable(table.schema, table.name)}.${quoteName(name)}`);
       await connection.query("START TRANSACTION READ ONLY");

@@ -2,7 +2,7 @@
 import { defineSource, type SourceConnector } from "../../api/connector.ts";
 import { warnOfIgnored } from "../../settings/foreign-settings.ts";
 import { BatchTask } from "../change-capture/batch-task.ts";
-import { COLUMN_RULE_SETTING } from "../change-capture/record-settings.ts";
+import { UNDECLARED_SETTING } from "../change-capture/record-settings.ts";
 import { MysqlConnection } from "../mysql/connection.ts";
 import { Capture } from "./capture.ts";
 import { readServer } from "./catalog.ts";
@@ -52,7 +52,7 @@ function binlogSource(className: string, connector: string): SourceConnector {
     },
     start(_, context) {
       const { config, raw } = currentSettings(context.rawConfig);
-      warnOfIgnored(context, raw, SETTINGS, COLUMN_RULE_SETTING);
+      warnOfIgnored(context, raw, SETTINGS, UNDECLARED_SETTING);
       const capture = new Capture(connector, config, context);
       return new BatchTask(capture.partition, capture.batches(), context, capture.warnings);
     },

@@ -5,11 +5,6 @@ import { type Place, placeText } from "./binlog/events.ts";
 import { loadDefinition } from "./catalog.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import type { Session } from "./session.ts";
-import type { SchemaStatement } from "./sql/statements.ts";
-
-/** The names that pt-online-schema-change and gh-ost give to the new copy of a table, and to their other tables. */
-const MIGRATION_COPY = /^_+(.+)_(new|gho)$/;
-const MIGRATION_TABLE = /^_.*_(new|old|gho|ghc|del)$/;
 
 export class Gaps {
   readonly #session: Session;
@@ -60,30 +55,6 @@ export class Gaps {
         `A change${first === undefined ? "" : ` of ${qualifiedName(first)}`} was logged as a statement at ${placeText(place)}: if a view, a trigger or a function passed it on to a captured table, it is missing`,
       );
     }
-  }
-
-  /** Call it before the history follows the statement. */
-  schemaStatement({ changes, unlogged }: SchemaStatement, place: Place): void {
-    const { filter } = this.#session;
-    const isWatched = (table: TableName): boolean => filter.captures(table) && !MIGRATION_TABLE.test(table.name);
-    const report = (operation: string, table: TableName, effect: string): void =>
-      this.warn(
-        "rows",
-        `${operation} at ${placeText(place)} gave no records: the topic of ${qualifiedName(table)} ${effect}`,
-      );
-    for (const change of changes) {
-      if (change.kind === "drop" && isWatched(change.table) && this.#isCaptured(change.table))
-        report("DROP TABLE", change.table, "still has its rows");
-      else if (change.kind === "rename" && isWatched(change.to)) {
-        if (MIGRATION_COPY.exec(change.table.name)?.[1] !== change.to.name)
-          report("RENAME TABLE", change.to, `lacks the rows of ${qualifiedName(change.table)}`);
-      } else if (change.kind === "dropDatabase") {
-        const table = this.#history.tablesOf(change.database).find(isWatched);
-        if (table !== undefined) report("DROP DATABASE", table, "still has its rows");
-      }
-    }
-    for (const table of unlogged?.tables.filter(isWatched) ?? [])
-      report(unlogged?.operation as string, table, "may differ from the table");
   }
 
   #isCaptured(table: TableName): boolean {

@@ -1,17 +1,19 @@
 /** Describes the tables of the stream: by their table maps, and by their definitions for what a map lacks. */
+
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import type { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
+import type { Rereads } from "../change-capture/rereads.ts";
 import type { TableName } from "../change-capture/table-filter.ts";
 import type { TableEvents } from "../change-capture/tables.ts";
 import { Cursor } from "./binlog/cursor.ts";
 import { comparePlaces, type Place } from "./binlog/events.ts";
 import { compileRows, type DecodedCharset, type RowLayout } from "./binlog/rows.ts";
-import { type MappedColumn, readTableMap, readTableName, type TableMap } from "./binlog/table-map.ts";
+import { type MappedColumn, readTableMap, readTableName, type TableMap, Type } from "./binlog/table-map.ts";
 import { loadDefinition } from "./catalog.ts";
 import { type SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
 import type { Session } from "./session.ts";
 import type { BinlogPosition } from "./source-block.ts";
-import { type Column, type ColumnType, type Definition, keyOf, rankOf, tableOf } from "./table.ts";
+import { type Column, type ColumnType, type Definition, keyOf, rankOf, type Table, tableOf } from "./table.ts";
 
 export interface StreamedTable {
   readonly layout: RowLayout;
@@ -31,6 +33,7 @@ function completed(logged: ColumnType, defined: Column | undefined): Column {
 
 /** MariaDB logs a hidden last column for each unique index of long values. */
 const HASH_COLUMN = /^DB_ROW_HASH_\d+$/;
+const SEQUENCE_COLUMNS = 8;
 const CACHED_MAPS_MAX = 10_000;
 
 /** A table map with full metadata has the key, unless that is an index of prefixes or of hashes. */
@@ -43,12 +46,19 @@ export class StreamedTables {
   readonly #session: Session;
   readonly #history: SchemaHistory;
   readonly #snapshots: IncrementalSnapshots<BinlogPosition>;
+  readonly #rereads: Rereads<BinlogPosition>;
   /** By the bytes of a table map, whose id changes with every ALTER TABLE. */
   #cache = new BoundedCache<MappedTable>(CACHED_MAPS_MAX);
   /** The bytes under which each captured table is cached. */
   readonly #cachedAs = new Map<string, string>();
 
-  constructor(session: Session, history: SchemaHistory, snapshots: IncrementalSnapshots<BinlogPosition>) {
+  constructor(
+    session: Session,
+    history: SchemaHistory,
+    snapshots: IncrementalSnapshots<BinlogPosition>,
+    rereads: Rereads<BinlogPosition>,
+  ) {
+    this.#rereads = rereads;
     this.#session = session;
     this.#history = history;
     this.#snapshots = snapshots;
@@ -63,9 +73,11 @@ export class StreamedTables {
     const cursor = new Cursor(tableMap);
     const name = readTableName(cursor);
     if (!this.#session.filter.captures(name)) return this.#cache.set(id, null);
+    const map = readTableMap(cursor, this.#session.server.isMariaDb);
+    if (this.#isSequence(name, map)) return this.#cache.set(id, null);
     this.#evict(name);
     this.#cachedAs.set(this.#history.idOf(name), id);
-    return this.#describe(name, readTableMap(cursor, this.#session.server.isMariaDb), place)
+    return this.#describe(name, map, place)
       .catch((error) => {
         const skips = this.#session.config["inconsistent.schema.handling.mode"] !== "fail";
         if (skips && error instanceof UnknownDefinitionError) return error;
@@ -92,7 +104,20 @@ export class StreamedTables {
     if (!filter.captures(name)) return null;
     const definition = this.#history.get(name) ?? (await loadDefinition(connection, name, server.isMariaDb));
     const table = definition === null ? { ...name, columns: [], keyColumns: [] } : tableOf(name, definition);
-    return this.#snapshots.watch(this.#session.tableEvents(table));
+    return this.#watched(table);
+  }
+
+  #watched(table: Table): TableEvents<BinlogPosition> {
+    return this.#rereads.watch(this.#snapshots.watch(this.#session.tableEvents(table)));
+  }
+
+  /** MariaDB logs a sequence's state as a row of a table. No CREATE TABLE has made that table, so the history lacks it. */
+  #isSequence(name: TableName, { columns }: TableMap): boolean {
+    if (!this.#session.server.isMariaDb || columns.length !== SEQUENCE_COLUMNS) return false;
+    const definition = this.#history.get(name);
+    const first = columns[0]?.name ?? definition?.columns[0]?.name;
+    if (first !== undefined) return first === "next_not_cached_value";
+    return definition === undefined && columns[6]?.type === Type.TINY && columns[7]?.type === Type.LONGLONG;
   }
 
   #evict(table: TableName): void {
@@ -137,6 +162,6 @@ export class StreamedTables {
       .slice(0, layout.columns.findLastIndex(isVisible) + 1)
       .map((logged) => completed(logged, defined(logged.name)));
     const keyColumns = isFull ? keyOfFullMap(map, definition, columns) : keyOf(definition as Definition, columns);
-    return { layout, events: this.#snapshots.watch(this.#session.tableEvents({ ...name, columns, keyColumns })) };
+    return { layout, events: this.#watched({ ...name, columns, keyColumns }) };
   }
 }

@@ -9,18 +9,21 @@ import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import { sharedTopicWarning } from "../change-capture/names.ts";
+import { READINGS } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
+import { Rereads } from "../change-capture/rereads.ts";
 import type { TableFilter } from "../change-capture/table-filter.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import { destroy, disconnect, isTransient, sqlState } from "../postgres/connection.ts";
 import { ChangeReader, type Describe } from "./change-reader.ts";
 import { chunkSource, isReadOnly } from "./chunks.ts";
-import { Database } from "./database.ts";
+import { Database, queryOn } from "./database.ts";
 import { describeRelation, isCommitPending, loadTypes } from "./events/catalog.ts";
-import type { ChangePosition, Events } from "./events/changes.ts";
+import type { Events, TableEvents } from "./events/changes.ts";
 import { newLabelTest } from "./events/description.ts";
 import { createEvents } from "./events/events.ts";
 import { formatLsn, type Lsn, parseLsn } from "./lsn.ts";
+import { encodedShapes, MigrationWatch, SHAPES, walEnd } from "./migration-watch.ts";
 import { offsetAt, parseOffset } from "./offset.ts";
 import {
   capturedTables,
@@ -277,7 +280,19 @@ export class Capture {
         this.context.log("warn", "Skipping the changes before the snapshot: the publication did not exist then");
       }
       this.logInfo(`Taking a snapshot of ${tables.length} tables at ${formatLsn(lsn)}`);
-      yield* readSnapshot(client, tables, lsn, this.config, this.createEvents(), this.logInfo);
+      // The topics may have the rows of an interrupted snapshot, from before a migration. So earlier shapes are kept.
+      const shapes = this.offset?.[SHAPES] ?? (await encodedShapes(queryOn(client), this.filter));
+      const readings = this.offset?.[READINGS];
+      const kept = { ...(shapes && { [SHAPES]: shapes }), ...(readings && { [READINGS]: readings }) };
+      for await (const { records, offset } of readSnapshot(
+        client,
+        tables,
+        lsn,
+        this.config,
+        this.createEvents(),
+        this.logInfo,
+      ))
+        yield { records, offset: { ...offset, ...kept } };
       this.isSnapshotDue = false;
     } finally {
       destroy(client);
@@ -299,23 +314,33 @@ export class Capture {
       });
       this.stream = stream;
       const events = this.createEvents();
-      const chunks = chunkSource(this.database, config, this.filter, events);
-      const snapshots = new IncrementalSnapshots(config, chunks, offset, this.context, this.status);
-      const reader = new ChangeReader(
-        events,
-        this.describer(events, snapshots),
-        await this.checkSlot(offset),
-        snapshotLsn,
-      );
+      const { context, filter, status: warnings } = this;
+      const { query } = this.database;
+      const chunks = chunkSource(this.database, config, filter, events, (table) => watch.isCurrent(table, table.oid));
+      const snapshots = new IncrementalSnapshots(config, chunks, offset, context, warnings);
+      const watermark = async (): Promise<() => boolean> => {
+        const end = await walEnd(query);
+        return () => reader.completeLsn >= end;
+      };
+      const rereads = new Rereads({ config, context, warnings, marks: events.marks, chunks, watermark }, offset);
+      const watch: MigrationWatch = new MigrationWatch({ query, config, filter, warnings, rereads }, offset);
+      const describe = this.describer(events, (table) => rereads.watch(snapshots.watch(table)), watch);
+      const reader: ChangeReader = new ChangeReader(events, describe, await this.checkSlot(offset), snapshotLsn);
       stream.confirm(this.confirmedLsn);
       this.logInfo(`Streaming changes from ${formatLsn(from)}`);
       const heartbeatMs = (snapshotLsn === null && config["heartbeat.interval.ms"]) || Infinity;
       for (let heartbeatAt = Date.now(); !reader.hasReachedSnapshot; ) {
-        const batch = await reader.read(await stream.next(Math.min(heartbeatMs, 1000)));
-        this.context.setMetric("MilliSecondsBehindSource", reader.lagMs());
-        // The snapshot that follows has the rows that a signal would ask for.
-        if (snapshotLsn === null) yield* snapshots.follow(batch);
-        else yield batch;
+        const waitMs = Math.min(heartbeatMs, 1000, snapshotLsn === null ? rereads.waitMs : Infinity);
+        const batch = await reader.read(await stream.next(waitMs));
+        context.setMetric("MilliSecondsBehindSource", reader.lagMs());
+        if (snapshotLsn === null) {
+          for await (const followed of snapshots.follow(batch))
+            for await (const each of rereads.follow(followed)) yield { ...each, offset: watch.stamped(each.offset) };
+          await watch.follow(reader.completeLsn);
+        } else {
+          // The snapshot that follows has the rows that a signal would ask for.
+          yield { ...batch, offset: watch.stamped(rereads.stamped(batch.offset)) };
+        }
         if (heartbeatMs === Infinity || Date.now() < heartbeatAt) continue;
         heartbeatAt = Date.now() + heartbeatMs;
         yield await this.heartbeat(events, this.offset ?? batch.offset);
@@ -349,7 +374,7 @@ export class Capture {
     return offsetAt(slotLsn, Date.now() * 1000);
   }
 
-  private describer(events: Events, snapshots: IncrementalSnapshots<ChangePosition>): Describe {
+  private describer(events: Events, watched: (table: TableEvents) => TableEvents, watch: MigrationWatch): Describe {
     const { query } = this.database;
     let visibleTxId: number | null = null;
     return async (relation, txId) => {
@@ -359,8 +384,9 @@ export class Capture {
       }
       visibleTxId = txId;
       const types = await loadTypes(query, relation);
-      const table = await describeRelation(query, relation);
-      return { events: snapshots.watch(events.table(table, types)), isOutdatedBy: newLabelTest(table, types) };
+      const table = await describeRelation(query, relation, watch.earlierKey(relation));
+      watch.described(table);
+      return { events: watched(events.table(table, types)), isOutdatedBy: newLabelTest(table, types) };
     };
   }
 

@@ -29,7 +29,7 @@ export class ChangeReader {
   private readonly tables = new Map<number, DescribedTable>();
   private offset: SourceMap;
   /** Every transaction that committed before it was read. */
-  private completeLsn: Lsn;
+  completeLsn: Lsn;
   private lastCommitLsn: Lsn | null;
   private transaction: Begin | null = null;
   private origin: { readonly name: string; readonly lsn: Lsn } | null = null;

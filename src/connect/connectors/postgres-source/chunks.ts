@@ -4,14 +4,17 @@ import type { TableFilter } from "../change-capture/table-filter.ts";
 import { isTransient, sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Database } from "./database.ts";
-import { loadTable, loadTypes } from "./events/catalog.ts";
+import { loadTable, loadTypes, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
-import { type CapturedTable, capturedTables } from "./publication.ts";
+import { type CapturedTable, capturedTables, preparePublication } from "./publication.ts";
 import type { Config } from "./settings.ts";
 import { fromClause } from "./snapshot.ts";
 
 const READ_ONLY_TRANSACTION = "25006";
+const LOCK_NOT_AVAILABLE = "55P03";
+/** The stream waits meanwhile. */
+const READING_LOCK_MS = 1_000;
 
 export const isReadOnly = (error: unknown): boolean => sqlState(error) === READ_ONLY_TRANSACTION;
 
@@ -20,6 +23,7 @@ export function chunkSource(
   config: Config,
   filter: TableFilter,
   events: Events,
+  isCurrent: (table: CapturedTable) => Promise<boolean>,
 ): ChunkSource<ChangePosition> {
   const { query } = database;
   const described = new WeakMap<TableEvents, CapturedTable>();
@@ -32,28 +36,42 @@ export function chunkSource(
     tables,
     isTransient,
     isReadOnly,
+    isLockTimeout: (error) => sqlState(error) === LOCK_NOT_AVAILABLE,
     async describe({ schema, name }) {
       const isWanted = (table: CapturedTable): boolean => table.schema === schema && table.name === name;
-      const captured = listed.find(isWanted) ?? (await tables()).find(isWanted);
-      const table = captured && (await loadTable(query, captured.oid));
-      if (!captured || !table) return null;
+      const load = async (captured: CapturedTable | undefined): Promise<[CapturedTable, Table] | null> => {
+        const table = captured && (await loadTable(query, captured.oid));
+        return captured && table?.schema === schema && table.name === name ? [captured, table] : null;
+      };
+      // The name may now be that of another table.
+      let found = await load(listed.find((each) => isWanted(each) && each.isPublished));
+      found ??= await load((await tables()).find(isWanted));
+      if (found?.[0].isPublished === false && config["publication.autocreate.mode"] === "filtered") {
+        await preparePublication(query, config, filter);
+        found = await load((await tables()).find(isWanted));
+      }
+      if (found === null) return null;
+      const [captured, table] = found;
       if (!captured.isPublished)
         throw new Error(`publication ${config["publication.name"]} does not publish the table`);
       const result = events.table(table, await loadTypes(query, table));
       described.set(result, captured);
       return result;
     },
-    read(table, { filter: condition, after, size }) {
+    async read(table, { filter: condition, after, only, size, isReading }) {
       const used = chunkColumns(table);
       const columns = table.description.columns.map(({ name }, index) =>
         used.has(index) ? quoteIdentifier(name) : "NULL",
       );
       const key = table.description.keyColumns.map(quoteIdentifier).join(", ");
-      const range = after === null ? "true" : `(${key}) > (${after.map(quoteLiteral).join(", ")})`;
-      const from = fromClause(described.get(table) as CapturedTable);
-      return database.select(
-        `SELECT ${columns.join(", ")} ${from} WHERE ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`,
-      );
+      const [operator, values] = only === undefined ? [">", after] : ["=", only];
+      const range = values === null ? "true" : `(${key}) ${operator} (${values.map(quoteLiteral).join(", ")})`;
+      const captured = described.get(table) as CapturedTable;
+      const sql = `SELECT ${columns.join(", ")} ${fromClause(captured)} WHERE ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
+      if (!isReading) return database.select(sql);
+      const rows = await database.select(sql, READING_LOCK_MS);
+      // A migration between the description and the query also fails this check.
+      return (await isCurrent(captured)) ? rows : null;
     },
     async signal(id, type) {
       const [schema = "", name = ""] = config["signal.data.collection"].split(".");

@@ -1,7 +1,7 @@
 /** Change capture from PostgreSQL, with Debezium's settings, topics, records and offsets. */
 import { defineSource } from "../../api/connector.ts";
 import { warnOfIgnored } from "../../settings/foreign-settings.ts";
-import { COLUMN_RULE_SETTING } from "../change-capture/record-settings.ts";
+import { UNDECLARED_SETTING } from "../change-capture/record-settings.ts";
 import { parseOffset } from "./offset.ts";
 import { checkServer } from "./server-check.ts";
 import { currentSettings, SETTINGS, takesSnapshot, validateSettings } from "./settings.ts";
@@ -25,7 +25,7 @@ export default defineSource({
   },
   start(_, context) {
     const { config, raw } = currentSettings(context.rawConfig);
-    warnOfIgnored(context, raw, SETTINGS, COLUMN_RULE_SETTING);
+    warnOfIgnored(context, raw, SETTINGS, UNDECLARED_SETTING);
     if (config["plugin.name"] !== "pgoutput")
       context.log("warn", `Using pgoutput in place of ${config["plugin.name"]}`);
     return new PostgresSourceTask(config, context);

@@ -30,9 +30,9 @@ export class Database {
   readonly query: Query = (sql) => this.#inTurn((client) => queryOn(client)(sql));
 
   /** For SQL with a user's condition in it: one statement, which cannot write. A policy that hides rows fails it. */
-  readonly select: Query = (text) =>
+  readonly select = (text: string, lockTimeoutMs = 0): ReturnType<Query> =>
     this.#inTurn(async (client) => {
-      await client.query("BEGIN READ ONLY; SET LOCAL row_security = off");
+      await client.query(`BEGIN READ ONLY; SET LOCAL row_security = off; SET LOCAL lock_timeout = ${lockTimeoutMs}`);
       const statement = { text, rowMode: "array", queryMode: "extended" } as const;
       return (await client.query(statement).finally(() => client.query("ROLLBACK"))).rows;
     });

@@ -5,9 +5,10 @@
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { ConnectRecord, Header } from "../../api/records.ts";
+import { READING_HEADER } from "../../values/reading-header.ts";
 import { bufferOf, STRING } from "../../values/schemas.ts";
 
-export const READING_HEADER = "__odradek.reading";
+export { READING_HEADER };
 
 /** The source's setting that says what follows a migration: `auto`, `warn` or `ignore`. */
 export const REREAD_MODE = "odradek.reread.mode";

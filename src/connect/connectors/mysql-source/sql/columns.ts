@@ -8,6 +8,8 @@ export interface ColumnClause {
   readonly key: "primary" | "unique" | null;
   /** Null for FIRST. Undefined if the clause has no position. */
   readonly after?: string | null;
+  /** What gives existing rows a value other than null. */
+  readonly fill?: "default" | "expression";
 }
 
 type Draft = { -readonly [Name in keyof Column]: Column[Name] };
@@ -175,12 +177,15 @@ export function parseColumn(tokens: Tokens): ColumnClause {
   const column: Draft = { name, type: "", isNullable: true, isUnsigned: false, length: null, scale: null, labels: [] };
   let key: ColumnClause["key"] = null;
   let after: ColumnClause["after"];
+  let fill: ColumnClause["fill"];
   if (tokens.accept("SERIAL")) {
     Object.assign(column, { type: "bigint", isUnsigned: true, isNullable: false });
     key = "unique";
   } else parseType(tokens, column);
   // An ALTER TABLE can end with a clause about partitions, which no comma precedes.
   while (!tokens.isAtItemEnd && !tokens.is("PARTITION BY") && !tokens.is("REMOVE PARTITIONING")) {
+    if (tokens.is("AS (")) fill = "expression";
+    else if (tokens.is("DEFAULT") && !tokens.is("DEFAULT NULL")) fill ??= "default";
     if (tokens.accept("FIRST")) after = null;
     else if (tokens.accept("AFTER")) after = tokens.name();
     else if (tokens.accept("PRIMARY KEY") || tokens.accept("KEY")) key = "primary";
@@ -188,5 +193,5 @@ export function parseColumn(tokens: Tokens): ColumnClause {
     else if (tokens.accept("SERIAL DEFAULT VALUE")) [column.isNullable, key] = [false, key ?? "unique"];
     else if (!parseAttribute(tokens, column)) tokens.reject();
   }
-  return { column, key, ...(after !== undefined && { after }) };
+  return { column, key, ...(after !== undefined && { after }), ...(fill && { fill }) };
 }

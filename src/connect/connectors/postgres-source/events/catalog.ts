@@ -101,15 +101,18 @@ export async function isCommitPending(query: Query, txId: number): Promise<boole
   return rows.length > 0;
 }
 
+/** The index that gives the key of the table `c`. A partial or invalid one does not keep all rows apart. */
+export const KEY_INDEX_SQL = `
+  SELECT i.* FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class x ON x.oid = i.indexrelid
+  WHERE i.indrelid = c.oid AND i.indisunique AND i.indexprs IS NULL AND i.indpred IS NULL
+    AND (i.indisvalid OR i.indisprimary)
+  ORDER BY i.indisprimary DESC, i.indisclustered DESC, x.relname LIMIT 1`;
+
 const tableSql = (oid: number): string => `
   SELECT n.nspname, c.relname, c.relreplident, a.attname, a.atttypid, a.atttypmod,
     a.attnotnull OR (t.typtype = 'd' AND t.typnotnull), a.attgenerated <> '',
     pg_catalog.pg_get_expr(d.adbin, d.adrelid),
-    (SELECT k.position FROM (
-        SELECT i.* FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class x ON x.oid = i.indexrelid
-        WHERE i.indrelid = c.oid AND i.indisunique AND i.indexprs IS NULL
-        ORDER BY i.indisprimary DESC, i.indisclustered DESC, x.relname LIMIT 1
-      ) i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
+    (SELECT k.position FROM (${KEY_INDEX_SQL}) i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE k.attnum = a.attnum AND k.position <= i.indnkeyatts LIMIT 1),
     EXISTS (SELECT FROM pg_catalog.pg_index i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE i.indrelid = c.oid AND k.attnum = a.attnum AND k.position <= i.indnkeyatts
@@ -146,9 +149,13 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
 
 /**
  * Describes the table of a Relation message. The message has the columns at the time of the change, and the catalog
- * adds what it lacks. The catalog may be newer than the message.
+ * adds what it lacks. The catalog may be newer than the message. `earlierKey` is the key of the table's last record.
  */
-export async function describeRelation(query: Query, relation: Relation): Promise<Table> {
+export async function describeRelation(
+  query: Query,
+  relation: Relation,
+  earlierKey: readonly string[] = [],
+): Promise<Table> {
   const current = await loadTable(query, relation.oid);
   const known = new Map(current?.columns.map((column) => [column.name, column]));
   const columns = relation.columns.map(
@@ -162,11 +169,31 @@ export async function describeRelation(query: Query, relation: Relation): Promis
     }),
   );
   const identity = columns.filter((column) => column.isIdentity).map((column) => column.name);
-  const currentKey = (current?.keyColumns ?? []).filter((name) => columns.some((column) => column.name === name));
+  const currentKey = keyAmong(relation, current, earlierKey);
   // With the default identity, the message has the primary key of that time, but not its order.
   const hasOtherKey =
     relation.replicaIdentity === "d" &&
     identity.length > 0 &&
     (identity.length !== currentKey.length || identity.some((name) => !currentKey.includes(name)));
   return { ...relation, columns, keyColumns: hasOtherKey ? identity : currentKey };
+}
+
+/** The key, in the message's names. Never a part of it: different rows would share that, and a delete would hit all. */
+function keyAmong(
+  { columns, replicaIdentity }: Relation,
+  current: Table | null,
+  earlierKey: readonly string[],
+): readonly string[] {
+  const isSent = (key: readonly string[]): boolean => key.every((name) => columns.some((each) => each.name === name));
+  if (current !== null && isSent(current.keyColumns)) return current.keyColumns;
+  if (earlierKey.length > 0 && isSent(earlierKey)) return earlierKey;
+  if (replicaIdentity === "i") return columns.filter(({ isIdentity }) => isIdentity).map(({ name }) => name);
+  // If the columns have only other names, the key's have kept their places.
+  const present = current?.columns.filter(({ isGenerated }) => !isGenerated) ?? [];
+  const isRenamed =
+    present.length === columns.length && present.every((each, at) => each.typeOid === columns[at]?.typeOid);
+  const key = (isRenamed ? (current?.keyColumns ?? []) : []).map(
+    (name) => columns[present.findIndex((each) => each.name === name)]?.name,
+  );
+  return key.includes(undefined) ? [] : (key as string[]);
 }
