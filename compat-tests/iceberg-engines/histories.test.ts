@@ -6,6 +6,7 @@ import { childrenOf, isStructType } from "../../src/connect/connectors/iceberg-s
 import type { Table } from "../../src/connect/connectors/iceberg-sink/table/table.ts";
 import { sinkModel } from "../../src/connect/connectors/iceberg-sink/testing/histories.ts";
 import type { PlainRow } from "../../src/connect/connectors/iceberg-sink/testing/history-topic.ts";
+import { migrationModel } from "../../src/connect/connectors/iceberg-sink/testing/migration-histories.ts";
 import { hasIcebergJars, hasReaders } from "../iceberg/support.ts";
 import { type EngineName, Engines, hasSpark } from "./engines.ts";
 
@@ -51,6 +52,22 @@ test.skipIf(!isLong || !hasIcebergJars() || !hasReaders() || !hasSpark())(
     });
     const mustReach = Object.keys(SAMPLING).map((engine) => `filtered by ${engine}`);
     await checkModel(model, { seeds: 300, timeoutMs: 600_000, mustReach });
+  },
+  NO_TEST_TIMEOUT,
+);
+
+test.skipIf(!isLong || !hasIcebergJars() || !hasReaders())(
+  `the engines read a table that was rebuilt after migrations, and find its rows with filters ${LONG_ONLY}`,
+  async () => {
+    await using engines = new Engines();
+    const model = migrationModel(async (table, expected, { count }) => {
+      for (const engine of ["Java", "DuckDB", "pyiceberg"] as const) {
+        const { rows, wrong, filters } = await engines.read(engine, table.metadata.location);
+        expect([rows, wrong], `${engine} reads other rows`).toEqual([expected, []]);
+        if (filters > 0) count("filtered");
+      }
+    });
+    await checkModel(model, { seeds: 40, timeoutMs: 600_000, mustReach: ["filtered", "rebuilt"] });
   },
   NO_TEST_TIMEOUT,
 );

@@ -4,6 +4,16 @@ import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord, TopicPartition } from "../../api/records.ts";
 import type { EndOffsets } from "./table/key-log-files.ts";
 
+export interface Pause {
+  /** Of the record that does not fit. No offset past it is committed. */
+  readonly offset: number;
+  /** The tables that the record is for. */
+  readonly tables: readonly string[];
+  /** A reading with a greater id replaces those tables. Infinity if they cannot be rebuilt. */
+  readonly readingId: number;
+  readonly warning: string;
+}
+
 export interface Assigned extends TopicPartition {
   readonly name: string;
   /** No later `put` has an earlier offset, not even one that is repeated. */
@@ -18,6 +28,8 @@ export interface Assigned extends TopicPartition {
   held: SinkRecord[];
   /** Since when the first of those waits, and where the topic's partitions ended then. */
   wait: { readonly offset: number; readonly sinceMs: number; readonly ends: EndOffsets } | null;
+  /** Not null while the partition's records are skipped, because one of them does not fit. See `Pauses`. */
+  pause: Pause | null;
   /** The group may have this offset once the topic has been read up to these ends. See `RouteOrder`. */
   checkpoint: { readonly offset: number; readonly ends: EndOffsets } | null;
   /** Whether a deletion has come after the checkpoint, or after `resumeAt` if there is none. */
@@ -49,6 +61,7 @@ export class Assignment {
       next: 0,
       held: [],
       wait: null,
+      pause: null,
       checkpoint: null,
       hasDeletions: false,
     };

@@ -2,11 +2,13 @@
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
+import { type ReadingMark, readingEnds, readingOf, rereadCommand } from "../sink-support/readings.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
 import { ListingRefused, type OpenTables } from "./open-tables.ts";
+import { Pauses } from "./pauses.ts";
 import type { RouteOrder } from "./route-order.ts";
 import type { Routing } from "./routing.ts";
-import { type Change, changeOf } from "./rows/changes.ts";
+import { type Change, changeOf, DELETION } from "./rows/changes.ts";
 import { type Shape, shapeOfSchema, shapeOfValue, widenedBy } from "./rows/shapes.ts";
 import type { IcebergConfig } from "./settings.ts";
 import { isReadUpTo } from "./table/key-log.ts";
@@ -20,7 +22,10 @@ export const HELD_MS_MIN = 60_000;
 
 export class Dispatcher {
   /** Stands for as long as the task runs. */
-  warning: string | null = null;
+  #routeWarning: string | null = null;
+  /** The topics whose change events have come without a schema. */
+  readonly #schemalessTopics = new Set<string>();
+  readonly pauses: Pauses;
   readonly #config: IcebergConfig;
   readonly #context: SinkTaskContext;
   readonly #routing: Routing;
@@ -48,6 +53,13 @@ export class Dispatcher {
     this.#tables = tables;
     this.#routeOrder = routeOrder;
     this.#upserts = config["iceberg.tables.upsert-mode-enabled"];
+    this.pauses = new Pauses(context, assignment, tables, this.#upserts);
+  }
+
+  /** For the task's status. */
+  get warnings(): string[] {
+    const [topic] = this.#schemalessTopics;
+    return [this.#routeWarning ?? [], topic === undefined ? [] : lacksSchemas(topic)].flat();
   }
 
   /** It can be repeated after a failure. Returns whether it took a record. @throws StaleBatch */
@@ -90,6 +102,11 @@ export class Dispatcher {
         if (offset > (held.at(-1) as SinkRecord).origin.offset) held.push(record);
         continue;
       }
+      const mark = readingOf(record);
+      if (this.pauses.skips(assigned, mark)) {
+        assigned.next = offset + 1;
+        continue;
+      }
       try {
         const change = changeOf(record, this.#upserts);
         const names = change === null ? [] : this.#routing.tablesOf(record, change);
@@ -97,9 +114,12 @@ export class Dispatcher {
           const writer = this.#tables.get(name);
           const claim = writer?.claims.get(assigned.name);
           if (claim !== undefined && offset < claim.next) continue;
-          if (claim !== undefined && writer?.rows.write(record, change as Change))
-            this.#wrote(writer, assigned, record, change as Change);
-          else await this.#writeSlowly(name, assigned, change as Change, records, at);
+          if (
+            claim !== undefined &&
+            this.#writeQuickly(writer as TableWriter, assigned, record, change as Change, mark)
+          )
+            continue;
+          await this.#writeSlowly(name, assigned, change as Change, mark, records, at);
         }
         if (isRouted && change !== null) await this.#tellOtherTables(record, change, names, assigned);
       } catch (error) {
@@ -109,28 +129,70 @@ export class Dispatcher {
           continue;
         }
         if (!(error instanceof DataError)) throw error;
-        await this.#context.reject(record, error);
+        if (!this.pauses.pause(record, mark, this.#unroutedTablesOf(record), error)) {
+          await this.#context.reject(record, error);
+        }
       }
       assigned.next = offset + 1;
     }
   }
 
-  #wrote(writer: TableWriter, assigned: Assigned, { origin }: SinkRecord, { kind }: Change): void {
+  /** Empty if a route field chooses the tables, or the record's topic is not a table's name. */
+  #unroutedTablesOf(record: SinkRecord): readonly string[] {
+    try {
+      return (this.#routing.routeChange === null && this.#routing.tablesOf(record, DELETION)) || [];
+    } catch (error) {
+      if (error instanceof DataError) return [];
+      throw error;
+    }
+  }
+
+  /** False, without any effect, if the record needs `#writeSlowly`. */
+  #writeQuickly(
+    writer: TableWriter,
+    assigned: Assigned,
+    record: SinkRecord,
+    change: Change,
+    mark: ReadingMark | null,
+  ): boolean {
+    const { rebuilder, rows, claims } = writer;
+    if (rebuilder.isOutdated(record, mark)) claims.took(assigned.name, record.origin.offset);
+    else if (mark?.phase === "last" || rebuilder.hasNews(record, change, mark) || !rows.write(record, change))
+      return false;
+    else this.#wrote(writer, assigned, record, change);
+    return true;
+  }
+
+  #wrote(writer: TableWriter, assigned: Assigned, { origin }: SinkRecord, change: Change): void {
     writer.claims.took(assigned.name, origin.offset);
-    if (this.#upserts && kind !== "delete" && this.#routing.routeChange !== null) writer.wroteRowOf(assigned.topic);
+    if (change.kind === "delete") return;
+    writer.wroteRowOf(assigned.topic);
+    if (change.operation === undefined) return;
+    if (change.schema === null) this.#sawNoSchema(writer, assigned.topic);
+    else if (this.#schemalessTopics.size > 0) this.#schemalessTopics.delete(assigned.topic);
+  }
+
+  #sawNoSchema(writer: TableWriter, topic: string): void {
+    if (writer.hasDeclaredTypes || this.#schemalessTopics.has(topic)) return;
+    this.#schemalessTopics.add(topic);
+    this.#context.log("warn", lacksSchemas(topic));
   }
 
   async #writeSlowly(
     name: string,
     assigned: Assigned,
     change: Change,
+    mark: ReadingMark | null,
     records: readonly SinkRecord[],
     at: number,
   ): Promise<void> {
     const record = records[at] as SinkRecord;
     const inferShape = (): Shape | null => this.#inferShape(change, records.slice(at));
     const shape = (): Shape | null => (change.schema === null ? inferShape() : shapeOfSchema(change.schema));
-    const existing = await this.#tables.claimed(name);
+    let existing = await this.#tables.claimed(name);
+    if (existing === null && change.kind === "delete" && mark !== null) {
+      existing = await this.#tables.createEmpty(name, record, change, shape);
+    }
     if (existing === null && change.kind === "delete") {
       this.#routeOrder?.deleted(assigned);
       return this.#tables.deleteLater(name, record, change);
@@ -138,7 +200,16 @@ export class Dispatcher {
     const writer = existing ?? (await this.#tables.create(name, record, change, shape));
     if (record.origin.offset < (writer.claims.get(assigned.name)?.next ?? 0)) return;
     const mayHaveEarlierRecords = () => this.#mayHaveEarlierRecords(writer, assigned, record);
-    await writer.rows.writeSlowly(record, change, { inferShape, mayHaveEarlierRecords });
+    const endOffsets = () => readingEnds(this.#context, assigned.topic);
+    await writer.followReading({ record, change, mark, shape, endOffsets });
+    if (writer.rebuilder.isOutdated(record, mark)) return writer.claims.took(assigned.name, record.origin.offset);
+    try {
+      const isWritten = await writer.rows.writeSlowly(record, change, { inferShape, mayHaveEarlierRecords });
+      if (!isWritten) this.#context.reportDropped(`table ${name} has no key`);
+    } catch (error) {
+      // The reading of an empty table ends with the deletion of a made-up key, which need not be a valid one.
+      if (!(error instanceof DataError && change.kind === "delete" && mark?.phase === "last")) throw error;
+    }
     this.#wrote(writer, assigned, record, change);
     // Record after record can add a column, long before the upkeep of the next commit.
     if (this.#config["odradek.iceberg.upkeep.enabled"]) await writer.upkeep.removeSchemas();
@@ -164,7 +235,7 @@ export class Dispatcher {
       } catch (failure) {
         if (deletes || !(failure instanceof ListingRefused) || !this.#hasUncheckedTable) throw failure;
         this.#isListingRefused = true;
-        this.warning ??= failure.message;
+        this.#routeWarning ??= failure.message;
       }
     }
     if (deletes) this.#routeOrder?.deleted(assigned);
@@ -210,7 +281,7 @@ export class Dispatcher {
       "Set odradek.iceberg.route-change to move if the record replaces that row, or to keep if they are unrelated.";
     // The tables of version 0.4 have always kept such rows.
     if (table.metadata.properties?.[CHECKS_ROUTES] !== undefined && !this.#hasUncheckedTable) throw new Error(message);
-    this.warning ??= message;
+    this.#routeWarning ??= message;
   }
 
   /** @throws DataError if the record has waited too long */
@@ -250,6 +321,10 @@ export class Dispatcher {
     return shape;
   }
 }
+
+const lacksSchemas = (topic: string): string =>
+  `The change events of topic ${topic} have no schema, so the table has a decimal as Base64 text, and a date or a time ` +
+  `as a number. Set value.converter.schemas.enable=true on the source connector, and run: ${rereadCommand(topic)}`;
 
 function wentBack({ name, start }: Assigned, offset: number): string {
   return (

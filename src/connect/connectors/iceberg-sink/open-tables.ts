@@ -107,6 +107,25 @@ export class OpenTables {
     return writer;
   }
 
+  /**
+   * Creates a table for a deletion that belongs to a reading. That may be the only record of the reading, as after a
+   * TRUNCATE, and the table must know of it when another partition brings older rows. Null if it cannot be created.
+   */
+  async createEmpty(
+    name: string,
+    record: SinkRecord,
+    change: Change,
+    shape: () => Shape | null,
+  ): Promise<TableWriter | null> {
+    if (!this.#config["iceberg.tables.auto-create-enabled"] || this.#optionsOf(name).isRouted) return null;
+    try {
+      return await this.create(name, record, change, shape);
+    } catch (failure) {
+      if (failure instanceof DataError) return null;
+      throw failure;
+    }
+  }
+
   /** For a table that does not exist. */
   deleteLater(name: string, record: SinkRecord, change: Change): void {
     const { isRouted, ordersKeys } = this.#optionsOf(name);
@@ -158,6 +177,7 @@ export class OpenTables {
     if (!this.#hasSearched && partitions.some(({ topic }) => this.#routing.tablesOfTopic(topic) === null)) {
       await this.#search(ordersRoutes);
     }
+    await this.#claimHidden();
     const existing = new Set<TableWriter>();
     for (const writer of this.writers) {
       try {
@@ -206,13 +226,24 @@ export class OpenTables {
 
   #load(name: string): Promise<Table | null> {
     if (this.#writers.size >= TABLES_MAX) throw new DataError(`A task writes to at most ${TABLES_MAX} tables`);
-    return Table.load(this.#catalog, name, this.#config["iceberg.catalog.warehouse"]);
+    return Table.loadForWriting(this.#catalog, name, this.#config["iceberg.catalog.warehouse"]);
   }
 
   #open(table: Table): TableWriter {
     const writer = new TableWriter(table, this.#optionsOf(table.name), (message) => this.#context.log("warn", message));
     this.#writers.set(table.name, writer);
     return writer;
+  }
+
+  /** Another task may have created a table, and now be rebuilding it. That needs the offsets of all partitions. */
+  async #claimHidden(): Promise<void> {
+    const names = this.#assignment.partitions.flatMap(({ topic }) => this.#routing.tablesOfTopic(topic) ?? []);
+    if (!this.#config["iceberg.tables.upsert-mode-enabled"]) return;
+    for (const name of new Set(names)) {
+      const table = await this.#loadUnopened(name);
+      table?.close();
+      if (table?.isHidden) await this.claimed(name);
+    }
   }
 
   #hasLostRecords(progress: Progress): boolean {
@@ -323,7 +354,7 @@ export class OpenTables {
   }
 }
 
-/** Neither a claim nor a merge does. */
+/** The console shows when rows last arrived. A snapshot that only claims partitions or merges files does not count. */
 function hasChangedRows(summary: Properties): boolean {
   return summary.operation !== "replace" && "added-files-size" in summary;
 }

@@ -190,9 +190,9 @@ test("a rollback to before a column became a double stops the task, also after a
   lake.produce([{ value: { id: 3, n: 1.5 } }]);
   await drain(lake, [member]);
   await rollBack(await lake.table(), 2);
-  await expect(restart(lake)).rejects.toThrow("rolled back to before a column became a double");
+  await expect(restart(lake)).rejects.toThrow("rolled back to before a column got another type");
   await rewrite(lake);
-  await expect(restart(lake)).rejects.toThrow("rolled back to before a column became a double");
+  await expect(restart(lake)).rejects.toThrow("rolled back to before a column got another type");
 });
 
 test.each([{}, DYNAMIC, STATIC, TRANSFORMED])(

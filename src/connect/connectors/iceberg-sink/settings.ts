@@ -139,6 +139,8 @@ export interface TableOptions {
   readonly declaredTypes: DeclaredTypes;
   /** The table gets only some of a topic's records. */
   readonly isRouted: boolean;
+  /** The table records which topics it has rows of. Without a route field or transforms, its claims show that. */
+  readonly recordsTopics: boolean;
   /** The records of a key that are in several partitions are put in order. */
   readonly ordersKeys: boolean;
   /** Of a new table, as are the properties. */
@@ -178,15 +180,21 @@ export function tableOptionsOf(config: IcebergConfig, raw: RawConfig, connector:
     throw invalidValue(own("partition-by"), textOf("partition-by"), "it has the same transform of a column twice");
   }
   const { "format-version": _, ...properties } = withPrefix(raw, "iceberg.tables.auto-create-props.");
+  const [upserts, isRouted] = [
+    config["iceberg.tables.upsert-mode-enabled"],
+    config["iceberg.tables.route-field"] !== "",
+  ];
+  const mayRenameTopics = config["odradek.iceberg.namespace"] !== "" && Boolean(raw.transforms?.trim());
   return {
     connector,
-    upserts: config["iceberg.tables.upsert-mode-enabled"],
+    upserts,
     evolves: config["iceberg.tables.evolve-schema-enabled"],
     idColumns: textOf("id-columns")
       .split(/\s*,\s*/)
       .filter((name) => name !== ""),
     declaredTypes,
-    isRouted: config["iceberg.tables.route-field"] !== "",
+    isRouted,
+    recordsTopics: upserts && (isRouted || mayRenameTopics),
     ordersKeys: config["odradek.iceberg.key-order"].toLowerCase() === "timestamp",
     partitionBy,
     properties,

@@ -13,6 +13,7 @@ import type { IcebergConfig } from "./settings.ts";
 import type { EndOffsets } from "./table/key-log-files.ts";
 import { CREATED_BY } from "./table/properties.ts";
 import { StaleBatch } from "./writer/claims.ts";
+import type { GroupOffsets } from "./writer/rebuilder.ts";
 import type { TableWriter } from "./writer/table-writer.ts";
 
 /** A task commits early when its batches take this much memory, or have this many keys. */
@@ -22,6 +23,10 @@ const BATCH_KEYS_MAX = 200_000;
 export const FENCED_PAUSE_MS = 30_000;
 /** At most this often, a flush looks at the tables that it has no records for. */
 export const CHECK_INTERVAL_MS = 30_000;
+
+/** At most this often, a task without records looks whether a rebuilt table is complete, or a pause can end. */
+const POLL_INTERVAL_MS = 2_000;
+const WARNINGS_MAX = 10;
 
 export class IcebergSinkTask implements SinkTask {
   readonly #config: IcebergConfig;
@@ -42,6 +47,7 @@ export class IcebergSinkTask implements SinkTask {
   /** When the oldest record without a commit must have one. */
   #commitAtMs = Infinity;
   #checkAtMs = 0;
+  #pollAtMs = Infinity;
   /** Not null after the batches were dropped: the task ignores records until it has read them again. */
   #rewindAtMs: number | null = null;
   /** The worker is going to repeat a call that has failed. */
@@ -78,7 +84,7 @@ export class IcebergSinkTask implements SinkTask {
     const names = partitions.map(partitionName);
     this.#assignment.remove(names);
     // A batch mixes the rows of all partitions.
-    if (this.#tables.writers.some(({ batch }) => batch !== null)) this.#discard(0);
+    if (this.#hasBatch) this.#discard(0);
     for (const writer of this.#tables.writers) writer.claims.release(names);
     if (this.#assignment.partitions.length > 0) return;
     // Unless the task has asked for it, the worker has taken its partitions away, and it has nothing to be stalled on.
@@ -168,7 +174,22 @@ export class IcebergSinkTask implements SinkTask {
       await this.#limitMemory();
     }
     for (const each of this.#assignment.partitions) each.start = Math.max(each.start, each.next);
-    if (nowMs >= this.#commitAtMs) this.#context.requestCommit();
+    if (this.#isWaiting) this.#pollAtMs = Math.min(this.#pollAtMs, nowMs + POLL_INTERVAL_MS);
+    if (nowMs >= Math.min(this.#commitAtMs, this.#hasBatch ? Infinity : this.#pollAtMs)) this.#context.requestCommit();
+    // A pause is reported at once, and not only at the next commit.
+    if (this.#dispatcher.pauses.warnings.length > 0) this.#reportWarnings();
+  }
+
+  get #hasBatch(): boolean {
+    return this.#tables.writers.some(({ batch }) => batch !== null);
+  }
+
+  /** Whether the task waits for something that another task will commit. */
+  get #isWaiting(): boolean {
+    return (
+      this.#tables.writers.some(({ rebuilder }) => rebuilder.awaitsPartitions) ||
+      this.#assignment.partitions.some(({ pause }) => pause !== null && pause.readingId !== Infinity)
+    );
   }
 
   /** @throws StaleBatch if a partition begins too late for a table that was rolled back */
@@ -196,12 +217,13 @@ export class IcebergSinkTask implements SinkTask {
 
   async #flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
     const isDue = performance.now() >= this.#commitAtMs || this.#context.signal.aborted;
-    const hasBatch = this.#tables.writers.some(({ batch }) => batch !== null);
-    if (this.#rewindAtMs !== null || (hasBatch && !isDue)) return [];
-    const taken = positions.map((each) => ({
-      ...each,
-      offset: this.#assignment.of(each).held[0]?.origin.offset ?? each.offset,
-    }));
+    if (this.#rewindAtMs !== null || (this.#hasBatch && !isDue)) return [];
+    this.#pollAtMs = Infinity;
+    await this.#dispatcher.pauses.endObsolete();
+    const taken = positions.map((each) => {
+      const { pause, held } = this.#assignment.of(each);
+      return { ...each, offset: pause?.offset ?? held[0]?.origin.offset ?? each.offset };
+    });
     this.#noteBeginnings(taken);
     await this.#tables.openCreated();
     const checks = performance.now() >= this.#checkAtMs && !this.#context.signal.aborted;
@@ -232,6 +254,8 @@ export class IcebergSinkTask implements SinkTask {
     }
     // Other tasks wait for these offsets, and a later task would read the records of the rollback once more.
     if (includesIdle && (this.#routeOrder !== null || lostFrom.size > 0)) writer.includeOffsets();
+    // A rebuilt table is published when its offsets have reached the reading's end in every partition.
+    if (writer.rebuilder.awaitsPartitions) writer.includeOffsets();
   }
 
   async #limitMemory(): Promise<void> {
@@ -256,10 +280,31 @@ export class IcebergSinkTask implements SinkTask {
       if (hasCommitted || writer.upkeep.hasRepairs) changed.push(writer);
     }
     this.#commitAtMs = Infinity;
+    for (const writer of writers) await this.#publish(writer);
     if (this.#config["odradek.iceberg.upkeep.enabled"]) {
       for (const { upkeep } of changed) await upkeep.run(this.#context.signal);
     }
-    this.#context.setWarning(writers.find(({ upkeep }) => upkeep.warning)?.upkeep.warning ?? this.#dispatcher.warning);
+    this.#reportWarnings();
+  }
+
+  async #publish(writer: TableWriter): Promise<void> {
+    const { rebuild, name } = writer.table;
+    if (rebuild === null) return;
+    // With transforms, a task does not know a table until it has a record for it, so the table may never get the
+    // offsets of its partitions. Such tasks start from the group's offsets, which then count as written.
+    const usesGroup = this.#routing.tablesOfTopic(rebuild.topic) === null;
+    const groupOffsets: GroupOffsets = async (topic, count) =>
+      (await this.#context.committedOffsets?.(topic, count)) ?? [];
+    if (!(await writer.rebuilder.publish(usesGroup ? groupOffsets : null))) return;
+    this.#tables.report(writer);
+    this.#context.log("info", `Published the new version of table ${name}`);
+  }
+
+  #reportWarnings(): void {
+    const ofTables = this.#tables.writers.flatMap(({ warnings }) => warnings);
+    const all = [...this.#dispatcher.pauses.warnings, ...ofTables, ...this.#dispatcher.warnings];
+    const more = all.length > WARNINGS_MAX ? [`There are ${all.length - WARNINGS_MAX} more warnings.`] : [];
+    this.#context.setWarning(all.length === 0 ? null : [...all.slice(0, WARNINGS_MAX), ...more].join("\n"));
   }
 
   #announce(writer: TableWriter): void {

@@ -82,12 +82,18 @@ export function writeManifestList(
   return writeAvroFile(MANIFEST_LIST, header, manifests);
 }
 
+const liveRecordsIn = (bytes: Uint8Array): JsonObject[] =>
+  readAvroFile(bytes).records.filter(({ status }) => status !== Status.DELETED);
+
+/** The paths of the files that are still in the table. */
+export const readManifestPaths = (bytes: Uint8Array): string[] =>
+  liveRecordsIn(bytes).map((record) => (record.data_file as JsonObject).file_path as string);
+
 /** The entries of the files that are still in the table. */
 export function readManifest(metadata: TableMetadata, manifest: Manifest, bytes: Uint8Array): Entry[] {
   const specId = manifest.partition_spec_id;
   const types = partitionTypesOf(metadata, specOf(metadata, specId));
-  const live = readAvroFile(bytes).records.filter(({ status }) => status !== Status.DELETED);
-  return live.map((record) => {
+  return liveRecordsIn(bytes).map((record) => {
     const file = record.data_file as JsonObject;
     const values = Object.values(file.partition as JsonObject);
     const inherited = record.status === Status.ADDED ? manifest.sequence_number : null;

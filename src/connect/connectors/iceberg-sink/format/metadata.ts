@@ -63,7 +63,8 @@ export interface NewTable {
 
 export type Update =
   | { readonly action: "add-schema"; readonly schema: TableSchema; readonly "last-column-id": number }
-  | { readonly action: "set-current-schema"; readonly "schema-id": -1 }
+  /** -1 stands for the schema that was added last. */
+  | { readonly action: "set-current-schema"; readonly "schema-id": number }
   | { readonly action: "remove-schemas"; readonly "schema-ids": readonly number[] }
   | { readonly action: "add-snapshot"; readonly snapshot: Snapshot }
   | {
@@ -98,6 +99,11 @@ export function specOf(metadata: TableMetadata, id: number): PartitionSpec {
   return metadata["partition-specs"].find((spec) => spec["spec-id"] === id) as PartitionSpec;
 }
 
+/** The ids of the columns that a partition spec or a sort order refers to, also an earlier one. */
+export function sourceIdsOf({ "partition-specs": specs, "sort-orders": orders }: TableMetadata): Set<number> {
+  return new Set([...specs, ...orders].flatMap(({ fields }) => fields.map((field) => field["source-id"])));
+}
+
 export function currentIdOf(metadata: TableMetadata): SnapshotId | null {
   const id = metadata["current-snapshot-id"] ?? -1;
   return id === -1 ? null : id;
@@ -119,8 +125,11 @@ export function numberProperty(metadata: TableMetadata, name: string, fallback: 
   return /^\d+$/.test(text) ? Number(text) : fallback;
 }
 
+export const nextSchemaIdOf = ({ schemas }: TableMetadata): number =>
+  1 + schemas.reduce((last, each) => Math.max(last, each["schema-id"]), 0);
+
 export function schemaUpdatesOf(metadata: TableMetadata, schema: TableSchema): Update[] {
-  const id = 1 + metadata.schemas.reduce((last, each) => Math.max(last, each["schema-id"]), 0);
+  const id = nextSchemaIdOf(metadata);
   const lastId = Math.max(metadata["last-column-id"], lastIdOf(schema));
   return [
     { action: "add-schema", schema: { ...schema, "schema-id": id }, "last-column-id": lastId },
@@ -155,8 +164,10 @@ export function applyUpdate(metadata: TableMetadata, update: Update): TableMetad
   switch (update.action) {
     case "add-schema":
       return { ...metadata, schemas: [...metadata.schemas, update.schema], "last-column-id": update["last-column-id"] };
-    case "set-current-schema":
-      return { ...metadata, "current-schema-id": (metadata.schemas.at(-1) as TableSchema)["schema-id"] };
+    case "set-current-schema": {
+      const lastAdded = (metadata.schemas.at(-1) as TableSchema)["schema-id"];
+      return { ...metadata, "current-schema-id": update["schema-id"] === -1 ? lastAdded : update["schema-id"] };
+    }
     case "remove-schemas":
       return {
         ...metadata,

@@ -13,6 +13,8 @@ export interface Change {
   readonly schema: Schema | null;
   /** The row is the record as a whole, because its value has no fields. */
   readonly isRaw: boolean;
+  /** The `op` of a Debezium event. */
+  readonly operation?: string;
 }
 
 /** What a tombstone asks for. */
@@ -59,7 +61,13 @@ export function changeOf(record: SinkRecord, upserts: boolean): Change | null {
   const hasRow = row !== undefined && (isStruct(row.value) || row.value instanceof Map);
   if (!hasRow && operation !== "d") throw new DataError('The change event has no row in "after"');
   const kind = operation === "d" ? "delete" : operation === "r" ? "write" : "update";
-  return { kind, value: hasRow ? row.value : null, schema: row?.schema ?? null, isRaw: false };
+  return { kind, value: hasRow ? row.value : null, schema: row?.schema ?? null, isRaw: false, operation };
+}
+
+/** Whether the record is a Debezium event, or the row that ExtractNewRecordState has taken from one with a schema. */
+export function isChangeEvent({ value, valueSchema: schema = null }: SinkRecord): boolean {
+  const isRow = schema?.name?.endsWith(".Value") ?? false;
+  return isRow || operationOf(schema, fieldsOf(schema, value) ?? []) !== null;
 }
 
 function rawChangeOf(record: SinkRecord, schema: Schema): Change {

@@ -1,7 +1,8 @@
 /** Adds and widens a table's columns, so that it holds records of a shape. */
 import { DataError } from "../../../api/errors.ts";
 import { columnNameOf, sameNames } from "../format/schema-rules.ts";
-import { type Column, decimalTypeOf, type StructType, type Type } from "../format/types.ts";
+import type { Column, StructType, Type } from "../format/types.ts";
+import { isPromotion } from "../format/widening.ts";
 import type { Shape } from "./shapes.ts";
 
 export const COLUMNS_MAX = 2_000;
@@ -18,7 +19,7 @@ class Evolution {
   /** `type` itself if it needs no change, or if Iceberg allows none that would help. */
   evolve(type: Type, shape: Shape, isTable = false): Type {
     if (typeof type === "string" || typeof shape === "string")
-      return this.#widens && isWider(shape, type) ? (shape as string) : type;
+      return this.#widens && typeof shape === "string" && isPromotion(type, shape) ? shape : type;
     if (type.type === "struct" && shape.type === "struct") return this.#struct(type, shape.fields, isTable);
     if (type.type === "list" && shape.type === "list") {
       const element = this.evolve(type.element, shape.element);
@@ -82,13 +83,6 @@ export function columnFinder(columns: readonly Column[]): (name: string) => numb
   const exact = new Map(columns.map(({ name }, at) => [name, at]));
   const folded = new Map(columns.map(({ name }, at) => [name.toLowerCase(), at]));
   return (name) => exact.get(name) ?? folded.get(name.toLowerCase()) ?? folded.get(columnNameOf(name).toLowerCase());
-}
-
-function isWider(shape: Shape, type: Type): boolean {
-  if (typeof shape !== "string") return false;
-  const [from, to] = [decimalTypeOf(type), decimalTypeOf(shape)];
-  if (from !== null && to !== null) return to.scale === from.scale && to.precision > from.precision;
-  return (type === "int" && shape === "long") || (type === "float" && shape === "double");
 }
 
 /** Null if nothing changes. `widens`: the shape is a schema's, and not a guess from a value. @throws DataError */

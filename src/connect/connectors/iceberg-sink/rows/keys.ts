@@ -51,7 +51,8 @@ export class KeyReader {
    */
   read(record: SinkRecord, change: Change): Scalar[] {
     const fields = fieldsOfKey(record, this.#names);
-    if (this.#isWholeKey && fields.length > this.#names.length) this.#checkFields(fields);
+    if (this.#isWholeKey && change.operation !== undefined) this.#checkIsSameKey(fields);
+    else if (this.#isWholeKey && fields.length > this.#names.length) this.#checkFields(fields);
     const isPlain = fields[0]?.value === record.key && this.#names[0] !== PLAIN_KEY && !change.isRaw;
     return this.#columns.map((column, at) => {
       const isIt = ({ name, value }: NamedValue): boolean => value !== null && isSameName(name, column.name);
@@ -72,12 +73,24 @@ export class KeyReader {
     });
   }
 
+  /**
+   * An event's key is the source table's primary key. If that has changed, the old key columns may still be in the row,
+   * but they no longer identify it: two rows could replace each other.
+   */
+  #checkIsSameKey(fields: readonly NamedValue[]): void {
+    const names = this.#names;
+    if (fields.length === names.length && fields.every(({ name }) => names.some((own) => isSameName(own, name))))
+      return;
+    const key = fields.length === 0 ? "no key" : `the key ${fields.map(({ name }) => name).join(", ")}`;
+    throw new DataError(`The record has ${key}, but the table's key is ${names.join(", ")}`);
+  }
+
   #checkFields(fields: readonly NamedValue[]): void {
     const other = fields.find(({ name, value }) => value !== null && !this.#names.some((own) => isSameName(own, name)));
     if (other === undefined) return;
     throw new DataError(
       `The record's key has the field ${other.name}, but the table's key is ${this.#names.join(", ")}: ` +
-        "name the key columns in iceberg.tables.default-id-columns",
+        "name the key columns in iceberg.table.TABLE.id-columns",
     );
   }
 }

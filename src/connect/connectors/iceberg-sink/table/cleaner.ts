@@ -1,10 +1,11 @@
 /** Expires snapshots, and deletes unreferenced files. If it cannot read every snapshot, it deletes nothing. */
 import { RetriableError } from "../../../api/errors.ts";
 import { nameOf } from "../catalog/files.ts";
-import { ancestorsOf, numberProperty, type Snapshot, type TableMetadata } from "../format/metadata.ts";
+import { ancestorsOf, currentSchemaOf, numberProperty, type Snapshot, type TableMetadata } from "../format/metadata.ts";
 import { findPath } from "../format/types.ts";
 import { isKeyLogFile, keyLogFilesOf, neededKeyLogFiles } from "./key-log-files.ts";
 import { CREATED_BY, DEFAULT_RETENTION, isMaintainedByCatalog } from "./properties.ts";
+import { hiddenListIn } from "./rebuild-state.ts";
 import type { Table } from "./table.ts";
 
 /** A younger file may belong to a commit in progress. */
@@ -38,7 +39,8 @@ export function expiredSnapshots(metadata: TableMetadata, nowMs: number): Snapsh
 }
 
 /** The versions of the schema that no snapshot has. */
-function unusedSchemaIds({ metadata, schema }: Table): number[] {
+function unusedSchemaIds({ publishedMetadata: metadata }: Table): number[] {
+  const schema = currentSchemaOf(metadata);
   const { schemas, snapshots = [], refs = {}, "partition-specs": specs } = metadata;
   const hasColumn = (id: number): boolean => findPath(schema, (path) => path.at(-1)?.id === id) !== null;
   // An old spec can need the type of a column that was dropped, and a commit is not checked against other branches.
@@ -117,6 +119,9 @@ export class Cleaner {
 
   async #deleteUnreferenced(candidates: Iterable<string>): Promise<void> {
     const referenced = await this.#filesOf(this.#table.metadata.snapshots ?? []);
+    // The snapshot that wrote the current hidden list may have expired, after commits of another engine.
+    const { hiddenList } = this.#table;
+    if (hiddenList !== null) await this.#addFilesOf(hiddenList, referenced);
     for (const path of this.#contents.keys()) if (!referenced.has(path)) this.#contents.delete(path);
     // By name, because writers spell one location differently, such as s3:// and s3a://.
     const names = new Set(referenced.values().map(nameOf));
@@ -127,31 +132,38 @@ export class Cleaner {
     }
   }
 
+  /** Includes the hidden files that the snapshots had during a rebuild. */
   async #filesOf(snapshots: readonly Snapshot[]): Promise<Set<string>> {
-    const [table, contents] = [this.#table, this.#contents];
+    const table = this.#table;
     const paths = new Set<string>();
-    for (const snapshot of snapshots) {
-      const list = snapshot["manifest-list"];
-      if (!contents.get(list)?.every((manifest) => contents.has(manifest))) {
-        const manifests = await table.manifestsOf(snapshot);
-        for (const manifest of manifests.filter((each) => !contents.has(each.manifest_path))) {
-          contents.set(
-            manifest.manifest_path,
-            (await table.entriesOf(manifest)).map(({ file }) => file.path),
-          );
-        }
-        contents.set(
-          list,
-          manifests.map((manifest) => manifest.manifest_path),
-        );
-      }
-      paths.add(list);
-      for (const manifest of contents.get(list) as string[]) {
-        if (paths.has(manifest)) continue;
-        paths.add(manifest);
-        for (const path of contents.get(manifest) as string[]) paths.add(path);
-      }
+    for (const { "manifest-list": list, summary } of snapshots) {
+      await this.#addFilesOf(list, paths);
+      const hidden = hiddenListIn(summary);
+      if (hidden !== null) await this.#addFilesOf(`${table.directoryOf("metadata")}/${hidden}`, paths, true);
     }
     return paths;
+  }
+
+  /** `mayBeGone`: no snapshot refers to the list, so another engine may have removed it, or its manifests, as orphans. */
+  async #addFilesOf(list: string, paths: Set<string>, mayBeGone = false): Promise<void> {
+    const [table, contents] = [this.#table, this.#contents];
+    const isGone = async (path: string): Promise<boolean> => mayBeGone && (await table.files.find(path, 0, 1)) === null;
+    if (!contents.get(list)?.every((manifest) => contents.has(manifest))) {
+      const manifests = (await isGone(list)) ? [] : await table.manifestsOf({ "manifest-list": list });
+      for (const manifest of manifests.filter((each) => !contents.has(each.manifest_path))) {
+        const path = manifest.manifest_path;
+        contents.set(path, (await isGone(path)) ? [] : await table.pathsIn(manifest));
+      }
+      contents.set(
+        list,
+        manifests.map((manifest) => manifest.manifest_path),
+      );
+    }
+    paths.add(list);
+    for (const manifest of contents.get(list) as string[]) {
+      if (paths.has(manifest)) continue;
+      paths.add(manifest);
+      for (const path of contents.get(manifest) as string[]) paths.add(path);
+    }
   }
 }

@@ -56,6 +56,13 @@ export function parseKeyLogName(name: string): { createdMs: number; log: string;
   return { createdMs: Number(createdMs), log, number: Number(number) };
 }
 
+/** The change of the table's state that takes all files out of the connector's log. */
+export function emptiedKeyLog(state: Properties, connector: string): Properties {
+  const name = keyLogNameOf(connector);
+  const { last }: Partial<KeyLogState> = JSON.parse(state[name] ?? "{}");
+  return last === undefined ? {} : { [name]: JSON.stringify({ first: parseKeyLogName(last).number + 1, last }) };
+}
+
 export const writeKeyLogFile = (header: KeyLogHeader, entries: readonly KeyLogEntry[]): Uint8Array[] =>
   writeAvroFile(SCHEMA, { "odradek.key-log": JSON.stringify(header) }, entries, BLOCK_RECORDS);
 

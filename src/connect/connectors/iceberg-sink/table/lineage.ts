@@ -1,7 +1,7 @@
 /** Finds the snapshot whose state a table has, also after a rollback, and after the expiry of snapshots. */
 import { RetriableError } from "../../../api/errors.ts";
 import { fromJson, type Snapshot, type SnapshotId, type TableMetadata } from "../format/metadata.ts";
-import type { Table } from "./table.ts";
+import type { TableVersion } from "./table.ts";
 
 /** The table property that names the sink's last snapshot, as `SEQUENCE/ID`. The properties have its state. */
 export const STATE_SNAPSHOT = "odradek.state-snapshot";
@@ -24,7 +24,7 @@ const NESSIE_CONTENT_ID = "nessie.catalog.content-id";
  * @throws if that cannot be known
  */
 export async function snapshotWithState(
-  table: Table,
+  table: TableVersion,
   hasState: (snapshot: Snapshot) => boolean,
 ): Promise<Snapshot | null> {
   const { name, metadata } = table;
@@ -57,7 +57,7 @@ export async function snapshotWithState(
 }
 
 /** A later snapshot without a parent may have rows of the sink, as after `CREATE OR REPLACE TABLE … AS SELECT`. */
-function checkIsFirst({ name }: Table, snapshot: Snapshot): Snapshot {
+function checkIsFirst({ name }: TableVersion, snapshot: Snapshot): Snapshot {
   if (sequenceOf(snapshot) <= 1) return snapshot;
   throw new Error(
     `Cannot tell which records table ${name} has: it was rolled back to a snapshot that has no parent, as when ` +
@@ -71,7 +71,7 @@ const snapshotsById = (metadata: TableMetadata | null): Map<SnapshotId, Snapshot
   new Map(metadata?.snapshots?.map((snapshot) => [snapshot["snapshot-id"], snapshot]));
 
 /** Null if the file is gone, or is not one that the sink can read. */
-async function readEarlierMetadata(table: Table, location: string): Promise<TableMetadata | null> {
+async function readEarlierMetadata(table: TableVersion, location: string): Promise<TableMetadata | null> {
   try {
     const bytes = await table.files.find(location);
     if (bytes === null) return null;

@@ -24,7 +24,7 @@ export function progressIn(state: Properties, connector: string): Progress {
   return JSON.parse(state[progressNameOf(connector)] ?? "{}");
 }
 
-/** With a route field and upserts: the topics whose records have written rows. Version 0.4 did not record them. */
+/** The topics whose records have written rows: see `TableOptions.recordsTopics`. Version 0.4 did not record them. */
 export function writingTopicsIn(state: Properties, connector: string): string[] {
   return JSON.parse(state[topicsNameOf(connector)] ?? "[]");
 }

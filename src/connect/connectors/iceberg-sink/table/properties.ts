@@ -6,6 +6,13 @@ export const CREATED_BY = "odradek.created-by";
 export const ROW_KIND = "odradek.rows";
 /** Set on a table that was created with a route field and upserts, except by version 0.4. */
 export const CHECKS_ROUTES = "odradek.checks-routes";
+/**
+ * The topic that an upserted table is a copy of. The sink may replace such a table's rows and columns when the source
+ * reads its table again. Tables of version 0.5 lack it, and a user can set it on a table of their own.
+ */
+export const COPY_OF = "odradek.copy-of";
+/** `ID TOPIC` of the latest reading that could not replace the table, and so may have left outdated rows in it. */
+export const NOT_REBUILT = "odradek.not-rebuilt";
 /** The sequence number of the last snapshot that changed a column's type. */
 export const RETYPED_AT = "odradek.retyped-at-sequence";
 

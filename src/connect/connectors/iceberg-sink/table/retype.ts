@@ -1,11 +1,13 @@
 /**
- * Changes `long` columns to `double`. Iceberg has no such promotion, so each is replaced by a new column of the same
- * name, and the snapshot that is committed with the new schema replaces every file.
+ * Gives columns a wider type for which Iceberg has no promotion, such as `double` for a `long`. Each is replaced by a new
+ * column of the same name, and the snapshot that is committed with the new schema replaces every file.
  */
+import { assert } from "../../../../../base/assert.ts";
 import { DataError } from "../../../api/errors.ts";
 import { Content, type TableFile } from "../format/manifests.ts";
 import { schemaUpdatesOf } from "../format/metadata.ts";
-import { type Cell, childrenOf, type TableSchema, type Type } from "../format/types.ts";
+import { type Cell, childrenOf, type Scalar, type TableSchema, type Type } from "../format/types.ts";
+import { widenerOf } from "../format/widening.ts";
 import { NewFile } from "./data-files.ts";
 import { type Deletes, Positions, writeDeletes } from "./deletes.ts";
 import { RETYPED_AT } from "./properties.ts";
@@ -16,37 +18,44 @@ import type { Attempt, Table } from "./table.ts";
 /** The task writes nothing else meanwhile. */
 export const RETYPED_BYTES_MAX = 256 << 20;
 
-/** The schema, with a `double` of the id `newId` in place of the column `oldId`. */
-export function withDouble(schema: TableSchema, oldId: number, newId: number): TableSchema {
-  return typeWithDouble(schema, oldId, newId) as TableSchema;
+/** The schema, with a column of the id `newId` and the type `wider` in place of the column `oldId`. */
+export function withWiderColumn(schema: TableSchema, oldId: number, newId: number, wider: string): TableSchema {
+  const keyIds = schema["identifier-field-ids"]?.map((id) => (id === oldId ? newId : id));
+  return {
+    ...(replaced(schema, oldId, newId, wider) as TableSchema),
+    ...(keyIds && { "identifier-field-ids": keyIds }),
+  };
 }
 
-function typeWithDouble(type: Type, oldId: number, newId: number): Type {
+function replaced(type: Type, oldId: number, newId: number, wider: string): Type {
   if (typeof type === "string") return type;
-  const changed = (child: Type): Type => typeWithDouble(child, oldId, newId);
+  const changed = (child: Type): Type => replaced(child, oldId, newId, wider);
   if (type.type === "struct") {
     const fields = type.fields.map((column) =>
-      column.id === oldId ? { ...column, id: newId, type: "double" } : { ...column, type: changed(column.type) },
+      column.id === oldId ? { ...column, id: newId, type: wider } : { ...column, type: changed(column.type) },
     );
     return { ...type, fields };
   }
   if (type.type === "list") {
     return type["element-id"] === oldId
-      ? { ...type, "element-id": newId, element: "double" }
+      ? { ...type, "element-id": newId, element: wider }
       : { ...type, element: changed(type.element) };
   }
   return type["value-id"] === oldId
-    ? { ...type, "value-id": newId, value: "double" }
+    ? { ...type, "value-id": newId, value: wider }
     : { ...type, value: changed(type.value) };
 }
 
-/** `to` is `from` with doubles for some longs, and with more fields at the end of its structs. @throws DataError */
+const wideners = new Map<string, ReturnType<typeof widenerOf>>();
+
+/** `to` is `from` with some wider types, and with more fields at the end of its structs. @throws DataError */
 function converted(cell: Cell, from: Type, to: Type): Cell {
   if (cell === null) return null;
   if (typeof from === "string") {
-    if (from !== "long" || to !== "double") return cell;
-    if (BigInt(Number(cell)) === cell) return Number(cell);
-    throw new DataError("the column has an integer that a double cannot hold");
+    if (from === to) return cell;
+    const widen = wideners.getOrInsertComputed(`${from} ${to}`, () => widenerOf(from, to as string));
+    assert(widen !== null, "a column changes only to a wider type");
+    return widen(cell as Scalar);
   }
   const [before, after] = [childrenOf(from), childrenOf(to)];
   if (from.type === "list") return (cell as Cell[]).map((item) => converted(item, before[0]!.type, after[0]!.type));

@@ -1,6 +1,7 @@
 /** Writes the manifests of a table's next snapshot. It merges small manifests, so that their number stays small. */
 import { randomInt } from "node:crypto";
 import { assert } from "../../../../../base/assert.ts";
+import { nameOf } from "../catalog/files.ts";
 import {
   Content,
   type Entry,
@@ -10,7 +11,15 @@ import {
   writeManifest,
   writeManifestList,
 } from "../format/manifests.ts";
-import { applyUpdate, type Properties, type Snapshot, type Update } from "../format/metadata.ts";
+import {
+  applyUpdate,
+  currentSchemaOf,
+  type Properties,
+  type Snapshot,
+  type TableMetadata,
+  type Update,
+} from "../format/metadata.ts";
+import { HIDDEN_LIST, NO_HIDDEN_LIST, REBUILD, rebuildIn, withHiddenSchema } from "./rebuild-state.ts";
 import { propertyUpdatesOf, splitState } from "./state.ts";
 import type { Attempt, ManifestEntries, Table } from "./table.ts";
 
@@ -23,6 +32,8 @@ export interface SnapshotChanges {
   readonly state: Properties;
   /** Updates of the schema that are committed with the snapshot. */
   readonly schemaUpdates?: readonly Update[];
+  /** The snapshot has no files but the added ones. */
+  readonly startsEmpty?: boolean;
 }
 
 const MANIFEST_ENTRIES_MAX = 1_000;
@@ -30,11 +41,15 @@ const SMALL_MANIFESTS_MAX = 8;
 
 const kindOf = ({ content, specId }: TableFile): string => `${Math.min(content, 1)} ${specId}`;
 
+/** During a rebuild, the changes apply to the hidden version, and the snapshot that readers see keeps its files. */
 export async function nextSnapshot(table: Table, changes: SnapshotChanges): Promise<Required<Attempt>> {
-  const { added = [], removed = new Set(), schemaUpdates = [] } = changes;
-  const metadata = schemaUpdates.reduce(applyUpdate, table.metadata);
+  const { added = [], removed = new Set(), schemaUpdates = [], startsEmpty = false } = changes;
+  const rebuild = rebuildIn(changes.state);
+  const hiddenSchema = rebuild?.hiddenSchema ?? null;
+  assert(startsEmpty || table.isHidden === (hiddenSchema !== null), "only a rebuild's start and end switch versions");
+  const metadata = schemaUpdates.reduce(applyUpdate, withHiddenSchema(table.publishedMetadata, hiddenSchema));
   const parent = table.snapshot;
-  const before = (await table.manifests()).filter(({ entries }) => entries.length > 0);
+  const before = startsEmpty ? [] : (await table.manifests()).filter(({ entries }) => entries.length > 0);
   const live = before.flatMap(({ entries }) => entries.map(({ file }) => file));
   const gone = live.filter(({ path }) => removed.has(path));
   const addedPaths = new Set(added.map(({ path }) => path));
@@ -45,7 +60,6 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
     added.every(({ rows }) => rows > 0),
     "a snapshot adds no empty file",
   );
-  const { summary, header } = splitState(changes.state);
   const id = randomInt(1, 2 ** 48);
   const sequence = metadata["last-sequence-number"] + 1;
   const snapshot: Snapshot = {
@@ -54,8 +68,7 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
     "sequence-number": sequence,
     "timestamp-ms": Math.max(Date.now(), metadata["last-updated-ms"]),
     "manifest-list": table.newLocation("metadata", "-snap.avro"),
-    "schema-id": metadata["current-schema-id"],
-    summary: { operation: changes.operation, ...countsOf(live, added, gone), ...summary },
+    "schema-id": (hiddenSchema === null ? metadata : table.publishedMetadata)["current-schema-id"],
   };
 
   const rewritten = manifestsToRewrite(before, removed);
@@ -69,6 +82,34 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
           : { ...entry, status: Status.EXISTING },
       ),
   ];
+  const written = await writeManifests(table, metadata, snapshot, entries);
+  const kept = before.filter((each) => !rewritten.has(each)).map(({ manifest }) => manifest);
+  const manifests = [...written, ...kept];
+  const files = [snapshot["manifest-list"], ...written.map((manifest) => manifest.manifest_path)];
+  if (hiddenSchema === null) {
+    const summary = { operation: changes.operation, ...countsOf(live, added, gone) };
+    const updates = await writeSnapshot(table, { ...snapshot, summary }, manifests, changes.state);
+    return { updates: [...schemaUpdates, ...updates], files };
+  }
+
+  const hiddenList = manifests.length === 0 ? null : table.newLocation("metadata", "-hidden.avro");
+  if (hiddenList !== null) await table.files.write(hiddenList, writeManifestList(snapshot, manifests, {}));
+  const state = {
+    ...changes.state,
+    [REBUILD]: JSON.stringify({ ...rebuild, hiddenSchema: currentSchemaOf(metadata) }),
+    [HIDDEN_LIST]: hiddenList === null ? NO_HIDDEN_LIST : nameOf(hiddenList),
+  };
+  const summary = { operation: "append", ...totalsOf(parent) };
+  const updates = await writeSnapshot(table, { ...snapshot, summary }, await liveManifestsOf(table, parent), state);
+  return { updates, files: hiddenList === null ? files : [...files, hiddenList] };
+}
+
+async function writeManifests(
+  table: Table,
+  metadata: TableMetadata,
+  snapshot: Snapshot,
+  entries: readonly Entry[],
+): Promise<Manifest[]> {
   const written: Manifest[] = [];
   for (const ofKind of Map.groupBy(entries, ({ file }) => kindOf(file)).values()) {
     for (let at = 0; at < ofKind.length; at += MANIFEST_ENTRIES_MAX) {
@@ -83,18 +124,37 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
       written.push(manifest);
     }
   }
-  const kept = before.filter((each) => !rewritten.has(each)).map(({ manifest }) => manifest);
-  await table.files.write(snapshot["manifest-list"], writeManifestList(snapshot, [...written, ...kept], header));
-  return {
-    updates: [
-      ...schemaUpdates,
-      { action: "add-snapshot", snapshot },
-      // The update replaces the branch's settings for retention, so it repeats them.
-      { ...metadata.refs?.main, action: "set-snapshot-ref", "ref-name": "main", type: "branch", "snapshot-id": id },
-      ...propertyUpdatesOf(table, snapshot, changes.state),
-    ],
-    files: [snapshot["manifest-list"], ...written.map((manifest) => manifest.manifest_path)],
-  };
+  return written;
+}
+
+/** Writes the manifest list, and returns the updates that make the snapshot, with the state, the current one. */
+async function writeSnapshot(
+  table: Table,
+  withoutState: Snapshot,
+  manifests: readonly Manifest[],
+  state: Properties,
+): Promise<Update[]> {
+  const { summary, header } = splitState(state);
+  const snapshot = { ...withoutState, summary: { ...withoutState.summary, ...summary } };
+  const id = snapshot["snapshot-id"];
+  await table.files.write(snapshot["manifest-list"], writeManifestList(snapshot, manifests, header));
+  return [
+    { action: "add-snapshot", snapshot },
+    // The update replaces the branch's settings for retention, so it repeats them.
+    { ...table.metadata.refs?.main, action: "set-snapshot-ref", "ref-name": "main", type: "branch", "snapshot-id": id },
+    ...propertyUpdatesOf(table, snapshot, state),
+  ];
+}
+
+/** Leaves out the manifests that only record removed files. */
+async function liveManifestsOf(table: Table, snapshot: Snapshot | undefined): Promise<Manifest[]> {
+  const manifests = snapshot === undefined ? [] : await table.manifestsOf(snapshot);
+  return manifests.filter((each) => each.added_files_count !== 0 || each.existing_files_count !== 0);
+}
+
+function totalsOf(snapshot: Snapshot | undefined): Properties {
+  if (snapshot === undefined) return countsOf([], [], []);
+  return Object.fromEntries(Object.entries(snapshot.summary ?? {}).filter(([name]) => name.startsWith("total-")));
 }
 
 function manifestsToRewrite(manifests: readonly ManifestEntries[], removed: ReadonlySet<string>): Set<ManifestEntries> {

@@ -8,13 +8,21 @@
  */
 import { hash } from "node:crypto";
 import { readAvroFile } from "../format/avro-file.ts";
-import { ancestorsOf, numberProperty, type Properties, type Snapshot, type Update } from "../format/metadata.ts";
+import {
+  ancestorsOf,
+  currentSchemaOf,
+  numberProperty,
+  type Properties,
+  type Snapshot,
+  type Update,
+} from "../format/metadata.ts";
 import { markOf, STATE_SNAPSHOT, sequenceOf, snapshotWithState } from "./lineage.ts";
 import { progressNameOf, rolledBack, topicsNameOf } from "./progress.ts";
 import { CREATED_BY, RETYPED_AT } from "./properties.ts";
-import type { Table } from "./table.ts";
+import { hiddenListIn, REBUILD, rebuildAfterRollback, rebuildIn } from "./rebuild-state.ts";
+import type { TableVersion } from "./table.ts";
 
-const STATE_NAME = /^odradek\.(offsets|topics|key-log)\./;
+const STATE_NAME = /^odradek\.(offsets|topics|key-log|rebuild)\./;
 const SUMMARY_VALUE_LENGTH_MAX = 500;
 /** Not JSON, so that version 0.4 stops at it instead of taking older offsets. */
 const HASH_PREFIX = "sha256:";
@@ -28,11 +36,10 @@ export const hasState = ({ summary = {} }: Snapshot): boolean =>
   Object.keys(summary).some((name) => STATE_NAME.test(name));
 
 /** That of all connectors, as of the current snapshot. @throws if a rollback has made it unknown */
-export async function stateOf(table: Table): Promise<Properties> {
+export async function stateOf(table: TableVersion): Promise<Properties> {
   const latest = stateIn(table.metadata.properties);
   const source = await snapshotWithState(table, hasState);
   if (source === null) return latest;
-  checkNotBeforeRetype(table, source);
   const state = { ...stateIn(source.summary) };
   for (const [name, value] of Object.entries(state)) {
     if (value.startsWith(HASH_PREFIX)) state[name] = await longValueOf(table, source, name);
@@ -43,10 +50,16 @@ export async function stateOf(table: Table): Promise<Properties> {
     if (name.startsWith(topicsNameOf(""))) state[name] = value;
     if (name.startsWith(progressNameOf(""))) state[name] = progressAfterRollback(table, name, state[name] ?? "{}");
   }
+  if (latest[REBUILD] !== undefined && latest[REBUILD] !== state[REBUILD]) {
+    Object.assign(state, rebuildAfterRollback(latest, state, currentSchemaOf(table.metadata)));
+  }
+  // A rebuild that starts without files replaces the older ones anyway.
+  const startsEmpty = rebuildIn(state)?.hiddenSchema && hiddenListIn(state) === null;
+  if (!startsEmpty) checkNotBeforeRetype(table, source);
   return state;
 }
 
-async function longValueOf(table: Table, source: Snapshot, name: string): Promise<string> {
+async function longValueOf(table: TableVersion, source: Snapshot, name: string): Promise<string> {
   const value = source.summary?.[name];
   const latest = table.metadata.properties?.[name];
   if (latest !== undefined && hashOf(latest) === value) return latest;
@@ -62,7 +75,7 @@ async function longValueOf(table: Table, source: Snapshot, name: string): Promis
 }
 
 function progressAfterRollback(
-  { name: table, metadata: { properties = {} } }: Table,
+  { name: table, metadata: { properties = {} } }: TableVersion,
   name: string,
   restored: string,
 ): string {
@@ -76,17 +89,17 @@ function progressAfterRollback(
 }
 
 /** A rollback brings back the old files but not the old schema. @throws if the table has such files */
-function checkNotBeforeRetype({ name, metadata }: Table, snapshot: Snapshot): void {
-  const isEmpty = snapshot.summary?.["total-data-files"] === "0";
+function checkNotBeforeRetype({ name, metadata }: TableVersion, snapshot: Snapshot): void {
+  const isEmpty = snapshot.summary?.["total-data-files"] === "0" && hiddenListIn(snapshot.summary) === null;
   if (isEmpty || sequenceOf(snapshot) >= numberProperty(metadata, RETYPED_AT, 0)) return;
   throw new Error(
-    `Table ${name} was rolled back to before a column became a double, so its older rows have no value there. ` +
+    `Table ${name} was rolled back to before a column got another type, so its older rows have no value there. ` +
       `Set a later snapshot as the current one, or remove the table property ${RETYPED_AT} to accept that.`,
   );
 }
 
 /** Copies the state of a new snapshot to the table's properties. */
-export function propertyUpdatesOf({ metadata }: Table, snapshot: Snapshot, state: Properties): Update[] {
+export function propertyUpdatesOf({ metadata }: TableVersion, snapshot: Snapshot, state: Properties): Update[] {
   if (!hasState(snapshot)) return [];
   const differing = Object.entries(state).filter(([name, value]) => metadata.properties?.[name] !== value);
   return [

@@ -28,8 +28,7 @@ export type RecordStep =
   | { readonly kind: "delete"; readonly key: number }
   | { readonly kind: "poison"; readonly key: number; readonly route: number; readonly poison: number }
   /** An update that leaves out a large value, and may change the key. */
-  | { readonly kind: "touch"; readonly key: number; readonly changesKey: boolean }
-  | { readonly kind: "grow" };
+  | { readonly kind: "touch"; readonly key: number; readonly changesKey: boolean };
 
 export type PlainRow = { readonly [name: string]: Plain };
 
@@ -61,8 +60,7 @@ export class HistoryTopic {
   }
 
   apply(step: RecordStep): void {
-    if (step.kind === "grow") this.#lake.produce([], this.#lake.log.length);
-    else if (step.kind === "write") this.#write(step.key, step.route, step.samples);
+    if (step.kind === "write") this.#write(step.key, step.route, step.samples);
     else if (step.kind === "delete") this.#delete(step.key);
     else if (step.kind === "touch") this.#touch(step.key, step.changesKey);
     else {

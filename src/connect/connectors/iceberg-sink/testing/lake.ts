@@ -75,8 +75,9 @@ export class Lake {
       return reject(record, error);
     };
     context.offsetRanges = async () => Array.from(this.log, (records) => ({ start: 0, end: records?.length ?? 0 }));
+    const committedOffsets = async () => Array.from(this.log, (_, partition) => this.groupOffsets[partition] ?? null);
     const config = (await validated(connector, this.raw)) as IcebergConfig;
-    const task = new IcebergSinkTask(config, context, wrap(await this.catalog()));
+    const task = new IcebergSinkTask(config, Object.assign(context, { committedOffsets }), wrap(await this.catalog()));
     this.#tasks.push(task);
     return { task, context, seen: Object.assign(seen, { places }) };
   }

@@ -12,6 +12,12 @@ export async function liveRowsOf(table: Table): Promise<Row[]> {
   return (await Array.fromAsync(liveRowGroups(table))).flat();
 }
 
+/** After a rollback to before a rebuild, the rows may lack a key column. An engine's rewrite then fails. */
+export async function isRewritable(table: Table): Promise<boolean> {
+  const { fields } = table.schema;
+  return (await liveRowsOf(table)).every((row) => fields.every(({ required }, at) => !required || row[at] !== null));
+}
+
 /** Puts all rows into new files in another order, expires every older snapshot, and deletes the old files at once. */
 export async function rewriteAndExpire(table: Table): Promise<void> {
   const [old, manifests] = [await table.liveFiles(), await table.manifests()];

@@ -7,6 +7,7 @@ import { DataFiles, targetBytesOf } from "../table/data-files.ts";
 import { isOlder, type KeyOrigin } from "../table/key-log.ts";
 import type { StoredRow } from "../table/key-log-files.ts";
 import type { Table } from "../table/table.ts";
+import { StaleBatch } from "./claims.ts";
 
 export interface NewPlace {
   readonly path: string;
@@ -17,6 +18,11 @@ export interface NewPlace {
 const ROW_GROUP_BYTES = 8 << 20;
 const ROW_GROUP_ROWS = 20_000;
 const OPEN_FILES_MAX = 500;
+
+/** @throws StaleBatch if another task has started to rebuild the table since it had the rows of this reading */
+export function checkReadingIs(table: Table, readingId: number): void {
+  if (table.readingId !== readingId) throw new StaleBatch(`Table ${table.name} is being rebuilt`, { isExpected: true });
+}
 
 export class Batch {
   readonly startedMs = Date.now();
@@ -35,6 +41,7 @@ export class Batch {
   /** Of `origins` and `movedRows`. */
   readonly topics = new Set<string>();
   readonly #table: Table;
+  readonly #readingId: number;
   /** The schemas that its files have. */
   readonly #schemas = new Set<TableSchema>();
   #output: DataFiles;
@@ -43,6 +50,7 @@ export class Batch {
 
   constructor(table: Table) {
     this.#table = table;
+    this.#readingId = table.readingId;
     this.#schemas.add(table.schema);
     this.#output = new DataFiles(table);
   }
@@ -96,6 +104,14 @@ export class Batch {
     await this.#output.store((file) => this.files.set(file.path, file));
     this.#output = new DataFiles(this.#table);
     this.#schemas.add(this.#table.schema);
+  }
+
+  /** @throws StaleBatch if the table has changed so that the batch's files no longer belong in it */
+  checkFitsTable(): void {
+    checkReadingIs(this.#table, this.#readingId);
+    const replaced = this.replacedColumn();
+    if (replaced === undefined) return;
+    throw new StaleBatch(`The column ${replaced} of table ${this.#table.name} has a new type`, { isExpected: true });
   }
 
   /** The name of a column of its files that the table has replaced by a new one, which would not read their values. */

@@ -1,6 +1,7 @@
 /** Turns a task's records for one table into the rows and deletions of a batch, and evolves the table for them. */
 import { DataError } from "../../../api/errors.ts";
 import type { SinkRecord } from "../../../api/records.ts";
+import { readingOf } from "../../sink-support/readings.ts";
 import { specOf } from "../format/metadata.ts";
 import type { Row, TableSchema } from "../format/types.ts";
 import type { Change } from "../rows/changes.ts";
@@ -9,7 +10,7 @@ import type { Shape } from "../rows/shapes.ts";
 import type { TableOptions } from "../settings.ts";
 import type { Deletes } from "../table/deletes.ts";
 import type { StoredRow } from "../table/key-log-files.ts";
-import { ROW_KIND } from "../table/properties.ts";
+import { COPY_OF, ROW_KIND } from "../table/properties.ts";
 import type { Table } from "../table/table.ts";
 import { Batch } from "./batch.ts";
 import { StaleBatch } from "./claims.ts";
@@ -36,29 +37,41 @@ export interface Surroundings {
 }
 
 export class RowWriter {
-  /** Null without upserts. */
-  readonly upserts: Upserts | null;
+  /** Null without upserts, and for a table without a key. */
+  upserts: Upserts | null;
   batch: Batch | null = null;
   readonly #table: Table;
   readonly #options: TableOptions;
-  readonly #keyIds: readonly number[];
   readonly #schemaChanges: SchemaChanges;
+  readonly #newUpserts: () => Upserts | null;
   #layout: Layout;
+  /** The reading that the layout and the index of keys are for. */
+  #readingId: number;
 
   constructor(table: Table, deletes: Deletes, options: TableOptions, warn: (message: string) => void) {
     this.#table = table;
     this.#options = options;
-    this.#keyIds = options.upserts ? keyIdsOf(table, options.idColumns) : [];
+    this.#readingId = table.readingId;
     this.#schemaChanges = new SchemaChanges(table, deletes, options);
     this.#layout = this.#newLayout(table.schema);
-    this.upserts = options.upserts ? new Upserts(table, deletes, this.#layout.keyColumns, options, warn) : null;
+    this.#newUpserts = () => {
+      const { keyColumns } = this.#layout;
+      return keyColumns.length === 0 ? null : new Upserts(table, deletes, keyColumns, options, warn);
+    };
+    this.upserts = this.#newUpserts();
     for (const difference of this.#layout.differencesFromDeclarations) warn(`Table ${table.name} keeps ${difference}`);
+  }
+
+  /** The table is the copy of one without a key. Its inserts are appended, and other changes cannot find their row. */
+  get isKeyless(): boolean {
+    return this.#options.upserts && this.upserts === null;
   }
 
   /** The hot path. False, without any effect, if the record needs `writeSlowly`. @throws DataError */
   write(record: SinkRecord, change: Change): boolean {
     const layout = this.#layout;
     if (!this.#isLayoutCurrent || this.batch?.hasTooManyFiles) return false;
+    if (this.isKeyless && !isInsertion(record, change)) return false;
     if (change.kind === "delete") return !hasHeader(record, NEW_KEY_HEADER) && this.#add(record, change, null);
     if (change.schema !== null && !layout.checked.has(change.schema)) return false;
     const { upserts, placeholder, evolves } = this.#options;
@@ -68,38 +81,49 @@ export class RowWriter {
     try {
       row = layout.rowOf(change);
     } catch (failure) {
-      if (evolves && layout.findings.tooNarrowId !== null) return false;
+      // The slow path may be able to widen the column.
+      if (evolves && (layout.findings.tooNarrowId !== null || change.schema !== null)) return false;
       throw failure;
     }
     return !(layout.findings.hasUnknownField && evolves) && this.#add(record, change, row);
   }
 
   /**
-   * Also evolves the table, and reads the values that an update has left out.
-   * @throws DataError, StaleBatch or AwaitsOldRow
+   * Also evolves the table, and reads the values that an update has left out. False if the record is left out,
+   * because it changes a row of a table without a key. @throws DataError, StaleBatch or AwaitsOldRow
    */
-  async writeSlowly(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<void> {
-    if (change.kind === "delete") return await this.deleteSlowly(record, change);
-    await this.#followTable();
+  async writeSlowly(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<boolean> {
+    await this.followTable();
+    if (this.isKeyless && !isInsertion(record, change)) {
+      if ((record.key ?? null) === null) return false;
+      throw new DataError("The record has a key, but the table was created for records without one");
+    }
+    await (change.kind === "delete" ? this.deleteSlowly(record, change) : this.#writeRow(record, change, surroundings));
+    return true;
+  }
+
+  async #writeRow(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<void> {
     this.#checkKind(change);
     const isPartial = this.upserts !== null && change.kind === "update";
     const { names, known } = isPartial
       ? splitUnavailable(change, this.#options.placeholder)
       : { names: [], known: change };
-    if (this.#options.evolves && !(known.schema !== null && this.#layout.checked.has(known.schema))) {
+    if (this.#options.evolves && !this.#fitsAsItIs(known)) {
       await this.#schemaChanges.fit({
         change: known,
         inferShape: surroundings.inferShape,
         layoutOf: (schema) => (schema === this.#layout.schema ? this.#layout : this.#newLayout(schema)),
         check: (layout) => layout.checkRecord(record, known, names.length > 0),
       });
-      await this.#followTable();
+      await this.followTable();
     }
     if (change.schema !== null) this.#layout.checked.add(change.schema);
     const row = this.#layout.rowOf(known);
     if (names.length > 0) {
       const old = await this.#oldRowOf(record, this.#layout.keyOf(record, change, row), surroundings);
       if (old === null) {
+        // The source has yet to read this row, and will then send all its values.
+        if (readingOf(record)?.phase === "open") return;
         throw new DataError(
           `The update lacks the unchanged value of ${names[0]}, and the table has no row to take it from: set REPLICA IDENTITY FULL on the source table`,
         );
@@ -112,12 +136,25 @@ export class RowWriter {
 
   /** Whether the record's key has a row. It needs `upserts.sync`. @throws DataError if it is no key of this table */
   hasRowOf(record: SinkRecord, change: Change): boolean {
-    return (this.upserts as Upserts).has(this.#layout.keyOf(record, change, null), this.batch);
+    return this.upserts?.has(this.#layout.keyOf(record, change, null), this.batch) ?? false;
   }
 
   get #isLayoutCurrent(): boolean {
     const [layout, table] = [this.#layout, this.#table];
-    return layout.schema === table.schema && layout.specId === table.metadata["default-spec-id"];
+    const hasSameSpec = layout.specId === table.metadata["default-spec-id"];
+    return layout.schema === table.schema && hasSameSpec && this.#readingId === table.readingId;
+  }
+
+  /** Whether the table has the columns of the record's schema, and they hold its values. */
+  #fitsAsItIs(change: Change): boolean {
+    if (change.schema === null || !this.#layout.checked.has(change.schema)) return false;
+    try {
+      this.#layout.rowOf(change);
+      return true;
+    } catch (failure) {
+      if (failure instanceof DataError) return false;
+      throw failure;
+    }
   }
 
   #add(record: SinkRecord, change: Change, row: Row | null): true {
@@ -133,7 +170,8 @@ export class RowWriter {
 
   /** Also remembers the row of a key that is being changed. @throws DataError or StaleBatch */
   async deleteSlowly(record: SinkRecord, change: Change): Promise<void> {
-    await this.#followTable();
+    await this.followTable();
+    if (this.isKeyless) return;
     const key = this.#layout.keyOf(record, change, null);
     const newKey = keyInHeader(record, NEW_KEY_HEADER, this.#layout);
     const moved = newKey === null ? null : await (this.upserts as Upserts).locate(key, this.batch);
@@ -167,29 +205,42 @@ export class RowWriter {
     throw new DataError(`The record's value ${own}, but table ${this.#table.name} was created for ${others}`);
   }
 
-  /** The batch's rows are of the old schema and spec, so they are stored first. @throws StaleBatch */
-  async #followTable(): Promise<void> {
+  /** Switches to the table's current schema, spec and key. The batch's rows are stored first. @throws StaleBatch */
+  async followTable(): Promise<void> {
     if (this.batch?.hasTooManyFiles) await this.batch.store();
     if (this.#isLayoutCurrent) return;
-    const replaced = this.batch?.replacedColumn();
-    if (replaced !== undefined)
-      throw new StaleBatch(`The column ${replaced} of table ${this.#table.name} has a new type`);
+    this.batch?.checkFitsTable();
     await this.batch?.store();
+    const keyOf = ({ keyColumns }: Layout): string => keyColumns.map(({ id }) => id).join();
+    const [oldKey, oldReadingId, oldUpserts] = [keyOf(this.#layout), this.#readingId, this.upserts];
     this.#layout = this.#newLayout(this.#table.schema);
+    this.#readingId = this.#table.readingId;
+    const hasSameKey = keyOf(this.#layout) === oldKey;
+    if (hasSameKey && this.#readingId === oldReadingId) return;
+    this.upserts = this.#newUpserts();
+    await oldUpserts?.close();
+    if (!hasSameKey && this.batch?.keys.size) throw new StaleBatch(`Table ${this.#table.name} has a new key`);
   }
 
   #newLayout(schema: TableSchema): Layout {
     const { metadata } = this.#table;
     return new Layout(schema, {
       spec: specOf(metadata, metadata["default-spec-id"]),
-      keyIds: this.#keyIds,
+      keyIds: this.#options.upserts ? keyIdsOf(this.#table, schema, this.#options.idColumns) : [],
       isWholeKey: this.#options.idColumns.length === 0 && metadata.properties?.[ROW_KIND] === "fields",
       declaredTypes: this.#options.declaredTypes,
     });
   }
 }
 
-function keyIdsOf({ name, schema }: Table, named: readonly string[]): readonly number[] {
+const isInsertion = ({ key = null }: SinkRecord, { kind, operation }: Change): boolean =>
+  key === null && kind !== "delete" && operation !== "u";
+
+function keyIdsOf(
+  { name, metadata, rebuild }: Table,
+  schema: TableSchema,
+  named: readonly string[],
+): readonly number[] {
   const indexOf = columnFinder(schema.fields);
   const ids = named.map((column) => {
     const id = schema.fields[indexOf(column) ?? -1]?.id;
@@ -197,7 +248,8 @@ function keyIdsOf({ name, schema }: Table, named: readonly string[]): readonly n
     return id;
   });
   const keyIds = ids.length > 0 ? ids : (schema["identifier-field-ids"] ?? []);
-  if (keyIds.length > 0) return keyIds;
+  // If the sink has created or rebuilt the table for upserts, it lacks a key only because its source does.
+  if (keyIds.length > 0 || metadata.properties?.[COPY_OF] !== undefined || rebuild !== null) return keyIds;
   throw new Error(
     `Table ${name} has no identifier fields, which upserts need: name its key in iceberg.tables.default-id-columns`,
   );

@@ -13,11 +13,13 @@ import {
   topicsNameOf,
   writingTopicsIn,
 } from "../table/progress.ts";
+import { COPY_OF, CREATED_BY } from "../table/properties.ts";
 import { nextSnapshot } from "../table/snapshots.ts";
 import { hasState, stateOf } from "../table/state.ts";
 import type { Attempt, Table } from "../table/table.ts";
 import { Batch } from "./batch.ts";
 import { Claims, type Partitions, StaleBatch } from "./claims.ts";
+import { type Arrival, type Obstacle, Rebuilder } from "./rebuilder.ts";
 import { RowWriter } from "./row-writer.ts";
 import { Upkeep } from "./upkeep.ts";
 
@@ -28,16 +30,18 @@ export class TableWriter {
   readonly table: Table;
   readonly rows: RowWriter;
   readonly upkeep: Upkeep;
+  readonly rebuilder: Rebuilder;
   claims: Claims;
   /** That of all tasks, as of the last `readState`. */
   progress: Progress = {};
   readonly #options: TableOptions;
-  /** With a route field and upserts: the topics whose records have written rows, as the table has recorded them. */
+  /** With upserts, and a route field or transforms: the topics that the table has recorded as having rows in it. */
   readonly #writingTopics = new Set<string>();
   /** Those that it has yet to record. */
   readonly #newTopics = new Set<string>();
   /** The topics that the connector has claimed in the table. */
   #claimedTopics = new Set<string>();
+  #hasOtherConnectors = false;
   /** The offsets of a commit that has failed, and may still have taken effect. */
   #unconfirmed: Progress | null = null;
   /** Something has failed since the batch began, so another engine may have had the time to remove its files. */
@@ -50,10 +54,25 @@ export class TableWriter {
     this.claims = new Claims(table.name);
     this.rows = new RowWriter(table, deletes, options, warn);
     this.upkeep = new Upkeep(table, deletes);
+    this.rebuilder = new Rebuilder(table, options, this);
+  }
+
+  /** For the task's status. */
+  get warnings(): string[] {
+    const keyless =
+      `The source of table ${this.table.name} has no key, so its inserts are appended, and its updates and deletes ` +
+      "are left out. Give the source table a primary key.";
+    return [this.rebuilder.warning, this.rows.isKeyless ? keyless : null, this.upkeep.warning].filter(
+      (each) => each !== null,
+    );
   }
 
   get batch(): Batch | null {
     return this.rows.batch;
+  }
+
+  get hasDeclaredTypes(): boolean {
+    return this.#options.declaredTypes.size > 0;
   }
 
   /** Its outcome must be known before the batch takes more rows. */
@@ -78,16 +97,44 @@ export class TableWriter {
   /** The table's state. The writer learns from it which topics the table's rows are of. */
   async readState(): Promise<Properties> {
     const state = await stateOf(this.table);
-    const { connector, isRouted } = this.#options;
+    const { connector } = this.#options;
     this.progress = progressIn(state, connector);
-    if (!isRouted) return state;
+    this.#hasOtherConnectors = Object.keys(state).some(
+      (name) => name.startsWith(progressNameOf("")) && name !== progressNameOf(connector),
+    );
     for (const topic of writingTopicsIn(state, connector)) this.#writingTopics.add(topic);
     for (const name of Object.keys(this.progress)) this.#claimedTopics.add(topicOfPartition(name));
     return state;
   }
 
+  /** Call it before a record is written that is news to the rebuilder. @throws DataError */
+  async followReading(arrival: Arrival): Promise<void> {
+    // The batch has only records from before the new reading, so it is dropped, and its offsets count as skipped.
+    if (await this.rebuilder.follow(arrival)) this.rows.batch = null;
+  }
+
+  /** A rebuild removes every row that the reading lacks, so the table must have no rows but those of its topic. */
+  obstacleTo(topic: string): Obstacle | null {
+    const { connector, upserts, isRouted } = this.#options;
+    const { [COPY_OF]: copied, [CREATED_BY]: creator } = this.table.metadata.properties ?? {};
+    if (!upserts) return { reason: "the sink only appends", remedy: null };
+    if (isRouted) return { reason: "a route field chooses the tables", remedy: null };
+    if (this.#hasOtherConnectors) return { reason: "another connector has written to it", remedy: null };
+    const isOnly = (topics: ReadonlySet<string>): boolean => topics.size === Number(topics.has(topic));
+    // With transforms, a task claims all its partitions in each table, also those that have no records for it.
+    const hasOtherRows = this.#options.recordsTopics
+      ? !isOnly(this.#writingTopics) || !isOnly(this.#newTopics)
+      : !isOnly(this.#claimedTopics);
+    if (hasOtherRows || (copied ?? topic) !== topic) return { reason: "several topics go to it", remedy: null };
+    if (copied === topic || (creator === connector && isOnly(this.#claimedTopics))) return null;
+    return {
+      reason: creator === connector ? "it may have rows of other topics" : "the sink has not created it",
+      remedy: `let the sink replace its rows and columns by setting the table property ${COPY_OF} to ${topic}`,
+    };
+  }
+
   wroteRowOf(topic: string): void {
-    if (!this.#writingTopics.has(topic)) this.#newTopics.add(topic);
+    if (this.#options.recordsTopics && !this.#writingTopics.has(topic)) this.#newTopics.add(topic);
   }
 
   /** Whether the table has rows of the topic. Null if no topic is recorded, and several may have written it. */
@@ -172,6 +219,7 @@ export class TableWriter {
     if (this.claims.isCommitted(progress, before)) return null;
     assert(this.#newTopics.size === 0, "a table records a topic before its rows");
     await this.#checkFiles(batch);
+    await this.rows.followTable();
     const upserted = await this.rows.upserts?.attempt(batch, { ...before, ...progress }, ends);
     const { deleteFiles = [], files: written = [] } = upserted ?? {};
     const { updates, files } = await nextSnapshot(this.table, {
@@ -188,8 +236,7 @@ export class TableWriter {
     if (Date.now() - batch.startedMs > ORPHAN_AGE_MS / 2) {
       throw new StaleBatch(`The new files of table ${name} are so old that they may be removed as orphans`);
     }
-    const replaced = batch.replacedColumn();
-    if (replaced !== undefined) throw new StaleBatch(`The column ${replaced} of table ${name} has a new type`);
+    batch.checkFitsTable();
     const hasWaited = this.#wasInterrupted || Date.now() - batch.startedMs > UNCHECKED_AGE_MS;
     for (const path of hasWaited ? batch.files.keys() : []) {
       if ((await files.find(path, 0, 1)) === null) throw new StaleBatch(`${path} was removed before its commit`);

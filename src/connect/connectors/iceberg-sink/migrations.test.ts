@@ -1,0 +1,271 @@
+import { expect, setSystemTime, test } from "bun:test";
+import { rmSync } from "node:fs";
+import { decimalFromText, decimalSchema } from "../../values/decimal.ts";
+import { readingHeader } from "../sink-support/readings.ts";
+import { structOf, typed } from "../sink-support/testing/sink.ts";
+import { Cleaner } from "./table/cleaner.ts";
+import { Table } from "./table/table.ts";
+import { lakes, TOLERANT, UPSERT } from "./testing/lake.ts";
+import { liveRowsOf, rollBack } from "./testing/other-engine.ts";
+import { drain, Member } from "./testing/worker.ts";
+
+const lakeWith = lakes();
+const BY_TOPIC = { ...UPSERT, "iceberg.tables": "", "odradek.iceberg.namespace": "db", topics: "t,u" };
+const [INT, STRING] = [typed("int32"), typed("string")];
+
+/** Makes the Debezium events of a table with these columns. `mark` is the phase and the id of a reading. */
+function eventsOf(columns, key = ["id"]) {
+  const row = structOf(columns);
+  const valueSchema = structOf({ before: row, after: row, source: structOf({}), op: STRING }, "t.Envelope");
+  const keySchema = key.length === 0 ? null : structOf(Object.fromEntries(key.map((name) => [name, columns[name]])));
+  return (op, values, mark?) => ({
+    key: keySchema && Object.fromEntries(key.map((name) => [name, values[name]])),
+    keySchema,
+    value: { before: null, after: op === "d" ? null : values, source: {}, op },
+    valueSchema,
+    headers: mark === undefined ? [] : [readingHeader({ phase: mark[0], id: mark[1], topic: "shop.t" })],
+  });
+}
+
+const [before, after] = [eventsOf({ id: INT, v: INT }), eventsOf({ code: STRING, w: STRING }, ["code"])];
+const OLD_EVENTS = [1, 2].map((id) => before("c", { id, v: id }));
+const OLD_ROWS = [1, 2].map((id) => ({ id, v: id }));
+const typesOf = async (lake, name?) =>
+  (await lake.table(name)).schema.fields.map(({ name, type }) => `${name} ${type}`);
+const setProperties = async (lake, updates) =>
+  await (await lake.table()).commit(() => ({ updates: [{ action: "set-properties", updates }] }));
+
+/** Gives a task the records of the topics t and u in turn, and commits. Returns the offsets that the group may have. */
+async function writeTwoTopics(lake, ofT, ofU) {
+  const { task, seen } = await lake.createTask();
+  const positions = Object.entries({ t: ofT, u: ofU }).map(([topic, all]) => ({
+    topic,
+    partition: 0,
+    offset: all.length,
+  }));
+  await task.open(positions);
+  for (const [topic, all] of Object.entries({ t: ofT, u: ofU })) {
+    await task.put(
+      all.map((record, offset) => ({ ...record, topic, partition: 0, origin: { topic, partition: 0, offset } })),
+    );
+  }
+  return { seen, offsets: (await task.flush(positions)).map(({ offset }) => offset) };
+}
+
+const debezium = (type, name) => typed(type, `io.debezium.time.${name}`);
+const decimal = (text, scale) => [decimalSchema(scale), decimalFromText(text, scale)];
+
+test.each([
+  ["string", [INT, 7], [STRING, "02134"], ["7", "02134"]],
+  ["long", [INT, 7], [typed("int64"), 2 ** 40], [7n, 2n ** 40n]],
+  ["decimal(38, 2)", [INT, -7], decimal("2.75", 2), [-700n, 275n]],
+  ["decimal(38, 3)", decimal("0.05", 2), decimal("2.755", 3), [50n, 2755n]],
+  ["string", decimal("-0.05", 2), [STRING, "n/a"], ["-0.05", "n/a"]],
+  ["double", [INT, 7], [typed("float64"), 2.75], [7, 2.75]],
+  ["double", [typed("float32"), 0.5], [typed("float64"), 0.123456789], [0.5, 0.123456789]],
+  ["timestamp", [debezium("int32", "Date"), 1], [debezium("int64", "MicroTimestamp"), 5], [86_400_000_000n, 5n]],
+  ["int", [typed("int8"), 2], [typed("boolean"), true], [2, 1]],
+  ["boolean", [typed("boolean"), true], [typed("int8"), 0], [true, false]],
+  ["int", [typed("boolean"), true], [typed("int8"), 2], [1, 2]],
+])("a column ends as %s without a reading, and no value changes (%#)", async (type, first, second, cells) => {
+  const lake = lakeWith(UPSERT);
+  lake.produce([first, second].map(([schema, v], id) => eventsOf({ id: INT, v: schema })("c", { id, v })));
+  const member = await Member.join(lake, [0]);
+  await member.read(0, 1);
+  await member.flush();
+  await drain(lake, [member]);
+  expect([await typesOf(lake), member.seen.warning]).toEqual([["id int", `v ${type}`], null]);
+  expect((await lake.rows()).map(({ v }) => v)).toEqual(cells);
+});
+
+test('the keys 7 and "007" are two rows, and the key "7" finds the first', async () => {
+  const lake = lakeWith(UPSERT);
+  const asText = eventsOf({ id: STRING, v: INT });
+  lake.produce([before("c", { id: 7, v: 1 }), asText("c", { id: "007", v: 2 }), asText("u", { id: "7", v: 3 })]);
+  await drain(lake, [await Member.join(lake, [0])]);
+  expect((await lake.rows()).map(({ id, v }) => `${id}=${v}`).sort()).toEqual(["007=2", "7=3"]);
+});
+
+test("without a schema, text with a leading zero is rejected by a column or a key of numbers", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  const { write, seen } = await lake.start();
+  await write(
+    [
+      [7, 1],
+      ["007", 2],
+      [8, "02134"],
+    ].map(([id, zip]) => ({ key: { id }, value: { id, zip } })),
+  );
+  expect([await lake.rows(), seen.places]).toEqual([[{ id: 7n, zip: 1n }], ["0@1", "0@2"]]);
+});
+
+test("events without a schema cause a warning that names the source's setting", async () => {
+  const { write, seen } = await lakeWith(UPSERT).start();
+  const event = eventsOf({ id: INT })("r", { id: 1, price: "BOI=", day: 18_263 });
+  await write([{ ...event, keySchema: null, valueSchema: null }]);
+  expect(seen.warning).toMatch(/topic t have no schema.*value.converter.schemas.enable=true.*odradek reread t$/);
+  await write([before("r", { id: 1, v: 1 })]);
+  expect(seen.warning).toBeNull();
+});
+
+test("a table without a key gets the inserts, beside a table with one, and also a later task warns", async () => {
+  const lake = lakeWith(BY_TOPIC);
+  const keyless = eventsOf({ v: INT }, []);
+  const events = [..."rcud"].map((op) => keyless(op, { v: 1 }));
+  const { seen, offsets } = await writeTwoTopics(lake, [...events, { value: null }], OLD_EVENTS);
+  expect([await lake.rows(), await lake.rows("db.u"), offsets]).toEqual([[{ v: 1 }, { v: 1 }], OLD_ROWS, [5, 2]]);
+  expect(seen.dropped).toEqual(Array(3).fill("table db.t has no key"));
+  expect((await writeTwoTopics(lake, [], [])).seen.warning).toContain("The source of table db.t has no key");
+});
+
+test.each([
+  [
+    "plain rows without a key",
+    [{ value: { v: 1 } }],
+    0,
+    /db.t is paused at offset 0.*Give the source table a primary key/,
+  ],
+  [
+    "a key with one more column",
+    [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["id", "v"])("c", { id: 1, v: 5 })],
+    2,
+    /db.t is paused at offset 2 of t-0.*has the key id, v, but the table's key is id.*run: odradek reread t$/,
+  ],
+  ["another key", [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["v"])("c", { id: 1, v: 5 })], 2, /has the key v, but/],
+  [
+    "another type",
+    [...OLD_EVENTS, eventsOf({ id: INT, v: typed("bytes") })("c", { id: 3, v: Uint8Array.of(1) }), OLD_EVENTS[0]],
+    2,
+    /db.t is paused.*\(field v\).*run: odradek reread t$/,
+  ],
+  ["a truncate event", [...OLD_EVENTS, before("t", { id: 0 })], 2, /truncate.*run: odradek reread t$/],
+])("%s pauses its own table, and not another", async (_, records, offset, warning) => {
+  const lake = lakeWith(BY_TOPIC);
+  const { seen, offsets } = await writeTwoTopics(lake, records, OLD_EVENTS);
+  expect([await lake.rows("db.u"), offsets]).toEqual([OLD_ROWS, [offset, 2]]);
+  expect(seen.warning).toMatch(warning);
+});
+
+test("readers keep the old table during a reading, which also ends a pause", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write, seen } = await lake.start();
+  await write([...OLD_EVENTS, after("c", { code: "x", w: "gone" })]);
+  expect(seen.warning).toContain("is paused");
+  await write([after("r", { code: "a", w: "01" }, ["open", 5])]);
+  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringMatching(/^Table db.t is being rebuilt/)]);
+  await write([after("r", { code: "b", w: "02" }, ["last", 5])]);
+  expect((await lake.rows()).map(({ code, w }) => code + w).sort()).toEqual(["a01", "b02"]);
+  expect([await typesOf(lake), seen.warning]).toEqual([["code string", "w string"], null]);
+});
+
+test("a column that has not changed keeps its id, and an unchanged schema is not added again", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write } = await lake.start();
+  await write(OLD_EVENTS);
+  await write([before("d", { id: 0 }, ["last", 5])]);
+  expect([await lake.rows(), (await lake.table()).metadata.schemas.length]).toEqual([[], 1]);
+  await write([eventsOf({ v: STRING, id: typed("int64") })("r", { id: 1, v: "a" }, ["last", 6])]);
+  expect((await lake.table()).schema.fields.map(({ id, type }) => `${id} ${type}`)).toEqual(["3 string", "1 long"]);
+});
+
+test("a truncation is not lost if its partition is read before the table exists", async () => {
+  const lake = lakeWith({ ...BY_TOPIC, transforms: "rename" });
+  lake.produce([before("d", { id: 0 }, ["last", 5])], 0);
+  lake.produce(OLD_EVENTS, 1);
+  const first = await Member.join(lake, [0]);
+  await first.read(0);
+  await first.flush();
+  await drain(lake, [await Member.join(lake, [0, 1])]);
+  expect(await lake.rows()).toEqual([]);
+});
+
+test("a table that the user created keeps its rows and columns, until the user allows a rebuild", async () => {
+  const lake = lakeWith(UPSERT);
+  const fields = ["id", "v", "own"].map((name, at) => ({ id: at + 1, name, type: "long", required: at === 0 }));
+  const schema = { type: "struct", "schema-id": 0, "identifier-field-ids": [1], fields };
+  await (await lake.catalog()).create("db.t", { schema, spec: { "spec-id": 0, fields: [] }, properties: {} });
+  await (await lake.start()).write([...OLD_EVENTS, before("r", { id: 1, v: 9 }, ["last", 5])]);
+  expect([await typesOf(lake), (await lake.rows()).map(({ v }) => v)]).toEqual([
+    ["id long", "v long", "own long"],
+    [9n, 2n],
+  ]);
+  const { write, seen } = await lake.start();
+  await write();
+  expect(seen.warning).toMatch(
+    /db.t may have rows.*has not created it.*odradek.copy-of to t, and run: odradek reread shop.t$/,
+  );
+  const asText = eventsOf({ id: INT, v: STRING })("u", { id: 1, v: "01" }, ["done", 5]);
+  await expect(write([asText])).rejects.toThrow("does not fit the column's type long (field v)");
+
+  await setProperties(lake, { "odradek.copy-of": "t" });
+  const restarted = await lake.start();
+  await restarted.write([after("r", { code: "a", w: "01" }, ["last", 6])]);
+  expect([await lake.rows(), restarted.seen.warning]).toEqual([[{ code: "a", w: "01" }], null]);
+});
+
+test.each([
+  ["a list of tables", { ...UPSERT, topics: "t,u" }],
+  ["a transform", { ...BY_TOPIC, transforms: "rename" }],
+])("a table that %s gives two topics is not rebuilt from one", async (_, settings) => {
+  const lake = lakeWith(settings);
+  const { task, seen } = await lake.createTask();
+  const positions = ["t", "u"].map((topic) => ({ topic, partition: 0, offset: 1 }));
+  await task.open(positions);
+  const from = (topic, record) => ({ ...record, topic: "t", partition: 0, origin: { topic, partition: 0, offset: 0 } });
+  await task.put([from("u", OLD_EVENTS[1]), from("t", before("r", OLD_ROWS[0], ["last", 5]))]);
+  await task.flush(positions);
+  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringContaining("several topics go to it")]);
+});
+
+test("a sink that has missed the reading removes nothing, and names the command", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write, seen } = await lake.start();
+  await write(OLD_EVENTS);
+  await write([before("u", { id: 1, v: 9 }, ["done", 5])]);
+  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringMatching(/Run: odradek reread shop.t$/)]);
+});
+
+test("a source whose offsets were reset is followed, also by a sink that is behind", async () => {
+  const lake = lakeWith(UPSERT);
+  const records = [before("r", OLD_ROWS[0], ["last", 5]), OLD_EVENTS[1]];
+  await (await lake.start()).write(records.map((record, timestamp) => ({ ...record, timestamp })));
+  expect(await lake.rows()).toEqual(OLD_ROWS);
+});
+
+test("a rollback to before a rebuild makes the sink rebuild the table again", async () => {
+  const lake = lakeWith(UPSERT);
+  const member = await Member.join(lake, [0]);
+  lake.produce(OLD_EVENTS);
+  await drain(lake, [member]);
+  const { length } = (await lake.table()).metadata.snapshots;
+  lake.produce([before("c", { id: 3, v: 3 }), after("r", { code: "a", w: "01" }, ["last", 5])]);
+  await drain(lake, [member]);
+  const table = await lake.table();
+  await rollBack(table, table.metadata.snapshots.length - length);
+  await drain(lake, [await Member.join(lake, [0])]);
+  expect(await lake.rows()).toEqual([{ code: "a", w: "01" }]);
+});
+
+test("upkeep keeps the hidden files, but a version whose file another engine has removed is not published", async () => {
+  const lake = lakeWith({ ...UPSERT, "iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms": "0" });
+  const { write, seen } = await lake.start();
+  await write(OLD_EVENTS);
+  const hiddenTable = async () => Table.loadForWriting(await lake.catalog(), "db.t", lake.directory);
+  for (let n = 0; n < 22; n++) await write([after("r", { code: `${n}`, w: "" }, ["open", 5])]);
+  await afterDays(2, async () => await new Cleaner(await hiddenTable()).removeOrphans(Date.now()));
+  expect([(await liveRowsOf(await hiddenTable())).length, await lake.rows()]).toEqual([22, OLD_ROWS]);
+
+  await write([after("r", { code: "22", w: "" }, ["open", 5])]);
+  await write([after("d", { code: "none" }, ["open", 5])]);
+  rmSync((await (await hiddenTable()).liveFiles())[0].path);
+  await afterDays(4, () => write([after("r", { code: "z", w: "" }, ["last", 5])]));
+  expect([await lake.rows(), seen.warning]).toEqual([
+    OLD_ROWS,
+    expect.stringMatching(/was deleted.*odradek reread shop.t/),
+  ]);
+});
+
+async function afterDays(days, action) {
+  setSystemTime(Date.now() + days * 86_400_000);
+  await action().finally(() => setSystemTime());
+}
