@@ -1,6 +1,5 @@
 /** Listing, describing and deleting consumer groups of both protocols, and their committed offsets. */
 
-import { ZERO_UUID } from "../../../base/uuid.ts";
 import { DecodeError } from "../../../protocol/bytes/decode-error.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import { type Assignment, ConsumerGroupDescribe } from "../../../protocol/generated/consumer-group-describe.ts";
@@ -13,6 +12,15 @@ import { OffsetFetch } from "../../../protocol/generated/offset-fetch.ts";
 import type { Client, ClusterNode, RetryOptions } from "../client.ts";
 import { ClientError, check, failureOf, nullIfUnsupported } from "../errors.ts";
 import { decodeAssignment } from "../requests/consumer-protocol.ts";
+import {
+  BY_NAME,
+  type CommittedOffset,
+  fetchedOffsets,
+  type NextOffset,
+  NO_MEMBER,
+  offsetCommitRequest,
+  offsetFetchRequest,
+} from "../requests/group-offsets.ts";
 import { byTopic } from "../topic-partitions.ts";
 import type { TopicPartition } from "./topics.ts";
 
@@ -39,16 +47,6 @@ export interface GroupDescription {
   readonly targetAssignmentEpoch: number | null;
   readonly members: readonly GroupMember[];
 }
-
-export interface CommittedOffset extends TopicPartition {
-  readonly offset: number;
-  /** -1 if the commit had none. */
-  readonly leaderEpoch: number;
-  readonly metadata: string;
-}
-
-/** The last version of OffsetFetch and OffsetCommit that names topics instead of using their ids. */
-const BY_NAME = { versionMax: 9 } as const;
 
 /** Of all brokers, and of every type. */
 export function listGroups(client: Client): Promise<ListedGroup[]> {
@@ -172,58 +170,22 @@ export function deleteGroup(client: Client, groupId: string): Promise<void> {
 }
 
 export function committedOffsets(client: Client, groupId: string): Promise<CommittedOffset[]> {
-  const request = (version: number) =>
-    version < 8
-      ? { groupId, topics: null, groups: [], requireStable: false }
-      : {
-          groupId: "",
-          topics: [],
-          groups: [{ groupId, memberId: null, memberEpoch: -1, topics: null }],
-          requireStable: false,
-        };
   return askCoordinator(client, groupId, async (coordinator) => {
-    const response = await client.send(coordinator, OffsetFetch, request, BY_NAME);
-    const group = response.groups[0] ?? response;
-    check(group);
-    return group.topics.flatMap(({ name, partitions }) =>
-      partitions
-        .filter(({ errorCode, committedOffset }) => errorCode === 0 && committedOffset >= 0)
-        .map((each) => ({
-          topic: name,
-          partition: each.partitionIndex,
-          offset: each.committedOffset,
-          leaderEpoch: each.committedLeaderEpoch,
-          metadata: each.metadata ?? "",
-        })),
-    );
+    const response = await client.send(coordinator, OffsetFetch, offsetFetchRequest(groupId, null, false), BY_NAME);
+    check(response.groups[0] ?? response);
+    return fetchedOffsets(response);
   });
 }
 
-/** Commits as no member, which the coordinator accepts only while the group is empty. With its id: one attempt. */
+/** Commits as no member, by topic name and without leader epochs. With the coordinator's id: one attempt. */
 export function alterOffsets(
   client: Client,
   groupId: string,
-  offsets: readonly (TopicPartition & { readonly offset: number; readonly metadata?: string })[],
+  offsets: readonly NextOffset[],
   coordinatorId?: number,
 ): Promise<void> {
-  const topics = byTopic(offsets, (name, own) => ({
-    name,
-    topicId: ZERO_UUID,
-    partitions: own.map(({ partition, offset, metadata = "" }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedLeaderEpoch: -1,
-      committedMetadata: metadata,
-    })),
-  }));
-  const request = {
-    groupId,
-    generationIdOrMemberEpoch: -1,
-    memberId: "",
-    groupInstanceId: null,
-    retentionTimeMs: -1,
-    topics,
-  };
+  const plain = offsets.map((each) => ({ ...each, leaderEpoch: -1, topicId: undefined }));
+  const request = offsetCommitRequest({ ...NO_MEMBER, groupId }, plain);
   const commit = async (coordinator: ClusterNode | number): Promise<void> => {
     const response = await client.send(coordinator, OffsetCommit, request, BY_NAME);
     for (const { partitions } of response.topics) partitions.forEach(check);

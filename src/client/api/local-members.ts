@@ -4,7 +4,7 @@
  */
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import type { ClientPorts } from "../client.ts";
-import type { CommittedOffset, GroupMember } from "../consumer/committed-offsets.ts";
+import type { GroupMember, NextOffset } from "../requests/group-offsets.ts";
 import { KafkaJSNonRetriableError } from "./errors.ts";
 import { contextVariable } from "./platform.ts";
 
@@ -18,7 +18,7 @@ export interface LocalMember {
   /** When the running handler of this partition began; Infinity if there is none. */
   handlingSinceMs(partition: TopicPartition): number;
   /** What a transaction commits for these offsets. It and the member's `epoch` throw once a partition is lost. */
-  claim(offsets: readonly PartitionOffset[]): { member: GroupMember; positions: (TopicPartition & CommittedOffset)[] };
+  claim(offsets: readonly PartitionOffset[]): { member: GroupMember; positions: NextOffset[] };
 }
 
 export class LocalMembers {

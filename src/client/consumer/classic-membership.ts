@@ -1,8 +1,7 @@
 /** A consumer in a classic group, with eager or cooperative rebalances. */
 
 import type { TopicPartition } from "../admin/topics.ts";
-import type { Client } from "../client.ts";
-import type { CoordinatorConnection } from "../coordinator-connection.ts";
+import type { CoordinatorOptions } from "../coordinator-connection.ts";
 import { ClientError } from "../errors.ts";
 import {
   decodeAssignment,
@@ -13,63 +12,40 @@ import {
 import { partitionName } from "../topic-partitions.ts";
 import { assign } from "./assignors.ts";
 import { ClassicGroup, type Joined, type MemberAssignment, NO_GENERATION } from "./classic-group.ts";
-import { type AssignmentListener, keepingSession, type Membership, MISSING_TOPIC_INTERVAL_MS } from "./membership.ts";
-import { CLOSE_TIMEOUT_MS, type GroupSettings } from "./settings.ts";
-import type { Subscription } from "./subscription.ts";
+import { Membership, MISSING_TOPIC_INTERVAL_MS } from "./membership.ts";
 
-export class ClassicMembership implements Membership {
+export class ClassicMembership extends Membership {
   memberId = "";
   epoch = NO_GENERATION;
-  generation: NonNullable<Membership["generation"]> | null = null;
-  readonly #client: Client;
-  readonly #group: ClassicGroup;
-  readonly #settings: GroupSettings;
-  readonly #subscription: Subscription;
-  readonly #listener: AssignmentListener;
+  readonly #group = new ClassicGroup(this.coordinator, { ...this.settings, protocolType: "consumer" }, this);
   #owned: readonly TopicPartition[] = [];
   /** As the leader: the topics of all members, with the partition counts that were assigned. */
   #assignedCounts: ReadonlyMap<string, number> = new Map();
-  #hasLeft = false;
-
-  constructor(
-    client: Client,
-    coordinator: CoordinatorConnection,
-    settings: GroupSettings,
-    subscription: Subscription,
-    listener: AssignmentListener,
-  ) {
-    this.#client = client;
-    this.#group = new ClassicGroup(coordinator, { ...settings, protocolType: "consumer" }, this);
-    this.#settings = settings;
-    this.#subscription = subscription;
-    this.#listener = listener;
-  }
 
   async run(): Promise<void> {
-    await this.#subscription.refresh();
-    while (!this.#hasLeft) {
+    await this.subscription.refresh();
+    while (!this.hasLeft) {
       try {
-        const names = this.#subscription.names;
+        const names = this.subscription.names;
         if (await this.#rebalance(names)) await this.#heartbeatWhileStable(names);
       } catch (failure) {
         const cause = this.#group.rejoinCause(failure);
         if (cause === "fenced") await this.#revoke(this.#owned, true);
-        else if (cause === "rebalance") this.#listener.rebalancing?.();
+        else if (cause === "rebalance") this.listener.rebalancing?.();
         else throw failure;
       }
     }
   }
 
-  async leave(): Promise<void> {
-    this.#hasLeft = true;
-    await this.#group.leave("the consumer is being closed", { timeoutMs: CLOSE_TIMEOUT_MS, retry: { timeoutMs: 0 } });
+  protected sendLeave(options: CoordinatorOptions): Promise<void> {
+    return this.#group.leave("the consumer is being closed", options);
   }
 
   /** False if another round must follow at once. */
   async #rebalance(names: readonly string[]): Promise<boolean> {
-    const { assignors, rackId } = this.#settings;
+    const { assignors, rackId } = this.settings;
     if (!assignors.every(({ isCooperative }) => isCooperative)) await this.#revoke(this.#owned, false);
-    if (this.#hasLeft) return false;
+    if (this.hasLeft) return false;
     const metadata = encodeSubscription(names, this.#owned, this.epoch, rackId);
     const protocols = assignors.map((each) => ({
       name: each.name,
@@ -80,28 +56,28 @@ export class ClassicMembership implements Membership {
       this.generation = { leaderId: joined.leader, protocolName: joined.protocolName ?? "" };
       this.#assignedCounts = new Map();
       const assignments = isLeader ? await this.#assignAsLeader(joined) : [];
-      sentMs = this.#client.ports.clock.ticksMs();
+      sentMs = this.client.ports.clock.ticksMs();
       return assignments;
     });
     if (synced === null) return false;
-    this.#listener.renewed?.(sentMs);
+    this.listener.renewed?.(sentMs);
     // An application's own assignor may name a partition twice.
     const target = [
       ...new Map(decodeAssignment(synced.assignment).map((each) => [partitionName(each), each])).values(),
     ];
     const removed = without(this.#owned, target);
     await this.#revoke(removed, false);
-    await this.#keepingSession(this.#listener.assigned(without(target, this.#owned)));
+    await this.keepingSession(this.listener.assigned(without(target, this.#owned)));
     this.#owned = target;
     return removed.length === 0;
   }
 
   async #assignAsLeader(joined: Joined): Promise<MemberAssignment[]> {
-    const assignor = this.#settings.assignors.find(({ name }) => name === joined.protocolName);
+    const assignor = this.settings.assignors.find(({ name }) => name === joined.protocolName);
     if (assignor === undefined) throw new ClientError(`The group chose the unknown assignor ${joined.protocolName}.`);
     const members = joined.members.map(decodeSubscriber);
     const topics = [...new Set(members.flatMap((member) => member.topics))];
-    await this.#subscription.refresh(topics);
+    await this.subscription.refresh(topics);
     this.#assignedCounts = new Map(topics.map((topic) => [topic, this.#partitionCount(topic)]));
     if (joined.skipAssignment) return [];
     if ("assign" in assignor) return assignor.assign(joined.members, topics);
@@ -113,41 +89,33 @@ export class ClassicMembership implements Membership {
 
   /** Returns when the subscription or, for the leader, a partition count changes. Throws when the group rebalances. */
   async #heartbeatWhileStable(names: readonly string[]): Promise<void> {
-    const { heartbeatIntervalMs } = this.#settings;
-    const subscription = this.#subscription;
+    const { heartbeatIntervalMs } = this.settings;
+    const subscription = this.subscription;
     const counts = [...this.#assignedCounts];
     while (`${subscription.names}` === `${names}` && counts.every(([topic, n]) => this.#partitionCount(topic) === n)) {
       const isIncomplete = subscription.hasMissingTopics || counts.some(([, count]) => count === 0);
-      await this.#client.sleep(Math.min(heartbeatIntervalMs, isIncomplete ? MISSING_TOPIC_INTERVAL_MS : Infinity));
-      if (this.#hasLeft) return;
-      await this.#heartbeat();
+      await this.client.sleep(Math.min(heartbeatIntervalMs, isIncomplete ? MISSING_TOPIC_INTERVAL_MS : Infinity));
+      if (this.hasLeft) return;
+      await this.heartbeat();
       if (isIncomplete || subscription.metadata.isStale) await subscription.refresh(counts.map(([topic]) => topic));
     }
   }
 
   #partitionCount(topic: string): number {
-    return this.#subscription.metadata.topics.get(topic)?.partitions.length ?? 0;
+    return this.subscription.metadata.topics.get(topic)?.partitions.length ?? 0;
   }
 
   async #revoke(partitions: readonly TopicPartition[], isLost: boolean): Promise<void> {
     if (partitions.length === 0) return;
     this.#owned = without(this.#owned, partitions);
-    const revoked = this.#listener.revoked(partitions, isLost);
-    await (isLost ? revoked : this.#keepingSession(revoked));
+    const revoked = this.listener.revoked(partitions, isLost);
+    await (isLost ? revoked : this.keepingSession(revoked));
   }
 
-  #keepingSession(work: Promise<void>): Promise<void> {
-    if (!this.#listener.keepsSession) return work;
-    const { heartbeatIntervalMs: intervalMs, rebalanceTimeoutMs: timeoutMs } = this.#settings;
-    return keepingSession(work, this.#client, { intervalMs, timeoutMs }, async () => {
-      if (!this.#hasLeft) await this.#heartbeat();
-    });
-  }
-
-  async #heartbeat(): Promise<void> {
-    const sentMs = this.#client.ports.clock.ticksMs();
+  protected async heartbeat(): Promise<void> {
+    const sentMs = this.client.ports.clock.ticksMs();
     await this.#group.heartbeat();
-    this.#listener.renewed?.(sentMs);
+    this.listener.renewed?.(sentMs);
   }
 }
 

@@ -1,18 +1,14 @@
 /** Commits the offsets of a consumer, one request at a time, so that the retry of an older one cannot move an offset back. */
-import type { TopicPartition } from "../admin/topics.ts";
 import type { CoordinatorConnection } from "../coordinator-connection.ts";
+import type { NextOffset } from "../requests/group-offsets.ts";
 import { partitionName } from "../topic-partitions.ts";
-import { type CommittedOffset, commit } from "./committed-offsets.ts";
+import { commit } from "./committed-offsets.ts";
 import type { Membership } from "./membership.ts";
+import type { Position } from "./partition-feed.ts";
 import type { PartitionProgress } from "./partition-progress.ts";
 import type { GroupSettings } from "./settings.ts";
 
-export interface NextOffset extends TopicPartition {
-  readonly offset: number;
-  readonly metadata?: string;
-}
-
-export type NextPosition = TopicPartition & CommittedOffset;
+export type NextPosition = NextOffset & Position;
 
 export interface CommitQueueOptions {
   readonly coordinator: CoordinatorConnection;

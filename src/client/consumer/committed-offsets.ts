@@ -1,6 +1,5 @@
 /** Reads and writes the committed offsets of a group. */
 
-import { groupBy } from "../../../base/portable.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import {
@@ -16,25 +15,22 @@ import type { CoordinatorConnection } from "../coordinator-connection.ts";
 import { isRetriable, nullIfUnsupported } from "../errors.ts";
 import { ChannelError } from "../network/channel-error.ts";
 import type { Transaction } from "../producer/producer-session.ts";
-import { byTopic, partitionName } from "../topic-partitions.ts";
-import { isError, type Membership } from "./membership.ts";
-import type { Position } from "./partition-feed.ts";
-import type { GroupSettings } from "./settings.ts";
+import {
+  BY_NAME,
+  type CommittedOffset,
+  fetchedOffsets,
+  type GroupMember,
+  type NextOffset,
+  offsetCommitRequest,
+  offsetFetchRequest,
+} from "../requests/group-offsets.ts";
+import { partitionName } from "../topic-partitions.ts";
+import { isError } from "./membership.ts";
 
-/** The last version of both APIs that names topics, not their ids. */
-const versionMax = 9;
 /** The last version in which only the client adds the offsets topic to its transaction (before KIP-890). */
 const TXN_OFFSET_COMMIT_VERSION_MAX = 4;
 /** The one later version that is used, because it has topic ids. */
 const txnOffsetCommitById: typeof TxnOffsetCommit = { ...TxnOffsetCommit, versions: [6, 6] };
-
-export interface CommittedOffset extends Position {
-  readonly metadata?: string;
-  /** In a commit: the topic that the offset belongs to. */
-  readonly topicId?: string | undefined;
-}
-
-export type GroupMember = Pick<GroupSettings, "groupId" | "instanceId"> & Pick<Membership, "memberId" | "epoch">;
 
 /** By `partitionName`; a partition without an offset is left out. Waits for offsets that an open transaction holds. */
 export async function fetchCommitted(
@@ -42,38 +38,14 @@ export async function fetchCommitted(
   groupId: string,
   partitions: readonly TopicPartition[],
 ): Promise<Map<string, CommittedOffset>> {
-  const topics = byTopic(partitions, (name, items) => ({
-    name,
-    topicId: ZERO_UUID,
-    partitionIndexes: items.map(({ partition }) => partition),
-  }));
+  if (partitions.length === 0) return new Map();
   const response = await coordinator.send(
     OffsetFetch,
-    (version) =>
-      version < 8
-        ? { groupId, topics, groups: [], requireStable: version >= 7 }
-        : {
-            groupId: "",
-            topics: [],
-            groups: [{ groupId, memberId: null, memberEpoch: -1, topics }],
-            requireStable: true,
-          },
+    offsetFetchRequest(groupId, partitions, true),
     (each) => [each, ...each.groups, ...(each.groups[0] ?? each).topics.flatMap((topic) => topic.partitions)],
-    { versionMax },
+    BY_NAME,
   );
-  const positions = new Map<string, CommittedOffset>();
-  for (const { name: topic, partitions } of (response.groups[0] ?? response).topics) {
-    for (const {
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedLeaderEpoch: leaderEpoch,
-      metadata,
-    } of partitions) {
-      if (offset >= 0)
-        positions.set(partitionName({ topic, partition }), { offset, leaderEpoch, metadata: metadata ?? "" });
-    }
-  }
-  return positions;
+  return new Map(fetchedOffsets(response).map((each) => [partitionName(each), each]));
 }
 
 /**
@@ -82,24 +54,24 @@ export async function fetchCommitted(
  */
 export async function commit(
   coordinator: CoordinatorConnection,
-  { groupId, instanceId }: Pick<GroupSettings, "groupId" | "instanceId">,
-  member: Pick<Membership, "memberId" | "epoch">,
-  positions: readonly (TopicPartition & CommittedOffset)[],
+  { groupId, instanceId }: Pick<GroupMember, "groupId" | "instanceId">,
+  member: Pick<GroupMember, "memberId" | "epoch">,
+  positions: readonly NextOffset[],
   timeoutMs: number,
   onSentByName: () => void = () => {},
 ): Promise<string[]> {
   if (positions.length === 0) return [];
-  const topics = commitTopics(positions);
+  const request = () =>
+    offsetCommitRequest({ groupId, instanceId, memberId: member.memberId, epoch: member.epoch }, positions);
   const committed = await coordinator.send(
     OffsetCommit,
     (version) => {
-      if (version <= versionMax) onSentByName();
-      const { epoch: generationIdOrMemberEpoch, memberId } = member;
-      return { groupId, generationIdOrMemberEpoch, memberId, groupInstanceId: instanceId, retentionTimeMs: -1, topics };
+      if (version <= BY_NAME.versionMax) onSentByName();
+      return request();
     },
     resultsOfKnownTopics,
     {
-      versionMax: hasIds(topics) ? Infinity : versionMax,
+      versionMax: hasIds(request().topics) ? Infinity : BY_NAME.versionMax,
       timeoutMs,
       retry: { timeoutMs, when: (each) => isRetriable(each) || isError(each, "STALE_MEMBER_EPOCH") },
     },
@@ -117,17 +89,11 @@ export async function commitInTransaction(
   transaction: Transaction,
   coordinator: CoordinatorConnection,
   member: GroupMember,
-  positions: readonly (TopicPartition & CommittedOffset)[],
+  positions: readonly NextOffset[],
 ): Promise<void> {
   const producer = await transaction.addGroup(member.groupId);
-  const topics = commitTopics(positions);
-  const request = (): TxnOffsetCommitRequest => ({
-    ...producer,
-    generationIdOrMemberEpoch: member.epoch,
-    memberId: member.memberId,
-    groupInstanceId: member.instanceId,
-    topics,
-  });
+  const request = (): TxnOffsetCommitRequest => ({ ...offsetCommitRequest(member, positions), ...producer });
+  const { topics } = request();
   const onFailure = (failure: unknown): void => {
     transaction.hasUnansweredOffsets ||= failure instanceof ChannelError && failure.sent;
   };
@@ -157,20 +123,3 @@ const isUnknown = ({ partitions }: OffsetCommitResponseTopic): boolean =>
 /** UNKNOWN_TOPIC_ID is a retriable error, but the id of a deleted topic never comes back. */
 const resultsOfKnownTopics = ({ topics }: Pick<OffsetCommitResponse, "topics">): { errorCode: number }[] =>
   topics.flatMap((topic) => (isUnknown(topic) ? [] : topic.partitions));
-
-/** Partitions move to a topic that was created again one by one, so a name can have an entry for each of two ids. */
-function commitTopics(positions: readonly (TopicPartition & CommittedOffset)[]): OffsetCommitRequestTopic[] {
-  return byTopic(positions, (name, all) => {
-    const knownId = all.find(({ topicId }) => topicId !== undefined)?.topicId ?? ZERO_UUID;
-    return [...groupBy(all, ({ topicId }) => topicId ?? knownId)].map(([topicId, items]) => ({
-      name,
-      topicId,
-      partitions: items.map(({ partition, offset, leaderEpoch, metadata = "" }) => ({
-        partitionIndex: partition,
-        committedOffset: offset,
-        committedLeaderEpoch: leaderEpoch,
-        committedMetadata: metadata,
-      })),
-    }));
-  }).flat();
-}

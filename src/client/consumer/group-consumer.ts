@@ -127,7 +127,6 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     if (added.length > 0) await this.#client.retry(() => this.metadata.refresh(names, false));
     const topics = new Map(this.metadata.topics);
     this.#starts.observe(names, topics);
-    if (added.length === 0) return [];
     const offsets = await fetchCommitted(this.coordinator, this.settings.groupId, added);
     const stored = await storedOffsets?.(topics);
     const starts = added.map(({ topic, partition, topicId: assignedTopicId }) => {
@@ -181,9 +180,8 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     for (const { feed } of partitions) this.loop.followTopicId(feed);
   }
 
-  /** If the request is lost, the member's session expires. */
-  async leave(): Promise<void> {
-    await this.membership.leave().catch(() => {});
+  leave(): Promise<void> {
+    return this.membership.leave();
   }
 
   /** A partition that fails is left to the fetch loop. */

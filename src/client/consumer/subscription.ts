@@ -11,15 +11,15 @@ export class Subscription {
   readonly metadata: TopicMetadata;
   /** Sorted. */
   names: readonly string[] = [];
-  readonly #client: Client;
-  readonly #topics: Topics;
+  protected readonly client: Client;
+  protected readonly topics: Topics;
   readonly #warn: (message: string) => void;
   readonly #startMs: number;
 
   constructor(client: Client, metadata: TopicMetadata, topics: Topics, warn: (message: string) => void) {
     this.metadata = metadata;
-    this.#client = client;
-    this.#topics = topics;
+    this.client = client;
+    this.topics = topics;
     this.#warn = warn;
     this.#startMs = client.ports.clock.ticksMs();
   }
@@ -30,9 +30,7 @@ export class Subscription {
 
   /** Refreshes the metadata of the subscribed topics and of `others`, which the leader of a classic group assigns. */
   async refresh(others: readonly string[] = []): Promise<void> {
-    const { metadata } = this;
-    const topics = this.#topics;
-    const client = this.#client;
+    const { client, metadata, topics } = this;
     if ("matches" in topics) {
       await client.retry(() => metadata.refresh(null));
       const excludesInternal = client.properties.boolean("exclude.internal.topics", true);

@@ -1,10 +1,11 @@
 /** When a public consumer commits, and what the application learns of it. */
 import type { Client } from "../../client.ts";
-import type { NextOffset, NextPosition } from "../../consumer/commit-queue.ts";
+import type { NextPosition } from "../../consumer/commit-queue.ts";
 import { deletedTopicError } from "../../consumer/committed-offsets.ts";
 import type { GroupConsumer } from "../../consumer/group-consumer.ts";
 import { isError } from "../../consumer/membership.ts";
 import { isOutage } from "../../errors.ts";
+import type { NextOffset } from "../../requests/group-offsets.ts";
 import { byTopic, partitionName } from "../../topic-partitions.ts";
 import type { Connection } from "../connection.ts";
 import { KafkaJSProtocolError } from "../errors.ts";

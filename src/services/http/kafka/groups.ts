@@ -15,6 +15,7 @@ import {
 import { NO_LEADER } from "../../../broker/metadata/image.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
 import { decodeAssignment } from "../../../client/requests/consumer-protocol.ts";
+import { BY_NAME, fetchedOffsets, offsetFetchRequest } from "../../../client/requests/group-offsets.ts";
 import { checked } from "../../../common/http/errors.ts";
 import type { GroupMember, GroupType, TopicPartition } from "../api-types.ts";
 import { leaderOf } from "./partitions.ts";
@@ -38,8 +39,6 @@ export interface StoredOffset extends TopicPartition {
   readonly lag?: number;
 }
 
-/** The last version of OffsetFetch that names topics instead of using their ids. */
-const BY_NAME = { versionMax: 9 };
 const everyGroup = { statesFilter: [], typesFilter: [] };
 
 const listed = (coordinator: number, { groupId, groupType, groupState }: KafkaListing): ListedGroup => {
@@ -157,8 +156,8 @@ function streamsMembership({ topology, members }: StreamsGroup): Membership {
 
 /** Of the topics that the caller may describe. @throws KafkaError */
 export async function storedOffsets(session: Session, { id, type, coordinator }: ListedGroup): Promise<StoredOffset[]> {
-  const groups = [{ groupId: id, memberId: null, memberEpoch: -1, topics: null }];
   if (type === "share") {
+    const groups = [{ groupId: id, topics: null }];
     const { topics } = checked(
       (await session.client.send(coordinator, DescribeShareGroupOffsets, { groups })).groups[0],
     );
@@ -170,15 +169,7 @@ export async function storedOffsets(session: Session, { id, type, coordinator }:
         }),
     );
   }
-  const request = { groupId: "", topics: [], groups, requireStable: false };
-  const { topics } = checked((await session.client.send(coordinator, OffsetFetch, request, BY_NAME)).groups[0]);
-  return topics.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ errorCode, committedOffset }) => errorCode === 0 && committedOffset >= 0)
-      .map(({ partitionIndex, committedOffset }) => ({
-        topic: name,
-        partition: partitionIndex,
-        offset: committedOffset,
-      })),
-  );
+  const response = await session.client.send(coordinator, OffsetFetch, offsetFetchRequest(id, null, false), BY_NAME);
+  checked(response.groups[0]);
+  return fetchedOffsets(response).map(({ topic, partition, offset }) => ({ topic, partition, offset }));
 }

@@ -8,7 +8,7 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Peers } from "../../../broker/internode/peers.ts";
 import type { Client } from "../../../client/client.ts";
 import { ClassicMembership } from "../../../client/consumer/classic-membership.ts";
-import { CommitQueue, type NextOffset, type NextPosition } from "../../../client/consumer/commit-queue.ts";
+import { CommitQueue, type NextPosition } from "../../../client/consumer/commit-queue.ts";
 import { deletedTopicError, fetchCommitted } from "../../../client/consumer/committed-offsets.ts";
 import { isError } from "../../../client/consumer/membership.ts";
 import { PartitionFeed, type Position } from "../../../client/consumer/partition-feed.ts";
@@ -18,6 +18,7 @@ import type { Topics } from "../../../client/consumer/subscription.ts";
 import { CoordinatorConnection } from "../../../client/coordinator-connection.ts";
 import { asKafkaError } from "../../../client/errors.ts";
 import { ClientProperties } from "../../../client/properties.ts";
+import { type NextOffset, NO_MEMBER } from "../../../client/requests/group-offsets.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { Reservation } from "../../../common/http/memory.ts";
 import type { TopicPartition } from "../api-types.ts";
@@ -66,7 +67,6 @@ const INSTANCE_BYTES = 24 << 10;
 const PARTITION_BYTES = 1_000;
 const JOIN_WAIT_MS = 10_000;
 const JOIN_CHECK_MS = 20;
-const noMember = { memberId: "", epoch: -1 };
 
 export class ConsumerInstance {
   readonly settings: ConsumerSettings;
@@ -104,7 +104,7 @@ export class ConsumerInstance {
       coordinator: this.#coordinator,
       settings: this.#group,
       owned: this.partitions,
-      member: () => this.#member?.membership ?? noMember,
+      member: () => this.#member?.membership ?? NO_MEMBER,
     });
   }
 
@@ -229,7 +229,6 @@ export class ConsumerInstance {
 
   /** A partition without a committed offset is left out. @throws KafkaError */
   async committed(partitions: readonly TopicPartition[]): Promise<PartitionOffset[]> {
-    if (partitions.length === 0) return [];
     const found = await fetchCommitted(this.#coordinator, this.#group.groupId, partitions);
     return partitions.flatMap(({ topic, partition }) => {
       const { offset, metadata = "" } = found.get(partitionName({ topic, partition })) ?? {};
@@ -286,8 +285,7 @@ export class ConsumerInstance {
     this.#markProcessed();
     this.#reserve(0);
     if (member === null) return;
-    // If the request is lost, the member's session expires.
-    await member.membership.leave().catch(() => {});
+    await member.membership.leave();
     member.client.close();
     member.peers.close();
   }
@@ -302,7 +300,6 @@ export class ConsumerInstance {
   }
 
   async #startsOf(partitions: readonly TopicPartition[]): Promise<AssignedPartition[]> {
-    if (partitions.length === 0) return [];
     const committed = await fetchCommitted(this.#coordinator, this.#group.groupId, partitions);
     const { topicsByName } = this.#session.image;
     return partitions.map(

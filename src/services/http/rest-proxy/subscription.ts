@@ -7,27 +7,23 @@ import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import type { Session } from "../kafka/session.ts";
 
 export class InstanceSubscription extends Subscription {
-  readonly #client: Client;
   readonly #session: Session;
-  readonly #topics: Topics;
   readonly #reserve: (partitionCount: number) => void;
 
   /** `reserve` throws if there is no memory for so many partitions. */
   constructor(client: Client, session: Session, topics: Topics, reserve: (partitionCount: number) => void) {
     super(client, new TopicMetadata(client, false), topics, () => {});
-    this.#client = client;
     this.#session = session;
-    this.#topics = topics;
     this.#reserve = reserve;
   }
 
   override async refresh(others: readonly string[] = []): Promise<void> {
-    const topics = this.#topics;
+    const { topics } = this;
     this.names = ("matches" in topics ? await this.#matching(topics) : topics).toSorted();
     const names = [...new Set([...this.names, ...others])];
     const { topicsByName } = this.#session.image;
     this.#reserve(names.reduce((count, name) => count + (topicsByName.get(name)?.partitions.size ?? 1), 0));
-    await this.#client.retry(() => this.metadata.refresh(names));
+    await this.client.retry(() => this.metadata.refresh(names));
   }
 
   async #matching(pattern: Exclude<Topics, readonly string[]>): Promise<string[]> {

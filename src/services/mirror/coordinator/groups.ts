@@ -2,32 +2,31 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import { inParallel } from "../../../../base/parallel.ts";
-import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { code } from "../../../../protocol/errors.ts";
 import { ListGroups } from "../../../../protocol/generated/list-groups.ts";
 import { OffsetCommit } from "../../../../protocol/generated/offset-commit.ts";
 import { OffsetFetch } from "../../../../protocol/generated/offset-fetch.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
-import type { TopicPartition } from "../../../client/admin/topics.ts";
 import type { Client, ClusterNode } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
+import {
+  BY_NAME,
+  type CommittedOffset,
+  fetchedOffsets,
+  NO_MEMBER,
+  offsetCommitRequest,
+  offsetFetchRequest,
+} from "../../../client/requests/group-offsets.ts";
 import type { Change } from "../../../client/table/topic-table.ts";
-import { byTopic, partitionName } from "../../../client/topic-partitions.ts";
+import { partitionName } from "../../../client/topic-partitions.ts";
 import { sourceMetadata } from "../source.ts";
 import { row } from "../state.ts";
 import { patternOf } from "../validate.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 
-/** The last version of both APIs that names topics. */
-const BY_NAME = { versionMax: 9 } as const;
 const GROUPS_AT_ONCE = 8;
 /** Offsets that have not changed on the source may have expired here. */
 const COMPARE_ALL_MS = 60_000;
-
-interface Committed extends TopicPartition {
-  readonly offset: number;
-  readonly metadata: string | null;
-}
 
 export interface GroupsResult {
   /** Groups with offsets for the topics, by their coordinator on the source. */
@@ -43,25 +42,13 @@ async function committed(
   coordinator: ClusterNode,
   groupId: string,
   isStable: boolean,
-): Promise<Committed[]> {
-  const request = (version: number) => {
-    const requireStable = isStable && version >= 7;
-    const groups = [{ groupId, memberId: null, memberEpoch: -1, topics: null }];
-    return version < 8
-      ? { groupId, topics: null, groups: [], requireStable }
-      : { groupId: "", topics: [], groups, requireStable };
-  };
-  const response = await client.send(coordinator, OffsetFetch, request, BY_NAME);
+): Promise<CommittedOffset[]> {
+  const response = await client.send(coordinator, OffsetFetch, offsetFetchRequest(groupId, null, isStable), BY_NAME);
   const group = response.groups[0] ?? response;
   if (group.errorCode === code("GROUP_ID_NOT_FOUND")) return [];
   check(group);
-  return group.topics.flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap((each) => {
-      check(each);
-      const { partitionIndex: partition, committedOffset: offset, metadata } = each;
-      return offset < 0 ? [] : { topic, partition, offset, metadata };
-    }),
-  );
+  for (const { partitions } of group.topics) partitions.forEach(check);
+  return fetchedOffsets(response).map((each) => ({ ...each, leaderEpoch: -1 }));
 }
 
 /** As no member. Returns false if the group has members. */
@@ -69,26 +56,9 @@ async function commit(
   client: Client,
   coordinator: ClusterNode,
   groupId: string,
-  offsets: readonly Committed[],
+  offsets: readonly CommittedOffset[],
 ): Promise<boolean> {
-  const topics = byTopic(offsets, (name, own) => ({
-    name,
-    topicId: ZERO_UUID,
-    partitions: own.map(({ partition, offset, metadata }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedLeaderEpoch: -1,
-      committedMetadata: metadata,
-    })),
-  }));
-  const request = {
-    groupId,
-    generationIdOrMemberEpoch: -1,
-    memberId: "",
-    groupInstanceId: null,
-    retentionTimeMs: -1,
-    topics,
-  };
+  const request = offsetCommitRequest({ ...NO_MEMBER, groupId }, offsets);
   const results = (await client.send(coordinator, OffsetCommit, request, BY_NAME)).topics.flatMap(
     (each) => each.partitions,
   );
@@ -110,7 +80,7 @@ class GroupCopy {
     this.#comparesAll = comparesAll;
   }
 
-  async copy(groupId: string, from: ClusterNode, offsets: readonly Committed[]): Promise<void> {
+  async copy(groupId: string, from: ClusterNode, offsets: readonly CommittedOffset[]): Promise<void> {
     const { context, name } = this.#mirror;
     const { client, state } = context;
     // An offset beyond the copy would be out of range, and after a failover would skip new records.
@@ -127,8 +97,8 @@ class GroupCopy {
       const here = new Map(
         (await committed(client, coordinator, groupId, false)).map((each) => [partitionName(each), each.offset]),
       );
-      const offsetHere = (each: Committed): number => here.get(partitionName(each)) ?? -1;
-      const hasMovedOn = (each: Committed): boolean =>
+      const offsetHere = (each: CommittedOffset): number => here.get(partitionName(each)) ?? -1;
+      const hasMovedOn = (each: CommittedOffset): boolean =>
         offsetHere(each) > each.offset && offsetHere(each) !== (written[partitionName(each)] ?? offsetHere(each));
       const followed = wanted.filter((each) => !hasMovedOn(each));
       const changed = followed.filter((each) => offsetHere(each) !== each.offset);
