@@ -177,12 +177,12 @@ export function committedOffsets(client: Client, groupId: string): Promise<Commi
   });
 }
 
-/** Commits as no member, by topic name and without leader epochs. With the coordinator's id: one attempt. */
+/** Commits as no member, by topic name and without leader epochs. With a `known` coordinator: one attempt. */
 export function alterOffsets(
   client: Client,
   groupId: string,
   offsets: readonly NextOffset[],
-  coordinatorId?: number,
+  known?: ClusterNode | number,
 ): Promise<void> {
   const plain = offsets.map((each) => ({ ...each, leaderEpoch: -1, topicId: undefined }));
   const request = offsetCommitRequest({ ...NO_MEMBER, groupId }, plain);
@@ -190,7 +190,7 @@ export function alterOffsets(
     const response = await client.send(coordinator, OffsetCommit, request, BY_NAME);
     for (const { partitions } of response.topics) partitions.forEach(check);
   };
-  return coordinatorId === undefined ? askCoordinator(client, groupId, commit) : commit(coordinatorId);
+  return known === undefined ? askCoordinator(client, groupId, commit) : commit(known);
 }
 
 /** Resolves with the failures, by partition name. @throws KafkaError if the whole request fails */

@@ -8,22 +8,16 @@ import { JoinGroup, type JoinGroupRequest, type JoinGroupResponse } from "../../
 import { LeaveGroup } from "../../../protocol/generated/leave-group.ts";
 import { SyncGroup, type SyncGroupRequestAssignment } from "../../../protocol/generated/sync-group.ts";
 import type { CoordinatorConnection, CoordinatorOptions } from "../coordinator-connection.ts";
-import { isError } from "./membership.ts";
+import { isError, type Membership } from "./membership.ts";
 import type { GroupSettings } from "./settings.ts";
 
+type Member = Pick<Membership, "memberId" | "epoch">;
 export type Joined = JoinGroupResponse;
 export type MemberAssignment = SyncGroupRequestAssignment;
 
 export interface ClassicGroupSettings
   extends Pick<GroupSettings, "groupId" | "instanceId" | "sessionTimeoutMs" | "rebalanceTimeoutMs"> {
   readonly protocolType: string;
-}
-
-/** `ClassicGroup` keeps these current. */
-export interface ClassicMember {
-  memberId: string;
-  /** The generation id. */
-  epoch: number;
 }
 
 export const NO_GENERATION = -1;
@@ -33,9 +27,10 @@ const REBALANCE_MARGIN_MS = 5_000;
 export class ClassicGroup {
   readonly #coordinator: CoordinatorConnection;
   readonly #settings: ClassicGroupSettings;
-  readonly #member: ClassicMember;
+  readonly #member: Member;
 
-  constructor(coordinator: CoordinatorConnection, settings: ClassicGroupSettings, member: ClassicMember) {
+  /** It keeps the member's id and `epoch`, which is the generation id, current. */
+  constructor(coordinator: CoordinatorConnection, settings: ClassicGroupSettings, member: Member) {
     this.#coordinator = coordinator;
     this.#settings = settings;
     this.#member = member;

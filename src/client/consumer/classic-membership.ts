@@ -62,9 +62,8 @@ export class ClassicMembership extends Membership {
     if (synced === null) return false;
     this.listener.renewed?.(sentMs);
     // An application's own assignor may name a partition twice.
-    const target = [
-      ...new Map(decodeAssignment(synced.assignment).map((each) => [partitionName(each), each])).values(),
-    ];
+    const named = new Map(decodeAssignment(synced.assignment).map((each) => [partitionName(each), each]));
+    const target = [...named.values()];
     const removed = without(this.#owned, target);
     await this.#revoke(removed, false);
     await this.keepingSession(this.listener.assigned(without(target, this.#owned)));

@@ -154,7 +154,7 @@ export class Consumer {
       const { message } = this.#client.explain(cause) as Error;
       throw new ClientError(`The offsets were not committed, so records may be read again: ${message}`, { cause });
     } finally {
-      await this.#group?.leave();
+      await this.#group?.membership.leave();
     }
   }
 

@@ -36,8 +36,6 @@ export interface GroupConsumerOptions<Owned>
     feed: PartitionFeed,
     options: ProgressOptions,
   ) => Owned;
-  /** Default: those of the client's properties. */
-  readonly assignors?: GroupSettings["assignors"];
   /** These replace the settings from the client's properties. */
   readonly settings?: Partial<GroupSettings>;
   /** Those of an earlier membership of the same consumer. */
@@ -79,8 +77,7 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
 
   constructor(client: Client, options: GroupConsumerOptions<Owned>) {
     const { listener, warn } = options;
-    const usual = groupSettings(client.properties);
-    const settings = { ...usual, assignors: options.assignors ?? usual.assignors, ...options.settings };
+    const settings = { ...groupSettings(client.properties), ...options.settings };
     const metadata = new TopicMetadata(client, client.properties.boolean("allow.auto.create.topics", true));
     const coordinator = new CoordinatorConnection(client, "group", settings.groupId);
     const subscription = new Subscription(client, metadata, options.topics, warn);
@@ -178,10 +175,6 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     const topics = new Set(partitions.filter((each) => each.isUncommitted).map(({ feed }) => feed.topic));
     if (topics.size > 0) await this.metadata.refresh([...topics], false);
     for (const { feed } of partitions) this.loop.followTopicId(feed);
-  }
-
-  leave(): Promise<void> {
-    return this.membership.leave();
   }
 
   /** A partition that fails is left to the fetch loop. */

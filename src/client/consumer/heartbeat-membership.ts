@@ -19,9 +19,9 @@ type Target = NonNullable<ShareGroupHeartbeatResponse["assignment"]>["topicParti
 
 /** An assignment often follows the join closely, so the first heartbeats come sooner than the coordinator asks. */
 const FIRST_INTERVAL_MS = 50;
-const JOIN_EPOCH = 0;
-const LEAVE_EPOCH = -1;
-const STATIC_LEAVE_EPOCH = -2;
+export const JOIN_EPOCH = 0;
+/** A static member leaves only for a while, and keeps its assignment. */
+export const leaveEpoch = (instanceId: string | null): number => (instanceId === null ? -1 : -2);
 
 export class HeartbeatMembership extends Membership {
   memberId = randomUuid(this.client.ports.random);
@@ -32,8 +32,8 @@ export class HeartbeatMembership extends Membership {
   #target: Target = [];
   #intervalMs = FIRST_INTERVAL_MS;
   #hasJoined = false;
-  /** A listener that `wantsEmptyJoin` has been told of an assignment. */
-  #hasReported = this.listener.wantsEmptyJoin !== true;
+  /** A consumer's listener learns of its first assignment even if that is empty. */
+  #hasReported = false;
 
   constructor(type: "consumer" | "share", ...member: ConstructorParameters<typeof Membership>) {
     super(...member);
@@ -67,8 +67,7 @@ export class HeartbeatMembership extends Membership {
   }
 
   protected async sendLeave(options: CoordinatorOptions): Promise<void> {
-    const isStatic = this.#type === "consumer" && this.settings.instanceId !== null;
-    if (this.#hasJoined) await this.#send(isStatic ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH, options);
+    if (this.#hasJoined) await this.#send(leaveEpoch(this.settings.instanceId), options);
   }
 
   protected async heartbeat(): Promise<void> {
@@ -111,7 +110,7 @@ export class HeartbeatMembership extends Membership {
     }
     const removed = [...this.#owned].filter(([key]) => !target.has(key)).map(([, partition]) => partition);
     const added = [...target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition);
-    if (removed.length + added.length === 0 && this.#hasReported) return false;
+    if (removed.length + added.length === 0 && (this.#hasReported || this.#type === "share")) return false;
     if (this.#hasReported) this.listener.rebalancing?.();
     this.#hasReported = true;
     // The heartbeats meanwhile list all of these, or the coordinator could give one to another member.

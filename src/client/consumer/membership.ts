@@ -15,13 +15,11 @@ export interface AssignedPartition extends TopicPartition {
 export interface AssignmentListener {
   /** Heartbeats go on during its calls, so they may take the rebalance timeout instead of the session timeout. */
   readonly keepsSession?: boolean;
-  /** In a group of KIP-848, `assigned` is also called for a first response that assigns nothing. */
-  readonly wantsEmptyJoin?: boolean;
   /** The coordinator has accepted a heartbeat that was sent at this time, so the session lasts from then on. */
   renewed?(sentMs: number): void;
   /** The assignment is about to change. */
   rebalancing?(): void;
-  /** Called after each rebalance, also if nothing was added. */
+  /** Called after each rebalance, also if nothing was added. In a share group, only when the assignment changes. */
   assigned(added: readonly AssignedPartition[]): Promise<void>;
   /** `isLost`: the member was fenced, and the partitions may have another owner already. */
   revoked(removed: readonly TopicPartition[], isLost: boolean): Promise<void>;
@@ -95,6 +93,16 @@ export abstract class Membership {
     await inFlight;
   }
 }
+
+/** The errors of a commit that came too late for its member: the group has moved on, or has removed the member. */
+export const lateCommitErrors: readonly ErrorName[] = [
+  "REBALANCE_IN_PROGRESS",
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+  "STALE_MEMBER_EPOCH",
+  "FENCED_MEMBER_EPOCH",
+  "GROUP_ID_NOT_FOUND",
+];
 
 export function isError(failure: unknown, ...names: ErrorName[]): boolean {
   return failure instanceof KafkaError && names.includes(failure.error);

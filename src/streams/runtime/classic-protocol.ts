@@ -9,7 +9,7 @@ import {
   type GroupMember,
   type GroupProtocol,
   HEARTBEAT_PURPOSE,
-  LEAVE_TIMEOUT_MS,
+  LEAVE_LIMITS,
   NOT_READY_INTERVAL_MS,
 } from "./group-member.ts";
 import { groupTopology, inputsOf } from "./group-topology.ts";
@@ -52,8 +52,7 @@ export class ClassicProtocol implements GroupProtocol {
   }
 
   async leave(): Promise<void> {
-    const limit = { timeoutMs: LEAVE_TIMEOUT_MS };
-    await this.#group.leave("the instance is being closed", { ...limit, retry: limit });
+    await this.#group.leave("the instance is being closed", LEAVE_LIMITS);
   }
 
   async #rebalance(): Promise<void> {

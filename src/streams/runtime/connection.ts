@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import { Client } from "../../client/client.ts";
-import { isError } from "../../client/consumer/membership.ts";
+import { isError, lateCommitErrors } from "../../client/consumer/membership.ts";
 import { isOutage } from "../../client/errors.ts";
 import type { ClientProperties } from "../../client/properties.ts";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
@@ -37,12 +37,7 @@ const fencingErrors: ReadonlySet<ErrorName> = new Set([
   "TRANSACTION_ABORTABLE",
   "OUT_OF_ORDER_SEQUENCE_NUMBER",
   "UNKNOWN_PRODUCER_ID",
-  "ILLEGAL_GENERATION",
-  "REBALANCE_IN_PROGRESS",
-  "UNKNOWN_MEMBER_ID",
-  "STALE_MEMBER_EPOCH",
-  "FENCED_MEMBER_EPOCH",
-  "GROUP_ID_NOT_FOUND",
+  ...lateCommitErrors,
 ]);
 
 /** The instance discards what it has not committed, and goes on from the committed offsets. */

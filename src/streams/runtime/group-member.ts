@@ -2,6 +2,7 @@
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { Status } from "../../../protocol/generated/streams-group-heartbeat.ts";
 import type { Client } from "../../client/client.ts";
+import { CLOSE_TIMEOUT_MS } from "../../client/consumer/settings.ts";
 import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
 import { StreamsError } from "../errors.ts";
 import type { HostInfo, Settings } from "../settings.ts";
@@ -51,7 +52,7 @@ export function splitTaskId(id: string): { readonly subtopologyId: string; reado
 
 /** A connection of their own, so that a slow commit does not delay them. */
 export const HEARTBEAT_PURPOSE = "heartbeat";
-export const LEAVE_TIMEOUT_MS = 5_000;
+export const LEAVE_LIMITS = { timeoutMs: CLOSE_TIMEOUT_MS, retry: { timeoutMs: CLOSE_TIMEOUT_MS } };
 export const NOT_READY_INTERVAL_MS = 250;
 
 /** Those of streams groups, and from 100 on our own for classic groups. */

@@ -14,13 +14,14 @@ import {
   type Topology,
 } from "../../../protocol/generated/streams-group-heartbeat.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
+import { JOIN_EPOCH, leaveEpoch } from "../../client/consumer/heartbeat-membership.ts";
 import { isError } from "../../client/consumer/membership.ts";
 import {
   type Assignment,
   type GroupMember,
   type GroupProtocol,
   type HostTasks,
-  LEAVE_TIMEOUT_MS,
+  LEAVE_LIMITS,
   NOT_READY_INTERVAL_MS,
   noTasks,
   HEARTBEAT_PURPOSE as purpose,
@@ -29,9 +30,6 @@ import {
 } from "./group-member.ts";
 import { groupTopology, inputsOf } from "./group-topology.ts";
 
-const JOIN_EPOCH = 0;
-const LEAVE_EPOCH = -1;
-const STATIC_LEAVE_EPOCH = -2;
 /** An assignment often follows a change closely, so the next heartbeats come sooner than the coordinator asks. */
 const FIRST_INTERVAL_MS = 20;
 const STANDBYS_CONFIG = "streams.num.standby.replicas";
@@ -89,7 +87,7 @@ export class StreamsProtocol implements GroupProtocol {
   }
 
   async leave(): Promise<void> {
-    await this.#heartbeat(this.#member.instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH);
+    await this.#heartbeat(leaveEpoch(this.#member.instanceId));
   }
 
   #fenced(): void {
@@ -184,7 +182,7 @@ export class StreamsProtocol implements GroupProtocol {
         shutdownApplication: false,
       };
     };
-    const limits = memberEpoch < 0 ? { timeoutMs: LEAVE_TIMEOUT_MS, retry: { timeoutMs: LEAVE_TIMEOUT_MS } } : {};
+    const limits = memberEpoch < 0 ? LEAVE_LIMITS : {};
     return member.coordinator.send(StreamsGroupHeartbeat, request, (each) => [each], { purpose, ...limits });
   }
 }

@@ -3,7 +3,7 @@ import type { Client } from "../../client.ts";
 import type { NextPosition } from "../../consumer/commit-queue.ts";
 import { deletedTopicError } from "../../consumer/committed-offsets.ts";
 import type { GroupConsumer } from "../../consumer/group-consumer.ts";
-import { isError } from "../../consumer/membership.ts";
+import { isError, lateCommitErrors } from "../../consumer/membership.ts";
 import { isOutage } from "../../errors.ts";
 import type { NextOffset } from "../../requests/group-offsets.ts";
 import { byTopic, partitionName } from "../../topic-partitions.ts";
@@ -116,15 +116,7 @@ export class Committer {
     const { connection, client, onFatal } = this.#options;
     this.#isBehind = true;
     if (client.isClosed) return;
-    const isStale = isError(
-      failure,
-      "REBALANCE_IN_PROGRESS",
-      "ILLEGAL_GENERATION",
-      "UNKNOWN_MEMBER_ID",
-      "STALE_MEMBER_EPOCH",
-      "FENCED_MEMBER_EPOCH",
-      "GROUP_ID_NOT_FOUND",
-    );
+    const isStale = isError(failure, ...lateCommitErrors);
     const isDeleted = failure instanceof KafkaJSProtocolError;
     if (!isStale && !isDeleted && !isOutage(failure)) onFatal(failure);
     else connection.warn(`Cannot commit offsets, so messages may be delivered again: ${translate(failure).message}`);

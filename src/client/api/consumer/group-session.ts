@@ -95,12 +95,12 @@ export class GroupSession implements Session, HandlerHost {
       findTopicPartitionMetadata: (topic) =>
         group.metadata.topics.get(topic)?.partitions.map(partitionMetadataOf) ?? [],
     };
+    const assignors = assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }, retryPlan);
     const group: GroupConsumer<OwnedPartition> = new GroupConsumer(client, {
       topics: [...resets.keys()],
       listener: this.#listener(),
       Progress: OwnedPartition,
-      assignors: assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }, retryPlan),
-      settings: { rebalanceTimeoutMs, serverAssignor },
+      settings: { rebalanceTimeoutMs, serverAssignor, assignors },
       isAutomatic: config.autoCommit ?? true,
       starts,
       // The offsets are found before `run` resolves, so that a message sent after it is not missed.
@@ -215,7 +215,7 @@ export class GroupSession implements Session, HandlerHost {
       connection.logger.error("The last offsets were not committed, so messages may be delivered again.", { groupId });
     }
     for (const owned of this.owned.values()) this.#group.release(owned);
-    const left = this.#group.leave();
+    const left = this.#group.membership.leave();
     this.#closed.resolve();
     await connection.within(CLOSE_TIMEOUT_MS, Promise.race([left, deadline.leave.promise]));
   }
@@ -319,7 +319,6 @@ export class GroupSession implements Session, HandlerHost {
   #listener(): AssignmentListener {
     return {
       keepsSession: true,
-      wantsEmptyJoin: true,
       assigned: (added) => this.#assigned(added),
       revoked: (removed, isLost) => this.#revoked(removed, isLost),
       renewed: (sentMs) => {

@@ -1,6 +1,7 @@
 /** What the two dispatchers have in common: the session that they work for, and what a handler's failure leads to. */
 import type { Client } from "../../client.ts";
 import type { FetchLoop } from "../../consumer/fetch-loop.ts";
+import { lateCommitErrors } from "../../consumer/membership.ts";
 import type { Connection } from "../connection.ts";
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded, KafkaJSProtocolError } from "../errors.ts";
 import { translate } from "../translate-errors.ts";
@@ -72,15 +73,7 @@ export interface Dispatcher {
 /** These are mistakes in the code, which a retry repeats. */
 const programErrors = new Set(["RangeError", "ReferenceError", "SyntaxError", "TypeError"]);
 /** A commit, or the offsets of a transaction, came too late: for a generation of the group, or for their topic. */
-const lateCommitErrors = new Set([
-  "REBALANCE_IN_PROGRESS",
-  "ILLEGAL_GENERATION",
-  "UNKNOWN_MEMBER_ID",
-  "STALE_MEMBER_EPOCH",
-  "FENCED_MEMBER_EPOCH",
-  "GROUP_ID_NOT_FOUND",
-  "UNKNOWN_TOPIC_ID",
-]);
+const tooLateErrors = new Set<string>([...lateCommitErrors, "UNKNOWN_TOPIC_ID"]);
 /** Causes can form a cycle. */
 const CAUSES_MAX = 16;
 
@@ -100,7 +93,7 @@ const isOutageError = (error: Error): boolean =>
 /** The handler has failed because of an outage, a rebalance or a deleted topic, and not because of its message. */
 export function isClusterFailure(error: Error): boolean {
   if (error instanceof HandlerTimeoutError) return error.wasInOutage;
-  return causesOf(error).some((each) => isOutageError(each) || lateCommitErrors.has(typeOf(each)));
+  return causesOf(error).some((each) => isOutageError(each) || tooLateErrors.has(typeOf(each)));
 }
 
 /**

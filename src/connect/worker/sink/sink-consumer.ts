@@ -49,12 +49,9 @@ export class SinkConsumer {
   /** The partitions whose topic has been created again. They are not read until they are removed and added. */
   get recreated(): TopicPartition[] {
     const { owned, metadata } = this.#group;
-    const recreated: TopicPartition[] = [];
-    for (const { feed } of owned.values()) {
-      const { topic, partition, topicId } = feed;
-      if ((metadata.topics.get(topic)?.topicId ?? topicId) !== topicId) recreated.push({ topic, partition });
-    }
-    return recreated;
+    return [...owned.values()].flatMap(({ feed: { topic, partition, topicId } }) =>
+      (metadata.topics.get(topic)?.topicId ?? topicId) === topicId ? [] : { topic, partition },
+    );
   }
 
   topicIdOf(topic: string): string | null {
@@ -78,7 +75,7 @@ export class SinkConsumer {
   }
 
   leave(): Promise<void> {
-    return this.#group.leave();
+    return this.#group.membership.leave();
   }
 
   /** Reads each partition from its offset in `stored`, or else from the committed one. */

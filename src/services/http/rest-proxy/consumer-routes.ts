@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
 import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import type { Topics } from "../../../client/consumer/subscription.ts";
+import type { NextOffset } from "../../../client/requests/group-offsets.ts";
 import { readJson } from "../../../common/http/body.ts";
 import { unknownTopic } from "../../../common/http/errors.ts";
 import { limits } from "../../../common/http/limits.ts";
@@ -13,7 +14,7 @@ import type { Session } from "../kafka/session.ts";
 import { nameIn } from "../requests/parameters.ts";
 import { INT32_MAX, integer, name, type Schema, text } from "../requests/schemas.ts";
 import type { Gateway } from "../resources/route.ts";
-import { ConsumerInstance, type PartitionOffset } from "./consumer.ts";
+import { ConsumerInstance } from "./consumer.ts";
 import { ConsumerRead } from "./consumer-read.ts";
 import { type ConsumerBody, consumerBodySchema, consumerSettings, instanceName } from "./consumer-settings.ts";
 import { Consumers, type InstanceId } from "./consumers.ts";
@@ -25,7 +26,7 @@ interface Body {
   readonly topics?: readonly string[] | null;
   readonly topic_pattern?: string | null;
   readonly partitions: readonly TopicPartition[];
-  readonly offsets: readonly PartitionOffset[];
+  readonly offsets: readonly NextOffset[];
 }
 
 interface Call {

@@ -49,8 +49,6 @@ export class AssignedPartition extends PartitionProgress {
   }
 }
 
-export type PartitionOffset = NextOffset;
-
 interface Member {
   readonly topics: Topics;
   readonly client: Client;
@@ -194,10 +192,10 @@ export class ConsumerInstance {
   }
 
   /** @throws ProxyError if a partition is not assigned; no position has changed then */
-  seek(offsets: readonly PartitionOffset[]): void {
+  seek(offsets: readonly NextOffset[]): void {
     this.followTopicIds();
     const states = offsets.map((each) => this.requireAssigned(each));
-    for (const [index, state] of states.entries()) state.seek((offsets[index] as PartitionOffset).offset);
+    for (const [index, state] of states.entries()) state.seek((offsets[index] as NextOffset).offset);
   }
 
   /** @throws ProxyError */
@@ -211,7 +209,7 @@ export class ConsumerInstance {
   }
 
   /** Null commits the positions. @throws KafkaError */
-  async commit(offsets: readonly PartitionOffset[] | null): Promise<void> {
+  async commit(offsets: readonly NextOffset[] | null): Promise<void> {
     try {
       this.followTopicIds();
       const named =
@@ -228,7 +226,7 @@ export class ConsumerInstance {
   }
 
   /** A partition without a committed offset is left out. @throws KafkaError */
-  async committed(partitions: readonly TopicPartition[]): Promise<PartitionOffset[]> {
+  async committed(partitions: readonly TopicPartition[]): Promise<NextOffset[]> {
     const found = await fetchCommitted(this.#coordinator, this.#group.groupId, partitions);
     return partitions.flatMap(({ topic, partition }) => {
       const { offset, metadata = "" } = found.get(partitionName({ topic, partition })) ?? {};

@@ -4,17 +4,16 @@ import { messageOf } from "../../../../base/message-of.ts";
 import { inParallel } from "../../../../base/parallel.ts";
 import { code } from "../../../../protocol/errors.ts";
 import { ListGroups } from "../../../../protocol/generated/list-groups.ts";
-import { OffsetCommit } from "../../../../protocol/generated/offset-commit.ts";
 import { OffsetFetch } from "../../../../protocol/generated/offset-fetch.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
+import { alterOffsets } from "../../../client/admin/groups.ts";
 import type { Client, ClusterNode } from "../../../client/client.ts";
+import { isError } from "../../../client/consumer/membership.ts";
 import { check } from "../../../client/errors.ts";
 import {
   BY_NAME,
   type CommittedOffset,
   fetchedOffsets,
-  NO_MEMBER,
-  offsetCommitRequest,
   offsetFetchRequest,
 } from "../../../client/requests/group-offsets.ts";
 import type { Change } from "../../../client/table/topic-table.ts";
@@ -48,23 +47,13 @@ async function committed(
   if (group.errorCode === code("GROUP_ID_NOT_FOUND")) return [];
   check(group);
   for (const { partitions } of group.topics) partitions.forEach(check);
-  return fetchedOffsets(response).map((each) => ({ ...each, leaderEpoch: -1 }));
+  return fetchedOffsets(response);
 }
 
-/** As no member. Returns false if the group has members. */
-async function commit(
-  client: Client,
-  coordinator: ClusterNode,
-  groupId: string,
-  offsets: readonly CommittedOffset[],
-): Promise<boolean> {
-  const request = offsetCommitRequest({ ...NO_MEMBER, groupId }, offsets);
-  const results = (await client.send(coordinator, OffsetCommit, request, BY_NAME)).topics.flatMap(
-    (each) => each.partitions,
-  );
-  if (results.some(({ errorCode }) => errorCode === code("UNKNOWN_MEMBER_ID"))) return false;
-  results.forEach(check);
-  return true;
+/** For `catch` of a commit: the group has members. */
+function falseIfActive(failure: unknown): false {
+  if (isError(failure, "UNKNOWN_MEMBER_ID")) return false;
+  throw failure;
 }
 
 class GroupCopy {
@@ -102,7 +91,10 @@ class GroupCopy {
         offsetHere(each) > each.offset && offsetHere(each) !== (written[partitionName(each)] ?? offsetHere(each));
       const followed = wanted.filter((each) => !hasMovedOn(each));
       const changed = followed.filter((each) => offsetHere(each) !== each.offset);
-      if (changed.length > 0 && !(await commit(client, coordinator, groupId, changed))) {
+      if (
+        changed.length > 0 &&
+        (await alterOffsets(client, groupId, changed, coordinator).catch(falseIfActive)) === false
+      ) {
         this.result[changed.some((each) => offsetHere(each) < each.offset) ? "active" : "ahead"].push(groupId);
         // From now on its offsets count as its own.
         this.#note(groupId, { ...Object.fromEntries(changed.map((each) => [partitionName(each), -1])), ...written });
