@@ -1,4 +1,4 @@
-/** Commits the offsets of a consumer, one request at a time, so that the retry of an older one cannot move an offset back. */
+/** Commits a consumer's offsets, one request at a time, so that a retry cannot move an offset back. */
 import type { CoordinatorConnection } from "../coordinator-connection.ts";
 import type { NextOffset } from "../requests/group-offsets.ts";
 import { partitionName } from "../topic-partitions.ts";

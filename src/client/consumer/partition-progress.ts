@@ -139,7 +139,7 @@ export class PartitionProgress {
     this.#resolved = nextOffset;
   }
 
-  /** The application commits an offset of its own. An automatic commit must not undo that until a record is processed. */
+  /** The application commits its own offset. No automatic commit undoes that until a record is processed. */
   yieldToGivenOffset(): void {
     if (this.#isAutomatic && !this.isUncommitted) this.#resolved = -1;
   }

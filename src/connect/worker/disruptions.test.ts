@@ -86,6 +86,24 @@ test.each([
   expect([...new Set(flushed)].join("")).toMatch(/^ab?xyz$/);
 });
 
+test("a sink that starts at the end of a log reads a topic that was created again from its start", async () => {
+  const name = "again-latest";
+  const [values, held] = [[], Promise.withResolvers()];
+  const put = (records) => values.push(...records.map(({ value }) => value)) > 0 && held.promise;
+  await broker.createTopic({ name });
+  await broker.seed(name, ["old"]);
+  const connector = await runSink(name, { put }, { "consumer.override.auto.offset.reset": "latest" });
+  await connector.until(async () => (await worker.worker.offsets(connector.spec)).length > 0);
+  await broker.seed(name, ["a"]);
+  await connector.until(() => values.length > 0);
+  await deleteTopic(name, connector);
+  await broker.createTopic({ name });
+  await broker.seed(name, ["x", "y"]);
+  held.resolve();
+  await connector.until(() => values.includes("y"));
+  expect(values).toEqual(["a", "x", "y"]);
+});
+
 test.each([
   ["classic", "Heartbeat"],
   ["consumer", "ConsumerGroupHeartbeat"],

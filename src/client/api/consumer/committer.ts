@@ -85,7 +85,7 @@ export class Committer {
     return this.#queued;
   }
 
-  /** Emits the event for stored offsets. As in kafkajs, it is about processed messages, which a start position has none of. */
+  /** Emits COMMIT_OFFSETS. As in kafkajs, it is about processed messages, so a start position is left out. */
   report(positions: readonly NextPosition[]): void {
     const { owned, settings, membership } = this.#options.group;
     const processed = positions.filter(
