@@ -174,6 +174,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./iceberg.ts"),
   },
+  compare: {
+    summary: "Check a copy of a database, in another one or in Iceberg, against its source.",
+    own: true,
+    load: () => import("./compare.ts"),
+  },
   reread: {
     summary: "Make a change capture source read a table again, which repairs its copies.",
     own: true,

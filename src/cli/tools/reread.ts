@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { messageOf } from "../../../base/message-of.ts";
 import { REREAD_REQUEST } from "../../connect/connectors/sink-support/readings.ts";
+import type { ToolContext } from "./frame/context.ts";
 import { CommandFailed, ToolError, tool } from "./frame/tool.ts";
 
 const DEFAULT_URL = "http://localhost:8083";
@@ -67,18 +68,24 @@ export async function requestReread(worker: WorkerAddress, topics: readonly stri
   return bySource;
 }
 
+export const urlOption = {
+  value: "url",
+  help: `A Connect worker, with USER:PASSWORD@ if it needs them. Default: $ODRADEK_CONNECT_URL, or ${DEFAULT_URL}.`,
+} as const;
+
+export function workerUrl(given: string | undefined, context: ToolContext): string {
+  return given ?? context.io.env.ODRADEK_CONNECT_URL ?? DEFAULT_URL;
+}
+
 export const command = tool({
   operands: "topic...",
   options: {
-    url: {
-      value: "url",
-      help: `A Connect worker, with USER:PASSWORD@ if it needs them. Default: $ODRADEK_CONNECT_URL, or ${DEFAULT_URL}.`,
-    },
+    url: urlOption,
     connector: { value: "name", help: "The source. Default: the one whose topic.prefix the topic has." },
   },
   async run(options, context) {
     if (context.operands.length === 0) throw new ToolError("Name the topic of at least one table.");
-    const url = options.url ?? context.io.env.ODRADEK_CONNECT_URL ?? DEFAULT_URL;
+    const url = workerUrl(options.url, context);
     for (const [name, topics] of await requestReread({ url, connector: options.connector }, context.operands))
       context.print(`Asked ${name} to read again: ${topics.join(", ")}`);
     context.print(

@@ -22,7 +22,7 @@ const STALE_TABLE = new Set([1050, 1054, 1060, 1146]);
 /** A primary that became a replica. */
 const READ_ONLY = new Set([1290, 1836]);
 
-function optionsOf({ connection }: SinkOptions): MysqlOptions {
+export function optionsOf({ connection }: SinkOptions): MysqlOptions {
   const { host, port, user, database, password = null, sslRootCert = null, sslCert = null, sslKey = null } = connection;
   return {
     host,

@@ -1,0 +1,170 @@
+/** `odradek compare`: checks the tables of a JDBC or Iceberg sink against those of its change capture source. */
+import { messageOf } from "../../../base/message-of.ts";
+import { ConfigError } from "../../connect/api/errors.ts";
+import type { RawConfig } from "../../connect/api/settings.ts";
+import { compare, type Result, type TableResult } from "../../connect/compare/compare.ts";
+import { openCopy, openSource, pipelineOf } from "../../connect/compare/connectors.ts";
+import type { Copy, Source } from "../../connect/compare/sides.ts";
+import { CLASS_NAME } from "../../connect/connectors/iceberg-sink/settings.ts";
+import { parseConnectorFiles } from "../../connect/launch/connector-files.ts";
+import { surroundingsOf, Variables } from "../../connect/worker/config/variables.ts";
+import type { ToolContext } from "./frame/context.ts";
+import { CommandFailed, jsonOption, type OptionValues, ToolError, tool } from "./frame/tool.ts";
+import { requestReread, urlOption, workerUrl } from "./reread.ts";
+
+const options = {
+  source: { value: "file", required: true, help: "The config of the PostgreSQL, MySQL or MariaDB source connector." },
+  sink: { value: "file", help: "The config of the JDBC or Iceberg sink connector." },
+  warehouse: {
+    value: "location",
+    conflicts: ["sink"],
+    help: "Instead of --sink, for the tables of `odradek iceberg`: its warehouse.",
+  },
+  "catalog-uri": { value: "url", onlyWith: ["warehouse"], help: "Its REST catalog, if it has one." },
+  namespace: { value: "name", onlyWith: ["warehouse"], help: "Its namespace. Default: kafka." },
+  topics: { value: "name,...", help: "Compare only the tables of these topics, as named before any transform." },
+  "ignore-columns": {
+    value: "name,...",
+    help: "Columns to leave out, such as one that a transform fills with the time.",
+  },
+  "wait-ms": {
+    value: "ms",
+    type: "int",
+    help: "How long the copy may be behind. Default: 30000, plus an Iceberg sink's commit interval.",
+  },
+  "max-rows": { value: "count", type: "int", default: 10, help: "How many differing rows of a table are named." },
+  repair: { help: "Ask the source to read each table that differs again, as `odradek reread` does." },
+  url: { ...urlOption, onlyWith: ["repair"] },
+  "worker-config": { value: "file", help: "The worker's settings, if the configs use its config providers." },
+  ...jsonOption(),
+} as const;
+
+type Options = OptionValues<typeof options>;
+
+const WAIT_MS = 30_000;
+const listOf = (text: string | undefined): string[] => text?.split(",").map((each) => each.trim()) ?? [];
+
+export const command = tool({
+  options,
+  async run(given, context) {
+    if (Math.min(given["wait-ms"] ?? 0, given["max-rows"]) < 0) {
+      throw new ToolError("--wait-ms and --max-rows must not be negative.");
+    }
+    const worker = given["worker-config"] === undefined ? [] : context.readProperties(given["worker-config"]);
+    const surroundings = { ...surroundingsOf(context.io.workingDirectory), environment: context.io.env };
+    const variables = new Variables(Object.fromEntries(worker), surroundings);
+    const redactions: ((message: string) => string)[] = [];
+    const redacted = (message: string): string => redactions.reduce((text, redact) => redact(text), message);
+    const configIn = (path: string): RawConfig => {
+      const [file] = parseConnectorFiles([[path, context.readFile(path)]]);
+      const { config, errors, redact } = variables.resolve({ name: file?.name ?? "", ...file?.config }, true);
+      if (errors[0] !== undefined) throw errors[0];
+      redactions.push(redact);
+      return config;
+    };
+    let source: RawConfig;
+    let result: Result;
+    try {
+      source = configIn(given.source);
+      const sink = given.sink === undefined ? icebergSinkOf(given, context) : configIn(given.sink);
+      result = await run(source, sink, given, context);
+    } catch (cause) {
+      if (cause instanceof ToolError) throw cause;
+      throw new (cause instanceof ConfigError ? ToolError : CommandFailed)(redacted(messageOf(cause)), { cause });
+    }
+    const tables = result.tables.map((each) => ({ ...each, error: each.error && redacted(each.error) }));
+    const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0);
+    const topics = differing.flatMap((table) => table.topics);
+    if (given.json) context.printJson({ ...result, tables });
+    else for (const line of reportOf({ ...result, tables })) context.print(line);
+    if (given.repair && topics.length > 0) {
+      await requestReread({ url: workerUrl(given.url, context), connector: source.name }, topics);
+      if (!given.json) context.print(`Asked ${source.name} to read again: ${topics.join(", ")}`);
+    } else if (!given.json && topics.length > 0) context.print(`To repair: odradek reread ${topics.join(" ")}`);
+    return topics.length > 0 || tables.some(({ error }) => error !== null) ? 1 : 0;
+  },
+});
+
+function icebergSinkOf(given: Options, context: ToolContext): RawConfig {
+  const { warehouse, "catalog-uri": uri, namespace = "kafka" } = given;
+  if (warehouse === undefined) throw new ToolError("Give --sink, or --warehouse for the tables of odradek iceberg.");
+  const isPath = uri === undefined && !/^[a-z][a-z\d]*:/i.test(warehouse);
+  return {
+    "connector.class": CLASS_NAME,
+    "topics.regex": ".*",
+    "iceberg.catalog.warehouse": isPath ? context.path(warehouse) : warehouse,
+    ...(uri !== undefined && { "iceberg.catalog.uri": uri }),
+    "odradek.iceberg.namespace": namespace,
+    "iceberg.control.commit.interval-ms": "10000",
+  };
+}
+
+async function run(sourceConfig: RawConfig, sink: RawConfig, given: Options, context: ToolContext): Promise<Result> {
+  const pipeline = await pipelineOf(sourceConfig, sink);
+  const copy: Copy = await openCopy(sink);
+  let source: Source | undefined;
+  try {
+    source = await openSource(sourceConfig, (message) => context.warn(message));
+    const { tables } = source;
+    const wanted = listOf(given.topics);
+    const unknown = wanted.find((topic) => !tables.some((table) => table.topic === topic));
+    if (unknown !== undefined) throw new ToolError(`The source captures no table whose topic is ${unknown}.`);
+    const result = await compare({
+      tables: tables.filter(({ topic }) => wanted.length === 0 || wanted.includes(topic)),
+      pipeline,
+      copy,
+      ignoredColumns: new Set(listOf(given["ignore-columns"])),
+      waitMs: given["wait-ms"] ?? WAIT_MS + copy.commitIntervalMs,
+      differencesMax: given["max-rows"],
+      progress: (status) => context.progress(status),
+    });
+    if (result.tables.length === 0) throw new Error("The sink gets no table of this source, so nothing was compared.");
+    return result;
+  } finally {
+    context.progress(null);
+    source?.close();
+    copy.close();
+  }
+}
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+/** A name from a database may have any character. */
+const shown = (name: string): string => (/^[\w.$-]+$/.test(name) ? name : JSON.stringify(name));
+
+function reportOf({ tables, notCopied }: Result): string[] {
+  const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0).length;
+  const failed = tables.filter(({ error }) => error !== null).length;
+  const verdict = `Of ${counted(tables.length, "table")}, ${differing || "none"} ${differing > 1 ? "differ" : "differs"}`;
+  return [
+    ...tables.flatMap(linesOf),
+    ...(notCopied.length > 0
+      ? [`Not compared, because the sink gets none of their records: ${notCopied.map(shown).join(", ")}`]
+      : []),
+    failed > 0 ? `${verdict}, and ${failed} could not be compared.` : `${verdict}.`,
+  ];
+}
+
+function linesOf(result: TableResult): string[] {
+  const { table, sourceRows, differingCount, differences, missingColumns, busyCount, error } = result;
+  if (error !== null) return [`FAILED   ${shown(table)}: ${error.replace(/\p{Cc}+/gu, " ")}`];
+  const details = differences.map(({ key, kind, columns }) => {
+    const what = {
+      missing: "is missing in the copy",
+      extra: "is only in the copy",
+      repeated: "is in the copy another number of times",
+      changed: `differs in ${columns.map(shown).join(", ")}`,
+    };
+    return `${key ?? "A row (the table has no key)"} ${what[kind]}`;
+  });
+  if (differingCount > differences.length) details.push(`and ${differingCount - differences.length} more`);
+  if (!result.exists) details.unshift("The copy has no such table.");
+  if (missingColumns.length > 0) details.unshift(`The copy has no column ${missingColumns.map(shown).join(", ")}.`);
+  if (busyCount > 0) {
+    details.push(`In ${counted(busyCount, "row")}, columns that kept changing on both sides could not be compared.`);
+  }
+  const head =
+    differingCount === 0
+      ? `EQUAL    ${shown(table)}: ${counted(sourceRows, "row")}`
+      : `DIFFERS  ${shown(table)}: ${counted(differingCount, "row")}; the source has ${sourceRows}`;
+  return [head, ...details.map((line) => `         ${line}`)];
+}

@@ -1,0 +1,234 @@
+/** Compares the tables that a sink keeps with those of its source, in rounds, until they agree or the time is up. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "../../../base/message-of.ts";
+import { DataError } from "../api/errors.ts";
+import type { SourceRecord } from "../api/records.ts";
+import type { Value } from "../api/schema.ts";
+import { fieldsOf, type NamedValue, plainText } from "../connectors/sink-support/values.ts";
+import type { Pipeline } from "./connectors.ts";
+import { type ComparedRow, Ledger, type RowDifference } from "./ledger.ts";
+import type { CopiedTable, Copy, SourceTable } from "./sides.ts";
+
+export interface Comparison {
+  readonly tables: readonly SourceTable[];
+  readonly pipeline: Pipeline;
+  readonly copy: Copy;
+  readonly ignoredColumns: ReadonlySet<string>;
+  /** How long the copy may be behind. */
+  readonly waitMs: number;
+  /** For each table. */
+  readonly differencesMax: number;
+  progress(status: string): void;
+}
+
+export interface TableResult {
+  /** The copy's table. */
+  readonly table: string;
+  /** The topics of the source's tables that it is a copy of. */
+  readonly topics: readonly string[];
+  readonly sourceRows: number;
+  readonly exists: boolean;
+  readonly missingColumns: readonly string[];
+  readonly differingCount: number;
+  readonly differences: readonly (Omit<RowDifference, "columns"> & { readonly columns: readonly string[] })[];
+  readonly busyCount: number;
+  /** Why the table could not be compared. */
+  readonly error: string | null;
+}
+
+export interface Result {
+  readonly tables: readonly TableResult[];
+  /** The source's tables of which the sink gets no record. */
+  readonly notCopied: readonly string[];
+}
+
+const FIRST_PAUSE_MS = 500;
+/** Transforms add such fields, for example `__op` and `_cdc`. They describe the change, and not the row. */
+const ADDED_FIELD = /^(__|_cdc$)/;
+
+export async function compare(comparison: Comparison): Promise<Result> {
+  const checks = new Map<string, TableCheck>();
+  const notCopied: string[] = [];
+  try {
+    for (const table of comparison.tables) {
+      const layouts = await layoutsOf(table, comparison);
+      if (layouts.length === 0) notCopied.push(table.name);
+      for (const { table: name } of layouts) {
+        checks.getOrInsertComputed(name, () => new TableCheck(name, comparison)).sources.push(table);
+      }
+    }
+    for (const check of checks.values()) await check.runRound();
+    const deadlineMs = performance.now() + comparison.waitMs;
+    for (let pauseMs = FIRST_PAUSE_MS; performance.now() < deadlineMs; pauseMs *= 2) {
+      const open = [...checks.values()].filter(({ isSettled }) => !isSettled);
+      if (open.length === 0) break;
+      await sleep(Math.min(pauseMs, deadlineMs - performance.now()));
+      for (const check of open) await check.runRound();
+    }
+    return { tables: [...checks.values()].map(({ result }) => result), notCopied };
+  } finally {
+    for (const check of checks.values()) check.close();
+  }
+}
+
+/** The columns to compare in one table of the copy. */
+interface Layout {
+  readonly table: string;
+  readonly fields: readonly NamedValue[];
+  /** Indexes into `fields`; none if the source's table has no key. */
+  readonly key: readonly number[];
+}
+
+/** From the table's sample record. If a transform drops that or fails on its empty values, from its first real one. */
+async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }: Comparison): Promise<Layout[]> {
+  const of = (given: SourceRecord): Layout[] => {
+    const record = pipeline.apply(given);
+    if (record === null) return [];
+    const { after } = given.value as { readonly after: object };
+    const keyNames = fieldsOf(record.keySchema ?? null, record.key ?? null)?.map(({ name }) => name) ?? [];
+    const isCompared = ({ name }: NamedValue): boolean =>
+      keyNames.includes(name) || (!ignoredColumns.has(name) && (name in after || !ADDED_FIELD.test(name)));
+    return copy.rowsOf(record).map((row) => {
+      const fields = row.fields.filter(isCompared);
+      const key = keyNames.map((name) => fields.findIndex((field) => field.name === name));
+      return { table: row.table, fields, key: key.includes(-1) ? [] : key };
+    });
+  };
+  try {
+    const layouts = (await table.sample()).flatMap(of);
+    if (layouts.length > 0 || !pipeline.hasTransforms) return layouts;
+  } catch (error) {
+    if (!(error instanceof DataError)) throw error;
+  }
+  for await (const records of table.records()) {
+    for (const record of records) {
+      const layouts = of(record);
+      if (layouts.length > 0) return layouts;
+    }
+  }
+  return [];
+}
+
+/** One table of the copy. */
+class TableCheck {
+  readonly sources: SourceTable[] = [];
+  result: TableResult;
+  readonly #comparison: Comparison;
+  #ledger: Ledger | null = null;
+  /** The ledger's rounds are comparable only while both sides keep their columns. */
+  #columnsText = "";
+
+  constructor(table: string, comparison: Comparison) {
+    this.#comparison = comparison;
+    const empty = { sourceRows: 0, missingColumns: [], differingCount: 0, differences: [], busyCount: 0 };
+    this.result = { table, topics: [], exists: true, ...empty, error: null };
+  }
+
+  get isSettled(): boolean {
+    const { differingCount, busyCount, error } = this.result;
+    return error === null && differingCount + busyCount === 0;
+  }
+
+  /** A failure, such as that of a table which a migration has just replaced, counts only if it is the last round's. */
+  async runRound(): Promise<void> {
+    const topics = this.sources.map(({ topic }) => topic);
+    this.#comparison.progress(`Comparing ${this.result.table}...`);
+    try {
+      this.result = { ...this.result, ...(await this.#round()), topics, error: null };
+      if (this.isSettled) this.close();
+    } catch (failure) {
+      this.result = { ...this.result, topics, error: messageOf(failure) };
+      this.close();
+    }
+  }
+
+  close(): void {
+    this.#ledger?.close();
+    this.#ledger = null;
+  }
+
+  async #round(): Promise<Omit<TableResult, "table" | "topics" | "error">> {
+    const { copy, differencesMax } = this.#comparison;
+    const layouts = await layoutsOf(this.sources[0] as SourceTable, this.#comparison);
+    const layout = layouts.find(({ table }) => table === this.result.table);
+    if (layout === undefined) throw new Error("The source's table is gone.");
+    const { table, fields } = layout;
+    // The copy is opened again after the source has been read, so that it has had that time to catch up.
+    const described = await copy.open(table, fields);
+    described?.close();
+    const columnsText = JSON.stringify([fields.map(({ name }) => name), layout.key, described?.columnTypes]);
+    if (columnsText !== this.#columnsText) this.close();
+    this.#columnsText = columnsText;
+    this.#ledger ??= new Ledger();
+    const ledger = this.#ledger;
+    const sourceRows = await this.#readSources(layout, described, ledger);
+    const copied = described && (await copy.open(table, fields));
+    try {
+      if (copied?.columnTypes.join() !== described?.columnTypes.join()) throw new Error("Its columns have changed.");
+      for await (const rows of copied?.rows() ?? []) {
+        ledger.add(
+          "copy",
+          rows.map((cells) => comparedRow(layout, cells)),
+        );
+      }
+    } finally {
+      copied?.close();
+    }
+    const { differingCount, differences, busyCount } = ledger.endRound(differencesMax);
+    const nameAt = (index: number): string => (fields[index] as NamedValue).name;
+    return {
+      sourceRows,
+      exists: described !== null,
+      missingColumns: fields.filter((_, at) => described?.columnTypes[at] === null).map(({ name }) => name),
+      differingCount,
+      differences: differences.map((each) => ({ ...each, columns: each.columns.map(nameAt) })),
+      busyCount,
+    };
+  }
+
+  async #readSources(layout: Layout, copied: CopiedTable | null, ledger: Ledger): Promise<number> {
+    const { pipeline, copy } = this.#comparison;
+    const expected = ({ name, schema }: NamedValue, at: number, row: readonly NamedValue[]): string | null => {
+      const value: Value = (row[at]?.name === name ? row[at] : row.find((each) => each.name === name))?.value ?? null;
+      if (value === null) return null;
+      if (!copied?.columnTypes[at]) return plainText(schema, value);
+      try {
+        return copied.expected(at, value);
+      } catch (error) {
+        if (error instanceof DataError) return `${plainText(schema, value)} (which the column cannot hold)`;
+        throw error;
+      }
+    };
+    let count = 0;
+    for (const source of this.sources) {
+      for await (const records of source.records()) {
+        const rows: ComparedRow[] = [];
+        for (const record of records.map(pipeline.apply)) {
+          const targets = record === null ? [] : copy.rowsOf(record);
+          const row = targets.find(({ table }) => table === layout.table);
+          if (row === undefined && targets.length > 0) {
+            throw new Error(`The rows of ${source.name} go to different tables, which cannot be compared.`);
+          }
+          if (row !== undefined)
+            rows.push(
+              comparedRow(
+                layout,
+                layout.fields.map((field, at) => expected(field, at, row.fields)),
+              ),
+            );
+        }
+        ledger.add("source", rows);
+        count += rows.length;
+      }
+    }
+    return count;
+  }
+}
+
+function comparedRow({ fields, key }: Layout, cells: readonly (string | null)[]): ComparedRow {
+  const parts = key.map((at) => `${JSON.stringify(fields[at]?.name).slice(1, -1)}=${shownValue(cells[at] ?? null)}`);
+  return { key: key.length === 0 ? null : `(${parts.join(", ")})`, cells };
+}
+
+const shownValue = (text: string | null): string =>
+  text !== null && /^-?\d+$/.test(text) ? text : JSON.stringify(text);

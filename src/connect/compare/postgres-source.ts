@@ -1,0 +1,62 @@
+/** Reads a PostgreSQL source's tables as its snapshot does. It needs no slot, and changes nothing. */
+import type { Client } from "pg";
+import type { SourceRecord } from "../api/records.ts";
+import type { RawConfig } from "../api/settings.ts";
+import { topicOf } from "../connectors/change-capture/names.ts";
+import { qualifiedName } from "../connectors/change-capture/table-filter.ts";
+import { destroy } from "../connectors/postgres/connection.ts";
+import { Database, queryOn } from "../connectors/postgres-source/database.ts";
+import { loadTable, loadTypes } from "../connectors/postgres-source/events/catalog.ts";
+import { createEvents } from "../connectors/postgres-source/events/events.ts";
+import { type CapturedTable, capturedTables } from "../connectors/postgres-source/publication.ts";
+import {
+  connectionOptions,
+  currentSettings,
+  tableFilterOf,
+  validateSettings,
+} from "../connectors/postgres-source/settings.ts";
+import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
+import type { Source, SourceTable } from "./sides.ts";
+
+const POSITION = { offset: {}, lsn: 0, lastCommitLsn: null, txId: null, timeMicros: 0, snapshot: "true" } as const;
+
+export async function openPostgresSource(written: RawConfig, warn: (message: string) => void): Promise<Source> {
+  const { config, raw } = currentSettings(written);
+  validateSettings(config, raw);
+  const closing = new AbortController();
+  const options = { ...connectionOptions(config), signal: closing.signal };
+  const database = new Database(options, config["database.query.timeout.ms"]);
+  const events = createEvents(config, raw, { database: config["database.dbname"], sourcePartition: {}, warn });
+
+  const tableOf = (captured: CapturedTable): SourceTable => ({
+    name: qualifiedName(captured),
+    topic: topicOf(captured, config),
+    async sample() {
+      const records: SourceRecord[] = [];
+      const table = await loadTable(database.query, captured.oid);
+      if (table === null) return records;
+      const nulls = table.columns.map(() => null);
+      events.table(table, await loadTypes(database.query, table)).read(records, nulls, POSITION);
+      return records;
+    },
+    async *records() {
+      const client: Client = await database.open("sql");
+      try {
+        // The lock keeps the table's columns as they are. With row_security off, a policy that hides rows is an error.
+        await queryOn(client)(`BEGIN READ ONLY; SET row_security = off;
+          SET lock_timeout = ${config["snapshot.lock.timeout.ms"]}; SELECT ${fromClause(captured)} LIMIT 0`);
+        for await (const { records } of readSnapshot(client, [captured], 0, config, events, () => {})) yield records;
+      } finally {
+        destroy(client);
+      }
+    },
+  });
+
+  try {
+    const tables = await capturedTables(database.query, config, tableFilterOf(config));
+    return { tables: tables.map(tableOf), close: () => closing.abort() };
+  } catch (error) {
+    closing.abort();
+    throw error;
+  }
+}
