@@ -23,6 +23,8 @@ const noLeader: PartitionLeader = { leaderId: -1, leaderEpoch: -1 };
 
 export class TopicMetadata {
   readonly topics = new Map<string, TopicInfo>();
+  /** Topics that the broker must not create, although it may create others. */
+  readonly neverCreated = new Set<string>();
   readonly maxAgeMs: number;
   readonly #client: Client;
   readonly #allowAutoCreation: boolean;
@@ -48,7 +50,13 @@ export class TopicMetadata {
    * @throws KafkaError for an invalid name or a denied topic
    */
   async refresh(names: readonly string[] | null, mayCreate = true): Promise<void> {
-    const response = await this.#client.metadata(names, names !== null && mayCreate && this.#allowAutoCreation);
+    const creates = names !== null && mayCreate && this.#allowAutoCreation;
+    if (creates && names.some((name) => this.neverCreated.has(name))) {
+      await this.refresh(names, false);
+      const missing = names.filter((name) => !this.topics.has(name) && !this.neverCreated.has(name));
+      return missing.length === 0 ? undefined : this.refresh(missing);
+    }
+    const response = await this.#client.metadata(names, creates);
     this.#refreshedMs = this.#client.ports.clock.ticksMs();
     if (names === null) this.topics.clear();
     for (const topic of response.topics) {

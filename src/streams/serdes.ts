@@ -28,6 +28,8 @@ export interface Serde<T> {
   stableKey?(key: T, topic: string): Uint8Array | null;
   /** @internal The other bytes that it may have written for this value, at other times. */
   encodings?(value: T, topic: string): Iterable<Uint8Array>;
+  /** @internal Of a stand-in for a default serde: the serde that it stands for. */
+  readonly actual?: Serde<T>;
   /** @internal Of a serde of windowed keys: that of the key without its window. */
   readonly inner?: Serde<unknown>;
 }
@@ -168,7 +170,7 @@ function jsonSerde<T>(validate?: (parsed: unknown) => T): Serde<T> {
 
 /** The built-in serdes, which convert keys and values to bytes and back. */
 export const Serdes = {
-  /** Text as UTF-8. It is the default. */
+  /** Text as UTF-8. It is the default, unless `default.key.serde` or `default.value.serde` names another. */
   String: (): Serde<string> => stringSerde,
   /** A big-endian 64-bit integer within ±(2^53 − 1). */
   Long: (): Serde<number> => longSerde,

@@ -4,7 +4,9 @@ import { join, resolve } from "node:path";
 import { messageOf } from "../../base/message-of.ts";
 import { codecs, compress } from "../../protocol/records/codecs.ts";
 import { ClientProperties } from "../client/properties.ts";
+import { serdeOfSetting } from "./default-serdes.ts";
 import { StreamsError } from "./errors.ts";
+import type { Serde, SerdePair } from "./serdes.ts";
 import type { FailureSettings } from "./task/failures.ts";
 import { requireLegalName } from "./topology/plan.ts";
 
@@ -21,11 +23,15 @@ export interface StreamsConfig {
   readonly "state.dir"?: string;
   /** Whether a crash may repeat results, or transactions prevent that. Default: "at_least_once". */
   readonly "processing.guarantee"?: "at_least_once" | "exactly_once_v2";
+  /** The serde of keys where the topology names none, or the name of one of Java's built-in ones. Default: strings. */
+  readonly "default.key.serde"?: Serde<unknown> | string;
+  /** As `default.key.serde`, for values. */
+  readonly "default.value.serde"?: Serde<unknown> | string;
   /**
    * Another setting of Streams, a property of Java's clients (also after `producer.` or `consumer.`), or a setting of
    * the internal topics after `topic.`. Any other name is rejected.
    */
-  readonly [name: string]: Value | undefined;
+  readonly [name: string]: Value | Serde<unknown> | undefined;
 }
 
 /** The address that an instance has published as its `application.server`. */
@@ -56,6 +62,9 @@ export interface Settings {
   readonly extraRetentionMs: number;
   readonly purgeIntervalMs: number;
   readonly cleanupDelayMs: number;
+  /** `state.cleanup.dir.max.age.ms` */
+  readonly stateAgeMsMax: number;
+  readonly defaultSerdes: SerdePair;
   readonly offsetReset: "earliest" | "latest" | "none";
   readonly failures: FailureSettings;
   /** For all internal topics. */
@@ -68,6 +77,7 @@ const known = new Set(
   `application.id bootstrap.servers state.dir processing.guarantee commit.interval.ms statestore.cache.max.bytes
   max.task.idle.ms replication.factor windowstore.changelog.additional.retention.ms repartition.purge.interval.ms
   group.protocol session.timeout.ms heartbeat.interval.ms num.standby.replicas application.server
+  state.cleanup.dir.max.age.ms
   state.cleanup.delay.ms errors.dead.letter.queue.topic.name deserialization.exception.handler
   processing.exception.handler client.id client.rack security.protocol request.timeout.ms default.api.timeout.ms
   retry.backoff.ms retry.backoff.max.ms reconnect.backoff.ms reconnect.backoff.max.ms metadata.max.age.ms
@@ -85,21 +95,24 @@ const fixed: Readonly<Record<string, readonly [value: string | null, advice: str
   "topology.optimization": ["none", "name a grouping to share its repartition topic"],
   acks: ["all", "nothing is committed before it is replicated"],
   "enable.idempotence": ["true", "retries must keep the order"],
-  "default.key.serde": [null, "pass a keySerde to the operator"],
-  "default.value.serde": [null, "pass a valueSerde to the operator"],
   "default.timestamp.extractor": [null, "pass a timestampExtractor to the source"],
 };
 
 const CLIENT_PREFIX = /^(producer|consumer|main\.consumer)\./;
 
 /** @throws StreamsError */
-export function settingsOf(config: Readonly<Record<string, Value | undefined>>): Settings {
-  const entries = Object.entries(config).flatMap(([name, value]) =>
+export function settingsOf(config: Readonly<Record<string, Value | Serde<unknown> | undefined>>): Settings {
+  const { "default.key.serde": keySerde, "default.value.serde": valueSerde, ...others } = config;
+  const defaultSerdes = {
+    keySerde: serdeOfSetting("default.key.serde", keySerde),
+    valueSerde: serdeOfSetting("default.value.serde", valueSerde),
+  };
+  const entries = Object.entries(others).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, `${value}`] as const],
   );
   for (const [name, value] of entries) requireKnown(name, value);
   try {
-    return parse(entries);
+    return { ...parse(entries), defaultSerdes };
   } catch (cause) {
     throw cause instanceof StreamsError ? cause : new StreamsError(messageOf(cause), { cause });
   }
@@ -118,7 +131,7 @@ function requireKnown(fullName: string, value: string): void {
   );
 }
 
-function parse(entries: readonly (readonly [string, string])[]): Settings {
+function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, "defaultSerdes"> {
   const all = new ClientProperties(entries);
   const below = (prefix: string): [string, string][] =>
     entries.filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]);
@@ -142,6 +155,7 @@ function parse(entries: readonly (readonly [string, string])[]): Settings {
   }
   const [server = null, ...moreServers] = all.addresses("application.server");
   if (moreServers.length > 0) throw new StreamsError("The setting application.server must be one host:port.");
+  const stateAgeMs = all.int("state.cleanup.dir.max.age.ms", -1, -1);
   const hasProtocol = all.string("group.protocol") !== undefined;
   return {
     groupProtocol: hasProtocol ? all.choice("group.protocol", ["streams", "classic"], "streams") : null,
@@ -160,6 +174,7 @@ function parse(entries: readonly (readonly [string, string])[]): Settings {
     extraRetentionMs: all.int("windowstore.changelog.additional.retention.ms", 86_400_000),
     purgeIntervalMs: all.int("repartition.purge.interval.ms", 30_000),
     cleanupDelayMs: all.int("state.cleanup.delay.ms", 600_000),
+    stateAgeMsMax: stateAgeMs < 0 ? Infinity : stateAgeMs,
     offsetReset: consumer.choice("auto.offset.reset", ["earliest", "latest", "none"], "earliest"),
     failures: failureSettings(all),
     topicConfig: Object.fromEntries(below("topic.")),

@@ -6,6 +6,7 @@ import { InvalidStateStoreError, StreamsError, TopologyError } from "./errors.ts
 import { Instance } from "./runtime/instance.ts";
 import type { RestoreProgress } from "./runtime/restore.ts";
 import { type Settings, type StreamsConfig, settingsOf } from "./settings.ts";
+import { StateDirectory } from "./state/state-directory.ts";
 import type { StateStore } from "./state/state-store.ts";
 import {
   keyValueQueries,
@@ -73,6 +74,7 @@ export class Streams {
   #state: State = "CREATED";
   #hasRun = false;
   #ended: Promise<StreamsError | null> = Promise.resolve(null);
+  #cleaned: Promise<void> = Promise.resolve();
   #nextRestoreLogMs = 0;
 
   /** @throws StreamsError for an invalid topology or setting */
@@ -85,6 +87,7 @@ export class Streams {
     if (this.#settings.groupProtocol === "streams" && hasPatterns(this.#plan)) {
       throw new StreamsError("A streams group cannot read topic patterns; remove the setting group.protocol.");
     }
+    topology.defaults.bind(this.#settings.defaultSerdes);
     this.#options = options;
     this.#logger = options.logger ?? stderrLogger(this.#settings.applicationId);
     this.#instance = new Instance(this.#plan, this.#settings, {
@@ -104,10 +107,12 @@ export class Streams {
     if (this.#state !== "CREATED") return Promise.reject(new StreamsError("An instance can be started only once."));
     this.#become("REBALANCING");
     runningApplications.add(this);
-    this.#ended = this.#instance.run().then(
-      () => this.#end(null),
-      (cause) => this.#end(cause instanceof StreamsError ? cause : new StreamsError(messageOf(cause), { cause })),
-    );
+    this.#ended = this.#cleaned
+      .then(() => this.#instance.run())
+      .then(
+        () => this.#end(null),
+        (cause) => this.#end(cause instanceof StreamsError ? cause : new StreamsError(messageOf(cause), { cause })),
+      );
     return this.#started.promise;
   }
 
@@ -127,6 +132,19 @@ export class Streams {
     const failure = await this.#ended;
     clearTimeout(timer);
     if (failure !== null) throw failure;
+  }
+
+  /**
+   * Deletes the application's local stores, except those of instances that are running. They are restored from their
+   * changelogs. Call it before `start`, which waits for it, or after `close`.
+   */
+  cleanUp(): Promise<void> {
+    if (!["CREATED", "NOT_RUNNING", "ERROR"].includes(this.#state)) {
+      throw new StreamsError("cleanUp can be called only before start or after close.");
+    }
+    const { stateDirectory, applicationId } = this.#settings;
+    this.#cleaned = this.#cleaned.then(() => StateDirectory.cleanUp(stateDirectory, applicationId));
+    return this.#cleaned;
   }
 
   /** The part of a named store that this instance has, with the changes that are not committed yet. */

@@ -8,6 +8,7 @@ import { getOrInsert } from "../../base/portable.ts";
 import type { NewRecord } from "../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../client/requests/fetched-records.ts";
 import { StreamsError } from "./errors.ts";
+import { checked } from "./options.ts";
 import { forKeys, loadRecord, openPair, type Serde, type SerdePair, serialize, stringSerde } from "./serdes.ts";
 import { type StreamsConfig, settingsOf } from "./settings.ts";
 import { MemoryDatabase } from "./state/database.ts";
@@ -95,6 +96,7 @@ export class TopologyTestDriver {
     this.#nowMs = wallClockMs;
     this.#testMs = wallClockMs;
     this.#plan = topology.plan();
+    topology.defaults.bind(settings.defaultSerdes);
     this.#failures = new Failures(settings.failures, { info: () => {}, warn: () => {} }, send);
     this.#failures.waitsOutOutages = false;
     for (const each of this.#plan.globals) this.#globals.set(each.store.name, globalStore(each, new MemoryDatabase()));
@@ -280,7 +282,8 @@ export class TopologyTestDriver {
     }
   }
 
-  #serdesOf<K, V>({ keySerde, valueSerde }: TestTopicOptions<K, V>): SerdePair {
+  #serdesOf<K, V>(options: TestTopicOptions<K, V>): SerdePair {
+    const { keySerde, valueSerde } = checked(options);
     const serdes = {
       keySerde: forKeys<unknown>(keySerde ?? stringSerde),
       valueSerde: (valueSerde ?? stringSerde) as Serde<unknown>,

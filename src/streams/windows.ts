@@ -1,7 +1,7 @@
 /** Window definitions, and the serdes of windowed keys. All times are in milliseconds. */
 import { concat, int64, int64Bytes } from "./bytes.ts";
 import { requireInteger, TopologyError } from "./errors.ts";
-import { forKeys, type Serde } from "./serdes.ts";
+import { forKeys, type Serde, type SerdeUse } from "./serdes.ts";
 
 /**
  * A span of event time. A time window includes `start` and excludes `end`. A session and a sliding window include both.
@@ -162,19 +162,24 @@ function windowedSerde<K>(
     if (bytes.length < suffixBytes) throw new RangeError(`A windowed key has at least ${suffixBytes} bytes.`);
     return bytes.subarray(0, bytes.length - suffixBytes);
   };
-  return {
+  const serde: Serde<Windowed<K>> = {
     serialize: ({ key, window }, topic) => concat(inner.serialize(key, topic), write(window)),
     deserialize: (bytes, topic) => ({
       key: inner.deserialize(keyOf(bytes), topic),
       window: read(bytes, bytes.length - suffixBytes),
     }),
-    ...(inner.open && { open: async (use) => inner.open?.(use) }),
-    ...(inner.load && { load: (bytes, topic) => inner.load?.(keyOf(bytes), topic) }),
-    ...(inner.stableKey && { stableKey }),
     join: (peers) => inner.join?.(peers),
     partitionKey: keyOf,
     inner,
   };
+  // Getters, because a default serde gets its methods only when the settings are known.
+  const open = async (use: SerdeUse): Promise<void> => inner.open?.(use);
+  const load = (bytes: Uint8Array, topic: string): Promise<void> | undefined => inner.load?.(keyOf(bytes), topic);
+  return Object.defineProperties(serde, {
+    open: { enumerable: true, get: () => inner.open && open },
+    load: { enumerable: true, get: () => inner.load && load },
+    stableKey: { enumerable: true, get: () => inner.stableKey && stableKey },
+  });
 }
 
 const startOnly =

@@ -16,7 +16,7 @@ const toText = (table, name) =>
   table
     .toStream()
     .selectKey(({ id }) => `${id}`)
-    .to(name("out"), { valueSerde: Serdes.String() });
+    .to(name("out"), { keySerde: Serdes.String(), valueSerde: Serdes.String() });
 
 /** A new builder with new serdes for each start, as in a new process. */
 async function restartable(define, topics, config) {
@@ -172,4 +172,48 @@ test("a stream finds the partitions that a table's producers chose, and stops wh
   await newer(ids.map((id) => [{ id }, "moved"]));
   await until(() => app.errors.length > 0);
   expect(app.errors[0].message).toContain(`Read ${app.name("names")} with stream(…).repartition()`);
+});
+
+test("a start waits for a registry that fails for a moment, but not for ever", async () => {
+  let failures = 2;
+  using relay = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    fetch: ({ url }) =>
+      failures-- > 0 ? new Response("", { status: 503 }) : fetch(broker.schemaRegistryUrl + new URL(url).pathname),
+  });
+  const define = (builder, name) => builder.stream(name("in"), { valueSerde: serde({ url: relay.url.origin }) });
+  const app = await application(define, { in: 1 });
+  await (await app.start()).close();
+  expect(app.log.join()).toContain(`Cannot read ${app.name("in")}`);
+  failures = Infinity;
+  await expect(app.start({ "default.api.timeout.ms": 300 })).rejects.toThrow(`Cannot read ${app.name("in")}`);
+});
+
+test("the registry's serdes can be the defaults", async () => {
+  const define = (builder, name) =>
+    toText(
+      builder.table(name("orders")).join(
+        builder.table(name("rates")),
+        ({ n }) => ({ id: n }),
+        (_order, { n }) => `${n}`,
+      ),
+      name,
+    );
+  const app = await application(
+    define,
+    { orders: 3, rates: 3, out: 1 },
+    { "default.key.serde": serde(), "default.value.serde": serde() },
+  );
+  for (const topic of ["orders", "rates"]) {
+    const produce = await producerOf(
+      broker,
+      app.name(topic),
+      schemaOf("AVRO", topic, ["id"]),
+      schemaOf("AVRO", "Value", ["n"]),
+    );
+    await produce(ids.map((id) => [{ id }, { n: 19 - id }]));
+  }
+  await app.start();
+  await reaches(() => app.table("out"), all(String));
 });

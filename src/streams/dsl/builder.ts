@@ -1,5 +1,6 @@
 /** The start of the DSL: streams and tables from topics. */
 import { sourceTable } from "../operators/table.ts";
+import type { Serde } from "../serdes.ts";
 import type { StoreBuilder } from "../state/stores.ts";
 import { requireLegalName } from "../topology/plan.ts";
 import type { SourceSpec } from "../topology/specs.ts";
@@ -26,6 +27,9 @@ export type TableOptions<K, V> = Consumed<K, V> &
 
 const sourceOptions = ["keySerde", "valueSerde", "timestampExtractor", "offsetReset"] as const;
 
+/** Until the settings are known, a default serde counts as that of strings. */
+const actual = (option: unknown): unknown => (option as Serde<unknown> | undefined)?.actual ?? option;
+
 /** Builds a topology from streams and tables. Pass the result of `build()` to `Streams`. */
 export class StreamsBuilder {
   readonly #graph = new Graph({ stream: (flow) => new KStream(flow), table: (flow) => new KTable(flow) });
@@ -33,11 +37,16 @@ export class StreamsBuilder {
 
   /** Reads topics as a stream of records. A record without a key or value has null there, whatever the type says. */
   stream<K = string, V = string>(topics: Topics, options: Consumed<K, V> = {}): KStream<K, V> {
-    const spec = sourceSpec(this.#graph.name("KSTREAM-SOURCE", options.name), topics, options);
+    const spec = sourceSpec(
+      this.#graph.name("KSTREAM-SOURCE", options.name),
+      topics,
+      options,
+      this.#graph.topology.defaults,
+    );
     // As in Java, streams of the same topics share their source.
     const isSame = ({ source }: { readonly source: SourceSpec }): boolean =>
       `${source.pattern ?? source.topics.toSorted()}` === `${spec.pattern ?? spec.topics.toSorted()}` &&
-      sourceOptions.every((option) => source[option] === spec[option]);
+      sourceOptions.every((option) => actual(source[option]) === actual(spec[option]));
     const earlier = this.#streams.find(isSame)?.flow;
     const flow = earlier ?? this.#source(spec);
     if (earlier === undefined) this.#streams.push({ source: spec, flow });
@@ -47,7 +56,7 @@ export class StreamsBuilder {
   /** Reads a topic as a table, which has the latest value of each key. A null value deletes the key. */
   table<K = string, V = string>(topic: string, options: TableOptions<K, V> = {}): KTable<K, V> {
     const { storeName, sourceName, name } = this.#tableNames(topic, options);
-    const flow = this.#source(sourceSpec(sourceName, topic, options));
+    const flow = this.#source(sourceSpec(sourceName, topic, options, this.#graph.topology.defaults));
     const store = { ...keyValueSpec(storeName, flow, options as Named), sourceTopic: topic };
     return new KTable(tableFlow(flow, name, sourceTable(store)));
   }
@@ -61,9 +70,9 @@ export class StreamsBuilder {
     options: Pick<TableOptions<K, V>, "keySerde" | "valueSerde" | "store" | "name"> = {},
   ): GlobalKTable<K, V> {
     const { storeName, sourceName, name } = this.#tableNames(topic, options);
-    const source = sourceSpec(sourceName, topic, options);
+    const source = sourceSpec(sourceName, topic, options, this.#graph.topology.defaults);
     const store = {
-      ...requirePlain("A global table", keyValueSpec(storeName, source, options as Named)),
+      ...requirePlain("A global table", keyValueSpec(storeName, { graph: this.#graph, ...source }, options as Named)),
       isCached: false,
     };
     this.#graph.topology.parts.nodes.push({ source, processorName: name, store });

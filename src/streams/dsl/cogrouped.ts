@@ -67,7 +67,7 @@ export class CogroupedKStream<K, A> {
     const storeName = graph.storeName("COGROUPKSTREAM-AGGREGATE", options.store);
     const keySerde = options.keySerde ?? groupings.find(({ flow }) => flow.keySerde !== undefined)?.flow.keySerde;
     const serdes = { keySerde, valueSerde: options.valueSerde };
-    const store = windowing.store(keyValueSpec(storeName, serdes, options), options.retentionMs);
+    const store = windowing.store(keyValueSpec(storeName, { graph, ...serdes }, options), options.retentionMs);
     const unnamed = groupings.filter(({ needsStoreName }) => needsStoreName);
     const inputs = groupings.map((each) =>
       each.input(unnamed.indexOf(each) > 0 ? `${storeName}-${unnamed.indexOf(each)}` : storeName, keySerde),

@@ -34,9 +34,18 @@ export function joinByForeignKey<K, R>(
   const source = nameOf("KTABLE-SOURCE", "subscription-registration-source");
   const content = { keySerde: foreign.keySerde, valueSerde: subscriptionSerde(primary) };
   const name = own("SUBSCRIPTION-STATE-STORE", "subscription-store");
-  const hasStableKeys = [primary, foreign].some(({ keySerde }) => keySerde.stableKey !== undefined);
-  const adoption = hasStableKeys ? { adopt: adoptSubscription(primary, foreign) } : {};
-  const subscriptions: StoreSpec = { kind: "keyValue", name, ...content, keySerde: bytesSerde, content, ...adoption };
+  const subscriptions: StoreSpec = {
+    kind: "keyValue",
+    name,
+    ...content,
+    keySerde: bytesSerde,
+    content,
+    get adopt() {
+      // A default serde is known only later.
+      const hasStableKeys = [primary, foreign].some(({ keySerde }) => keySerde.stableKey !== undefined);
+      return hasStableKeys ? adoptSubscription(primary, foreign) : undefined;
+    },
+  };
   const join: ForeignKeyJoin = { ...functions, primary, foreign, subscriptionTopic, subscriptions };
   graph.processor(sender, [primaryFlow.node], sendSubscriptions(join));
   const requests = { ...primaryFlow, node: sender, ...content };

@@ -1,7 +1,8 @@
 /** The topology that a `StreamsBuilder` is building. Generated names are numbered as Java numbers them. */
 import { requireInteger, TopologyError } from "../errors.ts";
 import type { TableOperator } from "../operators/table.ts";
-import { forKeys, type Serde, stringSerde } from "../serdes.ts";
+import { checked } from "../options.ts";
+import { forKeys, type Serde } from "../serdes.ts";
 import type { ProcessorSpec, SinkSpec, StoreSpec } from "../topology/specs.ts";
 import { type SerdeOptions, Topology } from "../topology/topology.ts";
 import type { KStream } from "./kstream.ts";
@@ -133,12 +134,16 @@ export class Graph {
   }
 }
 
-export function serdesOf(flow: Pick<Flow, "keySerde" | "valueSerde">): Pick<StoreSpec, "keySerde" | "valueSerde"> {
-  return { keySerde: forKeys(flow.keySerde ?? stringSerde), valueSerde: flow.valueSerde ?? stringSerde };
+export function serdesOf(
+  flow: Pick<Flow, "graph" | "keySerde" | "valueSerde">,
+): Pick<StoreSpec, "keySerde" | "valueSerde"> {
+  const { defaults } = flow.graph.topology;
+  return { keySerde: forKeys(flow.keySerde ?? defaults.keySerde), valueSerde: flow.valueSerde ?? defaults.valueSerde };
 }
 
 /** The flow with the serdes that the options name. */
-export function withSerdes<F extends Flow, K, V>(flow: F, { keySerde, valueSerde }: SerdeOptions<K, V>): F {
+export function withSerdes<F extends Flow, K, V>(flow: F, options: SerdeOptions<K, V>): F {
+  const { keySerde, valueSerde } = checked(options);
   return {
     ...flow,
     keySerde: keySerde === undefined ? flow.keySerde : forKeys(keySerde),
@@ -148,9 +153,10 @@ export function withSerdes<F extends Flow, K, V>(flow: F, { keySerde, valueSerde
 
 export function keyValueSpec<K, V>(
   name: string,
-  flow: Pick<Flow, "keySerde" | "valueSerde">,
-  { store, caching = true, topicConfig, historyRetentionMs, ttlMs }: Materialized<K, V> & Partial<Expiring>,
+  flow: Pick<Flow, "graph" | "keySerde" | "valueSerde">,
+  options: Materialized<K, V> & Partial<Expiring>,
 ): StoreSpec {
+  const { store, caching = true, topicConfig, historyRetentionMs, ttlMs } = checked(options);
   const spec = { name, ...serdesOf(flow), isQueryable: store !== undefined, topicConfig };
   if (historyRetentionMs === undefined && ttlMs === undefined) return { kind: "keyValue", ...spec, isCached: caching };
   if (store === undefined) throw new TopologyError("historyRetentionMs and ttlMs need the name of a store.");

@@ -130,7 +130,7 @@ export class KGroupedTable<K, V> {
       const topic = `${this.#name ?? storeName}-repartition`;
       this.#repartitioned = graph.through(changes, { topic, sink, source, partitions: 0 });
     }
-    const table = tableAggregate(keyValueSpec(storeName, serdes, options), add, subtract);
+    const table = tableAggregate(keyValueSpec(storeName, { graph, ...serdes }, options), add, subtract);
     return graph.wrap.table(tableFlow({ ...this.#repartitioned, ...serdes }, name, table));
   }
 }

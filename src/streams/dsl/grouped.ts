@@ -67,7 +67,7 @@ export class Grouping {
     const name = graph.name(`KSTREAM-${prefix}`, options.name);
     const serdes = { keySerde: options.keySerde ?? this.flow.keySerde, valueSerde: options.valueSerde ?? valueSerde };
     const input = this.input(storeName, serdes.keySerde);
-    const store = windowing.store(keyValueSpec(storeName, serdes, options), options.retentionMs);
+    const store = windowing.store(keyValueSpec(storeName, { graph, ...serdes }, options), options.retentionMs);
     const flow = { ...input, ...serdes, keySerde: windowing.keySerde(serdes.keySerde, store) };
     return tableFlow(flow, name, windowing.operator(store, add), windowing.closeDelayMs);
   }

@@ -4,6 +4,7 @@ import { type AsyncFunction, asyncOperator } from "../operators/async.ts";
 import type { ProcessorSupplier } from "../operators/processor.ts";
 import { sourceTable } from "../operators/table.ts";
 import type { Joiner, JoinKind } from "../operators/table-join.ts";
+import { checked } from "../options.ts";
 import type { StoreBuilder } from "../state/stores.ts";
 import type { NodeContext, ProcessorSpec, StreamRecord, TopicExtractor } from "../topology/specs.ts";
 import type { SerdeOptions } from "../topology/topology.ts";
@@ -169,14 +170,14 @@ export class KStream<K, V> {
 
   /** Begins to divide the stream into branches. */
   split(options: Named = {}): BranchedKStream<K, V> {
-    return new BranchedKStream(this.#flow, options.name);
+    return new BranchedKStream(this.#flow, checked(options).name);
   }
 
   /** Returns one stream with the records of this one and of `other`. */
   merge(other: KStream<K, V>, options: Named = {}): KStream<K, V> {
     const [left, right] = [this.#flow, other.#flow];
     if (left.graph !== right.graph) throw new TopologyError("Only streams of one builder can be merged.");
-    const node = left.graph.name("KSTREAM-MERGE", options.name);
+    const node = left.graph.name("KSTREAM-MERGE", checked(options).name);
     left.graph.processor(node, [left.node, right.node], (context) => (record) => context.forward(record));
     const isSameKeySerde = right.keySerde !== undefined && serdesOf(left).keySerde === serdesOf(right).keySerde;
     return new KStream({
@@ -306,7 +307,7 @@ export class KStream<K, V> {
     return this.#process("PROCESSOR", "both", supplier, options);
   }
 
-  /** Runs a processor that forwards the key it got, so that no repartition follows. */
+  /** Runs a processor that must forward the key it got, so that no repartition follows. */
   processValues<R>(supplier: ProcessorSupplier<K, V, K, R>, options: ProcessOptions = {}): KStream<K, R> {
     return this.#process("PROCESSVALUES", "value", supplier, options);
   }
@@ -325,18 +326,19 @@ export class KStream<K, V> {
     if (!(other instanceof GlobalKTable)) throw new TopologyError("A join needs a KStream, KTable or GlobalKTable.");
     requireSync("A join", second);
     const functions = [first as (key: unknown, value: unknown) => unknown, second as Joiner] as const;
-    return new KStream(joinGlobalTable(kind, flow, other.store, functions, third ?? {}));
+    return new KStream(joinGlobalTable(kind, flow, other.store, functions, checked(third ?? {})));
   }
 
   #process<KR, VR>(
     prefix: string,
     changes: Changes,
     supplier: ProcessorSupplier<K, V, KR, VR>,
-    { name, stores = [] }: ProcessOptions,
+    options: ProcessOptions,
   ): KStream<KR, VR> {
+    const { name, stores = [] } = checked(options);
     const { graph, node: parent } = this.#flow;
     const node = graph.name(`KSTREAM-${prefix}`, name);
-    graph.topology.addProcessor(node, supplier, parent);
+    graph.topology.addUserProcessor(node, supplier, [parent], changes === "value");
     for (const store of stores) {
       if (typeof store === "string") graph.topology.connectProcessorAndStateStores(node, store);
       else graph.topology.addStateStore(store, node);
@@ -345,7 +347,7 @@ export class KStream<K, V> {
   }
 
   #async<KR, VR>(prefix: string, changes: Changes, options: AsyncOptions, call: AsyncFunction): KStream<KR, VR> {
-    const concurrency = requireInteger("concurrency", options.concurrency ?? 10, 1);
+    const concurrency = requireInteger("concurrency", checked(options).concurrency ?? 10, 1);
     if (concurrency > CONCURRENCY_MAX) throw new TopologyError(`concurrency must be at most ${CONCURRENCY_MAX}.`);
     const { graph, node: parent } = this.#flow;
     const name = graph.name(`KSTREAM-${prefix}-ASYNC`, options.name);
@@ -367,7 +369,12 @@ export class KStream<K, V> {
     options: Named,
     process: (context: NodeContext, record: StreamRecord<K, V>) => void,
   ): KStream<KR, VR> {
-    return this.#add(prefix, changes, options, (context) => (record) => process(context, record as StreamRecord<K, V>));
+    return this.#add(
+      prefix,
+      changes,
+      checked(options),
+      (context) => (record) => process(context, record as StreamRecord<K, V>),
+    );
   }
 
   #add<KR, VR>(prefix: string, changes: Changes, { name }: Named, create: ProcessorSpec["create"]): KStream<KR, VR> {

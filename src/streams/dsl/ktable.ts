@@ -3,6 +3,7 @@ import { requireSync, syncResult, TopologyError } from "../errors.ts";
 import { adoptBufferRow, Suppressed, suppressedTable } from "../operators/suppress.ts";
 import { derivedTable } from "../operators/table.ts";
 import { type Joiner, type JoinKind, tableJoin } from "../operators/table-join.ts";
+import { checked } from "../options.ts";
 import { bytesSerde } from "../serdes.ts";
 import type { Change, StoreSpec } from "../topology/specs.ts";
 import type { SerdeOptions } from "../topology/topology.ts";
@@ -72,7 +73,7 @@ export class KTable<K, V, Deleted extends null = null> {
   /** Returns a stream with a record for each change. A deletion has a null value. */
   toStream(options: Named = {}): KStream<K, V | Deleted> {
     const { graph, node } = this.flow;
-    const name = graph.name("KTABLE-TOSTREAM", options.name);
+    const name = graph.name("KTABLE-TOSTREAM", checked(options).name);
     graph.processor(
       name,
       [node],
@@ -104,7 +105,7 @@ export class KTable<K, V, Deleted extends null = null> {
     if (flow.table.isVersioned) throw new TopologyError("suppress needs a table that is not versioned.");
     const delayMs = suppressed.timeLimitMs ?? flow.closeDelayMs;
     if (delayMs === null) throw new TopologyError("Suppressed.untilWindowCloses needs a windowed aggregate before it.");
-    const name = flow.graph.name("KTABLE-SUPPRESS", options.name);
+    const name = flow.graph.name("KTABLE-SUPPRESS", checked(options).name);
     const storeName = flow.graph.storeName("KTABLE-SUPPRESS", options.name && `${options.name}-store`);
     const serdes = { keySerde: bytesSerde, valueSerde: bytesSerde, content: serdesOf(flow) };
     const table = suppressedTable(flow.table, {

@@ -1,6 +1,7 @@
 /** The processor API: a node that the user writes, with stores and punctuation. */
+import { isDeepStrictEqual } from "node:util";
 import { type RecordPosition, requireInteger, requireSync, syncResult, TopologyError } from "../errors.ts";
-import { keyValueQueries, type StoreBuilder, writableStore } from "../state/stores.ts";
+import { keyValueQueries, type StoreBuilder, type WriteScope, writableStore } from "../state/stores.ts";
 import type {
   Cancellable,
   NodeContext,
@@ -62,11 +63,12 @@ export type ProcessorSupplier<K, V, KOut, VOut> = (context: ProcessorContext<KOu
 export function userProcessor<K, V, KOut, VOut>(
   supplier: ProcessorSupplier<K, V, KOut, VOut>,
   stores: () => readonly StoreSpec[],
+  keepsKeys: boolean,
 ): ProcessorSpec["create"] {
   requireSync("A processor supplier", supplier);
   return (node) => {
     const scope = new Scope(node.name);
-    const processor = supplier(contextOf(node, scope, stores()));
+    const processor = supplier(contextOf(node, scope, stores(), keepsKeys));
     requireSync(`The process method of ${node.name}`, processor?.process);
     node.task.onClose(() => processor.close?.());
     return (record) =>
@@ -75,8 +77,9 @@ export function userProcessor<K, V, KOut, VOut>(
 }
 
 /** The record or punctuation in progress. Outside of one, a write would not belong to any commit of the task. */
-class Scope {
+class Scope implements WriteScope {
   readonly #name: string;
+  readonly #ends: (() => void)[] = [];
   #current: Pick<StreamRecord, "timestamp" | "headers"> | null = null;
 
   constructor(name: string) {
@@ -88,12 +91,30 @@ class Scope {
     throw new Error(`${this.#name} can forward records and change stores only during process or a punctuation.`);
   }
 
+  timestamp(): number {
+    return this.current.timestamp;
+  }
+
+  onEnd(end: () => void): void {
+    this.#ends.push(end);
+  }
+
+  /** A punctuation has no key of its own, so it may forward any. @throws TopologyError */
+  requireSameKey(key: unknown): void {
+    const { current } = this;
+    if (!("key" in current) || current.key === key || isDeepStrictEqual(current.key, key)) return;
+    throw new TopologyError(
+      `${this.#name} has forwarded another key than it got. No repartition follows processValues; use process to change keys.`,
+    );
+  }
+
   within(current: Pick<StreamRecord, "timestamp" | "headers">, run: () => void): void {
     this.#current = current;
     try {
       run();
     } finally {
       this.#current = null;
+      while (this.#ends.length > 0) this.#ends.pop()?.();
     }
   }
 }
@@ -102,6 +123,7 @@ function contextOf<KOut, VOut>(
   node: NodeContext,
   scope: Scope,
   connected: readonly StoreSpec[],
+  keepsKeys: boolean,
 ): ProcessorContext<KOut, VOut> {
   const { task } = node;
   return {
@@ -113,12 +135,13 @@ function contextOf<KOut, VOut>(
       if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
         throw new RangeError(`The timestamp of a record must be an integer of at least 0, but is ${timestamp}.`);
       }
+      if (keepsKeys) scope.requireSameKey(key ?? null);
       node.forward({ key: key ?? null, value: value ?? null, timestamp, headers }, child);
     },
     getStateStore<Store>(store: string | StoreBuilder<Store>): Store {
       const name = typeof store === "string" ? store : store.spec.name;
       const isConnected = connected.some((each) => each.name === name);
-      if (isConnected) return writableStore(task.store(name), () => scope.current.timestamp) as Store;
+      if (isConnected) return writableStore(task.store(name), scope) as Store;
       const global = task.globalStore(name);
       if (global !== undefined) return keyValueQueries(() => [global]) as Store;
       throw new TopologyError(`The store ${name} is not connected to the processor ${node.name}.`);

@@ -6,6 +6,7 @@
  */
 import { concat, int32, int64, int64Bytes, joinParts, splitParts } from "../bytes.ts";
 import { requireInteger, StreamsError } from "../errors.ts";
+import { checked } from "../options.ts";
 import { deserialize, type Serde, serialize } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { Change, NodeContext, RecordHeader, StoreSpec, StreamRecord } from "../topology/specs.ts";
@@ -31,7 +32,7 @@ export class Suppressed {
 
   private constructor(timeLimitMs: number | null, buffer: BufferConfig) {
     this.timeLimitMs = timeLimitMs;
-    this.buffer = buffer;
+    this.buffer = checked(buffer);
     if (buffer.maxRecords !== undefined) requireInteger("maxRecords", buffer.maxRecords, 1);
   }
 

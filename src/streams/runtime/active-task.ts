@@ -1,4 +1,5 @@
 /** A task of a running instance: it finds its offsets, restores its stores, and then processes. */
+import { assert } from "../../../base/assert.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { fetchCommitted } from "../../client/consumer/committed-offsets.ts";
 import type { CoordinatorConnection } from "../../client/coordinator-connection.ts";
@@ -12,6 +13,7 @@ import { Task, type TaskHost } from "../task/task.ts";
 import type { Subtopology } from "../topology/plan.ts";
 import type { SourceSpec } from "../topology/specs.ts";
 import { type MatchedTopics, sinkTopics, sourceTopics } from "../topology/topics.ts";
+import type { ChangelogWatch } from "./changelog-watch.ts";
 import type { ReadPartition } from "./reader.ts";
 import { Restoration, type RestoreContext } from "./restore.ts";
 import { checkTakeover } from "./takeover.ts";
@@ -22,6 +24,7 @@ export interface TaskContext extends RestoreContext {
   readonly directory: StateDirectory;
   readonly coordinator: CoordinatorConnection;
   readonly writer: Writer;
+  readonly changelogs: ChangelogWatch;
   readonly host: TaskHost;
 }
 
@@ -110,6 +113,7 @@ export class ActiveTask {
   /** The offset of the next record of each input. A topic that matched a pattern may have been deleted. */
   offsets(): TaskOffset[] {
     const { queues, marks } = this.task;
+    assert(this.task.isFlushed, "offsets are committed only after the caches and calls have sent all their results");
     return queues
       .filter(({ input }) => input.position >= 0)
       .filter(
@@ -137,8 +141,11 @@ export class ActiveTask {
   }
 
   committed(offsets: readonly TaskOffset[]): void {
-    for (const { topic, offset } of offsets)
-      (this.#inputs.find((each) => each.topic === topic) as Input).committed = offset;
+    for (const { topic, partition, offset } of offsets) {
+      const input = this.#inputs.find((each) => each.topic === topic);
+      assert(input !== undefined && partition === this.partition, "a task commits only the offsets of its own inputs");
+      input.committed = offset;
+    }
   }
 
   /** The committed offsets of the repartition topics, before which nothing is needed any more. */
@@ -151,6 +158,7 @@ export class ActiveTask {
   /** While it restores, or right after a commit. */
   checkpoint(isForced: boolean): void {
     const { writer } = this.#context;
+    if (this.state === "running") assert(!writer.hasSent, "a store's file holds only what its changelog has committed");
     for (const each of this.restorations)
       each.checkpoint(isForced, writer.changelogEnd(each.store.topic, this.partition));
   }
@@ -208,6 +216,12 @@ export class ActiveTask {
       if (missing !== undefined)
         throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION", `${missing}-${partition} does not exist.`);
     });
+    for (const topic of changelogs)
+      this.#context.changelogs.add(topic, reader.metadata.topics.get(topic)?.topicId ?? "");
+    writer.neverCreate([
+      ...changelogs,
+      ...sinks.filter(({ isInternal }) => isInternal).flatMap((sink) => sinkTopics(applicationId, sink)),
+    ]);
     const outputs = [...sinks.flatMap((sink) => sinkTopics(applicationId, sink)), ...changelogs];
     await writer.prepare(failures.deadLetterTopic === null ? outputs : [...outputs, failures.deadLetterTopic]);
     const places = inputs

@@ -6,15 +6,16 @@ import { listTopics, topicMetadata } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { throttled } from "../../client/throttled.ts";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
-import { StreamsError } from "../errors.ts";
+import { StreamsError, UnavailableError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import { globalStore } from "../state/global-store.ts";
-import { StateDirectory } from "../state/state-directory.ts";
+import { GLOBAL_TASK, StateDirectory } from "../state/state-directory.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { Failures, type Logger } from "../task/failures.ts";
 import { openSerdes } from "../topology/open-serdes.ts";
 import { hasPatterns, type Plan } from "../topology/plan.ts";
 import { isAsync } from "../topology/stages.ts";
+import { ChangelogWatch } from "./changelog-watch.ts";
 import { connect, isRecoverable, isTransactionLost, isUnavailable } from "./connection.ts";
 import type { HostTasks } from "./group-member.ts";
 import { groupTopology } from "./group-topology.ts";
@@ -49,6 +50,7 @@ export class Instance {
   readonly #signal = new Signal();
   readonly #followed: Restoration[] = [];
   readonly #partitionCounts = new Map<string, number>();
+  #changelogs: ChangelogWatch | null = null;
   #client: Client | null = null;
   #processedBefore = 0;
   #checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
@@ -95,7 +97,7 @@ export class Instance {
 
   /** Resolves after `stop`, when everything is committed and closed. Rejects, after closing, with what stopped it. */
   async run(): Promise<void> {
-    const { applicationId, stateDirectory, consumer } = this.#settings;
+    const { applicationId, stateDirectory, consumer, stateAgeMsMax } = this.#settings;
     // Checks the names of the internal topics before anything is opened.
     const topology = groupTopology(this.#plan, this.#settings);
     const directory = await StateDirectory.lock(stateDirectory, applicationId);
@@ -105,11 +107,14 @@ export class Instance {
       const wake = (): void => this.#signal.notify();
       const reader = new Reader(client, { wake, warn: this.#warn, failed: (failure) => this.fail(failure) });
       const { onRestore } = this.#events;
-      const context = { client, reader, failures: this.failures, wake, warn: this.#warn, onRestore };
+      const context = { client, reader, failures: this.failures, wake, warn: this.#warn, onRestore, stateAgeMsMax };
       const existing = async (): Promise<string[]> =>
         (hasPatterns(this.#plan) ? await listTopics(client) : []).map(({ name }) => name);
-      await this.#untilStopped(existing().then((topics) => openSerdes(this.#plan, applicationId, topics)));
-      await this.#untilStopped(sampleKeys(this.#plan, context, () => this.#waitForFetch()));
+      const prepareSerdes = async (): Promise<void> => {
+        await openSerdes(this.#plan, applicationId, await existing());
+        await sampleKeys(this.#plan, context, () => this.#waitForFetch());
+      };
+      await this.#untilStopped(this.#waitForRegistry(client, prepareSerdes));
       if (this.#isStopping) return;
       await this.#loadGlobals(context, directory);
       if (this.#isStopping) return;
@@ -132,6 +137,7 @@ export class Instance {
       if (!this.#isStopping || this.#client?.isClosed !== true || this.#failure !== null)
         throw this.#failure ?? failure;
     } finally {
+      this.#changelogs?.close();
       await this.#membership?.leave().catch(() => {});
       this.#client?.close();
       for (const each of this.#followed) each.checkpoint(true);
@@ -159,6 +165,12 @@ export class Instance {
     this.#signal.notify();
   }
 
+  /** A commit may be waiting for a record that can never be written. */
+  #stopWriting(failure: unknown): void {
+    this.fail(failure);
+    this.session?.writer.close();
+  }
+
   /** The work goes on after a stop, until its client is closed. */
   #untilStopped(work: Promise<unknown>): Promise<unknown> {
     const { signal } = this.#stop;
@@ -167,6 +179,15 @@ export class Instance {
       signal.addEventListener("abort", resolve);
       work.then(resolve, reject).finally(() => signal.removeEventListener("abort", resolve));
     });
+  }
+
+  /** At startup, as long as for the brokers: a wrong URL must fail in the end. */
+  #waitForRegistry<Result>(client: Client, attempt: () => Promise<Result>): Promise<Result> {
+    const when = (failure: unknown): boolean => {
+      if (failure instanceof UnavailableError) this.#warn(failure.message);
+      return failure instanceof UnavailableError;
+    };
+    return client.retry(attempt, { when, timeoutMs: client.apiTimeoutMs });
   }
 
   async #waitForFetch(): Promise<void> {
@@ -178,7 +199,7 @@ export class Instance {
   async #loadGlobals(context: RestoreContext, directory: StateDirectory): Promise<void> {
     const { client, reader } = context;
     for (const spec of this.#plan.globals) {
-      const store = globalStore(spec, directory.database("global", spec.store.name));
+      const store = globalStore(spec, directory.database(GLOBAL_TASK, spec.store.name));
       this.globals.set(spec.store.name, store);
       await client.retry(() => reader.metadata.refresh([store.topic]));
       const find = async (): Promise<void> => {
@@ -190,7 +211,7 @@ export class Instance {
         );
       };
       await client.retry(find, { timeoutMs: MISSING_TOPIC_TIMEOUT_MS });
-      this.#followed.push(await Restoration.begin(context, store, null));
+      this.#followed.push(await this.#waitForRegistry(client, () => Restoration.begin(context, store, null)));
     }
     await this.#followGlobals(context, () => this.#followed.every(({ isDone }) => isDone), false);
   }
@@ -218,7 +239,18 @@ export class Instance {
   async #runSessions(context: RestoreContext, directory: StateDirectory, membership: Membership): Promise<void> {
     const settings = this.#settings;
     const host = { failures: this.failures, globals: this.globals, plan: this.#plan };
-    const shared = { ...context, plan: this.#plan, settings, directory, membership, host, signal: this.#signal };
+    const changelogs = new ChangelogWatch(context.client, (failure) => this.#stopWriting(failure));
+    this.#changelogs = changelogs;
+    const shared = {
+      changelogs,
+      ...context,
+      plan: this.#plan,
+      settings,
+      directory,
+      membership,
+      host,
+      signal: this.#signal,
+    };
     const holds = settings.isExactlyOnce && this.#plan.subtopologies.some(({ nodes }) => nodes.some(isAsync));
     while (!this.#isStopping) {
       try {

@@ -1,9 +1,12 @@
 /**
  * Brings a store up to date with a topic: its changelog, or the topic of a global table. It starts at the store's
- * checkpoint if that belongs to the same topic and is still in the log, and otherwise from nothing.
+ * checkpoint if that belongs to the same topic, is still in the log and is not too old, and otherwise from nothing.
  */
+import { assert } from "../../../base/assert.ts";
+import { describeConfigs } from "../../client/admin/configs.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../client/admin/leaders.ts";
 import type { Client } from "../../client/client.ts";
+import { isError } from "../../client/consumer/membership.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { RecordError } from "../errors.ts";
 import type { ByteStore } from "../state/byte-store.ts";
@@ -37,6 +40,8 @@ export interface RestoreContext {
   readonly client: Client;
   readonly reader: Reader;
   readonly failures: Failures;
+  /** `state.cleanup.dir.max.age.ms` */
+  readonly stateAgeMsMax: number;
   wake(): void;
   warn(message: string): void;
   onRestore(progress: RestoreProgress): void;
@@ -55,11 +60,46 @@ interface Restoring {
 /** LMDB holds the pages that were changed since the last checkpoint in memory. */
 const DIRTY_BYTES_MAX = 256 << 20;
 const CHECKPOINT_AGE_MS_MAX = 600_000;
+const TOMBSTONE_RETENTION_MS_DEFAULT = 86_400_000;
 const RECORDS_PER_STEP = 500;
 
 /** Whether these stores hold so much uncommitted state together that they must checkpoint. */
 export function needsCheckpoint(stores: readonly ByteStore[]): boolean {
   return stores.reduce((total, each) => total + each.dirtyBytes, 0) >= DIRTY_BYTES_MAX;
+}
+
+/**
+ * Compaction removes a tombstone after `delete.retention.ms`. A file that is older may still have the row, and
+ * restoring the rest of the topic would not delete it.
+ */
+async function isTooOld(
+  context: RestoreContext,
+  store: StateStore,
+  ageMs: number,
+  isBehind: boolean,
+): Promise<boolean> {
+  const limitMs = Math.min(
+    context.stateAgeMsMax,
+    isBehind ? await tombstoneRetentionMs(context.client, store.topic) : Infinity,
+  );
+  if (ageMs <= limitMs) return false;
+  const setting =
+    limitMs === context.stateAgeMsMax ? "state.cleanup.dir.max.age.ms" : `the delete.retention.ms of ${store.topic}`;
+  context.warn(`Discarding a local file of the store ${store.spec.name}: it is older than ${setting}.`);
+  return true;
+}
+
+async function tombstoneRetentionMs(client: Client, topic: string): Promise<number> {
+  const described = await describeConfigs(client, "topic", [topic]).catch((failure) => {
+    // A global table's topic needs no more than Read.
+    if (isError(failure, "TOPIC_AUTHORIZATION_FAILED")) return null;
+    throw failure;
+  });
+  const setting = (wanted: string): string | undefined =>
+    described?.get(topic)?.find(({ name }) => name === wanted)?.value ?? undefined;
+  return setting("cleanup.policy") === "delete"
+    ? Infinity
+    : Number(setting("delete.retention.ms") ?? TOMBSTONE_RETENTION_MS_DEFAULT);
 }
 
 export class Restoration {
@@ -71,6 +111,8 @@ export class Restoration {
   readonly #offsets: (number | null)[] = [];
   /** A global table and a standby task go on after their end offsets. */
   readonly #follows: boolean;
+  /** As in the last checkpoint. It advances only while the store has all of its topic. */
+  #currentAtMs: number;
   #checkpointByMs = performance.now() + CHECKPOINT_AGE_MS_MAX;
 
   /**
@@ -100,9 +142,13 @@ export class Restoration {
     const topicId = info?.topicId ?? "";
     const saved = store.bytes.load();
     const savedAt = (index: number): number => saved?.offsets[index] ?? 0;
-    const isUsable =
+    const isInLog =
       saved?.topicId === topicId &&
-      ranges.every(({ place, start, end }) => savedAt(place.partition) >= start && savedAt(place.partition) <= end) &&
+      ranges.every(({ place, start, end }) => savedAt(place.partition) >= start && savedAt(place.partition) <= end);
+    const isBehind = ranges.some(({ place, end }) => savedAt(place.partition) < end);
+    const isUsable =
+      isInLog &&
+      !(await isTooOld(context, store, Date.now() - saved.currentAtMs, isBehind)) &&
       (!(store instanceof GlobalStore) || (await store.loadRows()));
     if (partition !== null && saved !== null && saved.topicId !== topicId) {
       context.warn(
@@ -122,7 +168,7 @@ export class Restoration {
         isDone: false,
       };
     });
-    return new Restoration(context, store, topicId, partitions, follows);
+    return new Restoration(context, store, topicId, partitions, follows, isUsable ? saved.currentAtMs : Date.now());
   }
 
   private constructor(
@@ -131,7 +177,9 @@ export class Restoration {
     topicId: string,
     partitions: Restoring[],
     follows: boolean,
+    currentAtMs: number,
   ) {
+    this.#currentAtMs = currentAtMs;
     this.#context = context;
     this.store = store;
     this.#topicId = topicId;
@@ -169,11 +217,18 @@ export class Restoration {
   /** `writtenTo` is the end of what the task has committed to the changelog since the restoration, or -1. */
   checkpoint(isForced: boolean, writtenTo = -1): void {
     const [first] = this.#partitions;
-    if (writtenTo >= 0 && first !== undefined) this.#offsets[first.input.partition] = writtenTo;
+    if (writtenTo >= 0 && first !== undefined) {
+      assert(this.isDone && !this.#follows, "only the active task writes to a changelog, after it has restored it");
+      this.#offsets[first.input.partition] = writtenTo;
+    }
     const { bytes } = this.store;
     const isDue = isForced || bytes.isWorthCheckpoint || performance.now() >= this.#checkpointByMs;
-    if (bytes.pendingWrites === 0 || !isDue) return;
-    bytes.checkpoint({ topicId: this.#topicId, offsets: this.#offsets });
+    const isCurrent = this.isDone && !(this.#follows && this.#partitions.some(({ input }) => input.isBehind));
+    // A store without writes must not look old at the next start.
+    const needsNewTime = isCurrent && Date.now() - this.#currentAtMs >= CHECKPOINT_AGE_MS_MAX;
+    if ((bytes.pendingWrites === 0 && !needsNewTime) || !isDue) return;
+    if (isCurrent) this.#currentAtMs = Date.now();
+    bytes.checkpoint({ topicId: this.#topicId, offsets: this.#offsets, currentAtMs: this.#currentAtMs });
     this.#checkpointByMs = performance.now() + CHECKPOINT_AGE_MS_MAX;
   }
 

@@ -231,9 +231,10 @@ export class Session {
     for (let hasMoved = true; hasMoved && performance.now() < endMs; hasWorked ||= hasMoved) {
       hasMoved = restoring.map((each) => isRestoring(each) && each.restore()).includes(true);
     }
-    // None of them has processed a record yet, so all that they hold is committed.
-    const stores = restoring.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
-    if (needsCheckpoint(stores)) for (const each of restoring) each.checkpoint(true);
+    // All that these hold is committed. A task that has just started may have rewritten rows.
+    const unchanged = restoring.filter(isRestoring);
+    const stores = unchanged.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
+    if (needsCheckpoint(stores)) for (const each of unchanged) each.checkpoint(true);
     return hasWorked;
   }
 

@@ -1,5 +1,6 @@
 /** The producer of an instance, and the commit of its output together with the offsets of its input. */
 
+import { assert } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
@@ -87,6 +88,11 @@ export class Writer {
     return this.#heldBytes >= HELD_BYTES_MAX;
   }
 
+  /** A broker would create a missing internal topic with its own partition count and cleanup policy. */
+  neverCreate(topics: readonly string[]): void {
+    for (const topic of topics) this.#producer.metadata.neverCreated.add(topic);
+  }
+
   /** Before anything is sent to these topics. */
   async prepare(topics: readonly string[]): Promise<void> {
     for (const topic of topics.filter((each) => !this.#callbacks.has(each))) {
@@ -105,7 +111,12 @@ export class Writer {
       keyOrPartition instanceof Uint8Array
         ? partitionForKey(keyOrPartition, this.#producer.partitionCount(topic))
         : (keyOrPartition ?? undefined);
-    this.#send(topic, record, this.#callbacks.get(topic) as DeliveryCallback, partition);
+    const callback = this.#callbacks.get(topic);
+    assert(
+      callback !== undefined,
+      "a topic is prepared before its first record, so that a failed write stops the commit",
+    );
+    this.#send(topic, record, callback, partition);
   }
 
   changelog(topic: string, partition: number): (record: NewRecord) => void {

@@ -9,9 +9,11 @@
  * A segment is a range of times, so that expired rows lie together at the start.
  */
 import { createHash } from "node:crypto";
+import { assert } from "../../../base/assert.ts";
 import { compareBytes, concat, int32, int64, int64Bytes, putInt32, putInt64, successor } from "../bytes.ts";
 import type { StoreSpec } from "../topology/specs.ts";
 import type { Database, Pair } from "./database.ts";
+import type { Snapshot } from "./snapshot.ts";
 
 export interface Row {
   readonly key: Uint8Array;
@@ -24,9 +26,13 @@ export interface Checkpoint {
   readonly topicId: string;
   /** By partition: the next offset to restore. */
   readonly offsets: readonly (number | null)[];
+  /** The wall-clock time up to which the rows reflect every tombstone of the topic. */
+  readonly currentAtMs: number;
 }
 
-interface Saved extends Checkpoint {
+interface Saved extends Omit<Checkpoint, "currentAtMs"> {
+  /** Odradek 0.5 did not write it. */
+  readonly currentAtMs?: number;
   readonly version: number;
   readonly kind: string;
   readonly segmentMs: number;
@@ -63,6 +69,8 @@ export class ByteStore {
   sequence = 0;
   /** The highest time of any windowed key, or of any version. */
   observedMs = -1;
+  /** Of the iterators that are open. */
+  readonly snapshots = new Set<Snapshot>();
   readonly #database: Database;
   readonly #kind: StoreSpec["kind"];
   readonly #retentionMs: number;
@@ -117,6 +125,8 @@ export class ByteStore {
   put(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
     if (this.suffixBytes > 0 && !this.#observe(key, value !== null)) return;
     this.pendingWrites++;
+    if (this.snapshots.size > 0)
+      for (const each of this.snapshots) each.beforeWrite(this.#database, this.#localKey(key));
     if (value === null) {
       this.#database.delete(this.#localKey(key));
       return;
@@ -131,13 +141,14 @@ export class ByteStore {
     this.#database.put(this.#localKey(key), stored);
   }
 
-  /** Of a key-value store, with both ends; null leaves an end open. The caller may write while it iterates. */
-  *range(from: Uint8Array | null, to: Uint8Array | null): Generator<Row> {
+  /** Of a key-value store, with both ends; null leaves an end open. Without a snapshot, it may see later writes. */
+  *range(from: Uint8Array | null, to: Uint8Array | null, snapshot?: Snapshot): Generator<Row> {
+    assert(this.suffixBytes === 0, "only a key-value store is in the order of its keys");
     const start = from === null ? ROWS : concat(ROWS, from.subarray(0, KEY_BYTES_MAX));
     const isLong = to !== null && to.length > KEY_BYTES_MAX;
     const last = to === null ? null : concat(ROWS, to.subarray(0, KEY_BYTES_MAX));
     const end = last === null ? ROWS_END : isLong ? concat(last, ABOVE_ANY_HASH) : successor(last);
-    for (const row of this.#scan(start, end)) if (isBetween(row.key, from, to)) yield row;
+    for (const row of this.#scan(start, end, snapshot)) if (isBetween(row.key, from, to)) yield row;
   }
 
   /** Of a key-value store. */
@@ -150,19 +161,20 @@ export class ByteStore {
   }
 
   /** Of a windowed store: the rows of a key (null: of all keys) whose time is in the range, with both ends. */
-  *windows(key: Uint8Array | null, fromMs: number, toMs: number): Generator<Row> {
+  *windows(key: Uint8Array | null, fromMs: number, toMs: number, snapshot?: Snapshot): Generator<Row> {
+    assert(this.suffixBytes > 0, "only a windowed store has segments");
     const firstMs = Math.max(Math.ceil(fromMs), this.liveFromMs);
     const lastMs = Math.min(Math.floor(toMs), this.observedMs);
     if (firstMs > lastMs) return;
     const shortKey = key === null ? null : shortened(key);
     for (let segment = this.#segmentOf(firstMs); segment <= this.#segmentOf(lastMs); segment++) {
       if (shortKey === null) {
-        for (const row of this.#scan(segmentStart(segment), segmentStart(segment + 1))) {
+        for (const row of this.#scan(segmentStart(segment), segmentStart(segment + 1), snapshot)) {
           if (this.timeOf(row.key) >= firstMs && this.timeOf(row.key) <= lastMs) yield row;
         }
       } else {
         const bound = (timeMs: number): Uint8Array => windowKey(segment, shortKey, int64Bytes(timeMs));
-        yield* this.#scan(bound(firstMs), bound(lastMs + 1));
+        yield* this.#scan(bound(firstMs), bound(lastMs + 1), snapshot);
       }
     }
   }
@@ -179,13 +191,24 @@ export class ByteStore {
       return null;
     this.observedMs = saved.observedMs;
     this.sequence = saved.sequence;
-    return saved;
+    return { ...saved, currentAtMs: Math.min(saved.currentAtMs ?? Infinity, this.#database.modifiedMs) };
   }
 
   /** Fsyncs the rows together with the checkpoint. All of them must be committed in the changelog. */
-  checkpoint({ topicId, offsets }: Checkpoint): void {
+  checkpoint({ topicId, offsets, currentAtMs }: Checkpoint): void {
+    assert(
+      offsets.every((offset) => offset === null || offset >= 0),
+      "a checkpoint has the offsets from which to restore",
+    );
     const layout = { version: FORMAT_VERSION, kind: this.#kind, segmentMs: this.#segmentMs };
-    const saved: Saved = { ...layout, topicId, offsets, observedMs: this.observedMs, sequence: this.sequence };
+    const saved: Saved = {
+      ...layout,
+      topicId,
+      offsets,
+      currentAtMs,
+      observedMs: this.observedMs,
+      sequence: this.sequence,
+    };
     this.#database.put(SAVED_KEY, Buffer.from(JSON.stringify(saved)));
     this.#database.commit();
     this.pendingWrites = 0;
@@ -230,17 +253,18 @@ export class ByteStore {
   }
 
   /** In growing steps, with no cursor open between them. */
-  *#scan(start: Uint8Array, end: Uint8Array): Generator<Row> {
+  *#scan(start: Uint8Array, end: Uint8Array, snapshot?: Snapshot): Generator<Row> {
     const prefixBytes = this.suffixBytes === 0 ? ROWS.length : WINDOW_PREFIX_BYTES;
     for (let from = start, limit = 4; ; limit = Math.min(limit * 4, SCAN_ROWS_MAX)) {
       const pairs = this.#database.scan(from, end, limit);
-      for (const [localKey, stored] of pairs) {
+      const next = pairs.length < limit ? end : successor((pairs.at(-1) as Pair)[0]);
+      for (const [localKey, stored] of snapshot?.read(from, next, pairs) ?? pairs) {
         const length = int32(stored, 8);
         const wholeKey = length === 0 ? null : stored.subarray(VALUE_PREFIX_BYTES, VALUE_PREFIX_BYTES + length);
         yield rowOf(wholeKey ?? localKey.subarray(prefixBytes), stored);
       }
       if (pairs.length < limit) return;
-      from = successor((pairs.at(-1) as Pair)[0]);
+      from = next;
     }
   }
 }

@@ -7,6 +7,8 @@ export type Pair = readonly [key: Uint8Array, value: Uint8Array];
 export interface Database {
   /** On disk, at the last commit. */
   readonly sizeBytes: number;
+  /** When its file was last written before it was opened. */
+  readonly modifiedMs: number;
   get(key: Uint8Array): Uint8Array | undefined;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
@@ -24,6 +26,7 @@ export interface Database {
 
 export class MemoryDatabase implements Database {
   readonly sizeBytes = 0;
+  readonly modifiedMs = Infinity;
   readonly #pairs = new Map<string, Pair>();
   readonly #sorted: string[] = [];
 

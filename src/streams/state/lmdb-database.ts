@@ -2,7 +2,7 @@
  * A store's file. One LMDB write transaction stays open from a commit to the next, so a crash or an aborted Kafka
  * transaction leaves the file at its last commit, and the store needs only the rest of its changelog.
  */
-import { existsSync, rmSync, statfsSync } from "node:fs";
+import { existsSync, rmSync, statfsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { RootDatabase } from "lmdb";
 import { messageOf } from "../../../base/message-of.ts";
@@ -41,6 +41,7 @@ function sizeOf(file: BinaryDatabase): number {
 
 export class LmdbDatabase implements Database {
   sizeBytes = 0;
+  readonly modifiedMs: number;
   readonly #lmdb: Lmdb;
   readonly #path: string;
   #file: BinaryDatabase;
@@ -50,6 +51,7 @@ export class LmdbDatabase implements Database {
   constructor(lmdb: Lmdb, path: string) {
     this.#lmdb = lmdb;
     this.#path = path;
+    this.modifiedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
     this.#file = this.#open();
   }
 

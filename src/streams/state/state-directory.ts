@@ -21,6 +21,8 @@ import { type Lmdb, LmdbDatabase, openFile } from "./lmdb-database.ts";
 
 const INSTANCES_MAX = 1_000;
 const TASK_NAME = /^\d+_\d+$/;
+/** In place of a task id, for the files of global tables. */
+export const GLOBAL_TASK = "global";
 const UUID = /^[\da-f-]{36}$/;
 
 /** LMDB's locks do not tell the instances of one thread apart. */
@@ -47,6 +49,28 @@ export class StateDirectory {
       throw new Error(`${INSTANCES_MAX} instances use it already`);
     } catch (cause) {
       throw new StreamsError(`Cannot use the state directory ${home}: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  /** Deletes the stores of each instance directory that no instance has locked. @throws StreamsError */
+  static async cleanUp(stateDirectory: string, applicationId: string): Promise<void> {
+    const home = join(stateDirectory, applicationId);
+    if (!existsSync(home)) return;
+    const lmdb = await import("lmdb");
+    try {
+      for (const name of readdirSync(home).filter((each) => /^instance-\d+$/.test(each))) {
+        const path = join(realpathSync(home), name);
+        const unlock = await tryLock(lmdb, path);
+        if (unlock === null) continue;
+        try {
+          const folders = readdirSync(path).filter((each) => TASK_NAME.test(each) || each === GLOBAL_TASK);
+          for (const folder of folders) rmSync(join(path, folder), { recursive: true, force: true });
+        } finally {
+          await unlock();
+        }
+      }
+    } catch (cause) {
+      throw new StreamsError(`Cannot clean up the state directory ${home}: ${messageOf(cause)}`, { cause });
     }
   }
 
@@ -93,15 +117,28 @@ async function tryLock(lmdb: Lmdb, path: string): Promise<(() => Promise<void>) 
   mkdirSync(path, { recursive: true });
   const file = openFile(lmdb, join(path, "lock.mdb"));
   lockedHere.add(path);
-  const reader = file.useReadTransaction();
+  let reader: { done(): void } | null = null;
   const unlock = async (): Promise<void> => {
-    reader.done();
+    reader?.done();
     await file.close();
     lockedHere.delete(path);
   };
-  file.readerCheck();
-  // A row has a process, a thread and a transaction, which is "-" for a slot that is not in use.
-  if (file.readerList().match(/^\s*\d+\s+\S+\s+\d+\s*$/gm)?.length === 1) return unlock;
+  const countReaders = (): number => {
+    file.readerCheck();
+    // A row has a process, a thread and a transaction, which is "-" for a slot that is not in use.
+    return file.readerList().match(/^\s*\d+\s+\S+\s+\d+\s*$/gm)?.length ?? 0;
+  };
+  try {
+    // The system's lock is on the process id, which a process in another container can have too. LMDB then waits ten
+    // seconds for it, and throws a TypeError. Counting first avoids that, unless both start at the same moment.
+    if (countReaders() === 0) reader = file.useReadTransaction();
+    if (reader !== null && countReaders() === 1) return unlock;
+  } catch (cause) {
+    if (!(cause instanceof TypeError)) {
+      await unlock();
+      throw cause;
+    }
+  }
   await unlock();
   return null;
 }

@@ -2,12 +2,14 @@
  * A store as the operators use it: typed keys and values, an optional cache, and the changelog. With a cache, a key
  * that changes many times between two commits is written and forwarded once.
  */
+import { assert } from "../../../base/assert.ts";
 import { compareBytes, latin1, putInt32 } from "../bytes.ts";
 import { RecordError, StreamsError } from "../errors.ts";
 import { deserialize, type Serde, serialize, stringSerde } from "../serdes.ts";
 import type { Origin, RecordHeader, StoreSpec } from "../topology/specs.ts";
 import { WindowedSerdes, windowStoreKeySerde } from "../windows.ts";
 import { type ByteStore, isBetween, isWindowed, type Row } from "./byte-store.ts";
+import type { Snapshot } from "./snapshot.ts";
 import type { VersionedByteStore } from "./versioned-store.ts";
 
 export interface Entry<K = unknown, V = unknown> {
@@ -154,6 +156,7 @@ export class StateStore {
 
   /** Of a "duplicates" store: serializes a row now, and adds it when the result is called. */
   preparePut(key: unknown, value: unknown): (timestamp: number) => void {
+    assert(this.spec.kind === "duplicates" && this.#cache === null, "only a join's uncached store numbers its rows");
     const [keyBytes, valueBytes] = [this.keyBytes(key), this.valueBytes(value)];
     return (timestamp) => {
       putInt32(keyBytes, keyBytes.length - 4, (this.bytes.sequence + 1) & 0x7fff_ffff);
@@ -162,17 +165,17 @@ export class StateStore {
   }
 
   /** Of a key-value store, in the order of the serialized keys, with both ends; null leaves an end open. */
-  range(from: unknown, to: unknown): Generator<Entry> {
+  range(from: unknown, to: unknown, snapshot?: Snapshot): Generator<Entry> {
     const { topic } = this;
     const [first, last] = [serialize(this.#keySerde, from, topic), serialize(this.#keySerde, to, topic)];
-    return this.#merged(this.bytes.range(first, last), (key) => isBetween(key, first, last));
+    return this.#merged(this.bytes.range(first, last, snapshot), (key) => isBetween(key, first, last));
   }
 
   /** Of a windowed store, by the time of the window; a null key means all. The keys of the entries are windowed. */
-  windows(key: unknown, fromMs: number, toMs: number): Generator<Entry> {
+  windows(key: unknown, fromMs: number, toMs: number, snapshot?: Snapshot): Generator<Entry> {
     const { bytes } = this;
     const inner = serialize(this.spec.keySerde, key, this.topic);
-    return this.#merged(bytes.windows(inner, fromMs, toMs), (cached) => {
+    return this.#merged(bytes.windows(inner, fromMs, toMs, snapshot), (cached) => {
       const timeMs = bytes.timeOf(cached);
       if (timeMs < Math.max(fromMs, bytes.liveFromMs) || timeMs > toMs) return false;
       return inner === null || compareBytes(cached.subarray(0, cached.length - bytes.suffixBytes), inner) === 0;
@@ -205,6 +208,7 @@ export class StateStore {
 
   /** After a flush. The host resets its `cacheBytes`. */
   clearCache(): void {
+    assert(!this.isDirty, "a cache is cleared only after its changes have been stored");
     this.#cache?.clear();
   }
 
@@ -285,7 +289,7 @@ export function copyHeader({ key, value }: RecordHeader): RecordHeader {
 
 function keySerdeOf(spec: StoreSpec): Serde<unknown> {
   const { kind, keySerde, windowSizeMs = 0 } = spec;
-  if (!isWindowed(spec)) return keySerde;
+  if (!isWindowed(spec)) return keySerde.actual ?? keySerde;
   if (kind === "session") return WindowedSerdes.sessionWindowedSerdeFrom(keySerde);
   return windowStoreKeySerde(keySerde, windowSizeMs);
 }

@@ -1,9 +1,11 @@
 /** Stores as users define, query and change them. */
 import { InvalidStateStoreError, requireInteger } from "../errors.ts";
+import { checked } from "../options.ts";
 import { forKeys, type Serde, stringSerde } from "../serdes.ts";
 import type { StoreSpec } from "../topology/specs.ts";
 import type { Windowed } from "../windows.ts";
 import { isWindowed } from "./byte-store.ts";
+import { Snapshot } from "./snapshot.ts";
 import type { Entry, StateStore } from "./state-store.ts";
 import type { VersionedByteStore } from "./versioned-store.ts";
 
@@ -82,16 +84,19 @@ export interface StoreBuilder<Store> {
 
 /** The options that all kinds of store take. */
 export interface StoreOptions<K, V> {
-  /** The serde of the keys. Default: that of strings. */
+  /** The serde of the keys. Default: `default.key.serde`. */
   readonly keySerde?: Serde<K>;
-  /** The serde of the values. Default: that of strings. */
+  /** The serde of the values. Default: `default.value.serde`. */
   readonly valueSerde?: Serde<V>;
   /** Settings of the changelog topic. */
   readonly topicConfig?: Readonly<Record<string, string>>;
 }
 
+/** A store is described before its topology is known. `addStateStore` puts that topology's default in this one's place. */
+export const unnamedSerde: Serde<unknown> = { ...stringSerde };
+
 function specOf<K, V>(name: string, options: StoreOptions<K, V>): Omit<StoreSpec, "kind"> {
-  const { keySerde = stringSerde, valueSerde = stringSerde, topicConfig } = options;
+  const { keySerde = unnamedSerde, valueSerde = unnamedSerde, topicConfig } = checked(options);
   return { name, keySerde: forKeys<unknown>(keySerde), valueSerde, topicConfig, isQueryable: true };
 }
 
@@ -151,10 +156,15 @@ export function keyValueQueries<K, V>(partitions: Partitions): ReadOnlyKeyValueS
   };
 }
 
+function requireKey(key: unknown): unknown {
+  if (key === null || key === undefined) throw new TypeError("The key of a window query must not be null.");
+  return key;
+}
+
 export function windowQueries<K, V>(partitions: Partitions): ReadOnlyWindowStore<K, V> {
   return {
     fetch(key, fromMs = 0, toMs = Infinity) {
-      if (key === null || key === undefined) throw new TypeError("The key of a window query must not be null.");
+      requireKey(key);
       return pairsOf(partitions, (store) => store.windows(key, fromMs, toMs));
     },
     fetchAll: (fromMs = 0, toMs = Infinity) => pairsOf(partitions, (store) => store.windows(null, fromMs, toMs)),
@@ -179,9 +189,32 @@ function requireTime(what: string, timeMs: number): number {
   throw new RangeError(`${what} must be an integer of at least 0, but is ${timeMs}.`);
 }
 
-/** For a processor. `timestamp` gives the time of the record or punctuation that writes. */
-export function writableStore(store: StateStore, timestamp: () => number): unknown {
+/** The record or punctuation that a processor is handling. */
+export interface WriteScope {
+  /** @throws outside of one */
+  timestamp(): number;
+  /** Calls `end` when it has been handled. */
+  onEnd(end: () => void): void;
+}
+
+/** For a processor. As in Java, its iterators do not see the writes that are made after they were created. */
+export function writableStore(store: StateStore, scope: WriteScope): unknown {
   const partitions = [store];
+  const timestamp = (): number => scope.timestamp();
+  const iterate = <K>(entriesOf: (snapshot: Snapshot) => Iterable<Entry>): Generator<[K, unknown]> => {
+    const snapshot = new Snapshot();
+    const entries = entriesOf(snapshot);
+    const release = (): void => void store.bytes.snapshots.delete(snapshot);
+    store.bytes.snapshots.add(snapshot);
+    scope.onEnd(release);
+    return (function* (): Generator<[K, unknown]> {
+      try {
+        for (const { key, value } of entries) yield [key as K, value];
+      } finally {
+        release();
+      }
+    })();
+  };
   if (store.spec.kind === "versioned") {
     const put = (key: unknown, value: unknown, timeMs: number): boolean => {
       // It throws outside of a record or punctuation.
@@ -199,12 +232,16 @@ export function writableStore(store: StateStore, timestamp: () => number): unkno
   if (store.spec.kind === "keyValue") {
     return {
       ...keyValueQueries(() => partitions),
+      range: (from, to) => iterate((snapshot) => store.range(from, to, snapshot)),
+      all: () => iterate((snapshot) => store.range(null, null, snapshot)),
       put: (key, value) => store.put(key, value, timestamp()),
       delete: (key) => store.put(key, null, timestamp()),
     } satisfies KeyValueStore<unknown, unknown>;
   }
   return {
-    ...windowQueries(() => partitions),
+    fetch: (key, fromMs = 0, toMs = Infinity) =>
+      iterate((snapshot) => store.windows(requireKey(key), fromMs, toMs, snapshot)),
+    fetchAll: (fromMs = 0, toMs = Infinity) => iterate((snapshot) => store.windows(null, fromMs, toMs, snapshot)),
     put(key, value, windowStartMs) {
       store.put({ key, window: { start: requireTime("The start of a window", windowStartMs) } }, value, timestamp());
     },

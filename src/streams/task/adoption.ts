@@ -3,6 +3,7 @@
  * own for two kinds of store, or Odradek 0.5, which could store one key under several schema versions. The new rows
  * and the tombstones of the old ones go to the changelog, and are committed like any other change.
  */
+import { assert } from "../../../base/assert.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { compareBytes, concat } from "../bytes.ts";
 import type { Serde } from "../serdes.ts";
@@ -48,6 +49,10 @@ export class Adoption {
   /** Before the task's operators are created. Of two rows that turn out to have one key, the later one stays. */
   apply(): void {
     const { id, marks, failures } = this.#task;
+    assert(
+      this.#scan.next().done === true && this.#task.isFlushed,
+      "rows are adopted after the scan, and before any record",
+    );
     for (const { store, old } of this.#replacements) {
       const { bytes } = store;
       store.putBytes(old.key, null, bytes instanceof VersionedByteStore ? bytes.observedMs : old.timestamp);

@@ -1,5 +1,6 @@
 /** What happens to a record that fails or is dropped. Neither happens in silence. */
 
+import { AssertionError } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { describePosition, RecordError, type RecordPosition, StreamsError } from "../errors.ts";
@@ -43,7 +44,8 @@ export class Failures {
 
   /** Returns if the application goes on. @throws StreamsError */
   failed(step: FailedStep, node: string, origin: Origin | null, cause: unknown): void {
-    if (cause instanceof StreamsError) throw cause;
+    // A broken invariant is not the record's fault, and no handler may skip it.
+    if (cause instanceof StreamsError || cause instanceof AssertionError) throw cause;
     const error = new RecordError(step, node, origin, cause);
     const { deadLetterTopic, continuesAfter } = this.settings;
     if (!continuesAfter[step]) throw error;

@@ -161,6 +161,11 @@ export class Task implements NodeOwner {
     }
   }
 
+  /** No cache and no asynchronous call holds a result of the input that has been processed. */
+  get isFlushed(): boolean {
+    return (this.pipeline?.size ?? 0) === 0 && !this.#isDirty();
+  }
+
   /** Stops the operators. The stores stay open. */
   close(): void {
     for (const close of this.#closers.splice(0)) close();

@@ -105,7 +105,7 @@ export interface StoreSpec {
   /** The topic that the store is the table of. */
   readonly sourceTopic?: string;
   /** Of a store of bytes: the rows that replace one that another program has written, or null if it stays. */
-  readonly adopt?: (row: Row, context: AdoptionContext) => readonly AdoptedRow[] | null;
+  readonly adopt?: ((row: Row, context: AdoptionContext) => readonly AdoptedRow[] | null) | undefined;
   /** Java's rows have another format. */
   readonly differsFromJava?: boolean;
   readonly windowSizeMs?: number;

@@ -1,15 +1,17 @@
 /** A graph of sources, processors and sinks. `StreamsBuilder` builds one; the `add…` methods are the processor API. */
+import { DefaultSerdes } from "../default-serdes.ts";
 import { requireSync, TopologyError } from "../errors.ts";
 import { type ProcessorSupplier, userProcessor } from "../operators/processor.ts";
-import { forKeys, type Serde, stringSerde } from "../serdes.ts";
-import type { StoreBuilder } from "../state/stores.ts";
+import { checked } from "../options.ts";
+import { forKeys, type Serde, type SerdePair } from "../serdes.ts";
+import { type StoreBuilder, unnamedSerde } from "../state/stores.ts";
 import { describePlan } from "./describe.ts";
 import { isGlobal, type Plan, planOf, type TopologyParts } from "./plan.ts";
 import type { SourceSpec, StoreSpec, TimestampExtractor, TopicExtractor } from "./specs.ts";
 
 /**
  * The serdes with which an operator writes. Without a serde, the input's is used if the operators before have kept the
- * type, or else that of strings.
+ * type, or else `default.key.serde` or `default.value.serde`.
  */
 export interface SerdeOptions<K, V> {
   /** Converts the keys to bytes and back. */
@@ -20,9 +22,9 @@ export interface SerdeOptions<K, V> {
 
 /** How a source reads its topics. */
 export interface SourceOptions<K, V> {
-  /** Decodes the keys. Default: the serde of strings. */
+  /** Decodes the keys. Default: `default.key.serde`. */
   readonly keySerde?: Serde<K>;
-  /** Decodes the values. Default: the serde of strings. */
+  /** Decodes the values. Default: `default.value.serde`. */
   readonly valueSerde?: Serde<V>;
   /** The event time of a record. Default: its Kafka timestamp. */
   readonly timestampExtractor?: TimestampExtractor<K, V>;
@@ -50,8 +52,10 @@ type Forwarded<Types, Name, Part extends "key" | "value", Declared> = Name exten
 export function sourceSpec<K, V>(
   name: string,
   topics: Topics,
-  { keySerde, valueSerde, timestampExtractor, offsetReset }: SourceOptions<K, V>,
+  options: SourceOptions<K, V>,
+  defaults: SerdePair,
 ): SourceSpec {
+  const { keySerde, valueSerde, timestampExtractor, offsetReset } = checked(options);
   return {
     kind: "source",
     name,
@@ -59,8 +63,8 @@ export function sourceSpec<K, V>(
     pattern:
       topics instanceof RegExp ? new RegExp(`^(?:${topics.source})$`, topics.flags.replace(/[gy]/g, "")) : undefined,
     isInternal: false,
-    keySerde: forKeys<unknown>(keySerde ?? stringSerde),
-    valueSerde: valueSerde ?? stringSerde,
+    keySerde: forKeys<unknown>(keySerde ?? defaults.keySerde),
+    valueSerde: valueSerde ?? defaults.valueSerde,
     timestampExtractor: timestampExtractor as TimestampExtractor | undefined,
     offsetReset,
   };
@@ -73,9 +77,12 @@ export function sourceSpec<K, V>(
 export class Topology {
   /** @internal */
   readonly parts: TopologyParts = { nodes: [], copartitioned: [] };
+  /** @internal For the nodes and stores that name no serde. */
+  readonly defaults = new DefaultSerdes();
   /** Only carries the types that the nodes forward, for the compiler. It has no value at run time. */
   declare readonly nodeTypes: unknown;
-  readonly #stores = new Map<string, StoreSpec>();
+  /** Each as it was given, and with the default serdes. */
+  readonly #stores = new Map<string, { readonly given: StoreSpec; readonly spec: StoreSpec }>();
   /** The names of the stores of each processor that the user wrote. */
   readonly #connections = new Map<string, Set<string>>();
 
@@ -85,7 +92,7 @@ export class Topology {
     topics: Topics,
     options: SourceOptions<K, V> = {},
   ): this & Typed<Name, K, V> {
-    this.parts.nodes.push(sourceSpec(name, topics, options));
+    this.parts.nodes.push(sourceSpec(name, topics, options, this.defaults));
     return this as this & Typed<Name, K, V>;
   }
 
@@ -103,11 +110,27 @@ export class Topology {
     >,
     ...parents: Parent[]
   ): this & Typed<Name, KOut, VOut> {
+    this.addUserProcessor(name, supplier, parents, false);
+    return this as this & Typed<Name, KOut, VOut>;
+  }
+
+  /** @internal With `keepsKeys`, the processor must forward the key that it got. */
+  addUserProcessor<K, V, KOut, VOut>(
+    name: string,
+    supplier: ProcessorSupplier<K, V, KOut, VOut>,
+    parents: readonly string[],
+    keepsKeys: boolean,
+  ): void {
     const names = new Set<string>();
     this.#connections.set(name, names);
     const stores = (): StoreSpec[] => [...names].map((store) => this.#storeNamed(store, name));
-    this.parts.nodes.push({ kind: "processor", name, parents, stores, create: userProcessor(supplier, stores) });
-    return this as this & Typed<Name, KOut, VOut>;
+    this.parts.nodes.push({
+      kind: "processor",
+      name,
+      parents,
+      stores,
+      create: userProcessor(supplier, stores, keepsKeys),
+    });
   }
 
   /** Adds a node that writes the records of its parents to a topic. */
@@ -115,9 +138,13 @@ export class Topology {
     name: string,
     topic: string | TopicExtractor<K, V>,
     parents: string | readonly string[],
-    { keySerde, valueSerde }: SerdeOptions<K, V> = {},
+    options: SerdeOptions<K, V> = {},
   ): this {
-    const serdes = { keySerde: forKeys<unknown>(keySerde ?? stringSerde), valueSerde: valueSerde ?? stringSerde };
+    const { keySerde, valueSerde } = checked(options);
+    const serdes = {
+      keySerde: forKeys<unknown>(keySerde ?? this.defaults.keySerde),
+      valueSerde: valueSerde ?? this.defaults.valueSerde,
+    };
     if (typeof topic === "function") requireSync("addSink", topic);
     const target = topic as string | TopicExtractor;
     this.parts.nodes.push({
@@ -133,8 +160,12 @@ export class Topology {
 
   /** Adds a store, and connects it to the named processors. */
   addStateStore({ spec }: StoreBuilder<unknown>, ...processors: string[]): this {
-    if ((this.#stores.get(spec.name) ?? spec) !== spec) throw new TopologyError(`Two stores are named ${spec.name}.`);
-    this.#stores.set(spec.name, spec);
+    if ((this.#stores.get(spec.name)?.given ?? spec) !== spec)
+      throw new TopologyError(`Two stores are named ${spec.name}.`);
+    const serdeOf = (part: keyof SerdePair): Serde<unknown> =>
+      (spec[part] === unnamedSerde ? this.defaults : spec)[part];
+    const serdes = { keySerde: serdeOf("keySerde"), valueSerde: serdeOf("valueSerde") };
+    if (!this.#stores.has(spec.name)) this.#stores.set(spec.name, { given: spec, spec: { ...spec, ...serdes } });
     for (const processor of processors) this.connectProcessorAndStateStores(processor, spec.name);
     return this;
   }
@@ -159,7 +190,7 @@ export class Topology {
 
   #storeNamed(name: string, processor: string): StoreSpec {
     const store = this.#stores.get(name);
-    if (store !== undefined) return store;
+    if (store !== undefined) return store.spec;
     const hint = this.parts.nodes.some((node) => isGlobal(node) && node.store.name === name)
       ? "is global, and needs no connection"
       : "has not been added; call addStateStore";

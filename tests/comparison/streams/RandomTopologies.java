@@ -42,6 +42,13 @@ public class RandomTopologies {
         "uneven", JoinWindows.ofTimeDifferenceAndGrace(ms(15), ms(10)).before(ms(4)).after(ms(25)),
         "later", JoinWindows.ofTimeDifferenceWithNoGrace(ms(20)).before(ms(0)));
 
+    /** A name, or "BEFORE:AFTER:GRACE". */
+    static JoinWindows joinWindows(String word) {
+        if (JOIN_WINDOWS.containsKey(word)) return JOIN_WINDOWS.get(word);
+        long[] times = Arrays.stream(word.split(":")).mapToLong(Long::parseLong).toArray();
+        return JoinWindows.ofTimeDifferenceAndGrace(ms(times[0]), ms(times[2])).after(ms(times[1]));
+    }
+
     final StreamsBuilder builder = new StreamsBuilder();
     final List<Object> results = new ArrayList<>();
     String[] words;
@@ -107,9 +114,9 @@ public class RandomTopologies {
                 default -> cogrouped("key").windowedBy(WINDOWS.get(how)).aggregate(NONE);
             }, "updates");
             case "streamJoin": return switch (how) {
-                case "join" -> stream(1).join(stream(2), PAIR, JOIN_WINDOWS.get(words[4]));
-                case "leftJoin" -> stream(1).leftJoin(stream(2), PAIR, JOIN_WINDOWS.get(words[4]));
-                default -> stream(1).outerJoin(stream(2), PAIR, JOIN_WINDOWS.get(words[4]));
+                case "join" -> stream(1).join(stream(2), PAIR, joinWindows(words[4]));
+                case "leftJoin" -> stream(1).leftJoin(stream(2), PAIR, joinWindows(words[4]));
+                default -> stream(1).outerJoin(stream(2), PAIR, joinWindows(words[4]));
             };
             case "lookUp": return how.equals("join") ? stream(1).join(table(2), PAIR) : stream(1).leftJoin(table(2), PAIR);
             case "lookUpGlobal":

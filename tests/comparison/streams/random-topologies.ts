@@ -41,6 +41,12 @@ const joinWindows = {
   later: JoinWindows.ofTimeDifferenceWithNoGrace(20).before(0),
 };
 
+/** A name, or "BEFORE:AFTER:GRACE". */
+function joinWindowsOf(word) {
+  const [beforeMs, afterMs, graceMs] = word.split(":").map(Number);
+  return joinWindows[word] ?? JoinWindows.ofTimeDifferenceAndGrace(beforeMs, graceMs).after(afterMs);
+}
+
 function storeOptions(kind, line) {
   const store = `store${line}`;
   return {
@@ -147,7 +153,7 @@ const operators = {
     "ss",
     "s",
     [JOINS, Object.keys(joinWindows)],
-    (_at, left, right, join, kind) => left[join](right, pair, joinWindows[kind]),
+    (_at, left, right, join, kind) => left[join](right, pair, joinWindowsOf(kind)),
   ],
   lookUp: ["st", "s", [JOINS.slice(0, 2)], (_at, stream, table, join) => stream[join](table, pair)],
   lookUpGlobal: ["sg", "s", [JOINS.slice(0, 2)], (_at, stream, table, join) => stream[join](table, byGroup, pair)],
