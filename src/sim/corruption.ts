@@ -80,7 +80,11 @@ export class Corruption {
     file.flipBit(position, bit);
     this.world.note(`a bit flips in ${path} at ${position}`);
     this.directories.add(directoryOf(path));
-    this.repairs.push(() => file.flipBit(position, bit));
+    // The replay of the journal may have restored the batch meanwhile. A second flip would corrupt it again.
+    const flipped = file.read(position, 1)[0] as number;
+    this.repairs.push(() => {
+      if ((((file.read(position, 1)[0] ?? 0) ^ flipped) & (1 << bit)) === 0) file.flipBit(position, bit);
+    });
     return directoryOf(path);
   }
 
