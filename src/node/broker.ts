@@ -136,7 +136,7 @@ function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<numbe
   cleanup.defer(() => server.stop(STOP_GRACE_MS));
   // These close first, so that the requests which wait in them are answered within the server's grace period.
   cleanup.defer(() => {
-    directories.brokerEpoch = node.lifecycle.brokerEpoch;
+    if (config.static.isBroker) directories.brokerEpoch = node.lifecycle.brokerEpoch;
     for (const each of [node.groups, node.transactions, node.shareStates]) each.close();
     node.lifecycle.stop();
   });
@@ -176,7 +176,8 @@ function rejectTieredLogs({ replicas }: Node): void {
 
 function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, cleanup: CleanupStack): Broker {
   const { config, ports, gate, identity, listeners, audit } = foundation;
-  replicas.start();
+  if (config.static.isBroker) replicas.start();
+  else replicas.startWithoutReplicas();
   for (const warning of usabilityWarnings(services)) ports.logger.warn(warning);
   for (const warning of unservedIn(services.image(), services)) ports.logger.warn(warning);
   gate.open();

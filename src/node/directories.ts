@@ -18,7 +18,7 @@ export interface LockedDirectories {
   readonly watches: ReadonlyMap<string, DiskWatch>;
   /** Set once the metadata log is open: its recovery point is checkpointed with those of the partitions. */
   metadataRecoveryPoint: (() => number) | null;
-  /** For the clean-shutdown marker; -1 while the broker is not registered. */
+  /** For the clean-shutdown marker; -1 while the broker is not registered. A controller keeps the one that it found. */
   brokerEpoch: number;
 }
 
@@ -48,5 +48,12 @@ export async function lockDirectories(
     const onProgress = loadProgressLines(ports, path);
     all.push(await LogDirectory.lock({ ...options, path, onOffline: failures.report, onProgress, alsoSynced }));
   }
+  if (!config.static.isBroker) locked.brokerEpoch = previousBrokerEpoch(all);
   return locked;
+}
+
+/** From the clean-shutdown markers; -1 where the directories disagree. */
+export function previousBrokerEpoch(directories: readonly LogDirectory[]): number {
+  const [epoch = -1, ...others] = new Set(directories.map((directory) => directory.previousBrokerEpoch));
+  return others.length === 0 ? epoch : -1;
 }

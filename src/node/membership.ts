@@ -2,7 +2,6 @@
 
 import type { Logger } from "../../base/ports.ts";
 import { AllocateProducerIds } from "../../protocol/generated/allocate-producer-ids.ts";
-import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";
 import { isCordoned } from "../broker/config/cordoned.ts";
 import { ControllerRegistrar } from "../broker/lifecycle/controller-registration.ts";
 import { DirectoryAssignments } from "../broker/lifecycle/directory-assignments.ts";
@@ -15,6 +14,7 @@ import { LOST_DIRECTORY, type MetadataImage, type TopicImage, type VersionRange 
 import type { ReplicaManager } from "../broker/partition/replica-manager.ts";
 import { ProducerIds } from "../broker/txn/producer-ids.ts";
 import { loggingAs } from "./components.ts";
+import { previousBrokerEpoch } from "./directories.ts";
 import type { DirectoryLoading } from "./directory-loading.ts";
 import type { Foundation } from "./foundation.ts";
 
@@ -74,12 +74,6 @@ function warnOfLoss({ directories, identity }: Foundation, image: MetadataImage,
     "The last shutdown was unclean, and odradek.flush.before.ack is false. Where no other replica is eligible, this " +
       "broker leads again (UNCLEAN leader election, records may be lost if the machine went down)",
   );
-}
-
-/** From the clean-shutdown markers; -1 where the directories disagree. */
-function previousBrokerEpoch(directories: readonly LogDirectory[]): number {
-  const [epoch = -1, ...others] = new Set(directories.map((directory) => directory.previousBrokerEpoch));
-  return others.length === 0 ? epoch : -1;
 }
 
 export function createRegistrar({ ports, identity, listeners, metadata }: Foundation): ControllerRegistrar {

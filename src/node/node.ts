@@ -232,6 +232,8 @@ function followMetadata({ ports, config, identity: { nodeId }, metadata }: Found
   for (const each of [registrar, lifecycle]) publisher.subscribe((changes) => each.changed(changes));
   if (metadata.authorizer !== null) publisher.subscribe(reportIgnoredDenials(loggingAs("security", ports).logger));
   publisher.subscribe(() => loading.begin());
+  // The metadata may still assign partitions to this id, if the node was a broker too. Their logs stay as they are.
+  if (!config.static.isBroker) return;
   publisher.subscribe((changes) => replicas.apply(changes));
   publisher.subscribe((changes) => followImage(groups, nodeId, changes));
   for (const each of [transactions, shareStates, assignments]) publisher.subscribe((changes) => each.changed(changes));

@@ -57,6 +57,7 @@ export interface CompactionResult {
 
 export async function compactLog(task: CompactionTask): Promise<CompactionResult> {
   const { log, firstDirtyOffset, upperBoundOffset } = task;
+  await log.completeAborted(upperBoundOffset);
   const clean = log.segmentsBetween(0, firstDirtyOffset);
   const lastClean = clean.at(-1);
   const legacyHorizonMs = lastClean === undefined ? 0 : lastClean.modifiedMs() - log.settings.deleteRetentionMs;

@@ -100,9 +100,12 @@ export const segmentPath = (directory: string, { log, baseOffset }: JournalEntry
 
 /** False if a broker has loaded, truncated, rolled or removed the log since, or retention has deleted the segment. */
 export function isCurrent(disk: Disk, directory: string, entry: JournalEntry): boolean {
-  const { log, token } = entry;
+  return hasToken(disk, directory, entry) && disk.info(segmentPath(directory, entry)) !== null;
+}
+
+export function hasToken(disk: Disk, directory: string, { log, token }: JournalEntry): boolean {
   if (log.includes("/") || parseLogDirectoryName(log) === null) return false;
-  return disk.info(`${directory}/${log}/${token}`) !== null && disk.info(segmentPath(directory, entry)) !== null;
+  return disk.info(`${directory}/${log}/${token}`) !== null;
 }
 
 /**

@@ -8,7 +8,7 @@ import { inParallelSlices } from "../../base/parallel.ts";
 import type { Disk, Logger } from "../../base/ports.ts";
 import type { SliceClock } from "../../base/slices.ts";
 import { FilePool, PooledFile } from "../segment/file-pool.ts";
-import { compare, isCurrent, journalEntries, journalPaths, segmentPath } from "./read.ts";
+import { compare, hasToken, isCurrent, journalEntries, journalPaths, segmentPath } from "./read.ts";
 import { keepAside, lostBatches, recordCounts, wasLoadedByAnother } from "./skipped.ts";
 
 const FSYNCS_AT_ONCE = 16;
@@ -23,6 +23,8 @@ export interface JournalState {
   readonly staleLogs: ReadonlySet<string>;
   /** By the name of the log: how many records of skipped entries its segments lack. The journal is then kept. */
   readonly lostRecords: ReadonlyMap<string, number>;
+  /** By the name of the log: the base offset of a segment that has current entries, but no file. */
+  readonly missingSegments?: ReadonlyMap<string, number>;
 }
 
 export interface ReplayOptions {
@@ -47,6 +49,7 @@ export async function replayJournal({ disk, clock, logger, path }: ReplayOptions
   const files: PooledFile[] = [];
   const missingBytes = new NameMap<number>();
   const staleLogs = new Set<string>();
+  const missingSegments = new NameMap<number>();
   /** Logs whose token exists, but whose segment has other bytes than their journal entries. */
   const changedLogs = new Set<string>();
   try {
@@ -58,6 +61,7 @@ export async function replayJournal({ disk, clock, logger, path }: ReplayOptions
         segment = isCurrent(disk, path, entry) ? new PooledFile(pool, segmentPath(path, entry)) : null;
         segments.set(token, segment);
         if (segment !== null) files.push(segment);
+        else if (hasToken(disk, path, entry)) missingSegments.set(log, entry.baseOffset);
       }
       const found = segment === null ? "stale" : compare(disk, segment.get(), entry);
       if (segment === null || found === "stale") {
@@ -86,7 +90,7 @@ export async function replayJournal({ disk, clock, logger, path }: ReplayOptions
   const lostRecords = recordCounts(staleLogs.size === 0 ? [] : lostBatches(disk, path, paths, isSuspect));
   if (lostRecords.size > 0) keepAside(disk, path, paths);
   else for (const each of paths) disk.unlink(each);
-  const state = { missingBytes, staleLogs, lostRecords };
+  const state = { missingBytes, staleLogs, lostRecords, missingSegments };
   if (lostRecords.size > 0) logger.error(describeLoss(path, lostRecords));
   await disk.syncDirectory(path);
   if (segments.size > 0) logger.info(describeReplay(path, state));

@@ -11,11 +11,12 @@ export interface FoundLog {
   readonly partition: number;
 }
 
-/** The logs to load, and those whose deletion a shutdown interrupted. Stray and future logs are left alone. */
-export function findLogs(options: LogDirectoryOptions): { current: FoundLog[]; deleted: FoundLog[] } {
+/** The logs to load, those whose deletion a shutdown interrupted, and the strays. Future logs are left alone. */
+export function findLogs(options: LogDirectoryOptions): Record<"current" | "deleted" | "strays", FoundLog[]> {
   const { disk, path, logger, skipTopics = new Set([METADATA_TOPIC]) } = options;
   const current: FoundLog[] = [];
   const deleted: FoundLog[] = [];
+  const strays: FoundLog[] = [];
   for (const { name, directory } of disk.list(path)) {
     if (!directory || name === REMOTE_INDEX_DIRECTORY) continue;
     const parsed = parseLogDirectoryName(name);
@@ -29,6 +30,7 @@ export function findLogs(options: LogDirectoryOptions): { current: FoundLog[]; d
     if (kind === "delete") deleted.push({ name, topic, partition });
     else if (kind === "current") current.push({ name, topic, partition });
     else logger.warn(`Not loading ${kind} log ${path}/${name}; its files are kept`);
+    if (kind === "stray") strays.push({ name, topic, partition });
   }
-  return { current, deleted };
+  return { current, deleted, strays };
 }

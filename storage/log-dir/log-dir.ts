@@ -38,6 +38,7 @@ import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
 import { StartupCheckpoints } from "./startup-checkpoints.ts";
+import { readStrayLog, type StrayLog } from "./stray-logs.ts";
 
 export type { LogDirectoryOptions } from "./log-dir-options.ts";
 
@@ -74,6 +75,10 @@ export class LogDirectory {
    */
   private readonly removedLogs = new NameSet();
   private removalCheckpoint: Promise<void> | null = null;
+  /** As found at startup. */
+  private strays: readonly StrayLog[] = [];
+  private missingLogs: ReadonlySet<string> = new Set();
+  private hadNoCheckpoints = false;
   private loaded = false;
   private closed = false;
 
@@ -158,6 +163,48 @@ export class LogDirectory {
   /** The failure that took the directory offline. */
   get offline(): DiskError | null {
     return this.failure;
+  }
+
+  /** @internal Whether this is the first startup since the directory was formatted. */
+  get isNew(): boolean {
+    return this.hadNoCheckpoints;
+  }
+
+  /** @internal Whether startup did not find a log that the checkpoints list with records. */
+  lacks(name: string): boolean {
+    return this.missingLogs.has(name);
+  }
+
+  /** @internal */
+  straysOf(topicId: string, partition: number): StrayLog[] {
+    return this.strays.filter((stray) => stray.topicId === topicId && stray.partition === partition);
+  }
+
+  /** @internal Gives the stray its partition's name, which must be free, and loads it. @throws KAFKA_STORAGE_ERROR */
+  async restoreStray(stray: StrayLog, topic: string): Promise<Log> {
+    const { disk, logger } = this.options;
+    const { partition, lastBaseOffset: recoveryPoint } = stray;
+    const name = logDirectoryName(topic, partition);
+    assert(!this.open.has(name) && !this.corrupt.has(name), "a stray replaces no log");
+    this.strays = this.strays.filter((each) => each !== stray);
+    // The recovery point is checkpointed first. Without it, recovery after a crash would truncate at compaction gaps.
+    const at = (offset: number) => ({ topic, partition, offset });
+    this.checkpoints.holdBack({ recoveryPoint: at(recoveryPoint), logStart: at(0), highWatermark: at(0) });
+    try {
+      await withDiskSpace(this.options, () => this.checkpoint());
+      disk.rename(stray.path, `${this.path}/${name}`);
+      await withDiskSpace(this.options, () => this.files.syncDirectory(this.path));
+      const log = await this.openLog(name, topic, partition, { cleanShutdown: false, recoveryPoint });
+      this.checkpoints.dropCorrupt(name);
+      this.open.set(name, log);
+      logger.warn(`Restored stray log ${stray.path} as ${name}, with log end offset ${log.logEndOffset}`);
+      return log;
+    } catch (error) {
+      this.failIfDisk(error);
+      if (error instanceof DiskError) throw error;
+      this.corrupt.set(name, new Error(messageOf(error)));
+      throw new KafkaError("KAFKA_STORAGE_ERROR", messageOf(error));
+    }
   }
 
   log(topic: string, partition: number): Log | null {
@@ -362,10 +409,13 @@ export class LogDirectory {
     const wait = this.startupWait();
     if (this.lastShutdown.clean) await withDiskSpace(wait, () => removeCleanShutdown(disk, path));
     // Replay the journal before any log is opened: opening a log deletes its token, which makes its entries stale.
-    await withDiskSpace(wait, () => replayJournal(this.options));
-    const { current, deleted } = findLogs(this.options);
+    const journal = await withDiskSpace(wait, () => replayJournal(this.options));
+    const { current, deleted, strays } = findLogs(this.options);
+    this.strays = strays.flatMap(({ name }) => readStrayLog(disk, path, name) ?? []);
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
-    const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown);
+    const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
+    this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;
+    this.missingLogs = new Set(checkpoints.logsWithRecords).difference(new Set(current.map(({ name }) => name)));
     const progress = new Progress(current.length, this.options.onProgress);
     await inParallelSlices(current, this.concurrency, this.options.clock, async (found) => {
       const { name, topic, partition } = found;
@@ -388,7 +438,7 @@ export class LogDirectory {
     });
     this.loaded = true;
     await withDiskSpace(wait, async () => this.cleaner.load());
-    if (this.cleanShutdown && !checkpoints.leftByApache) return;
+    if (this.cleanShutdown && !checkpoints.leftByApache && this.missingLogs.size === 0) return;
     // A full disk may fail this checkpoint: a periodic one follows, and every truncation first writes its own.
     await this.checkpoint().catch(ignoreDiskFull);
   }

@@ -23,8 +23,11 @@ export class StartupCheckpoints {
   private readonly highWatermarks: Offsets;
   /** A string if the file is malformed. */
   private readonly compacted: Offsets | string;
+  private readonly missingSegments: Offsets;
 
-  constructor({ disk, path, logger }: LogDirectoryOptions, cleanShutdown: boolean) {
+  /** `missingSegments` are from the journal, which proves that they had a durable record. */
+  constructor({ disk, path, logger }: LogDirectoryOptions, cleanShutdown: boolean, missingSegments: Offsets = null) {
+    this.missingSegments = missingSegments;
     const read = (file: string, consequence: string): Offsets => {
       const offsets = readOffsets(disk, `${path}/${file}`);
       if (typeof offsets !== "string") return offsets;
@@ -39,8 +42,22 @@ export class StartupCheckpoints {
     this.compacted = readOffsets(disk, `${path}/${CLEANER_OFFSETS_FILE}`);
   }
 
+  /** Whether the directory was never loaded. */
+  get areMissing(): boolean {
+    return this.recoveryPoints === null && this.highWatermarks === null;
+  }
+
+  /** The names of the logs that had committed records. */
+  get logsWithRecords(): string[] {
+    return [...(this.highWatermarks ?? [])].flatMap(([name, offset]) => (offset > 0 ? [name] : []));
+  }
+
   highWatermark(name: string): number {
     return this.highWatermarks?.get(name) ?? 0;
+  }
+
+  private durableOffset(name: string): number {
+    return Math.max(this.highWatermark(name), (this.missingSegments?.get(name) ?? -1) + 1);
   }
 
   optionsFor(name: string): Partial<LogOptions> {
@@ -52,7 +69,7 @@ export class StartupCheckpoints {
       recoveryPoint: recoveryPoints?.get(name) ?? 0,
       gapsAreLosses: recoveryPoints !== null && !leftByApache,
       logStartOffset: this.logStarts?.get(name) ?? 0,
-      ...(highWatermarkIsFsynced ? { highWatermark: this.highWatermark(name) } : {}),
+      ...(highWatermarkIsFsynced ? { highWatermark: this.durableOffset(name) } : {}),
       compactedTo: typeof compacted === "string" ? Number.POSITIVE_INFINITY : (compacted?.get(name) ?? 0),
     };
   }
@@ -62,7 +79,7 @@ export class StartupCheckpoints {
     return {
       recoveryPoint: { topic, partition, offset: this.recoveryPoints?.get(name) ?? 0 },
       logStart: { topic, partition, offset: this.logStarts?.get(name) ?? 0 },
-      highWatermark: { topic, partition, offset: this.highWatermark(name) },
+      highWatermark: { topic, partition, offset: this.durableOffset(name) },
     };
   }
 }

@@ -1,6 +1,7 @@
 /** The cleaner's view of a log: it reads sealed segments and replaces them with compacted ones. */
 import { assert } from "../../base/assert.ts";
 import { DiskError } from "../../base/ports.ts";
+import { inSlices, type Steps } from "../../base/slices.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "../files/names.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import type { ProducerState } from "../producer-state/producer-state.ts";
@@ -19,6 +20,7 @@ export interface LogParts {
   readonly commit: GroupCommit;
   readonly producers: ProducerState;
   logStartOffset(): number;
+  completeAborted(from: number, upTo: number): Steps;
   /** Throws if the log is closed or offline. A DiskError from `use` takes it offline. */
   guard<T>(use: () => T): T;
   failed(error: unknown): void;
@@ -47,6 +49,12 @@ export class CompactableLog {
   sealedFrom(from: number): Segment[] {
     const { baseOffset } = this.active;
     return from > baseOffset ? [] : this.segmentsBetween(from, baseOffset);
+  }
+
+  /** Rebuilds missing transaction indexes. Without an entry, aborted records would replace committed ones for good. */
+  completeAborted(upTo: number): void | Promise<void> {
+    const steps = this.log.completeAborted(this.log.logStartOffset(), upTo);
+    return inSlices(this.log.options.clock, "transaction index check", steps);
   }
 
   /** Aborted transactions whose entries lie from the segment of `from` on, and that begin below `upTo`. */

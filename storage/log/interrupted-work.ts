@@ -1,8 +1,19 @@
 /** At startup: completes or rolls back the segment deletions and compaction swaps that a shutdown interrupted. */
 import type { Disk } from "../../base/ports.ts";
-import { CLEANED_SUFFIX, DELETED_SUFFIX, LOG_SUFFIX, offsetOf, SWAP_SUFFIX } from "../files/names.ts";
+import {
+  CLEANED_SUFFIX,
+  DELETED_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  logName,
+  offsetOf,
+  SNAPSHOT_SUFFIX,
+  SWAP_SUFFIX,
+  timeIndexName,
+} from "../files/names.ts";
 import { lastOffsetOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
+import { LEADER_EPOCHS_FILE } from "./leader-epochs.ts";
 
 export function fileNames(disk: Disk, path: string): string[] {
   return disk
@@ -11,14 +22,45 @@ export function fileNames(disk: Disk, path: string): string[] {
     .map((entry) => entry.name);
 }
 
+/**
+ * The highest base offset of a segment that had records, and of which only the indexes are left. A crash leaves such
+ * indexes too, but only of a segment that was being deleted, compacted or created.
+ */
+export function deletedByHand(names: readonly string[], fsyncedOffset: number): number | null {
+  const offsetsOf = (suffix: string) => names.flatMap((name) => (name.endsWith(suffix) ? (offsetOf(name) ?? []) : []));
+  const present = new Set(names);
+  const hasSegment = (base: number) => present.has(logName(base)) || present.has(logName(base) + DELETED_SUFFIX);
+  const orphaned = offsetsOf(INDEX_SUFFIX).filter((base) => !hasSegment(base) && present.has(timeIndexName(base)));
+  if (orphaned.length === 0) return null;
+  if (names.some((name) => name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX))) return null;
+  // A truncation may create a segment below the snapshots and leader epochs of those that it has deleted.
+  const wasTruncated = offsetsOf(LOG_SUFFIX + DELETED_SUFFIX).length > 0;
+  const later = [...offsetsOf(LOG_SUFFIX), ...(wasTruncated ? [] : offsetsOf(SNAPSHOT_SUFFIX))];
+  const hasEpochs = !wasTruncated && present.has(LEADER_EPOCHS_FILE);
+  const endOffset = later.reduce(
+    (highest, each) => Math.max(highest, each),
+    Math.max(fsyncedOffset, Number(hasEpochs)),
+  );
+  const withRecords = orphaned.filter((base) => base < endOffset);
+  return withRecords.length === 0 ? null : Math.max(...withRecords);
+}
+
 /** `names` are the files of the log. Returns those that are left, or null if a compaction was interrupted. */
 export function finishInterruptedWork(disk: Disk, path: string, names: readonly string[]): string[] | null {
   const remove = (which: (name: string) => boolean) => {
     for (const name of names) if (which(name)) disk.unlink(`${path}/${name}`);
   };
+  // An interrupted deletion may have renamed only the segment. Its time index goes first: see `deletedByHand`.
+  const present = new Set(names);
+  const halfDeleted = names.flatMap((name) => {
+    const base = name.endsWith(LOG_SUFFIX + DELETED_SUFFIX) ? offsetOf(name) : null;
+    return base === null || present.has(logName(base)) ? [] : [timeIndexName(base)];
+  });
+  const orphans = new Set(halfDeleted);
+  remove((name) => orphans.has(name));
   remove((name) => name.endsWith(DELETED_SUFFIX));
   if (!names.some((name) => name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX))) {
-    return names.filter((name) => !name.endsWith(DELETED_SUFFIX));
+    return names.filter((name) => !name.endsWith(DELETED_SUFFIX) && !orphans.has(name));
   }
   const cleanedFrom = Math.min(
     ...names.filter((name) => name.endsWith(CLEANED_SUFFIX)).map((name) => offsetOf(name) ?? 0),

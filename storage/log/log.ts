@@ -87,6 +87,7 @@ export class Log {
       commit: local.commit,
       producers: local.producers,
       logStartOffset: () => local.logStartOffset,
+      completeAborted: (from, upTo) => this.reads.completion(from, upTo),
       guard: (use) => health.guard(use),
       failed: (error) => health.failed(error),
     });
@@ -415,7 +416,7 @@ export class Log {
       this.commit.noteSealed(this.segments.active);
     });
     await this.sync();
-    // After a clean shutdown, startup assumes that a log without snapshots has no producers. So if the disk was too
+    // After a clean shutdown, Apache assumes that a log without snapshots has no producers. So if the disk was too
     // full for the snapshot, this shutdown must not count as clean.
     if (!this.producers.hasCurrentSnapshot) throw diskFullError(new DiskError("write", this.options.path, "ENOSPC"));
     this.health.guard(() => this.commit.removeToken());

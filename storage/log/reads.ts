@@ -2,8 +2,10 @@
 import { assert } from "../../base/assert.ts";
 import { type Clock, DiskError, type FileView } from "../../base/ports.ts";
 import { sleep } from "../../base/sleep.ts";
+import { atOnce, inSlices, type Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
+import { MissingAborts } from "../producer-state/missing-aborts.ts";
 import { LatestSearch } from "../segment/latest-search.ts";
 import { type AbortedTransaction, emptyRead, type LogRead, type ViewHolder } from "../segment/log-read.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -13,6 +15,7 @@ import type { LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { checkBatches } from "./read-check.ts";
+import type { LoadedLog } from "./recover.ts";
 
 /** A cached range up to this size is checked at once, which takes less time than sending it. */
 const INLINE_CHECK_BYTES = 2 << 20;
@@ -45,7 +48,7 @@ export interface ReadRequest {
   readonly minOneBatch: boolean;
 }
 
-type ReadDependencies = LogPorts & Pick<LogOptions, "onCorruption">;
+type ReadDependencies = LogPorts & Pick<LogOptions, "onCorruption" | "settings">;
 
 interface ReadLog {
   readonly logStartOffset: number;
@@ -63,10 +66,12 @@ export class Reads {
   /** The corruption errors that were already logged. */
   private readonly reported = new Set<string>();
   private readAhead: ReadAhead | null = null;
+  private readonly indexedFrom: number;
+  private missingAborts: MissingAborts | null = null;
 
   constructor(
     deps: ReadDependencies,
-    { segments, epochs }: { readonly segments: SegmentList; readonly epochs: LeaderEpochs },
+    { segments, epochs, indexedFrom }: Pick<LoadedLog, "segments" | "epochs" | "indexedFrom">,
     log: ReadLog,
     guard: <T>(use: () => T) => T,
   ) {
@@ -75,6 +80,7 @@ export class Reads {
     this.segments = segments;
     this.epochs = epochs;
     this.log = log;
+    this.indexedFrom = indexedFrom;
   }
 
   copy(request: ReadRequest): Uint8Array {
@@ -140,7 +146,23 @@ export class Reads {
   prepare(range: Range, abortedFrom: number | null): Promise<void> | null {
     const unchecked = abortedFrom !== null && this.uncheckedIndex(abortedFrom, range) !== null;
     const preparing = this.prepareBytes(range);
-    return unchecked ? this.prepareAborted(abortedFrom, range, preparing) : preparing;
+    const prepared = unchecked ? this.prepareAborted(abortedFrom, range, preparing) : preparing;
+    if (abortedFrom === null || abortedFrom >= this.indexedFrom) return prepared;
+    const upToOffset = this.endOffsetOf(range);
+    const complete = () =>
+      inSlices(this.deps.clock, "transaction index check", this.completion(abortedFrom, upToOffset));
+    const completing = prepared === null ? complete() : prepared.then(complete);
+    if (completing === undefined) return null;
+    range.segment.file.pin();
+    return completing.finally(() => range.segment.file.unpin());
+  }
+
+  /** Rebuilds the transaction indexes that lack an entry for records in [offset, upToOffset). */
+  *completion(offset: number, upToOffset: number): Steps {
+    if (offset >= this.indexedFrom) return;
+    this.missingAborts ??= new MissingAborts(this.segments, this.indexedFrom, this.deps.logger);
+    const steps = this.missingAborts.complete(offset, upToOffset, (this.deps.settings.tiering ?? "off") !== "off");
+    while (!this.guard(() => this.reporting(() => steps.next())).done) yield;
   }
 
   private async prepareAborted(offset: number, range: Range, preparing: Promise<void> | null): Promise<void> {
@@ -300,6 +322,7 @@ export class Reads {
 
   aborted(offset: number, upToOffset: number): AbortedTransaction[] {
     const found: AbortedTransaction[] = [];
+    if (offset < this.indexedFrom) atOnce(this.completion(offset, upToOffset));
     for (const segment of this.segments.from(offset)) {
       if (!segment.aborted.checked) this.checkAborted(segment);
       if (segment.aborted.collect(offset, upToOffset, found)) break;

@@ -31,7 +31,7 @@ import type { Segment } from "../segment/segment.ts";
 import { SegmentList } from "../segment/segment-list.ts";
 import { SegmentStore } from "../segment/segment-store.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
-import { fileNames, finishInterruptedWork } from "./interrupted-work.ts";
+import { deletedByHand, fileNames, finishInterruptedWork } from "./interrupted-work.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { checkBatches } from "./read-check.ts";
@@ -54,6 +54,16 @@ export class LogDamaged extends Error {
   }
 }
 
+/** A segment's file was deleted by hand. Serving the log without it would hide its records, on the followers too. */
+class SegmentMissing extends Error {
+  constructor(directory: string, baseOffset: number) {
+    super(
+      `${directory}/${logName(baseOffset)} is missing, although its index files exist. Put it back and restart. To go ` +
+        "on without its records, delete those index files too.",
+    );
+  }
+}
+
 export interface LoadedLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;
@@ -70,6 +80,8 @@ export interface LoadedLog {
   /** Whether the log got no record since the last checkpoint before an unclean shutdown, and so needs no fsync. */
   readonly wasIdle: boolean;
   readonly fileNames: readonly string[];
+  /** From this offset on, this process has written the transaction indexes. */
+  readonly indexedFrom: number;
 }
 
 export async function loadLog(options: LogOptions, pool: FilePool, isNew: boolean): Promise<LoadedLog> {
@@ -127,6 +139,9 @@ class Loader {
     // `LogDirectory` replays the journal before it loads a log. For a log that is opened alone, check that no replay is
     // pending: loading deletes the token that the replay needs.
     if (this.options.rounds === undefined && found.some(isTokenFileName)) ensureReplayed(disk, path);
+    // Apache's brokers can leave orphaned indexes behind.
+    const deleted = this.options.gapsAreLosses === false ? null : deletedByHand(found, this.fsyncedOffset);
+    if (deleted !== null && deleted >= this.logStart) throw new SegmentMissing(path, deleted);
     const left = finishInterruptedWork(disk, path, found);
     const names = left ?? fileNames(disk, path);
     await this.openSegments(names.sort());
@@ -144,7 +159,7 @@ class Loader {
     this.epochs.truncateFromStart(logStartOffset); // retention may have run after the last fsync
     const producers = idleProducers ?? this.newProducers(this.reindexed.size === 0 ? names : undefined);
     producers.snapshots.deleteStrays(this.segments.baseOffsets());
-    const rebuilt = { segments: this.segments, logStartOffset, upTo: logEndOffset, fromClean: this.clean };
+    const rebuilt = { segments: this.segments, logStartOffset, upTo: logEndOffset };
     if (idleProducers === null) this.unsynced.push(...(await rebuildProducers(producers, rebuilt, this.options.clock)));
     // The last process may have renamed files of sealed segments without an fsync of the directory.
     const isSynced = this.segments.count === 1 && this.epochs.isSaved && this.unsynced.length === 0;
@@ -166,6 +181,7 @@ class Loader {
       hasRenamed: !this.clean || left === null || this.reindexed.size > 0,
       wasIdle,
       fileNames: names,
+      indexedFrom: this.clean ? logEndOffset : (segments.from(this.recoveryPoint)[0]?.baseOffset ?? logEndOffset),
     };
   }
 
@@ -326,7 +342,7 @@ class Loader {
     const { logStart, segments } = this;
     const written = await rebuildProducers(
       producers,
-      { segments, logStartOffset: logStart, upTo: segment.baseOffset, fromClean: false },
+      { segments, logStartOffset: logStart, upTo: segment.baseOffset },
       clock,
     );
     this.unsynced.push(...written);

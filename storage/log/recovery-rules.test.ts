@@ -27,7 +27,8 @@ type Changes = Record<string, Uint8Array | null>;
 
 const bytesOf = (base: number) => (image.get(`${PATH}/${logName(base)}`) as Uint8Array).slice();
 const cut = (base: number, length: number): Changes => ({ [logName(base)]: bytesOf(base).slice(0, length) });
-const gone = (...bases: number[]): Changes => Object.fromEntries(bases.map((base) => [logName(base), null]));
+const gone = (...bases: number[]): Changes =>
+  Object.fromEntries(bases.flatMap((base) => [logName, indexName].map((name) => [name(base), null])));
 const epochs = (...lines: string[]): Changes => ({ [LEADER_EPOCHS_FILE]: Buffer.from(checkpointText(lines)) });
 function edited(base: number, edit: (bytes: Uint8Array) => void): Changes {
   const bytes = bytesOf(base);
@@ -53,6 +54,7 @@ test.each<[string, Changes, Partial<LogOptions>, [start: number, end: number, cu
   ["a lost batch at the recovery point", cut(2, SIZE), crashed(3), [0, 3, 2 * SIZE]],
   ["a gap that the cleaner left", cut(2, SIZE), { ...crashed(0), compactedTo: 4 }, [0, 6, null]],
   ["a gap above the cleaner's checkpoint", cut(2, SIZE), { ...crashed(0), compactedTo: 3 }, [0, 3, 2 * SIZE]],
+  ["indexes that Apache left", { [logName(0)]: null }, { recoveryPoint: 6, gapsAreLosses: false }, [2, 6, null]],
   ["a gap that Apache left", cut(2, SIZE), { ...crashed(0), gapsAreLosses: false }, [0, 6, null]],
   ["an offset that goes back", edited(4, (bytes) => setBaseOffset(bytes, SIZE, 4)), crashed(5), [0, 5, SIZE]],
   ["an offset beyond the segment", edited(4, (bytes) => setBaseOffset(bytes, SIZE, 2 ** 32)), crashed(5), [0, 5, SIZE]],
@@ -91,6 +93,8 @@ test.each<[string, Changes, Partial<LogOptions>, string]>([
     "offset 1 was fsynced",
   ],
   ["a torn old segment without an index", { ...cut(0, SIZE + 9), [indexName(0)]: null }, {}, "offset 1 was fsynced"],
+  ["only the indexes of its first segment", { [logName(0)]: null }, { recoveryPoint: 6 }, "0.log is missing"],
+  ["only the indexes of a later segment", { [logName(2)]: null }, crashed(0), "2.log is missing"],
   ["a lost last segment", gone(4), crashed(5), "offset 4 was fsynced"],
   [
     "the same in a log of Apache without gaps",

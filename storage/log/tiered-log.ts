@@ -2,6 +2,7 @@
  * What tiered storage needs of a log: the files of its closed segments, their deletion after the upload, and a restart
  * above records that exist only in the remote tier.
  */
+import { inSlices } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { producerSnapshotAt } from "../producer-state/producer-rebuild.ts";
 import type { LogRead } from "../segment/log-read.ts";
@@ -62,6 +63,12 @@ export class TieredLog {
     this.find(segment);
     const request = { offset, maxBytes, upToOffset: segment.nextOffset, minOneBatch: true };
     return this.local.health.guard(() => this.reads.view(request));
+  }
+
+  /** Rebuilds the segment's transaction index if entries are missing. Call it before `hasAborted` is recorded. */
+  async completeTransactionIndex(closed: ClosedSegment): Promise<void> {
+    const steps = this.reads.completion(closed.baseOffset, closed.nextOffset);
+    await inSlices(this.local.options.clock, "transaction index check", steps);
   }
 
   /** Empty without aborted transactions. @throws CORRUPT_MESSAGE if it contradicts the batches */

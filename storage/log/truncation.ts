@@ -96,7 +96,7 @@ export async function startAfterHistory(log: LocalLog, history: LogHistory): Pro
 }
 
 async function rebuildProducerState(log: LocalLog, upTo: number): Promise<void> {
-  const rebuild = { segments: log.segments, logStartOffset: log.logStartOffset, upTo, fromClean: false };
+  const rebuild = { segments: log.segments, logStartOffset: log.logStartOffset, upTo };
   for (const path of await rebuildProducers(log.producers, rebuild, log.options.clock)) log.commit.notePath(path);
 }
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { putInt64 } from "../../protocol/records/batch.ts";
 import { buildControlBatch } from "../../protocol/records/builder.ts";
-import { snapshotName } from "../files/names.ts";
+import { snapshotName, txnIndexName } from "../files/names.ts";
 import type { Log } from "../log/log.ts";
 import { append, type Fixture, finish, fixture, opened, settle } from "../testing/log-fixture.ts";
 
@@ -50,7 +50,6 @@ test.each([
   ["a later batch of the transaction", FIRST_OFFSET_AT, 5],
   ["an earlier transaction", FIRST_OFFSET_AT, 0],
   ["another producer's batch", FIRST_OFFSET_AT, 3],
-  ["another marker", LAST_OFFSET_AT, 2],
   ["a transaction that is no longer open", STABLE_OFFSET_AT, 0],
   ["no open transaction", STABLE_OFFSET_AT, 7],
 ])("rejects an entry that names %s", async (_, at, offset) => {
@@ -60,6 +59,55 @@ test.each([
   made.disk.plant(index, bytes);
   const log = await opened(made, { cleanShutdown: true });
   expect(() => log.abortedTransactions(0, 7)).toThrow(/txnindex is corrupt/);
+});
+
+test.each<[string, (entry: Uint8Array) => Uint8Array | null]>([
+  ["is missing", () => null],
+  ["is empty", () => new Uint8Array()],
+  ["ends within its entry", (entry) => entry.slice(0, 20)],
+  ["names another marker", (entry) => entry.with(LAST_OFFSET_AT + 7, 2)],
+])("rebuilds an index that %s", async (_, change) => {
+  const made = await written();
+  const entry = made.disk.contentOf(index);
+  const changed = change(entry);
+  if (changed === null) made.disk.unlink(index);
+  else made.disk.plant(index, changed);
+  const log = await opened(made, { cleanShutdown: true });
+  expect(log.abortedTransactions(4, 5)).toEqual([
+    { producerId: 9, firstOffset: 4, lastOffset: 6, lastStableOffset: 3 },
+  ]);
+  expect(made.disk.contentOf(index)).toEqual(entry);
+});
+
+test.each([true, false])(
+  "rebuilds the index of a later segment, with its producer snapshot: %p",
+  async (hasSnapshot) => {
+    const made = fixture();
+    const log = await opened(made);
+    sequence = 0;
+    for (const _ of [0, 1]) {
+      data(log, 9);
+      log.roll();
+    }
+    marker(log, 9, "ABORT");
+    await finish(made.clock, log.close());
+    const path = `/data/orders-0/${txnIndexName(2)}`;
+    const entry = made.disk.contentOf(path);
+    for (const each of hasSnapshot ? [path] : [path, `/data/orders-0/${snapshotName(2)}`]) made.disk.unlink(each);
+    const again = await opened(made, { cleanShutdown: true });
+    const read = again.read(0, 1000, 3, true);
+    await finish(made.clock, Promise.resolve(read.prepare(true)));
+    expect(made.disk.contentOf(path)).toEqual(entry);
+    expect(read.aborted()).toMatchObject([{ firstOffset: 0, lastOffset: 2 }]);
+  },
+);
+
+test("a transaction stays open when the only producer snapshot is deleted", async () => {
+  const made = await written();
+  made.disk.unlink(`/data/orders-0/${snapshotName(7)}`);
+  const log = await opened(made, { cleanShutdown: true });
+  log.updateHighWatermark(7);
+  expect(log.lastStableOffset).toBe(3);
 });
 
 test.each([

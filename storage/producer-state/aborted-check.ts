@@ -187,7 +187,8 @@ export class AbortedCheck {
   private corruption(): KafkaError {
     return new KafkaError(
       "CORRUPT_MESSAGE",
-      `${this.segment.aborted.file.path} is corrupt: it does not match the transaction markers in the log`,
+      `${this.segment.aborted.file.path} is corrupt: it does not match the transaction markers in the log ` +
+        "(to have it rebuilt, stop the node, delete the file and start the node)",
     );
   }
 }
@@ -196,7 +197,7 @@ const isDataOfAnother = (bytes: Uint8Array, at: number, producerId: number): boo
   batch.isTransactional(bytes, at) && !batch.isControl(bytes, at) && batch.producerId(bytes, at) !== producerId;
 
 /** The open transactions at the segment's base offset; null if unknown. */
-function openBefore({ baseOffset, file }: Segment): Map<number, number> | null {
+export function openBefore({ baseOffset, file }: Segment): Map<number, number> | null {
   const path = `${file.path.slice(0, file.path.lastIndexOf("/"))}/${snapshotName(baseOffset)}`;
   const { disk } = file;
   const info = disk.info(path);

@@ -19,14 +19,12 @@ export interface ProducerRebuild {
   readonly segments: SegmentList;
   readonly logStartOffset: number;
   readonly upTo: number;
-  /** After a clean shutdown, a log without snapshots had no producers. */
-  readonly fromClean: boolean;
 }
 
 /** Rebuilds the state up to `upTo`. Returns the paths of the snapshots that it wrote. */
 export async function rebuildProducers(
   producers: ProducerState,
-  { segments, logStartOffset, upTo, fromClean }: ProducerRebuild,
+  { segments, logStartOffset, upTo }: ProducerRebuild,
   clock: Clock,
 ): Promise<string[]> {
   const written: string[] = [];
@@ -36,13 +34,6 @@ export async function rebuildProducers(
   };
   const snapshotAt = segments.baseOffsets().slice(-2);
   producers.historyEndsAt(snapshotAt[0] ?? 0);
-  if (fromClean && producers.snapshots.latestOffset === null) {
-    for (const offset of [...snapshotAt, upTo]) {
-      producers.advanceTo(offset);
-      snapshot();
-    }
-    return written;
-  }
   const nothingToDo = producers.isEmpty && producers.mapEndOffset >= upTo;
   producers.truncateAndReload(logStartOffset, upTo);
   if (upTo > producers.mapEndOffset && !nothingToDo && segments.count > 0) {

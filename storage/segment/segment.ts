@@ -484,7 +484,8 @@ export class Segment {
 
   unlink(): void {
     this.close();
-    for (const { path } of this.files()) removeFile(this.pool.disk, path);
+    // The indexes go first: startup takes indexes without their segment for a file that was deleted by hand.
+    for (const { path } of this.files().toReversed()) removeFile(this.pool.disk, path);
   }
 
   close(): void {

@@ -19,6 +19,9 @@ export class TxnIndex {
   checked = false;
   /** The cached error of a failed validation. */
   corruption: KafkaError | null = null;
+  /** Counts truncations and rebuilds, so that work in several steps can notice them. */
+  changes = 0;
+  isRebuilt = false;
   /** Of the entries in the file. */
   private written: number;
   /** The entries after those, for which the disk was too full. */
@@ -87,6 +90,21 @@ export class TxnIndex {
     return false;
   }
 
+  /** Whether it has an entry for the marker at that offset. */
+  has(markerOffset: number): boolean {
+    const n = this.endedBefore(markerOffset);
+    return n < this.count && this.entry(n).lastOffset === markerOffset;
+  }
+
+  /** Replaces all entries with those that were computed from the log. */
+  replace(entries: readonly AbortedTransaction[]): void {
+    this.reset();
+    this.written = 0;
+    for (const entry of entries) this.append(entry);
+    this.checked = true;
+    this.isRebuilt = true;
+  }
+
   truncateTo(offset: number): void {
     this.truncate(this.endedBefore(offset));
   }
@@ -113,6 +131,7 @@ export class TxnIndex {
   }
 
   private truncate(count: number): void {
+    this.changes++;
     this.unwritten.splice(Math.max(0, count - this.written));
     if (!this.mayExist || !this.file.exists()) return;
     this.written = Math.min(this.written, count);

@@ -17,7 +17,7 @@ import { healthOf, healthRecordsIn, isKeptOutOfIsr } from "../metadata/broker-he
 import { emptyImage, type MetadataImage, type TopicImage } from "../metadata/image.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
 import { LogMoves } from "./directories/log-moves.ts";
-import { LogPlacement } from "./directories/log-placement.ts";
+import { LogMissing, LogPlacement } from "./directories/log-placement.ts";
 import { DiskWork, type TopicPartition } from "./disk-work.ts";
 import { LingerWindow } from "./fetch/linger.ts";
 import { WakeQueue } from "./fetch/wake-queue.ts";
@@ -222,10 +222,11 @@ export class ReplicaManager {
     return this.fetchers.poll();
   }
 
-  /** Its log failed to load, so this replica cannot serve as leader. */
+  /** Its log failed to load or is missing, so this replica cannot serve as leader. */
   isCorrupt(topic: string, partition: number): boolean {
     if (this.get(topic, partition) !== undefined) return false;
     const name = logDirectoryName(topic, partition);
+    if (this.byName.get(topic)?.broken.get(partition) instanceof LogMissing) return true;
     return this.onlineDirectories().some(({ corruptLogs }) => corruptLogs.has(name));
   }
 
@@ -261,11 +262,28 @@ export class ReplicaManager {
       () => this.options.replication.lagTimeMaxMs() / 2,
       () => void this.eachReplica("ISR check", (replica) => replica.maybeShrinkIsr()),
     );
-    const { initialTaskDelayMs, retentionCheckMs, checkpointMs } = this.options;
+    const { initialTaskDelayMs, retentionCheckMs } = this.options;
     const maintain = (): void => {
       for (const directory of this.onlineDirectories()) void directory.maintain(this.options.clock.nowMs());
     };
     this.tasks.every(retentionCheckMs, maintain, initialTaskDelayMs);
+    this.scheduleCheckpoints();
+    this.cleaner.start();
+  }
+
+  /** For a node that is only a controller. The checkpoints have the recovery point of its metadata log. */
+  startWithoutReplicas(): void {
+    for (const { path, logs } of this.directories) {
+      if (logs.size === 0) continue;
+      this.options.logger.warn(
+        `${path} holds ${logs.size} partition(s), which are kept but not served: process.roles does not include broker`,
+      );
+    }
+    this.scheduleCheckpoints();
+  }
+
+  private scheduleCheckpoints(): void {
+    const { initialTaskDelayMs, checkpointMs } = this.options;
     for (const file of LOG_CHECKPOINTS) {
       const ofReplicas = file === HIGH_WATERMARKS_FILE; // has no initial task delay
       const write = (): void => {
@@ -274,12 +292,12 @@ export class ReplicaManager {
           // A full disk is logged once, and the next checkpoint makes up for this one.
           this.logFailure(directory.checkpoint([file]).catch(ignoreDiskFull));
           // Deleted records should not keep it full until the next retention check.
-          if (ofReplicas && directory.reserve.isFull) void directory.maintain(this.options.clock.nowMs());
+          if (ofReplicas && this.started && directory.reserve.isFull)
+            void directory.maintain(this.options.clock.nowMs());
         }
       };
       this.tasks.every(checkpointMs[file], write, ofReplicas ? checkpointMs[file] : initialTaskDelayMs);
     }
-    this.cleaner.start();
   }
 
   /** Takes the partitions of a failed log directory offline until the broker restarts (KIP-112). */

@@ -76,8 +76,11 @@ export class Copier {
 
   /** Uploads one segment; false if none is due. */
   async copyNext(): Promise<boolean> {
+    const due = this.next();
+    if (due === null) return false;
+    await this.remote.replica.log.tiered.completeTransactionIndex(due);
     const local = this.next();
-    if (local === null) return false;
+    if (local?.baseOffset !== due.baseOffset) return false; // the log or its leader has changed meanwhile
     const { metadata, logger } = this.context;
     const upload = this.uploadOf(local);
     const { segment } = upload;

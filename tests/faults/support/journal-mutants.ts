@@ -14,8 +14,7 @@ export const journalMutants: readonly (Mutant & { readonly foundBy: string })[] 
   {
     name: "a journal is replayed without its token",
     file: "storage/journal/read.ts",
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: source text
-    find: "disk.info(`${directory}/${log}/${token}`) !== null && ",
+    find: "hasToken(disk, directory, entry) && ",
     replace: "",
     foundBy: "after another broker has loaded the log",
   },

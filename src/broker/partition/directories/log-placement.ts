@@ -2,9 +2,11 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
+import type { StrayLog } from "../../../../storage/log-dir/stray-logs.ts";
 import {
   LOST_DIRECTORY,
   MIGRATING_DIRECTORY,
+  NO_LEADER,
   type PartitionRegistration,
   type TopicImage,
   UNASSIGNED_DIRECTORY,
@@ -12,11 +14,29 @@ import {
 import type { ReplicaManagerOptions } from "../replica-manager-options.ts";
 import type { LogMoves } from "./log-moves.ts";
 
+/** The replica could be elected for its records, but its log is gone. The others would truncate to match an empty one. */
+export class LogMissing extends KafkaError {
+  constructor(name: string) {
+    super(
+      "KAFKA_STORAGE_ERROR",
+      `its log is missing, and an empty one must not lead. Put the directory ${name} back and restart, or elect ` +
+        "another replica with kafka-leader-election.sh --election-type unclean",
+    );
+  }
+}
+
+interface FoundStray {
+  readonly directory: LogDirectory;
+  readonly log: StrayLog;
+}
+
 export class LogPlacement {
   private readonly options: ReplicaManagerOptions;
   private readonly moves: LogMoves;
   /** How many logs each directory is creating: they are not among its logs yet. */
   private readonly beingCreated = new Map<LogDirectory, number>();
+  /** The replicas whose logs were missing at startup, until the controller no longer counts on them. */
+  private readonly missing = new Set<string>();
 
   constructor(options: ReplicaManagerOptions, moves: LogMoves) {
     this.options = options;
@@ -30,8 +50,68 @@ export class LogPlacement {
     // A topic of the same name may have been deleted while this broker was down.
     const found = directory.topicIdOf(topic.name, partition);
     if (found !== null && found !== topic.id) await directory.markStray(topic.name, partition);
+    const stray = started ? null : this.strayToRestore(topic, partition, directory);
+    if (stray !== null) {
+      await directory.delete(topic.name, partition); // the empty log, if there is one
+      return stray.directory.restoreStray(stray.log, topic.name);
+    }
+    if (this.isMissing(topic, partition, directory, started)) throw new LogMissing(`${topic.name}-${partition}`);
     this.countCreating(directory, 1);
     return directory.create(topic.name, partition, topic.id).finally(() => this.countCreating(directory, -1));
+  }
+
+  /**
+   * A log becomes a stray when the node starts with metadata that lacks it, and comes back with the right metadata. If
+   * the controller does not count on this replica's records, the stray stays: as a follower it could be truncated to
+   * match a leader that was started empty.
+   */
+  private strayToRestore(topic: TopicImage, partition: number, chosen: LogDirectory): FoundStray | null {
+    const { directories, logger } = this.options;
+    const [found] = directories
+      .filter(({ offline }) => offline === null)
+      .flatMap((directory) => directory.straysOf(topic.id, partition).map((log) => ({ directory, log })))
+      .sort((a, b) => b.log.sizeBytes - a.log.sizeBytes);
+    const role = topic.partitions.get(partition);
+    const name = `${topic.name}-${partition}`;
+    if (found === undefined || role === undefined || chosen.corruptLogs.has(name)) return null;
+    const current = chosen.log(topic.name, partition);
+    const isOnlyReplica = role.replicas.length === 1;
+    if (current === null ? isOnlyReplica || this.isElectable(role) : isOnlyReplica && current.logEndOffset === 0) {
+      return found;
+    }
+    if (current !== null) {
+      logger.warn(
+        `${found.log.path} holds records of ${name} that may not be in its current log. To serve them instead, stop ` +
+          `all its replicas, move the directory ${name} out of log.dirs on each, and start them`,
+      );
+    }
+    return null;
+  }
+
+  private isElectable({ isr, elr, lastKnownElr }: PartitionRegistration): boolean {
+    return [...isr, ...elr, ...lastKnownElr].includes(this.options.nodeId);
+  }
+
+  /**
+   * Whether an empty log would take the place of one that the controller counts on. The controller notices a new disk
+   * by its directory id. It cannot notice a deleted partition, or a disk that was formatted with its former id.
+   */
+  private isMissing(topic: TopicImage, partition: number, chosen: LogDirectory, started: boolean): boolean {
+    const { nodeId, directories, directoryIds } = this.options;
+    const name = `${topic.name}-${partition}`;
+    const role = topic.partitions.get(partition);
+    if (role === undefined || role.replicas.length === 1 || chosen.logs.has(name) || chosen.corruptLogs.has(name)) {
+      return false;
+    }
+    const hasOtherLeader = role.leader !== NO_LEADER && role.leader !== nodeId;
+    const isSafe = hasOtherLeader && !role.isr.includes(nodeId);
+    const key = `${topic.id}-${partition}`;
+    const assigned = role.directories[role.replicas.indexOf(nodeId)];
+    const wasFormattedAgain = directories.some(({ path, isNew }) => isNew && directoryIds?.get(path) === assigned);
+    const hasLostIt = assigned === LOST_DIRECTORY || wasFormattedAgain || directories.some((each) => each.lacks(name));
+    if (isSafe || !this.isElectable(role)) this.missing.delete(key);
+    else if (!started && hasLostIt) this.missing.add(key);
+    return this.missing.has(key);
   }
 
   private countCreating(directory: LogDirectory, change: number): void {
