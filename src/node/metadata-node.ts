@@ -138,6 +138,7 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
   const { ports, config, identity, endpoints, onFatal } = options;
   const { clock, random, disk, logger } = loggingAs("raft", ports);
   const directory = identity.metadataDirectory.path;
+  const committedOffset = recoveryPointIn(directory, ports);
   const raft = await RaftDriver.open({
     clusterId: identity.clusterId,
     disk,
@@ -146,7 +147,8 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
     logger,
     path: `${directory}/${METADATA_TOPIC}-0`,
     // A broker-only node truncates its copy of the log at a corruption, and fetches the rest again.
-    recoveryPoint: config.static.isController ? recoveryPointIn(directory, ports) : 0,
+    recoveryPoint: config.static.isController ? committedOffset : 0,
+    committedOffset,
     lockPath: config.static.logDirs.includes(directory) ? null : `${directory}/${LOCK_FILE}`,
     self: { id: identity.nodeId, directoryId: identity.metadataDirectory.id },
     endpoints,

@@ -18,7 +18,7 @@ import { DisklessFetcher } from "./driver/diskless-fetcher.ts";
 import { Fetcher } from "./driver/fetcher.ts";
 import { Addresses, type HostAndPort, type RaftHost } from "./driver/host.ts";
 import { type LeaderAndEpoch, Listeners, type RaftListener } from "./driver/listeners.ts";
-import { readHistories, reconcile, startLogAt, syncedEnd } from "./driver/load.ts";
+import { ownKey, readHistories, reconcile, startLogAt, syncedEnd } from "./driver/load.ts";
 import { Membership } from "./driver/membership.ts";
 import {
   defaultRaftSettings,
@@ -127,13 +127,11 @@ export class RaftDriver {
     });
     await reconcile(log, snapshots);
     if (log.topicId === null) log.assignTopicId(METADATA_TOPIC_ID);
-    const state = restore({
-      self: options.self,
-      endpoints: options.endpoints,
-      election: readElection(disk, `${path}/quorum-state`),
-      log: await syncedEnd(log, snapshots),
-      ...readHistories(log, snapshots, options.staticVoters),
-    });
+    const election = readElection(disk, `${path}/quorum-state`);
+    const end = await syncedEnd(log, snapshots);
+    const histories = readHistories(log, snapshots, options.staticVoters);
+    const self = ownKey(options, histories);
+    const state = restore({ self, endpoints: options.endpoints, election, log: end, ...histories });
     return new RaftDriver(options, log, snapshots, state, unlock);
   }
 
@@ -150,7 +148,7 @@ export class RaftDriver {
     const host = this.host();
     this.server = new RaftServer(host, addresses);
     this.client = new RaftClient(host, addresses);
-    this.fetcher = new Fetcher(host, addresses, this.client, options.staticVoters);
+    this.fetcher = new Fetcher(host, addresses, this.client, options.staticVoters, options.committedOffset);
     this.diskless = new DisklessFetcher(host, addresses, {
       position: () => this.listeners.aheadPosition,
       leader: () => this.leader,
@@ -159,8 +157,8 @@ export class RaftDriver {
     });
     this.addresses = addresses;
     this.asHost = host;
-    this.voterRequests = new VoterRequests(host, () => this.leaderAddress);
-    this.membership = new Membership(host, this.client, () => this.leaderAddress);
+    this.voterRequests = new VoterRequests(host, () => this.leaderAddress, this.client);
+    this.membership = new Membership(host, this.client, () => this.leaderAddress, this.voterRequests);
   }
 
   private host(): RaftHost {

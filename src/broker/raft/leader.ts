@@ -55,14 +55,18 @@ export const initialProgress = ({ id, directoryId }: ReplicaKey): Progress => ({
   leaderEndOffset: -1,
 });
 
-/** With kraft.version 1, the leader also writes the voter set if the log has none yet or its own entry has changed. */
+/**
+ * With kraft.version 1, the leader also writes the voter set if the log has none yet or its own entry has changed. If
+ * there are other voters, new endpoints wait until they have been tried, like those of a follower.
+ */
 function epochStart(state: RaftState, granting: readonly number[]): ControlRecord[] {
   const { offset, value: voters } = latest(state.voters);
   const ids = voters.map((voter) => voter.id);
   const records: ControlRecord[] = [
     { type: "leaderChange", leaderId: state.self.id, voters: ids, granting: [...granting] },
   ];
-  const own = ownVoter(state);
+  const stored = isOnlyVoter(state) ? undefined : voters.find(({ id }) => id === state.self.id);
+  const own = { ...ownVoter(state), endpoints: stored?.endpoints ?? state.endpoints };
   if (kraftVersionOf(state) >= 1 && (offset === -1 || needsUpdate(voters, own))) {
     records.push({ type: "kraftVersion", level: kraftVersionOf(state) });
     records.push({ type: "voters", voters: withVoter(voters, own) });

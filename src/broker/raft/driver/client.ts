@@ -119,16 +119,29 @@ export class RaftClient {
 
   private sendBeginQuorumEpoch(to: ReplicaKey, leaderEpoch: number): void {
     const { host } = this;
-    const { self } = host.state;
     const address = this.addresses.ofVoter(host, to.id);
     if (address === null) return;
-    const partition = { partitionIndex, voterDirectoryId: to.directoryId, leaderId: self.id, leaderEpoch };
-    const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }];
-    const request = { clusterId: host.clusterId, voterId: to.id, topics, leaderEndpoints: this.ownEndpoints() };
-    host.network.send(address, BeginQuorumEpoch, request).then(
+    this.announceAt(address, to, leaderEpoch).then(
       (response) => host.whenIdle(() => this.onBeginQuorumEpochResponse(to, response)),
       () => {}, // repeated after half the fetch timeout
     );
+  }
+
+  private announceAt(address: HostAndPort, to: ReplicaKey, leaderEpoch: number): Promise<BeginQuorumEpochResponse> {
+    const { host } = this;
+    const partition = { partitionIndex, voterDirectoryId: to.directoryId, leaderId: host.state.self.id, leaderEpoch };
+    const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }];
+    const request = { clusterId: host.clusterId, voterId: to.id, topics, leaderEndpoints: this.ownEndpoints() };
+    return host.network.send(address, BeginQuorumEpoch, request);
+  }
+
+  /**
+   * For the leader: whether that voter responds at the address. It uses BeginQuorumEpoch, which names the voter, so that
+   * the port of a broker or of another controller does not pass.
+   */
+  async reaches(voter: ReplicaKey, address: HostAndPort): Promise<boolean> {
+    const response = await this.announceAt(address, voter, this.host.state.epoch).catch(() => null);
+    return response?.errorCode === 0 && response.topics[0]?.partitions[0]?.errorCode === 0;
   }
 
   private onBeginQuorumEpochResponse(to: ReplicaKey, response: BeginQuorumEpochResponse): void {

@@ -24,6 +24,7 @@ import {
   type RaftHost,
   RequestTimeoutError,
 } from "./host.ts";
+import { judge, LeaderCheck } from "./leader-check.ts";
 import { truncationPoint } from "./lineage.ts";
 import { readHistories } from "./load.ts";
 import { METADATA_TOPIC } from "./server.ts";
@@ -53,8 +54,16 @@ export class Fetcher {
   /** The round-robin position among the nodes that may know the leader. */
   private turn = 0;
   private download: SnapshotDownload | null = null;
+  private readonly leaderCheck: LeaderCheck | null;
 
-  constructor(host: RaftHost, addresses: Addresses, client: RaftClient, staticVoters: VoterSet) {
+  constructor(
+    host: RaftHost,
+    addresses: Addresses,
+    client: RaftClient,
+    staticVoters: VoterSet,
+    committedOffset?: number,
+  ) {
+    this.leaderCheck = committedOffset === undefined ? null : new LeaderCheck(host, committedOffset);
     this.host = host;
     this.addresses = addresses;
     this.client = client;
@@ -89,7 +98,8 @@ export class Fetcher {
           host.diskSpace.update(false);
         } else if (error instanceof AssertionError || error instanceof DiskError) return host.onFatal(error);
         host.logger.debug(`The metadata fetch from ${target.host}:${target.port} failed: ${error}`);
-        if (error instanceof ConnectionRefusedError && this.isLeader(target))
+        const hasOtherAddress = this.isLeader(target) && this.addresses.leaderFailed(host, target);
+        if (error instanceof ConnectionRefusedError && this.isLeader(target) && !hasOtherAddress)
           host.handle({ type: "leaderGone", epoch });
         this.othersLeft = this.othersToTry(target, error);
         this.done(false);
@@ -173,10 +183,40 @@ export class Fetcher {
 
   private async fetchRecords(target: HostAndPort): Promise<void> {
     const { host } = this;
-    const { log, epoch, self, highWatermark } = host.state;
+    const { log, epoch, self, highWatermark, role } = host.state;
+    const check = this.leaderCheck;
+    if (check !== null && role.name === "follower" && check.passedEpoch !== epoch)
+      return this.checkLeader(check, target);
     const fetch = { from: self, epoch, position: log, highWatermark: highWatermark ?? -1, maxWaitMs: MAX_WAIT_MS };
     const response = await this.send(target, Fetch, fetchRequest(host, fetch));
     if (response !== null) await this.idle(() => this.fetched(response, epoch, log.offset));
+  }
+
+  /** Takes the place of the first fetch from a new leader. If the leader fails, this never resolves. */
+  private async checkLeader(check: LeaderCheck, target: HostAndPort): Promise<void> {
+    const { host } = this;
+    const { epoch } = host.state;
+    const own = check.lastCommitted();
+    if (own === null) {
+      check.passedEpoch = epoch;
+      return this.fetchRecords(target);
+    }
+    const response = await this.send(target, Fetch, check.request(own, epoch));
+    if (response === null) return;
+    await this.idle(() => {
+      const data = this.fromLeader(response, epoch);
+      if (data === null) return undefined;
+      const verdict = judge(own, data);
+      if (verdict === "unclear") throw new Error("the leader's log cannot be compared yet");
+      if (verdict === "lacks") return this.stopNode(check);
+      check.passedEpoch = epoch;
+      return undefined;
+    });
+  }
+
+  private stopNode(check: LeaderCheck): Promise<never> {
+    this.host.onFatal(check.failure());
+    return new Promise(() => {});
   }
 
   private idle(run: () => void | Promise<void>): Promise<void> {
@@ -189,6 +229,14 @@ export class Fetcher {
 
   /** Processes the response only if the epoch and the log end offset are still those of the request. */
   private fetched(response: FetchResponse, epoch: number, offset: number): void | Promise<void> {
+    const data = this.fromLeader(response, epoch);
+    // A fetch that was sent to find the leader may have reached it before it was checked.
+    const isChecked = this.leaderCheck === null || this.leaderCheck.passedEpoch === epoch;
+    if (data !== null && isChecked && this.host.state.log.offset === offset) return this.applyResponse(data, epoch);
+  }
+
+  /** Null unless this replica follows the leader of `epoch`, and the response is that leader's. */
+  private fromLeader(response: FetchResponse, epoch: number): PartitionData | null {
     const { host } = this;
     const data = response.responses[0]?.partitions[0];
     if (response.errorCode !== 0 || data === undefined) {
@@ -196,14 +244,13 @@ export class Fetcher {
     }
     this.client.onCurrentLeader(data.currentLeader, response.nodeEndpoints);
     const { state } = host;
-    const isOurs = state.role.name === "follower" && state.epoch === epoch && state.log.offset === offset;
+    const isOurs = state.role.name === "follower" && state.epoch === epoch;
     if (data.errorCode !== 0) {
       const isKnown = leadershipErrors.has(data.errorCode) && state.role.name === "follower";
-      if (isKnown && (state.epoch !== epoch || this.failures > 0)) return;
+      if (isKnown && (state.epoch !== epoch || this.failures > 0)) return null;
       throw new Error(`rejected with ${errorName(data.errorCode)}`);
     }
-    if (!isOurs || data.currentLeader.leaderEpoch !== epoch) return;
-    return this.applyResponse(data, epoch);
+    return isOurs && data.currentLeader.leaderEpoch === epoch ? data : null;
   }
 
   private applyResponse(data: PartitionData, epoch: number): void | Promise<void> {
@@ -216,6 +263,8 @@ export class Fetcher {
       const { epoch: endEpoch, endOffset } = isOlder ? snapshotId : divergingEpoch;
       const end = { epoch: endEpoch, offset: endOffset };
       const at = truncationPoint(host.log, host.snapshots, end);
+      const check = this.leaderCheck;
+      if (check !== null && at.offset < check.committedOffset) return this.stopNode(check);
       if (at.offset < (host.state.highWatermark ?? 0)) {
         throw new Error(`the leader requested truncation to offset ${at.offset}, below the high watermark`);
       }

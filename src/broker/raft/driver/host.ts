@@ -109,6 +109,8 @@ export function whenIdle<Result>(host: RaftHost, run: () => Result | Promise<Res
 /** The addresses of the quorum's nodes, from the voter set or from requests and responses. */
 export class Addresses {
   private readonly learned = new Map<number, HostAndPort>();
+  /** An address that a leader announced, and that has failed since. */
+  private failed: HostAndPort | null = null;
 
   learn(nodeId: number, { host, port }: HostAndPort): void {
     this.learned.set(nodeId, { host, port });
@@ -117,7 +119,19 @@ export class Addresses {
   /** Prefers the address that the leader announced to the one in the voter set. Null if neither is known. */
   ofLeader(host: RaftHost, nodeId: number): HostAndPort | null {
     const learned = nodeId === host.state.self.id ? null : this.learned.get(nodeId);
-    return learned ?? listed(host, nodeId);
+    const hasFailed = learned != null && this.failed !== null && isSameAddress(learned, this.failed);
+    return hasFailed ? (listed(host, nodeId) ?? learned) : (learned ?? listed(host, nodeId));
+  }
+
+  /**
+   * A leader may announce a wrong address, so after a failure its two addresses are tried in turn. Returns true if the
+   * one in the voter set is still to be tried.
+   */
+  leaderFailed(host: RaftHost, address: HostAndPort): boolean {
+    const { leaderId } = host.state;
+    const inVoterSet = leaderId === null ? null : listed(host, leaderId);
+    this.failed = inVoterSet === null || isSameAddress(inVoterSet, address) ? null : address;
+    return this.failed !== null;
   }
 
   /** Prefers the voter set, as Apache Kafka does: an address from the node's time as leader may be outdated. */

@@ -1,9 +1,11 @@
 /** Restores a replica's log and its history of voter sets at startup. */
 import { assert } from "../../../../base/assert.ts";
+import { randomUuid } from "../../../../base/uuid.ts";
 import type { Log } from "../../../../storage/log/log.ts";
-import type { LogEnd, Since, VoterSet } from "../state.ts";
-import { changed } from "../voters.ts";
+import type { LogEnd, ReplicaKey, Since, VoterSet } from "../state.ts";
+import { changed, isVoter, latest as latestOf } from "../voters.ts";
 import { decodeBatches, decodeControl } from "./batches.ts";
+import type { RaftOptions } from "./options.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 const READ_BYTES = 4 * 1024 * 1024;
@@ -16,6 +18,13 @@ export interface Histories {
 /** A snapshot beyond the log end replaces the log. Either the log was lost, or the snapshot came from a leader. */
 export async function reconcile(log: Log, snapshots: Snapshots): Promise<void> {
   const latest = snapshots.latestId;
+  if (log.logStartOffset > (latest?.offset ?? 0)) {
+    throw new Error(
+      `${log.directory} starts at offset ${log.logStartOffset}, but has no snapshot (*.checkpoint) of the records ` +
+        "before it. Put the file back. If the quorum has a leader without this node, you can instead run odradek " +
+        "controllers replace --discard-metadata here.",
+    );
+  }
   if (latest === null) return;
   const epoch = log.epochs.latest?.epoch ?? 0;
   if (latest.epoch > epoch || (latest.epoch === epoch && latest.offset > log.logEndOffset)) {
@@ -80,6 +89,19 @@ export function readHistories(log: ReadableLog, snapshots: Snapshots, staticVote
     }
   }
   return { voters, kraftVersion };
+}
+
+/**
+ * A voter that is started as a broker only has no controller listener, and does not fsync what it fetches. So it must
+ * not vote, lead or count toward a majority: it takes another directory id for this run, which makes it an observer.
+ */
+export function ownKey({ self, canBecomeVoter, random, logger }: RaftOptions, { voters }: Histories): ReplicaKey {
+  const current = latestOf(voters).value;
+  if (canBecomeVoter !== false || !isVoter(current, self)) return self;
+  const problem = `Node ${self.id} is a voter of the quorum, but process.roles does not include controller`;
+  if (current.length === 1) throw new Error(`${problem}. It is the only voter, so add the role again.`);
+  logger.warn(`${problem}: it does not vote. Add the role again, or remove the voter`);
+  return { id: self.id, directoryId: randomUuid(random) };
 }
 
 /** Fsyncs the log first: after a process crash, its tail may be only in the page cache. */

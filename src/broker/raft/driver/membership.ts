@@ -10,6 +10,7 @@ import { UpdateRaftVoter } from "../../../../protocol/generated/update-raft-vote
 import { isVoter, kraftVersionOf, needsUpdate, ownVoter, votersOf } from "../voters.ts";
 import type { RaftClient } from "./client.ts";
 import type { HostAndPort, RaftHost } from "./host.ts";
+import type { VoterRequests } from "./voter-requests.ts";
 
 /** The first AddRaftVoter version with `ackWhenCommitted` (KIP-1186). */
 const ACK_WHEN_WRITTEN_FROM = 1;
@@ -18,12 +19,19 @@ export class Membership {
   private readonly host: RaftHost;
   private readonly client: RaftClient;
   private readonly leaderAddress: () => HostAndPort | null;
+  private readonly voterRequests: VoterRequests;
   private cancel: Cancel = () => {};
   private busy = false;
   /** The last epoch whose leader has received this static voter's update. */
   private updatedEpoch = -1;
 
-  constructor(host: RaftHost, client: RaftClient, leaderAddress: () => HostAndPort | null) {
+  constructor(
+    host: RaftHost,
+    client: RaftClient,
+    leaderAddress: () => HostAndPort | null,
+    voterRequests: VoterRequests,
+  ) {
+    this.voterRequests = voterRequests;
     this.host = host;
     this.client = client;
     this.leaderAddress = leaderAddress;
@@ -46,7 +54,8 @@ export class Membership {
     const { host } = this;
     const { role } = host.state;
     const leader = this.leaderAddress();
-    if (this.busy || leader === null || role.name !== "follower" || !role.hasFetched) return;
+    const hasLeader = role.name === "follower" ? role.hasFetched : role.name === "leader";
+    if (this.busy || leader === null || !hasLeader) return;
     const sent = this.send(leader);
     if (sent === null) return;
     this.busy = true;
@@ -63,6 +72,7 @@ export class Membership {
     const { state, settings, canBecomeVoter } = this.host;
     const voters = votersOf(state);
     const level = kraftVersionOf(state);
+    if (state.role.name === "leader" && (level < 1 || !isVoter(voters, state.self))) return null;
     if (isVoter(voters, state.self)) {
       const isOutdated = level >= 1 ? needsUpdate(voters, ownVoter(state)) : this.updatedEpoch !== state.epoch;
       return isOutdated ? this.update(leader) : null;
@@ -76,14 +86,16 @@ export class Membership {
     const { host, client } = this;
     const { epoch, self } = host.state;
     const { endpoints, kraftVersions } = ownVoter(host.state);
-    const response = await host.network.send(leader, UpdateRaftVoter, {
+    const request = {
       clusterId: host.clusterId,
       currentLeaderEpoch: epoch,
       voterId: self.id,
       voterDirectoryId: self.directoryId,
       listeners: endpoints.map((endpoint) => ({ ...endpoint })),
       kRaftVersionFeature: { minSupportedVersion: kraftVersions[0], maxSupportedVersion: kraftVersions[1] },
-    });
+    };
+    if (host.state.role.name === "leader") return void (await this.voterRequests.update(request));
+    const response = await host.network.send(leader, UpdateRaftVoter, request);
     if (response.errorCode === 0) this.updatedEpoch = epoch;
     const { leaderId, leaderEpoch, host: name, port } = response.currentLeader;
     const endpoint = leaderId < 0 || name === "" ? [] : [{ nodeId: leaderId, host: name, port }];

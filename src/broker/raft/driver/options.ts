@@ -47,6 +47,11 @@ export interface RaftOptions {
   readonly path: string;
   /** From the directory's checkpoint (default 0). Records below it were fsynced, so missing ones mean corruption. */
   readonly recoveryPoint?: number;
+  /**
+   * If set, the node stops instead of following a leader that lacks committed records (see `LeaderCheck`). It is the
+   * checkpointed end of those records.
+   */
+  readonly committedOffset?: number;
   /** Locked while the log is open. Null if the directory is in `log.dirs`, and so already locked. */
   readonly lockPath: string | null;
   readonly self: ReplicaKey;

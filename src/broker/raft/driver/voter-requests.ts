@@ -3,6 +3,7 @@
  * A change gets its response when it is committed, and no other change starts until then.
  */
 import type { Cancel } from "../../../../base/ports.ts";
+import { ThrottledWarnings } from "../../../../base/throttled-warnings.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { code, type ErrorName } from "../../../../protocol/errors.ts";
 import type {
@@ -27,7 +28,8 @@ import {
   withRemoved,
 } from "../voter-changes.ts";
 import { votersOf } from "../voters.ts";
-import { type HostAndPort, isOurCluster, leaderOnly, type RaftHost, whenIdle } from "./host.ts";
+import type { RaftClient } from "./client.ts";
+import { type HostAndPort, isOurCluster, isSameAddress, leaderOnly, type RaftHost, whenIdle } from "./host.ts";
 
 /** AddRaftVoter and RemoveRaftVoter have the same response fields. */
 type VoterResponse = AddRaftVoterResponse;
@@ -43,9 +45,13 @@ const KRAFT_VERSION = "kraft.version";
 export class VoterRequests {
   private readonly host: RaftHost;
   private readonly leaderAddress: () => HostAndPort | null;
+  private readonly client: RaftClient;
+  private readonly warnings: ThrottledWarnings;
   private pending: Pending | null = null;
 
-  constructor(host: RaftHost, leaderAddress: () => HostAndPort | null) {
+  constructor(host: RaftHost, leaderAddress: () => HostAndPort | null, client: RaftClient) {
+    this.client = client;
+    this.warnings = new ThrottledWarnings(host);
     this.host = host;
     this.leaderAddress = leaderAddress;
   }
@@ -120,9 +126,13 @@ export class VoterRequests {
   }
 
   /** Responds without waiting for a commit, because an update changes no majority. */
-  update(request: UpdateRaftVoterRequest): Promise<UpdateRaftVoterResponse> {
+  async update(request: UpdateRaftVoterRequest): Promise<UpdateRaftVoterResponse> {
+    const isReachable = await whenIdle(this.host, () => this.isReachable(request));
     return whenIdle(this.host, () => {
-      const error = this.updated(request);
+      const voter = this.validUpdate(request);
+      const { epoch } = this.host.state;
+      if (typeof voter !== "string" && isReachable) this.host.handle({ type: "updateVoter", epoch, voter });
+      const error = typeof voter === "string" ? voter : isReachable ? "NONE" : "REQUEST_TIMED_OUT";
       const { leaderId, epoch: leaderEpoch } = this.host.state;
       const { host, port } = this.leaderAddress() ?? { host: "", port: 0 };
       const currentLeader = { leaderId: leaderId ?? -1, leaderEpoch, host, port };
@@ -130,7 +140,21 @@ export class VoterRequests {
     });
   }
 
-  private updated(request: UpdateRaftVoterRequest): ErrorName {
+  /** A new address is tried before it is stored. With a wrong one in the voter set, no election could reach the voter. */
+  private async isReachable(request: UpdateRaftVoterRequest): Promise<boolean> {
+    const voter = this.validUpdate(request);
+    const address = this.ownListener(request.listeners);
+    if (typeof voter === "string" || address === null) return false;
+    const stored = this.ownListener(votersOf(this.host.state).find(({ id }) => id === voter.id)?.endpoints ?? []);
+    if (stored !== null && isSameAddress(stored, address)) return true;
+    const subject = `Voter ${voter.id} cannot be reached at its advertised address ${address.host}:${address.port}`;
+    const isReachable = await this.client.reaches(voter, address);
+    if (isReachable) this.warnings.resolved(subject);
+    else this.warnings.failed(subject, "the voter set keeps its former address. Correct its advertised.listeners");
+    return isReachable;
+  }
+
+  private validUpdate(request: UpdateRaftVoterRequest): Voter | ErrorName {
     const { host } = this;
     const { state } = host;
     if (!isOurCluster(host, request.clusterId)) return "INCONSISTENT_CLUSTER_ID";
@@ -142,9 +166,7 @@ export class VoterRequests {
     if (min < 0 || max < min) return "INVALID_REQUEST";
     if (this.pending !== null) return "REQUEST_TIMED_OUT";
     const voter: Voter = { ...key, endpoints: plainEndpoints(request.listeners), kraftVersions: [min, max] };
-    const rejection = validateUpdate(state, voter);
-    if (rejection === null) host.handle({ type: "updateVoter", epoch: state.epoch, voter });
-    return rejection ?? "NONE";
+    return validateUpdate(state, voter) ?? voter;
   }
 
   /** The high watermark has advanced to `offset`. */
