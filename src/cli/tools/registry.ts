@@ -153,6 +153,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./brokers.ts"),
   },
+  controllers: {
+    summary: "Replace a controller or its disk; recover a quorum without a majority.",
+    own: true,
+    load: () => import("./controllers.ts"),
+  },
   search: { summary: "Find records by key, text or expression.", own: true, load: () => import("./search.ts") },
   mirror: {
     summary: "Copy topics from another cluster with their offsets; cut over.",

@@ -18,12 +18,12 @@ interface Options {
   readonly "human-readable": boolean;
 }
 
-interface Quorum extends DescribeQuorumResponsePartitionData {
+export interface Quorum extends DescribeQuorumResponsePartitionData {
   readonly leader: ReplicaState;
   readonly nodes: DescribeQuorumResponse["nodes"];
 }
 
-async function describeQuorum(client: Client): Promise<Quorum> {
+export async function describeQuorum(client: Client): Promise<Quorum> {
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
   const response = await askAny(client, DescribeQuorum, { topics });
   check(response);

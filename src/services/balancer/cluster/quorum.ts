@@ -16,7 +16,7 @@ const HELD_FETCH_MS = 750;
 const FETCH_WAIT_MS = 3_000;
 const POLL_MS = 100;
 
-export async function readQuorum(access: ClusterAccess): Promise<Quorum> {
+export async function readQuorum(access: Pick<ClusterAccess, "send">): Promise<Quorum> {
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
   const response = await access.send(DescribeQuorum, { topics });
   check(response);
@@ -31,7 +31,7 @@ export async function readQuorum(access: ClusterAccess): Promise<Quorum> {
  * fetch alone does not show that a voter still runs. It returns as soon as it has found `needed`.
  */
 export async function healthyVoters(
-  access: ClusterAccess,
+  access: Pick<ClusterAccess, "send" | "clock">,
   first: Quorum,
   without: readonly number[],
   needed: number,
