@@ -59,10 +59,11 @@ export class SimNode {
   readonly wall: WallClock;
   current: Incarnation | null = null;
   incarnations = 0;
+  /** For the next startup. */
+  config: StaticConfig;
   private readonly world: World;
   private readonly network: Network;
   private readonly events: NodeEvents;
-  private readonly config: StaticConfig;
   private readonly store: SimStore | null;
   private readonly prepare: NonNullable<NodeOptions["prepare"]> | null;
 

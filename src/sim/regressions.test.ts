@@ -63,6 +63,10 @@ const regressions: readonly Regression[] = [
   },
 ];
 
+test("seed 145697: the repair flipped a bit that the journal's replay had restored", async () => {
+  expect((await simulator.run(145697)).violation).toBeNull();
+}, 60_000);
+
 test.each(regressions)(
   "seed $seed: $found",
   async ({ seed, without = [] }) => {
