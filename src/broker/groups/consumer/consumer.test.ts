@@ -200,6 +200,17 @@ describe("a consumer group", () => {
     expect(await first.beat({ memberEpoch: 2 })).toBe("FENCED_INSTANCE_ID");
   });
 
+  test("takes back a static member that lost its join response, or was fenced", async () => {
+    const member = new ConsumerClient(world, "m1", ["t"], { instanceId: "i" });
+    await member.beat();
+    const rejoin = () => member.beat({ memberEpoch: 0, topicPartitions: [] });
+    expect([await rejoin(), member.epoch, member.owned]).toEqual(["NONE", 2, t(0, 1, 2, 3)]);
+    expect(await member.beat({ memberEpoch: 9 })).toBe("FENCED_MEMBER_EPOCH");
+    await world.restart();
+    expect([await rejoin(), member.epoch, member.owned]).toEqual(["NONE", 2, t(0, 1, 2, 3)]);
+    expect(await new ConsumerClient(world, "m2", ["t"], { instanceId: "i" }).beat()).toBe("UNRELEASED_INSTANCE_ID");
+  });
+
   test("tracks only a member's latest instance id", async () => {
     const first = new ConsumerClient(world, "m1");
     await first.beat({ instanceId: "i" });
@@ -237,6 +248,35 @@ describe("a regex subscription", () => {
   const byPattern = (memberId: string, pattern: string) =>
     new ConsumerClient(world, memberId, [], { subscribedTopicRegex: pattern });
   const topicsOf = ({ owned }: ConsumerClient) => [...new Set(owned.map((each) => each[0]))].join("");
+
+  test("that matches no topic leaves the group epoch at 1, until one is created", async () => {
+    const member = byPattern("m1", "later");
+    await member.beat();
+    await world.pass(0);
+    await member.beat();
+    expect([member.epoch, described().groupEpoch]).toEqual([1, 1]);
+    world.putTopic("later", 1);
+    await world.pass(10_001);
+    for (let i = 0; i < 2; i++) {
+      await member.beat();
+      await world.pass(0);
+    }
+    expect([member.epoch, topicsOf(member)]).toEqual([2, "l"]);
+  });
+
+  test("that changes to one without topics passes the member's partitions to the others", async () => {
+    const members = [byPattern("m1", "t"), byPattern("m2", "t")];
+    const settle = async (pattern: string) => {
+      for (let i = 0; i < 8; i++) {
+        await members[0].beat({ subscribedTopicRegex: pattern });
+        await members[1].beat();
+        await world.pass(5_000);
+      }
+      return members.map(({ owned }) => owned.length);
+    };
+    expect(await settle("t")).toEqual([2, 2]);
+    expect(await settle("nothing")).toEqual([0, 4]);
+  });
 
   test("matches existing topics and those created later", async () => {
     for (const name of ["a", "b"]) world.putTopic(name, 1);

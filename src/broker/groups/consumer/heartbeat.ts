@@ -81,8 +81,10 @@ function findMember(
     return member;
   }
   const before = instanceId === null ? undefined : staticMember(group, instanceId);
-  if (before !== undefined) {
-    requireReleased(before, memberId);
+  // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic member does.
+  const isSameMember = before?.memberId === memberId && !isReplaceable(before);
+  if (before !== undefined && !isSameMember) {
+    if (!isReplaceable(before)) throw unreleasedInstance(instanceId, memberId, before.memberId);
     return replaceStatic(change, before, memberId);
   }
   context.log.info(`[GroupId ${group.groupId}] Member ${memberId} joins the consumer group`);
@@ -102,10 +104,8 @@ function requireEpoch(member: ConsumerMember, epoch: number, claimed: TopicParti
 }
 
 /** A classic member cannot leave temporarily, so it can always be replaced. */
-function requireReleased(member: ConsumerMember, memberId: string): void {
-  const { instanceId, classicMemberMetadata } = member.subscription;
-  if (hasLeftTemporarily(member) || classicMemberMetadata !== null) return;
-  throw unreleasedInstance(instanceId, memberId, member.memberId);
+function isReplaceable(member: ConsumerMember): boolean {
+  return hasLeftTemporarily(member) || member.subscription.classicMemberMetadata !== null;
 }
 
 /** Null fields in the request keep their previous values. */

@@ -69,6 +69,7 @@ export function matchPatterns(context: OperationContext, group: ConsumerGroup, e
     return;
   }
   const change = new GroupChange(context, group);
+  let needsAssignment = false;
   for (const [text, found] of search.found) {
     if (!group.subscribersOfPatterns.has(text)) continue;
     const before = group.patterns.get(text)?.topics;
@@ -80,13 +81,28 @@ export function matchPatterns(context: OperationContext, group: ConsumerGroup, e
     const topics = isTooLarge ? (before ?? []) : found;
     if (before !== undefined && (before === topics || before.join() === topics.join())) continue;
     change.matched(text, { topics, version: search.version, matchedMs: context.nowMs });
+    needsAssignment ||= before !== undefined || topics.length > 0 || hasStaleTarget(context, change.group, text);
   }
-  if (change.group !== group) change.bumpEpoch();
-  else if (search.version === context.topics.version) context.topics.matched(group, context.nowMs);
+  if (needsAssignment) change.bumpEpoch();
+  else if (change.group === group && search.version === context.topics.version) context.topics.matched(group, context.nowMs);
   // Members may have subscribed to new patterns during the search.
   if (hasUnresolvedPattern(change.group)) {
     context.draft.setTimer(consumerPatternsKey(group.groupId), 0, { ...event, search: null });
   }
+}
+
+/**
+ * As in Kafka, a new pattern without topics does not raise the group epoch. But a subscriber's target assignment may
+ * still have partitions from its previous pattern, and no other member would get those without a new assignment.
+ */
+function hasStaleTarget({ topics }: OperationContext, group: ConsumerGroup, pattern: string): boolean {
+  for (const { memberId, subscription } of group.members.values()) {
+    if (subscription.subscribedTopicRegex !== pattern) continue;
+    for (const topicId of group.targets.get(memberId)?.keys() ?? []) {
+      if (!subscription.subscribedTopicNames.includes(topics.nameOf(topicId) ?? "")) return true;
+    }
+  }
+  return false;
 }
 
 function newSearch(

@@ -2,6 +2,7 @@
  * StreamsGroupHeartbeat: a member joins with the application's topology, updates its metadata, and receives its tasks.
  * Each heartbeat updates the group first, then reconciles its member. Leaving is in `leave.ts`.
  */
+import { STATIC_LEAVE_EPOCH } from "../modern/requests.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Status, StreamsGroupHeartbeatRequest } from "../../../../protocol/generated/streams-group-heartbeat.ts";
 import type { OperationContext } from "../context.ts";
@@ -111,7 +112,9 @@ function findMember(change: GroupChange, request: StreamsGroupHeartbeatRequest):
   const { memberId, memberEpoch, instanceId } = request;
   if (memberEpoch === 0) {
     const before = staticMember(group, instanceId);
-    if (before !== undefined) return replaceStatic(change, before, memberId);
+    // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic member does.
+    const isSameMember = before?.memberId === memberId && before.epoch !== STATIC_LEAVE_EPOCH;
+    if (before !== undefined && !isSameMember) return replaceStatic(change, before, memberId);
     context.log.info(`[GroupId ${group.groupId}] Member ${memberId} joins the streams group`);
     return group.members.get(memberId) ?? newMember(memberId);
   }

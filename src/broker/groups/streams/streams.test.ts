@@ -216,6 +216,17 @@ describe("a streams group", () => {
     expect(second.active).toEqual(everything);
   });
 
+  test("takes back a static member that lost its join response, or was fenced", async () => {
+    const member = new StreamsClient(world, "m1");
+    await member.beat({ instanceId: "i" });
+    const { epoch } = member;
+    expect(await member.beat({ instanceId: "i", memberEpoch: 9 })).toBe("FENCED_MEMBER_EPOCH");
+    member.epoch = 0;
+    expect(await member.beat({ instanceId: "i", activeTasks: [] })).toBe("NONE");
+    expect([member.epoch, member.active]).toEqual([epoch, everything]);
+    expect(await new StreamsClient(world, "m2").beat({ instanceId: "i" })).toBe("UNRELEASED_INSTANCE_ID");
+  });
+
   test("keeps a temporarily absent static member across a restart, until its session expires", async () => {
     const first = new StreamsClient(world, "m1");
     await first.beat({ instanceId: "i" });
