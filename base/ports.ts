@@ -339,12 +339,17 @@ export interface Logger {
   info(message: string): void;
   warn(message: string): void;
   error(message: string): void;
-  /** From now on logs only lines of at least this severity. A logger without this method logs everything. */
-  setLevel?(level: "debug" | "info" | "warn" | "error" | "silent"): void;
+  /**
+   * From now on logs only lines of at least this severity, or of the one that `ofComponents` has for their component.
+   * A logger without this method logs everything.
+   */
+  setLevel?(level: LogThreshold, ofComponents?: ReadonlyMap<string, LogThreshold>): void;
   setFormat?(format: LogFormat): void;
   /** A logger whose lines name this component. */
   child?(component: string): Logger;
 }
+
+export type LogThreshold = "debug" | "info" | "warn" | "error" | "silent";
 
 export interface Ports {
   readonly clock: Clock;

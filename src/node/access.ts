@@ -29,7 +29,7 @@ export function createAuthorizer({ config, ports, audit, publisher }: AccessPart
     stateTopics: stateTopicsOf(publisher),
     superUsers,
     allowsWithoutRule,
-    log: new AccessLog({ ...ports, audit, level: () => config.logLevels.threshold }),
+    log: new AccessLog({ ...ports, audit, level: () => config.logLevels.thresholdOf("security") }),
   });
 }
 

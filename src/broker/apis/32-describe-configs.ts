@@ -29,7 +29,6 @@ import {
   source,
 } from "../config/describe.ts";
 import type { LiveConfig } from "../config/live.ts";
-import { ROOT_LOGGER } from "../config/log-levels.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { topicNameProblem } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
@@ -262,17 +261,16 @@ function checkBroker(config: LiveConfig, name: string, but: string): void {
 }
 
 function describeLoggers({ logLevels }: LiveConfig, { keys }: DescribeOptions): DescribeConfigsResourceResult[] {
-  if (keys !== null && keys.length > 0 && !keys.includes(ROOT_LOGGER)) return [];
-  return [
-    {
-      name: ROOT_LOGGER,
-      value: logLevels.root,
+  return logLevels.all
+    .filter(([name]) => keys === null || keys.length === 0 || keys.includes(name))
+    .map(([name, value]) => ({
+      name,
+      value,
       readOnly: false,
       configSource: source.brokerLogger,
       isSensitive: false,
       synonyms: [],
       configType: 0,
       documentation: "",
-    },
-  ];
+    }));
 }

@@ -14,12 +14,16 @@ export interface LogEvent {
   readonly message: string;
 }
 
-/** `write` receives whole lines. Child loggers share the level and the format of their parent. */
+/** `write` receives whole lines. Child loggers share the levels and the format of their parent. */
 export function lineLogger(initialLevel: LogLevel, clock: Clock, write: (line: string) => void): Logger {
   let threshold = logLevels.indexOf(initialLevel);
+  /** Of the components that have a level of their own; null while none has. */
+  let ownThresholds: Map<string, number> | null = null;
   let format = textLine;
-  const setLevel = (to: LogLevel): void => {
+  const setLevel = (to: LogLevel, ofComponents: ReadonlyMap<string, LogLevel> = new Map()): void => {
     threshold = logLevels.indexOf(to);
+    const own = Array.from(ofComponents, ([component, level]) => [component, logLevels.indexOf(level)] as const);
+    ownThresholds = own.length === 0 ? null : new Map(own);
   };
   const setFormat = (to: LogFormat): void => {
     format = to === "json" ? jsonLine : textLine;
@@ -28,7 +32,8 @@ export function lineLogger(initialLevel: LogLevel, clock: Clock, write: (line: s
     const at = (level: LogLevel) => {
       const severity = logLevels.indexOf(level);
       return (message: string): void => {
-        if (severity >= threshold) write(format({ timeMs: clock.nowMs(), level, component, message }));
+        if (severity < (ownThresholds?.get(component) ?? threshold)) return;
+        write(format({ timeMs: clock.nowMs(), level, component, message }));
       };
     };
     return { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error"), setLevel, setFormat, child };

@@ -84,7 +84,8 @@ export function matchPatterns(context: OperationContext, group: ConsumerGroup, e
     needsAssignment ||= before !== undefined || topics.length > 0 || hasStaleTarget(context, change.group, text);
   }
   if (needsAssignment) change.bumpEpoch();
-  else if (change.group === group && search.version === context.topics.version) context.topics.matched(group, context.nowMs);
+  else if (change.group === group && search.version === context.topics.version)
+    context.topics.matched(group, context.nowMs);
   // Members may have subscribed to new patterns during the search.
   if (hasUnresolvedPattern(change.group)) {
     context.draft.setTimer(consumerPatternsKey(group.groupId), 0, { ...event, search: null });

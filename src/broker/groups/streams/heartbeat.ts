@@ -2,11 +2,12 @@
  * StreamsGroupHeartbeat: a member joins with the application's topology, updates its metadata, and receives its tasks.
  * Each heartbeat updates the group first, then reconciles its member. Leaving is in `leave.ts`.
  */
-import { STATIC_LEAVE_EPOCH } from "../modern/requests.ts";
+
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Status, StreamsGroupHeartbeatRequest } from "../../../../protocol/generated/streams-group-heartbeat.ts";
 import type { OperationContext } from "../context.ts";
 import type { Caller } from "../group-coordinator.ts";
+import { STATIC_LEAVE_EPOCH } from "../modern/requests.ts";
 import { requireMember } from "../require.ts";
 import type { GroupState } from "../state.ts";
 import { assignmentSettings, maybeAssign } from "./assign.ts";
