@@ -2,6 +2,7 @@
 
 import { getOrInsert } from "../../../base/portable.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
+import { KafkaError } from "../../../protocol/errors.ts";
 import { CreatePartitions, type CreatePartitionsTopic } from "../../../protocol/generated/create-partitions.ts";
 import { type CreatableTopic, CreateTopics } from "../../../protocol/generated/create-topics.ts";
 import { DeleteTopics } from "../../../protocol/generated/delete-topics.ts";
@@ -89,6 +90,27 @@ export async function describeTopics(
 export function createTopic(client: Client, topic: CreatableTopic): Promise<void> {
   const request = { topics: [topic], timeoutMs: client.apiTimeoutMs, validateOnly: false };
   return askController(client, CreateTopics, request, ({ topics }) => topics.forEach(check));
+}
+
+/**
+ * `tuning` has settings that the caller prefers but works without. They are left out if the cluster rejects the topic
+ * with them, as a policy with a floor for `segment.bytes` does. A setting in `topic.configs` always stays.
+ */
+export async function createTunedTopic(
+  client: Client,
+  topic: CreatableTopic,
+  tuning: Readonly<Record<string, string>>,
+): Promise<void> {
+  const added = Object.entries(tuning)
+    .map(([name, value]) => ({ name, value }))
+    .filter(({ name }) => !topic.configs.some((given) => given.name === name));
+  try {
+    await createTopic(client, { ...topic, configs: [...topic.configs, ...added] });
+  } catch (failure) {
+    const isRejected = failure instanceof KafkaError && ["POLICY_VIOLATION", "INVALID_CONFIG"].includes(failure.error);
+    if (!isRejected || added.length === 0) throw failure;
+    await createTopic(client, topic);
+  }
 }
 
 export function createPartitions(client: Client, topics: CreatePartitionsTopic[]): Promise<void> {

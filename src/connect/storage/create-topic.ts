@@ -2,7 +2,7 @@
 
 import { KafkaError } from "../../../protocol/errors.ts";
 import { describeConfigs } from "../../client/admin/configs.ts";
-import { createTopic, topicMetadata } from "../../client/admin/topics.ts";
+import { createTunedTopic, topicMetadata } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { isError } from "../../client/consumer/membership.ts";
 import { ClientError, failureOf } from "../../client/errors.ts";
@@ -62,7 +62,6 @@ async function create(
 ): Promise<boolean> {
   const prefix = `${kind}.storage.`;
   const configs = new Map([["cleanup.policy", "compact"]]);
-  if (kind === "status") configs.set("segment.bytes", `${STATUS_SEGMENT_BYTES}`);
   for (const [key, value] of properties.texts) {
     const setting = key.slice(prefix.length);
     if (key.startsWith(prefix) && !OWN_SETTINGS.includes(setting)) configs.set(setting, value);
@@ -74,8 +73,9 @@ async function create(
     assignments: [],
     configs: [...configs].map(([key, value]) => ({ name: key, value })),
   };
+  const tuning = kind === "status" ? { "segment.bytes": `${STATUS_SEGMENT_BYTES}` } : {};
   try {
-    await createTopic(client, topic);
+    await createTunedTopic(client, topic, tuning);
     return true;
   } catch (cause) {
     if (isError(cause, "TOPIC_ALREADY_EXISTS")) return false;
