@@ -5,15 +5,20 @@ import { HttpError } from "./errors.ts";
 
 const forbidden = (message: string): HttpError => new HttpError(403, "INVALID_REQUEST", message);
 
-/** @throws HttpError */
-export type OriginCheck = (headers: IncomingHttpHeaders) => void;
+/** "listed": the request is from a page of another origin, which the operator has allowed. @throws HttpError */
+export type OriginCheck = (headers: IncomingHttpHeaders) => "own" | "listed";
 
 /**
  * `names` are accepted in the Host header, besides localhost and IP addresses. `ownOrigin` is accepted with any of them,
  * for a proxy that replaces that header. It is null for a listener that serves pages and has not been told their
  * address, and undefined for one without pages.
  */
-export function originCheckOf(names: readonly string[], isTls: boolean, ownOrigin?: string | null): OriginCheck {
+export function originCheckOf(
+  names: readonly string[],
+  isTls: boolean,
+  ownOrigin?: string | null,
+  listed: ReadonlySet<string> = new Set(),
+): OriginCheck {
   const known = new Set(["localhost", ...names].filter((name) => name !== "").map((name) => name.toLowerCase()));
   // A plain listener may stand behind a proxy that terminates TLS.
   const schemes = isTls ? ["https"] : ["http", "https"];
@@ -28,12 +33,14 @@ export function originCheckOf(names: readonly string[], isTls: boolean, ownOrigi
     const { origin, "sec-fetch-site": site = "none", "sec-fetch-dest": destination } = headers;
     // No page can set this header, and it still holds where a proxy has replaced Host. Browsers send it only by HTTPS
     // and to localhost, which a DNS name that was pointed at the proxy is not.
-    if (site === "same-origin" && ownOrigin === null) return;
+    if (site === "same-origin" && ownOrigin === null) return "own";
     // Browsers send no Origin for an image or a script. A link from another site may open the console.
     const isForeign =
       origin === undefined
         ? site !== "none" && site !== "same-origin" && destination !== "document"
         : origin !== ownOrigin && !schemes.some((scheme) => origin.toLowerCase() === `${scheme}://${host}`);
-    if (isForeign) throw forbidden("Cross-origin requests are not allowed.");
+    if (!isForeign) return "own";
+    if (origin !== undefined && listed.has(origin)) return "listed";
+    throw forbidden("Cross-origin requests are not allowed.");
   };
 }

@@ -16,6 +16,8 @@ export interface HttpSettings {
   readonly listener: Endpoint;
   readonly authenticates: boolean;
   readonly allowedHosts: readonly string[];
+  /** Of the other sites whose pages may call the listener, as browsers write them. */
+  readonly allowedOrigins: ReadonlySet<string>;
   /** Under which a proxy serves the console: "" or a path such as `/kafka`. */
   readonly basePath: string;
   /** Null for a listener without the console. */
@@ -76,7 +78,22 @@ function listenerSettings(
     basePath: hasConsole ? basePathOf(get("odradek.http.base.path"), sso) : "",
     sso,
     allowedHosts: get("odradek.http.allowed.hosts").split(/\s*,\s*/),
+    allowedOrigins: new Set(
+      get("odradek.http.allowed.origins")
+        .split(/\s*,\s*/)
+        .filter(Boolean)
+        .map(parseOrigin),
+    ),
   };
+}
+
+/** Browsers write an origin in lower case, and without the scheme's default port. @throws ConfigError */
+function parseOrigin(text: string): string {
+  const url = /^https?:\/\/[^/\\*@?#\s]+\/?$/i.test(text) ? URL.parse(text) : null;
+  if (url !== null) return url.origin;
+  throw new ConfigError(
+    `Invalid value ${text} for configuration odradek.http.allowed.origins: expected an origin such as https://app.example.org, without a path or a wildcard.`,
+  );
 }
 
 /** @throws ConfigError */

@@ -17,6 +17,7 @@ import type { ListenerParts } from "../listener.ts";
 import { httpActor } from "../requests/actor.ts";
 import { auditRoutes, isProxyTraffic } from "./audit.ts";
 import { Authenticator } from "./authentication.ts";
+import { allowReading, isPreflight, sendPreflight } from "./cross-origin.ts";
 
 /** For client quotas. A caller cannot choose it: Produce treats one client id specially. */
 const CLIENT_ID = "odradek-http";
@@ -40,13 +41,15 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
   app.decorateRequest("produced");
   app.addHook("onRequest", async (request, reply) => {
     reply.headers({ "x-content-type-options": "nosniff", "cache-control": "no-store" });
-    beginWork(request, reply.raw, shared, waitingToContinue.has(request.raw));
     const { headers, routeOptions } = request;
+    if (!routeOptions.config.isPublic) allowReading(request, reply, settings.allowedOrigins);
+    beginWork(request, reply.raw, shared, waitingToContinue.has(request.raw));
     if (routeOptions.config.isPublic) return;
-    checkOrigin(headers);
+    const isOwnOrigin = checkOrigin(headers) === "own";
+    if (!isOwnOrigin && isPreflight(request)) return sendPreflight(reply);
     if (!parts.isReady()) throw new KafkaError("BROKER_NOT_AVAILABLE", "The node is starting or shutting down.");
     const origin = httpActor(request.raw, settings.listener.name);
-    const identity = await authenticator.authenticate(request.raw, origin);
+    const identity = await authenticator.authenticate(request.raw, origin, isOwnOrigin);
     const { principal, tokenGroups, expiresAtMs, hasEnded } = identity;
     const route = routeOptions.url ?? "";
     if (hasEnded !== undefined && isProxyTraffic(request.method, route)) {
@@ -110,5 +113,10 @@ function originCheck({ settings, foundation }: ListenerParts): OriginCheck {
   const advertised = [...foundation.listeners.broker, ...foundation.listeners.controller].map(({ host }) => host);
   const consoleUrl = settings.sso?.consoleUrl;
   const names = [settings.address.host, ...advertised, ...settings.allowedHosts, consoleUrl?.hostname ?? ""];
-  return originCheckOf(names, settings.listener.protocol.endsWith("SSL"), consoleUrl?.origin ?? null);
+  return originCheckOf(
+    names,
+    settings.listener.protocol.endsWith("SSL"),
+    consoleUrl?.origin ?? null,
+    settings.allowedOrigins,
+  );
 }

@@ -55,13 +55,18 @@ export class Authenticator {
     this.#principalOf = foundation.boundPorts.tlsOf(settings.listener.name)?.principalOf;
   }
 
-  /** @throws HttpError */
-  async authenticate(request: IncomingMessage, origin: Omit<Actor, "principal">): Promise<Identity> {
+  /** `takesCookie` is false for a page of another origin, which must never act as the console's user. @throws HttpError */
+  async authenticate(
+    request: IncomingMessage,
+    origin: Omit<Actor, "principal">,
+    takesCookie: boolean,
+  ): Promise<Identity> {
     const { link } = socketOf(request);
     const header = request.headers.authorization;
     const rules = this.#rules;
     if (rules === undefined) return { principal: this.#certified(link, origin), expiresAtMs: Infinity };
-    if (header === undefined && this.#sessions !== null) return this.#signedIn(request, this.#sessions, rules);
+    if (header === undefined && takesCookie && this.#sessions !== null)
+      return this.#signedIn(request, this.#sessions, rules);
     if (header === undefined) throw unauthorized(rules, "Authentication is required.");
     const [, scheme = "", credentials = ""] = /^(\w+) +([\w.~+/-]+=*)$/.exec(header) ?? [];
     let identity: Identity | null = null;
