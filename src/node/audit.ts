@@ -41,6 +41,8 @@ export const allChanges: ReadonlyMap<string, ChangesOf> = new Map([
     (command, reply) =>
       isReadOnly(command) ? [] : [outcome("mirror", textIn(command, "name"), reply, textIn(command, "action"))],
   ],
+  // It changes nothing, but an operator must be able to see who has copied the credentials.
+  ["ExportScramKeys", (_, response) => [outcome("user", "*", response, "export")]],
   [
     "RestoreTopics",
     (request, response) => {

@@ -5,6 +5,7 @@ import { onCluster } from "../broker/apis/security/access.ts";
 import { faultsOf } from "../broker/lifecycle/health/faults.ts";
 import { DescribeEventLoop } from "../client/network/describe-event-loop.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
+import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
 import { writeSchemas } from "../services/registry/write-api.ts";
 
 const describeEventLoop = api({
@@ -28,5 +29,6 @@ export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<numb
     [DescribeEventLoop.key, describeEventLoop],
     [writeSchemas.message.key, writeSchemas],
     [restoreTopics.message.key, restoreTopics],
+    [exportScramKeys.message.key, exportScramKeys],
   ]);
 }

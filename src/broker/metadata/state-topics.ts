@@ -46,6 +46,15 @@ function isOwnRegistry(settings: ReadonlyMap<string, string>): boolean {
   );
 }
 
+/** Whether a restore has created the topic, and not finished it. Only the controller can set this mark. */
+export function isBeingRestored(image: MetadataImage, topic: string): boolean {
+  return configOf(image, configResourceTypes.topic, topic).get(MIRROR_SETTING)?.startsWith(RESTORE_PREFIX) ?? false;
+}
+
+export function unfinishedRestores(image: MetadataImage): string[] {
+  return [...image.topicsByName.keys()].filter((topic) => isBeingRestored(image, topic)).sort();
+}
+
 /** A topic that is being restored does not count. */
 export function hasMirrorTopics(image: MetadataImage): boolean {
   return anyTopic(image, MIRROR_SETTING, (mirror) => !mirror.startsWith(RESTORE_PREFIX));

@@ -36,6 +36,9 @@ const options = {
     needs: ["to"],
     help: "Remove what is not needed to restore this far back, such as 30d or 12h.",
   },
+  "broker-settings": { needs: ["to"], help: "Also the dynamic settings of brokers, groups and client metrics." },
+  users: { needs: ["to"], help: "Also the names of the SCRAM users." },
+  credentials: { needs: ["users"], help: "Also the keys that stand for their passwords. Needs a super user." },
   "accept-loss": {
     needs: ["to"],
     conflicts: ["follow"],
@@ -96,11 +99,14 @@ async function write(given: Options, context: ToolContext, archive: Archive): Pr
     };
     const acceptsLoss = given["accept-loss"];
     const settings = { client, archive, transfer, topics, exclude, keepMs, acceptsLoss, onParent };
-    const manifest = await backUp(settings).catch(async (failure) => {
-      // The location may be full, and a shorter --keep is the only safe way to free it.
-      if (failure instanceof StoreError && isOwnLocation) await removeOld().catch(() => {});
-      throw failure;
-    });
+    const users = given.credentials ? "credentials" : given.users ? "names" : null;
+    const manifest = await backUp({ ...settings, users, hasDynamicSettings: given["broker-settings"] }).catch(
+      async (failure) => {
+        // The location may be full, and a shorter --keep is the only safe way to free it.
+        if (failure instanceof StoreError && isOwnLocation) await removeOld().catch(() => {});
+        throw failure;
+      },
+    );
     committed?.(manifest, transfer.sizeBytes);
     const contents = `${counted(manifest.topics.length, "topic")} and ${counted(manifest.groups.length, "group")}`;
     context.print(`Backed up ${contents} as of ${timeText(manifest.timeMs)}; copied ${bytesText(transfer.sizeBytes)}.`);

@@ -1,7 +1,7 @@
 /** `odradek restore`: writes the topics of a backup into a cluster, at their old offsets and as of any time. */
 import { settingProblem } from "../../services/backup/restore/cluster-state.ts";
-import { type RestoreReport, restore } from "../../services/backup/restore/restore.ts";
-import { bytesText, counted } from "../../services/balancer/wording.ts";
+import { restoreOffsets } from "../../services/backup/restore/offsets.ts";
+import { restore } from "../../services/backup/restore/restore.ts";
 import {
   excludeOption,
   newTransfer,
@@ -11,6 +11,7 @@ import {
   throttleOption,
   withArchive,
 } from "./backup/common.ts";
+import { offsetPlanLines, offsetSummaryLines, planLines, summaryLines } from "./backup/restore-report.ts";
 import { timeOf } from "./common/time-option.ts";
 import { connectionOptions, jsonOption, ToolError, tool } from "./frame/tool.ts";
 
@@ -23,20 +24,6 @@ function pairsOf(flag: string, form: string, texts: readonly string[]): Map<stri
     pairs.set(name, value);
   }
   return pairs;
-}
-
-function reportLines({ time, groupsTime, topics, groups }: RestoreReport, isDryRun: boolean): string[] {
-  const lines = topics.map(({ topic, restoredAs, sizeBytes, partitions }) => {
-    const offsets = partitions.reduce((sum, each) => sum + each.endOffset - each.startOffset, 0);
-    const name = topic === restoredAs ? topic : `${topic} as ${restoredAs}`;
-    return `${name}: ${counted(partitions.length, "partition")}, ${counted(offsets, "offset")}, ${bytesText(sizeBytes)}`;
-  });
-  const offsets =
-    groups.length === 0 ? "" : `, and the offsets of ${counted(groups.length, "group")} as of ${groupsTime}`;
-  return [
-    ...lines,
-    `${isDryRun ? "Would restore" : "Restored"} ${counted(topics.length, "topic")} as of ${time}${offsets}.`,
-  ];
 }
 
 export const command = tool({
@@ -53,6 +40,18 @@ export const command = tool({
       help: "A setting for all restored topics, in place of the backup's.",
     },
     skip: { value: "object", repeatable: true, help: "Do without this missing or corrupt segment, and leave a gap." },
+    "broker-settings": { help: "Also add the dynamic settings of brokers, groups and client metrics." },
+    users: { help: "Also add the SCRAM users." },
+    "offsets-only": {
+      conflicts: ["users", "broker-settings"],
+      help: "Only set groups' offsets, in topics that exist.",
+    },
+    group: { value: "id", repeatable: true, needs: ["offsets-only"], help: "A group whose offsets to set." },
+    "all-groups": {
+      needs: ["offsets-only"],
+      conflicts: ["group"],
+      help: "Set the offsets of all groups in the backup.",
+    },
     "dry-run": { help: "Print what would be restored, and change nothing." },
     ...throttleOption,
     ...jsonOption(),
@@ -67,15 +66,44 @@ export const command = tool({
       const problem = settingProblem(name, value);
       if (problem !== null) throw new ToolError(`--config: ${problem}.`);
     }
+    if (options["offsets-only"] && options.group.length === 0 && !options["all-groups"]) {
+      throw new ToolError("--offsets-only needs --group or --all-groups.");
+    }
+    const print = (lines: readonly string[]): void => {
+      if (!options.json) for (const line of lines) context.print(printable(line));
+    };
+    const printPlan = (lines: readonly string[]): Promise<void> => {
+      print(lines);
+      return context.io.flush();
+    };
+    const finish = (report: { readonly problems: readonly string[] }, summary: readonly string[]): number => {
+      if (options.json) context.printJson(report);
+      print(summary);
+      return reportProblems(report.problems, context);
+    };
     const transfer = newTransfer("Restoring", options.throttle, context);
     const isDryRun = options["dry-run"];
     return withArchive("from", options.from, options, context, async (archive) => {
       const client = await context.connect(options, { defaults: [["client.id", "odradek-restore"]] });
-      const wanted = { topics, exclude, untilMs, renames, settings, skipped: options.skip };
-      const report = await restore({ client, archive, transfer, ...wanted, isDryRun });
-      if (options.json) context.printJson(report);
-      else for (const line of reportLines(report, isDryRun)) context.print(printable(line));
-      return reportProblems(report.problems, context);
+      const common = { client, archive, transfer, topics, exclude, untilMs, renames, isDryRun };
+      if (options["offsets-only"]) {
+        const groupIds = options["all-groups"] ? null : options.group;
+        const report = await restoreOffsets({
+          ...common,
+          groupIds,
+          onPlan: (plan) => printPlan(offsetPlanLines(plan)),
+        });
+        return finish(report, offsetSummaryLines(report, isDryRun));
+      }
+      const report = await restore({
+        ...common,
+        settings,
+        skipped: options.skip,
+        hasUsers: options.users,
+        hasDynamicSettings: options["broker-settings"],
+        onPlan: (plan) => printPlan(planLines(plan)),
+      });
+      return finish(report, summaryLines(report, isDryRun));
     });
   },
 });

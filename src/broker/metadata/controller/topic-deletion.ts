@@ -12,7 +12,7 @@ import type {
   DeleteTopicsResponse,
 } from "../../../../protocol/generated/delete-topics.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
-import { stateInUse } from "../state-topics.ts";
+import { isBeingRestored, stateInUse } from "../state-topics.ts";
 import { checkUnprotected } from "../topic-policies.ts";
 import { type ItemError, itemError, noError, thrownError } from "./item-error.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
@@ -66,7 +66,8 @@ export function deleteTopics(
     try {
       const inUse = stateInUse(image, name);
       if (inUse !== null) throw new KafkaError("POLICY_VIOLATION", inUse);
-      checkUnprotected(image, name);
+      // Such a topic has only a copy of records in a backup, and deleting it is the way to give up the restore.
+      if (!isBeingRestored(image, name)) checkUnprotected(image, name);
       quota.record(image.topicsById.get(topicId)?.partitions.size ?? 0);
       if (records.length === RECORDS_PER_OPERATION_MAX) throw new KafkaError("UNKNOWN_SERVER_ERROR");
       records.push(record("RemoveTopicRecord", { topicId }));

@@ -91,6 +91,26 @@ const quota = v.object({
 });
 export type Quota = v.InferOutput<typeof quota>;
 
+const base64 = v.pipe(v.string(), v.base64());
+
+/** One SCRAM credential. `mechanism` is Kafka's id. */
+const user = v.object({
+  name: v.string(),
+  mechanism: v.picklist([1, 2]),
+  iterations: count,
+  /** Only if the operator has asked for credentials. */
+  keys: v.optional(v.object({ salt: base64, storedKey: base64, serverKey: base64 })),
+});
+export type ScramUser = v.InferOutput<typeof user>;
+
+/** The dynamic settings of one resource. The broker "" stands for all. A null value is one that Kafka's API hides. */
+const dynamicSettings = v.object({
+  type: v.picklist(["broker", "group", "clientMetrics"]),
+  name: v.string(),
+  settings: v.record(v.string(), v.nullable(v.string())),
+});
+export type DynamicSettings = v.InferOutput<typeof dynamicSettings>;
+
 /** The coordinator has shown a transaction of this epoch and start time as ongoing. */
 const transactionStart = v.object({ producerId: v.number(), epoch: integer, timeMs: v.number() });
 export type TransactionStart = v.InferOutput<typeof transactionStart>;
@@ -140,6 +160,11 @@ export const manifestSchema = v.object({
   quotas: v.array(quota),
   /** Each with its JSON. Missing if there are none. */
   topicPolicies: v.optional(v.array(v.object({ name: v.string(), text: v.string() }))),
+  /** These two are there only if the operator has asked for them. */
+  users: v.optional(v.array(user)),
+  dynamicSettings: v.optional(v.array(dynamicSettings)),
+  /** The selected topics that are left out because a restore was filling them, with the time that it restores. */
+  beingRestored: v.optional(v.array(v.object({ name: v.string(), timeMs }))),
   /** What the backup lacks. */
   problems: v.array(v.string()),
   /** They list all segments of the topics, oldest first, and may list some that are no longer needed. */

@@ -13,7 +13,7 @@ import { listed } from "../wording.ts";
 import { type CopyContext, PartitionCopy } from "./partition-copy.ts";
 import { type Damage, noDamage, repairParent } from "./repair.ts";
 import { SegmentBuffer } from "./segment-buffer.ts";
-import { readSnapshot, readTopics, type Snapshot, type TopicFilter } from "./snapshot.ts";
+import { type Extras, readSnapshot, readTopics, type Snapshot, type TopicFilter } from "./snapshot.ts";
 
 /** Partitions that are copied together, each through a buffer of one segment. */
 const LANES = 6;
@@ -22,7 +22,7 @@ const CHECKPOINT_MS = 30_000;
 /** How often a run reads a new cut because compaction has overtaken its copy. */
 const ROUNDS_MAX = 5;
 
-export interface BackupOptions extends TopicFilter {
+export interface BackupOptions extends TopicFilter, Extras {
   readonly client: SocketClient;
   readonly archive: Archive;
   readonly transfer: Transfer;
@@ -160,7 +160,7 @@ class Round {
   async #commit(copies: readonly PartitionCopy[][], isComplete: boolean): Promise<Manifest> {
     const { archive, transfer } = this.#options;
     const { cut, problems, draft } = this.#context;
-    const { clusterId, groups, acls, quotas, topicPolicies, otherTopicIds } = this.#snapshot;
+    const { clusterId, groups, state, otherTopicIds } = this.#snapshot;
     const topics = this.#snapshot.topics.flatMap(({ partitionCount: _, ...topic }, n) => {
       const own = copies[n] as PartitionCopy[];
       if (!own.some((copy) => copy.isGone)) return { ...topic, partitions: own.map((copy) => copy.state) };
@@ -184,9 +184,7 @@ class Round {
       otherTopicIds,
       groups: isComplete ? groups : [],
       ...cut.producers,
-      acls,
-      quotas,
-      ...(topicPolicies && { topicPolicies }),
+      ...state,
       losses,
       problems: [...new Set(isComplete ? [...stillGone, ...problems, ...cut.problems] : problems)],
     });

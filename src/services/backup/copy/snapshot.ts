@@ -6,8 +6,11 @@ import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import type { Pattern } from "../../../common/regex/patterns.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Manifest, TopicState } from "../archive/format.ts";
+import { readDynamicSettings } from "../dynamic-settings.ts";
 import { backUpPolicies } from "../topic-policies.ts";
 import type { Transfer } from "../transfer.ts";
+import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
+import { readUsers, readUsersWithKeys } from "../users.ts";
 import { listed } from "../wording.ts";
 import { readAccess, readGroups, readTopicSettings } from "./cluster-state.ts";
 import { awaitAcknowledgedCommits } from "./coordinators.ts";
@@ -24,6 +27,14 @@ export interface TopicFilter {
   readonly exclude?: Pattern | null;
 }
 
+/** What a backup has only on request. */
+export interface Extras {
+  readonly users?: "names" | "credentials" | null;
+  readonly hasDynamicSettings?: boolean;
+}
+
+type ClusterState = Pick<Manifest, "acls" | "quotas" | "topicPolicies" | "users" | "dynamicSettings" | "beingRestored">;
+
 interface TopicShape extends Pick<TopicState, "name" | "topicId" | "replicationFactor"> {
   readonly partitionCount: number;
 }
@@ -37,7 +48,8 @@ interface ClusterTopics {
   readonly otherTopicIds: string[];
 }
 
-export interface Snapshot extends ClusterTopics, Pick<Manifest, "groups" | "acls" | "quotas" | "topicPolicies"> {
+export interface Snapshot extends ClusterTopics, Pick<Manifest, "groups"> {
+  readonly state: ClusterState;
   readonly topics: readonly (TopicShape & Pick<TopicState, "settings" | "defaults">)[];
   readonly metadata: TopicMetadata;
   readonly cut: Cut;
@@ -80,37 +92,57 @@ function changedTopics(before: ClusterTopics, after: ClusterTopics): string[] {
   return after.topics.filter((topic) => !known.has(keyOf(topic))).map(({ name }) => name);
 }
 
+async function readExtras(client: Client, { users, hasDynamicSettings }: Extras, problems: string[]) {
+  return {
+    ...(users && { users: await (users === "credentials" ? readUsersWithKeys(client) : readUsers(client)) }),
+    ...(hasDynamicSettings && { dynamicSettings: await readDynamicSettings(client, problems) }),
+  };
+}
+
 async function readOnce(
   client: Client,
   found: ClusterTopics,
+  extras: Extras,
   transfer: Transfer,
   problems: string[],
 ): Promise<Snapshot> {
-  const names = found.topics.map(({ name }) => name);
-  const settings = await readTopicSettings(client, names);
-  const access = { ...(await readAccess(client, problems)), ...(await backUpPolicies(client, problems)) };
+  const settings = await readTopicSettings(
+    client,
+    found.topics.map(({ name }) => name),
+  );
+  const selected = found.topics.map((topic) => ({ ...topic, settings: {}, ...settings.get(topic.name) }));
+  // A copy of half a topic would become the last backup that has it, and hide the whole one from the next restore.
+  const beingRestored = unfinishedAmong(selected);
+  const topics = selected.filter((topic) => restoredTimeMs(topic.settings) === null);
+  if (beingRestored.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(beingRestored)}.`);
+  const names = topics.map(({ name }) => name);
+  const state = {
+    ...(await readAccess(client, problems)),
+    ...(await backUpPolicies(client, problems)),
+    ...(await readExtras(client, extras, problems)),
+    ...(beingRestored.length > 0 && { beingRestored }),
+  };
   await awaitAcknowledgedCommits(client);
   // Before the end offsets, so that no group is ahead of the records, or of the output that it committed with them.
   const groups = await readGroups(client, new Set(names), transfer);
   const metadata = new TopicMetadata(client, false);
   await client.retry(() => metadata.refresh(names));
-  const partitions = found.topics.flatMap(({ name, partitionCount }) =>
+  const partitions = topics.flatMap(({ name, partitionCount }) =>
     Array.from({ length: partitionCount }, (_, partition) => ({ topic: name, partition })),
   );
-  const topics = found.topics.map((topic) => ({ ...topic, settings: {}, ...settings.get(topic.name) }));
-  return { ...found, ...access, topics, groups, metadata, cut: await readCut(client, partitions) };
+  return { ...found, state, topics, groups, metadata, cut: await readCut(client, partitions) };
 }
 
 /** A transaction below the cut may have written to a partition that is newer than the list of topics. */
 export async function readSnapshot(
   client: Client,
-  filter: TopicFilter,
+  filter: TopicFilter & Extras,
   transfer: Transfer,
   problems: string[],
 ): Promise<Snapshot> {
   let before = await readTopics(client, filter);
   for (let attempt = 1; ; attempt++) {
-    const [result] = await Promise.allSettled([readOnce(client, before, transfer, problems)]);
+    const [result] = await Promise.allSettled([readOnce(client, before, filter, transfer, problems)]);
     const after = await readTopics(client, filter);
     const created = changedTopics(before, after);
     if (result.status === "rejected") {

@@ -6,7 +6,7 @@ import { MIRROR_SETTING } from "../../../broker/config/rows/own-topic.ts";
 import { topicConfigs } from "../../../broker/config/table.ts";
 import { createAcls } from "../../../client/admin/acls.ts";
 import { askAny } from "../../../client/admin/cluster.ts";
-import { alterOffsets } from "../../../client/admin/groups.ts";
+import { alterOffsets, committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
@@ -57,19 +57,43 @@ export function restoredGroups(groups: readonly GroupState[], ends: RestoredEnds
   });
 }
 
+/** Resolves with the ids of the groups that have members, whose offsets it cannot set. */
 export async function restoreGroups(
   client: Client,
   transfer: Transfer,
   groups: readonly GroupState[],
   problems: string[],
-): Promise<void> {
+): Promise<Set<string>> {
+  const skipped = new Set<string>();
   await transfer.each(groups, SMALL_REQUESTS, ({ groupId, offsets }) =>
     alterOffsets(client, groupId, offsets).catch((failure) => {
       if (!(failure instanceof KafkaError && failure.error === "UNKNOWN_MEMBER_ID")) throw failure;
       const wanted = offsets.map((each) => `${partitionName(each)} at ${each.offset}`).join(", ");
       problems.push(`Group ${groupId} has members, so its offsets were not set: ${wanted}.`);
+      skipped.add(groupId);
     }),
   );
+  return skipped;
+}
+
+/**
+ * Leaves out the offsets that a group has for `released` topics. An earlier run has set those, and the group may have
+ * consumed since. One that is missing was skipped by that run, because the group had members.
+ */
+export async function withoutCommitted(
+  client: Client,
+  transfer: Transfer,
+  groups: readonly GroupState[],
+  released: ReadonlySet<string>,
+): Promise<GroupState[]> {
+  if (released.size === 0) return [...groups];
+  const left: GroupState[] = [];
+  await transfer.each(groups, SMALL_REQUESTS, async ({ groupId, offsets: all }) => {
+    const committed = new Set((await committedOffsets(client, groupId).catch(nullIfNoGroup))?.map(partitionName));
+    const offsets = all.filter((each) => !released.has(each.topic) || !committed.has(partitionName(each)));
+    if (offsets.length > 0) left.push({ groupId, offsets });
+  });
+  return left;
 }
 
 export async function restoreAccess(client: Client, { acls, quotas }: Manifest, problems: string[]): Promise<void> {

@@ -56,6 +56,7 @@ export async function findPoint(
   archive: Archive,
   untilMs: number | undefined,
   test: (backup: Manifest) => boolean,
+  noMatchMessage = "No backup has a topic that matches --topics.",
 ): Promise<RestorePoint> {
   const sequences = await archive.sequences();
   const count = untilMs === undefined ? sequences.length : await archive.countUpTo(sequences, untilMs);
@@ -64,8 +65,7 @@ export async function findPoint(
   const after = before?.timeMs === untilMs ? null : await archive.firstBackup(sequences.slice(count));
   if (after !== null) return { timeMs: untilMs as number, before, after };
   if (before !== null) return { timeMs: before.timeMs, before, after };
-  if ((await archive.firstBackup(earlier)) !== null)
-    throw new BackupError("No backup has a topic that matches --topics.");
+  if ((await archive.firstBackup(earlier)) !== null) throw new BackupError(noMatchMessage);
   throw new BackupError("This location has no complete backup.");
 }
 

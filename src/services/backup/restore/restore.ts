@@ -6,12 +6,16 @@ import { alterConfigs } from "../../../client/admin/configs.ts";
 import type { SocketClient } from "../../../client/client.ts";
 import { sharedTopicDefaults } from "../../topic-policies/facts.ts";
 import type { Archive } from "../archive/archive.ts";
-import { type Manifest, timeText } from "../archive/format.ts";
+import { type DynamicSettings, type GroupState, type Manifest, timeText } from "../archive/format.ts";
 import { lossText } from "../archive/losses.ts";
+import { restoreDynamicSettings } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
-import { restoreAccess, restoredGroups, restoreGroups } from "./cluster-state.ts";
+import { wholeBackupText } from "../unfinished.ts";
+import { restoreUsers } from "../users.ts";
+import { restoreAccess, restoredGroups, restoreGroups, withoutCommitted } from "./cluster-state.ts";
+import { type ExtrasPlan, planExtras } from "./extras.ts";
 import { type RestoreContext, restorePartition, segmentsToRestore } from "./partition-restore.ts";
 import { type PartitionPlan, planRestore, type RestorePoint, type TopicPlan } from "./plan.ts";
 import { type Stage, select, type Wanted } from "./selection.ts";
@@ -32,6 +36,8 @@ export interface RestoreOptions extends Wanted {
   /** The keys of damaged segments to do without. */
   readonly skipped?: readonly string[];
   readonly isDryRun: boolean;
+  /** Receives what the restore is about to do, before it changes anything. */
+  readonly onPlan?: (plan: RestoreReport) => Promise<void>;
 }
 
 export interface RestoredTopic {
@@ -49,6 +55,11 @@ export interface RestoreReport {
   readonly groupsTime: string | null;
   readonly topics: readonly RestoredTopic[];
   readonly groups: readonly string[];
+  /** They had members, so their offsets were not set. */
+  readonly skippedGroups: readonly string[];
+  /** Of these two, those that the cluster did not have yet. */
+  readonly users: readonly string[];
+  readonly dynamicSettings: readonly DynamicSettings[];
   /** What was not restored. */
   readonly problems: readonly string[];
 }
@@ -151,48 +162,76 @@ async function checkRetention(
 /** @throws BackupError, StoreError, KafkaError, ClientError */
 export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const { client, archive, transfer } = options;
-  const { point, owner, topics: selected, hasOtherRegistry } = await select(client, archive, options);
+  const { notice } = transfer.events;
+  const {
+    point,
+    owner,
+    topics: selected,
+    hasOtherRegistry,
+    hasOtherTopics,
+    lacking,
+  } = await select(client, archive, options);
+  const backup = (point.before ?? point.after) as Manifest;
   const target = new Target(client);
   await target.probe();
   if (hasOtherRegistry) {
-    transfer.events.notice(
+    notice(
       "The backup's schemas are not restored, because this cluster has its own _schemas. Unless that is a copy, the schema ids in the restored records mean other schemas here.",
     );
   }
   const plan = await planRestore(archive, transfer, point, new Set(selected.keys()), options.skipped);
   const { problems, reader } = plan;
+  if (lacking.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(lacking)}.`);
   checkTime(point, plan.topics, options, problems);
   noteLosses(point, options);
+  const extras = await planExtras(client, backup, options, { hasOtherTopics, problems, notice });
   const clusterDefaults = await sharedTopicDefaults(client);
   const topics = plan.topics.map(
     (each) => ({ ...adapted(each, options, clusterDefaults), ...selected.get(each.name) }) as TopicWork,
   );
   const unreleased = topics.filter(({ stage }) => stage !== "released");
-  const groupsOf = (of: readonly TopicWork[]) => {
-    const ends = partitionsOf(of).map(
-      ([{ name, target: topic }, { partition, endOffset }]) => [`${name}-${partition}`, { topic, endOffset }] as const,
-    );
-    return restoredGroups(point.before?.groups ?? [], new Map(ends));
-  };
   const context = { reader, target, transfer, owner };
   if (options.isDryRun) await checkRetention(context, unreleased, options);
-  else {
-    await copy(
-      context,
-      unreleased.filter(({ stage }) => stage !== "stopped"),
-    );
-    await seal(context, unreleased);
-    await restoreGroups(client, transfer, groupsOf(unreleased), problems);
-    if (options.topics === null) await restoreAccess(client, (point.before ?? point.after) as Manifest, problems);
-    // This late, because records expire while a long restore runs.
-    await checkRetention(context, unreleased, options);
-    await setRetention(context, unreleased, problems);
-    if (options.topics === null) await restorePolicies(client, (point.before ?? point.after) as Manifest, problems);
-    await release(context, unreleased);
-    for (const each of await violationsAmong(client, new Set(topics.map((topic) => topic.target)))) {
-      transfer.events.notice(each);
-    }
-  }
+  const planned = reportOf(point, topics, extras, problems);
+  await options.onPlan?.(planned);
+  if (options.isDryRun) return planned;
+
+  // Before the topics, which may need a default such as message.max.bytes.
+  const dynamicSettings = await restoreDynamicSettings(client, extras.dynamicSettings, problems);
+  await copy(
+    context,
+    unreleased.filter(({ stage }) => stage !== "stopped"),
+  );
+  await seal(context, unreleased);
+  const released = new Set(topics.flatMap(({ stage, target: name }) => (stage === "released" ? name : [])));
+  const groups = await withoutCommitted(client, transfer, groupsOf(point, topics), released);
+  const skippedGroups = await restoreGroups(client, transfer, groups, problems);
+  if (options.topics === null) await restoreAccess(client, backup, problems);
+  // After the ACLs, so that no user can ever do more than in the backup.
+  await restoreUsers(client, extras.users);
+  // This late, because records expire while a long restore runs.
+  await checkRetention(context, unreleased, options);
+  await setRetention(context, unreleased, problems);
+  if (options.topics === null) await restorePolicies(client, backup, problems);
+  await release(context, unreleased);
+  for (const each of await violationsAmong(client, new Set(topics.map((topic) => topic.target)))) notice(each);
+  return reportOf(point, topics, { ...extras, dynamicSettings }, problems, skippedGroups);
+}
+
+function groupsOf({ before }: RestorePoint, topics: readonly TopicWork[]): GroupState[] {
+  const ends = partitionsOf(topics).map(
+    ([{ name, target: topic }, { partition, endOffset }]) => [`${name}-${partition}`, { topic, endOffset }] as const,
+  );
+  return restoredGroups(before?.groups ?? [], new Map(ends));
+}
+
+function reportOf(
+  point: RestorePoint,
+  topics: readonly TopicWork[],
+  { users, dynamicSettings }: ExtrasPlan,
+  problems: readonly string[],
+  skippedGroups: ReadonlySet<string> = new Set(),
+): RestoreReport {
   return {
     time: timeText(point.timeMs),
     groupsTime: point.before === null ? null : timeText(point.before.timeMs),
@@ -207,7 +246,10 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
         endOffset,
       })),
     })),
-    groups: groupsOf(topics).map(({ groupId }) => groupId),
+    groups: groupsOf(point, topics).flatMap(({ groupId }) => (skippedGroups.has(groupId) ? [] : groupId)),
+    skippedGroups: [...skippedGroups].sort(),
+    users: [...new Set(users.map(({ name }) => name))].sort(),
+    dynamicSettings,
     problems,
   };
 }

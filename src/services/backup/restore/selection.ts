@@ -11,6 +11,7 @@ import { type Manifest, timeText } from "../archive/format.ts";
 import { lossesOf, totalLossText } from "../archive/losses.ts";
 import { readSettings } from "../copy/cluster-state.ts";
 import { BackupError } from "../errors.ts";
+import { restoredTimeMs, type UnfinishedTopic, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
 import { listed } from "../wording.ts";
 import { findPoint, type RestorePoint, topicsAt } from "./plan.ts";
 
@@ -20,6 +21,8 @@ export interface Wanted {
   readonly exclude?: Pattern | null;
   readonly untilMs: number | undefined;
   readonly renames: ReadonlyMap<string, string>;
+  readonly hasUsers?: boolean;
+  readonly hasDynamicSettings?: boolean;
 }
 
 /** How far an earlier run of the same restore has got with a topic. */
@@ -33,6 +36,10 @@ export interface Selection {
   readonly topics: ReadonlyMap<string, { readonly target: string; readonly stage: Stage }>;
   /** The backup has schemas that are left out, and the cluster has a `_schemas` other than the one that was copied. */
   readonly hasOtherRegistry: boolean;
+  /** The cluster has topics besides its own and those of this restore. */
+  readonly hasOtherTopics: boolean;
+  /** Wanted topics that the backup lacks, because they were being restored. */
+  readonly lacking: readonly UnfinishedTopic[];
 }
 
 type Existing = ReadonlyMap<string, Readonly<Record<string, string>>>;
@@ -40,7 +47,7 @@ type Existing = ReadonlyMap<string, Readonly<Record<string, string>>>;
 /** Changes when a release restores other records from the same backups, so that it continues no earlier run. */
 const PLAN_VERSION = 2;
 
-const isWanted = (name: string, { topics, exclude }: Wanted): boolean =>
+export const isWanted = (name: string, { topics, exclude }: Wanted): boolean =>
   (topics?.matches(name) ?? true) && !exclude?.matches(name);
 
 /** @throws BackupError if a topic exists, or a name is invalid */
@@ -54,10 +61,15 @@ export async function select(client: Client, archive: Archive, wanted: Wanted): 
     const selection = selectionAt(point, wanted, existing);
     const [own, copied] = [live, topicsAt(point)].map((all) => all.find(({ name }) => name === SCHEMAS_TOPIC)?.topicId);
     const isLeftOut = copied !== undefined && own !== undefined && !selection.topics.has(SCHEMAS_TOPIC);
-    return { ...selection, hasOtherRegistry: isLeftOut && own !== copied };
+    const targets = new Set(Array.from(selection.topics.values(), ({ target }) => target));
+    const hasOtherTopics = live.some(
+      ({ name }) => !name.startsWith("__") && name !== SCHEMAS_TOPIC && !targets.has(name),
+    );
+    return { ...selection, hasOtherRegistry: isLeftOut && own !== copied, hasOtherTopics };
   };
   const hasMatch = ({ topics }: Manifest): boolean =>
-    wanted.topics === null || topics.some(({ name }) => isWanted(name, wanted));
+    wanted.topics === null ||
+    topics.some(({ name, settings }) => isWanted(name, wanted) && restoredTimeMs(settings) === null);
   const owners = new Set([...existing.values()].map((settings) => settings[MIRROR_SETTING] ?? ""));
   // An interrupted restore of the latest backup goes on with that one, although there are newer ones by now.
   for (const owner of [...owners].filter((each) => each.startsWith(RESTORE_PREFIX))) {
@@ -94,13 +106,24 @@ function ownerOf(point: RestorePoint, wanted: Wanted): string {
   return `${RESTORE_PREFIX}${point.timeMs}:${createHash("sha256").update(facts).digest("hex").slice(0, 16)}`;
 }
 
-function selectionAt(point: RestorePoint, wanted: Wanted, existing: Existing): Omit<Selection, "hasOtherRegistry"> {
+function selectionAt(
+  point: RestorePoint,
+  wanted: Wanted,
+  existing: Existing,
+): Pick<Selection, "point" | "owner" | "topics" | "lacking"> {
   const { renames } = wanted;
   const owner = ownerOf(point, wanted);
   const names = namesAt(point, wanted);
+  const lacking = (point.before?.beingRestored ?? []).filter(
+    ({ name }) => isWanted(name, wanted) && !names.includes(name),
+  );
+  if (names.length === 0 && lacking.length > 0)
+    throw new BackupError(`At ${timeText(point.timeMs)}, ${wholeBackupText(lacking)}.`);
   if (names.length === 0 && wanted.topics !== null)
     throw new BackupError(`No topic matches --topics as of ${timeText(point.timeMs)}.`);
-  if (names.length === 0 && topicsAt(point).length > 0) throw new BackupError("--exclude matches every topic.");
+  const wantsMore = wanted.hasUsers || wanted.hasDynamicSettings;
+  if (names.length === 0 && topicsAt(point).length > 0 && !wantsMore)
+    throw new BackupError("--exclude matches every topic.");
   for (const [name, target] of renames) {
     if (!names.includes(name))
       throw new BackupError(`--rename names ${name}, which is not among the topics to restore.`);
@@ -114,6 +137,8 @@ function selectionAt(point: RestorePoint, wanted: Wanted, existing: Existing): O
     topicsAt(point).some(({ name }) => name === SCHEMAS_TOPIC) && !wanted.exclude?.matches(SCHEMAS_TOPIC);
   if (hasSchemas && !names.includes(SCHEMAS_TOPIC) && (!existing.has(SCHEMAS_TOPIC) || isOwned(SCHEMAS_TOPIC)))
     names.push(SCHEMAS_TOPIC);
+  const partial = unfinishedAmong(topicsAt(point).filter(({ name }) => names.includes(name)));
+  if (partial.length > 0) throw new BackupError(`At ${timeText(point.timeMs)}, ${wholeBackupText(partial)}.`);
   const targets = names.map((name) => renames.get(name) ?? name);
   const twice = [...Map.groupBy(targets, (each) => each)].find(([, same]) => same.length > 1);
   if (twice !== undefined) throw new BackupError(`Two topics would be restored as ${twice[0]}.`);
@@ -142,5 +167,5 @@ function selectionAt(point: RestorePoint, wanted: Wanted, existing: Existing): O
   const topics = new Map(
     names.map((name, n) => [name, { target: targets[n] as string, stage: stageOf(targets[n] as string) as Stage }]),
   );
-  return { point, owner, topics };
+  return { point, owner, topics, lacking };
 }
