@@ -8,6 +8,7 @@ import { Reader } from "../../protocol/bytes/reader.ts";
 import { errorName } from "../../protocol/errors.ts";
 import { readResponseHeader, requestFrame } from "../../protocol/frame.ts";
 import { ApiVersions } from "../../protocol/generated/api-versions.ts";
+import { OffsetFetch } from "../../protocol/generated/offset-fetch.ts";
 import type { Message } from "../../protocol/message.ts";
 import { ownVersionsRequest } from "../../protocol/versions-request.ts";
 import { DescribeListenerRoute } from "../../src/node/ingress.ts";
@@ -25,8 +26,8 @@ const CLIENT_HOST = "127.0.0.7";
 const header = (host: string): string =>
   `PROXY TCP${host.includes(":") ? `6 ${host} ::1` : `4 ${host} 127.0.0.1`} 5000 443\r\n`;
 
-/** PROXIED and RECIPE require a header. RECIPE and ROUTED route by name, and HALF does so only on node 1. */
-const LISTENERS = ["PROXIED", "RECIPE", "ROUTED", "HALF", "UNROUTED", "DEEP"] as const;
+/** PROXIED and RECIPE require a header. RECIPE and ROUTED route by name, and HALF and LUCKY do so only on node 1. */
+const LISTENERS = ["PROXIED", "RECIPE", "ROUTED", "HALF", "LUCKY", "UNROUTED", "DEEP"] as const;
 type Name = (typeof LISTENERS)[number];
 
 const files = new Files();
@@ -59,7 +60,7 @@ beforeAll(async () => {
     ),
     own: [0, 1].map((index) => ({
       "advertised.listeners": `PLAINTEXT://localhost:0,${LISTENERS.map((name) => advertised(name, index))}`,
-      "odradek.sni.routing.listeners": `RECIPE,ROUTED${index === 0 ? ",HALF" : ""}`,
+      "odradek.sni.routing.listeners": `RECIPE,ROUTED${index === 0 ? ",HALF,LUCKY" : ""}`,
       "odradek.http.listener": `127.0.0.1:${bound.HTTP[index]}`,
     })),
     settings: {
@@ -86,7 +87,7 @@ afterAll(async () => {
 });
 
 /** Null if the connection closes instead. */
-function call<Request, Response>(socket: Socket, message: Message<Request, Response>, request: Request) {
+function call<Request, Response>(socket: Socket, message: Message<Request, Response>, request: Request, version = 0) {
   return new Promise<Response | null>((resolve) => {
     let received = Buffer.alloc(0);
     socket.on("error", () => resolve(null)).on("close", () => resolve(null));
@@ -94,10 +95,10 @@ function call<Request, Response>(socket: Socket, message: Message<Request, Respo
       received = Buffer.concat([received, bytes]);
       if (received.length < 4 || received.length < 4 + received.readInt32BE(0)) return;
       const reader = new Reader(received.subarray(4));
-      readResponseHeader(reader, message, 0);
-      resolve(message.readResponse(reader, 0));
+      readResponseHeader(reader, message, version);
+      resolve(message.readResponse(reader, version));
     });
-    socket.write(Buffer.concat(requestFrame(message, request, 0, { correlationId: 1, clientId: "raw" })));
+    socket.write(Buffer.concat(requestFrame(message, request, version, { correlationId: 1, clientId: "raw" })));
   });
 }
 
@@ -272,6 +273,31 @@ describe.skipIf(!available("nss_wrapper", NSS_WRAPPER !== undefined))("doctor", 
   ])("reports %s", async (code, examine, text) => {
     const [first] = await examine();
     expect([first?.code, `${first?.message} ${first?.fix}`]).toEqual([code, expect.stringContaining(text)]);
+  });
+
+  test("finds a broker without the setting even if each of its own connections is lucky", async () => {
+    // Node 1's name leads to node 1, and node 2's to node 2. Only node 1 can know that it cannot forward.
+    expect(await problemsAt(bound.LUCKY[0])).toMatchObject([
+      {
+        code: "not-forwarded",
+        message: expect.stringContaining("Broker 1 cannot forward to broker 2 on listener LUCKY"),
+      },
+    ]);
+    const get = async (path: string) => (await fetch(`http://127.0.0.1:${bound.HTTP[0]}${path}`)).text();
+    expect(await get("/metrics")).toContain('odradek_sni_route_blocked{listener="LUCKY",broker="2"} 1');
+    expect(await get("/api/v1/cluster")).toContain("Broker 1 cannot forward to broker 2 on listener LUCKY");
+  });
+
+  test("and the log name a client that sends no server name, and the option", async () => {
+    const socket = connectTls({ host: "127.0.0.1", port: bound.ROUTED[0], ca: files.ca, checkServerIdentity() {} });
+    expect(
+      await call(socket, OffsetFetch, { groupId: "g", topics: [], groups: [], requireStable: false }, 1),
+    ).not.toBeNull();
+    socket.destroy();
+    const text = 'Client "raw" at 127.0.0.1 sends no TLS server name on listener ROUTED';
+    const [message, fix] = [text, "tlsServerName: true"].map((each) => expect.stringContaining(each));
+    expect(await problemsAt(outer.ROUTED)).toMatchObject([{ code: "client-without-server-name", message, fix }]);
+    expect(cluster.node(1).output).toMatch(new RegExp(`${text}.*tlsServerName`));
   });
 
   test("the broker's log says why it could not forward", () => {

@@ -14,6 +14,42 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} active controllers instead of one."
+      - alert: OdradekVoterDown
+        expr: max by (job, voter) (odradek_quorum_voter_state{state="silent"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Voter {{ $labels.voter }} of {{ $labels.job }} does not fetch the metadata log, so the quorum survives fewer failures."
+      - alert: OdradekVoterReplaced
+        expr: max by (job, voter) (odradek_quorum_voter_state{state="replaced"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Controller {{ $labels.voter }} of {{ $labels.job }} has a new disk, and the quorum still has its old voter; odradek doctor says what to do."
+      - alert: OdradekControllerWithoutVote
+        expr: odradek_quorum_controller_without_vote == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is a controller but no voter; run odradek controllers replace on it."
+      - alert: OdradekElectionsRepeating
+        expr: max by (job) (delta(kafka_server_raft_metrics_current_epoch[5m])) > 10
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The controllers of {{ $labels.job }} keep electing a leader; check their advertised addresses and their disks."
+      - alert: OdradekMetadataBehind
+        expr: max by (job) (kafka_server_raft_metrics_high_watermark) - on (job) group_right () kafka_server_broker_metadata_metrics_last_applied_record_offset > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value }} records behind the metadata log."
+      - alert: OdradekClockWrong
+        expr: abs(odradek_clock_timestamp_seconds - timestamp(odradek_clock_timestamp_seconds)) > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}."
       - alert: OdradekOfflinePartitions
         expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
@@ -56,6 +92,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full, and producers are refused."
+      - alert: OdradekDiskFilling
+        expr: odradek_log_directory_usable_bytes / odradek_log_directory_total_bytes < 0.15
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
       - alert: OdradekDiskStalled
         expr: odradek_log_directory_state{state="stalled"} == 1
         for: 1m
@@ -73,6 +115,23 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} brokers of {{ $labels.job }} cannot reach broker {{ $labels.broker }}."
+      - alert: OdradekBrokerLoginStale
+        expr: odradek_broker_login_stale == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster does not accept the SCRAM password of {{ $labels.instance }}, whose new connections to other nodes fail."
+      - alert: OdradekNotForwarded
+        expr: count by (job, listener, broker) (odradek_sni_route_blocked) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} brokers of {{ $labels.job }} cannot forward to broker {{ $labels.broker }} on listener {{ $labels.listener }}."
+      - alert: OdradekClientWithoutServerName
+        expr: max by (job) (odradek_sni_clients_without_name) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A client of {{ $labels.job }} sends no TLS server name, and reaches the wrong brokers; odradek doctor names it."
       - alert: OdradekCorruptPartition
         expr: odradek_log_damaged_partitions > 0
         labels: { severity: critical }
@@ -95,6 +154,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Requests to {{ $labels.instance }} wait for its event loop."
+      - alert: OdradekMemoryHigh
+        expr: process_resident_memory_bytes / odradek_memory_limit_bytes > 0.9
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
+      - alert: OdradekOpenFilesHigh
+        expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) odradek_memory_limit_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open file limit."
+      - alert: OdradekRestarting
+        expr: changes(process_start_time_seconds[30m]) > 3 and on (job, instance) odradek_memory_limit_bytes
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes."
       - alert: OdradekConsumerLag
         expr: max by (job, group) (odradek_group_lag_seconds) > 900
         for: 10m
@@ -136,6 +212,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A backup of {{ $labels.job }} lacks something; odradek backup --list says what."
+      - alert: OdradekRestoreUnfinished
+        expr: max by (job) (odradek_restore_unfinished_topics) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} topics of {{ $labels.job }} are read-only, because a restore has not finished."
       - alert: OdradekMirrorBehind
         expr: max by (job, mirror, topic) (odradek_mirror_lag_seconds) > 300
         for: 5m

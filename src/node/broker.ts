@@ -108,7 +108,7 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
 /** Follows the settings, and `kafka-configs --entity-type broker-loggers`. */
 function followLogLevel({ logLevels }: LiveConfig, logger: Logger): void {
   logger.setLevel?.(logLevels.threshold);
-  logLevels.onChange(() => logger.setLevel?.(logLevels.threshold));
+  logLevels.onChange(() => logger.setLevel?.(logLevels.threshold, logLevels.ownThresholds));
 }
 
 function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<number, AnyApi>, cleanup: CleanupStack) {
@@ -122,7 +122,7 @@ function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<numbe
   const ofIngress = ingressSettings(config.static);
   const { ingress, api } =
     ofIngress !== null && config.static.isBroker
-      ? loadIngress().createIngress(foundation, ofIngress, node.peers, freeSockets)
+      ? loadIngress().createIngress(foundation, ofIngress, node, freeSockets, cleanup)
       : {};
   const server: Server = new Server({
     clock,

@@ -1,4 +1,6 @@
 /** Wires the PROXY protocol and routing by server name. Loaded only if a listener uses one of them. */
+
+import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { errorName, KafkaError } from "../../protocol/errors.ts";
 import type { Message } from "../../protocol/message.ts";
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
@@ -7,11 +9,14 @@ import { type IngressSettings, ROUTED_LISTENERS } from "../broker/config/ingress
 import { ConnectionClosed, type Peers } from "../broker/internode/peers.ts";
 import { Forwarder } from "../broker/server/ingress/forwarder.ts";
 import { Ingress } from "../broker/server/ingress/ingress.ts";
+import { NamelessClients } from "../broker/server/ingress/nameless-clients.ts";
 import { CONNECT_MS_MAX } from "../broker/server/ingress/pipe.ts";
+import { RouteWatch } from "../broker/server/ingress/route-watch.ts";
 import { type ListenerRoute, Routes } from "../broker/server/ingress/routes.ts";
 import { OWN_KEYS_FROM } from "../client/network/api-versions.ts";
 import { loggingAs } from "./components.ts";
 import type { Foundation } from "./foundation.ts";
+import type { Node } from "./node.ts";
 
 const KEY_BYTES = 32;
 const ALL_INTERFACES = ["", "0.0.0.0", "::"];
@@ -50,8 +55,9 @@ export const DescribeListenerRoute: Message<string, RouteResponse> = {
 export function createIngress(
   foundation: Foundation,
   settings: IngressSettings,
-  peers: Peers,
+  { peers, services }: Pick<Node, "peers" | "services">,
   freeSockets: () => number,
+  cleanup: CleanupStack,
 ): { readonly ingress: Ingress; readonly api: AnyApi } {
   const { config, identity, metadata } = foundation;
   const ports = loggingAs("network", foundation.ports);
@@ -64,8 +70,19 @@ export function createIngress(
   const forwarder = new Forwarder(ports, routes);
   forwarder.imageChanged(metadata.publisher.image);
   metadata.publisher.subscribe(({ after }) => forwarder.imageChanged(after));
+  const nameless = new NamelessClients(ports, routes);
+  if (settings.routed.size > 0) {
+    const watch = new RouteWatch(ports, routes, settings.routed);
+    watch.start();
+    cleanup.defer(() => watch.stop());
+    services.routing = {
+      check: () => watch.check(),
+      faults: () => ({ blocked: watch.blocked, nameless: nameless.recent }),
+    };
+  }
+  const observeNameless = nameless.onRequest;
   return {
-    ingress: new Ingress({ ports, settings, forwarder, forwardingKey, freeSockets }),
+    ingress: new Ingress({ ports, settings, forwarder, forwardingKey, observeNameless, freeSockets }),
     api: routeApi(foundation, settings, forwardingKey),
   };
 }

@@ -1,9 +1,10 @@
-/** Serves APIs that only Odradek has: DescribeEventLoop, for `odradek doctor`, WriteSchemas and RestoreTopics. */
+/** Serves APIs that only Odradek has: DescribeEventLoop, for `odradek doctor`, WriteSchemas, and those of backups. */
 
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
-import { onCluster } from "../broker/apis/security/access.ts";
+import { allows, onCluster } from "../broker/apis/security/access.ts";
 import { faultsOf } from "../broker/lifecycle/health/faults.ts";
-import { DescribeEventLoop } from "../client/network/describe-event-loop.ts";
+import { unfinishedRestores } from "../broker/metadata/state-topics.ts";
+import { DescribeEventLoop, type DescribeEventLoopResponse } from "../client/network/describe-event-loop.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
 import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
 import { writeSchemas } from "../services/registry/write-api.ts";
@@ -14,13 +15,20 @@ const describeEventLoop = api({
   listeners: ["broker"],
   advertised: false,
   access: [onCluster("DESCRIBE")],
-  errorResponse: (_, errorCode) => ({ errorCode }),
-  handle: ({ clock, audit, health }) => ({
-    errorCode: 0,
-    report: clock.loop?.report(),
-    audit: audit?.queue?.status() ?? null,
-    faults: faultsOf(health),
-  }),
+  errorResponse: (_, errorCode): DescribeEventLoopResponse => ({ errorCode }),
+  async handle(services, _, context): Promise<DescribeEventLoopResponse> {
+    const { clock, audit, routing, image } = services;
+    await routing?.check();
+    return {
+      errorCode: 0,
+      report: clock.loop?.report(),
+      audit: audit?.queue?.status() ?? null,
+      faults: faultsOf(services),
+      nowMs: clock.nowMs(),
+      listener: context.listener,
+      restoring: unfinishedRestores(image()).filter((topic) => allows(services, context, "DESCRIBE", "TOPIC", topic)),
+    };
+  },
 });
 
 export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<number, AnyApi> {

@@ -62,7 +62,9 @@ test("partitions, logs and the controller, under the names of the JMX exporter",
   expect(of("kafka_controller_kafkacontroller_activecontrollercount")).toBe(1);
   expect(of("kafka_controller_kafkacontroller_globalpartitioncount")).toBe(3);
   expect(of("kafka_server_raft_metrics_current_leader")).toBe(1);
-  const faults = [...metrics].filter(([name]) => /^odradek_(?!log_fsync)|offline/.test(name));
+  const faults = [...metrics].filter(([name]) =>
+    /^odradek_(?!log_fsync|clock_|log_directory_\w+_bytes)|offline/.test(name),
+  );
   expect(faults.filter(([, value]) => value !== 0)).toEqual([]);
 });
 

@@ -38,6 +38,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "With either broker, the 4.3.1 Java producer can end a transaction before it has sent its records: after an abort they join the next transaction, and a commit fails with INVALID_TXN_STATE. Call `flush()` first.",
   ],
   "Consumer groups": [
+    "A static member that joins again under its own member id, after a lost response or FENCED_MEMBER_EPOCH, gets its assignment back, also in a streams group. Apache responds with UNRELEASED_INSTANCE_ID, which is fatal.",
     "A regex subscription is limited to 1,000 characters and 1,000 compiled instructions, its matching topic names to 900,000 characters in total, and a group to 100 patterns.",
     "A downgrade to the classic protocol records only the partitions that each member already owns. With Apache, two members can get the same partition if the group changes again immediately.",
     "A new coordinator serves reads from everything it has loaded. Apache reads up to its high watermark, which can miss acknowledged commits while the ISR is below `min.insync.replicas`.",

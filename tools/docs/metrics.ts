@@ -7,6 +7,7 @@ import { ApiMetrics } from "../../src/broker/apis/handler/request-metrics.ts";
 import type { Services } from "../../src/broker/apis/handler/services.ts";
 import { countGroups } from "../../src/broker/groups/statistics.ts";
 import { emptyImage } from "../../src/broker/metadata/image.ts";
+import { type ProcessFigures, processFamilies } from "../../src/common/http/process-metrics.ts";
 import { taskMetrics } from "../../src/connect/rest/metrics.ts";
 import { backupMetrics } from "../../src/services/backup/metrics.ts";
 import { lagFamilies } from "../../src/services/http/monitor/monitor.ts";
@@ -18,7 +19,13 @@ export function metricsDocument(): string {
   const follower = { backupMs: 0, failures: 0, problems: 0, copiedBytes: 0 };
   const progress = { metrics: {}, warning: null, lastError: null, lag: null };
   const task = { id: { connector: "c", task: 0 }, isFailed: false, progress };
-  const rows = [...metricsOf(standIn()), ...lagFamilies(lags), ...backupMetrics(follower, 0), ...taskMetrics([task], 0)]
+  const rows = [
+    ...metricsOf(standIn()),
+    ...lagFamilies(lags),
+    ...backupMetrics(follower, 0),
+    ...taskMetrics([task], 0),
+    ...processFamilies(counters({}) as ProcessFigures),
+  ]
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, type, help, samples }) => {
       const labels = new Set([...samples].flatMap((sample) => Object.keys(sample.labels)));
@@ -50,10 +57,11 @@ function standIn(): Services {
   const directory = { path: "/", offline: null, logs: new Map([["t-0", log]]), logList: [log] };
   const activity = counters({ rebalances: counters({}) });
   const services = {
-    clock: { loop },
+    clock: { loop, nowMs: () => 0 },
     config: { static: { isBroker: true, isController: true }, get: () => [] },
     image: emptyImage,
-    quorum: () => counters({}),
+    quorum: () => counters({ voters: [counters({})], progress: [counters({})] }),
+    routing: { faults: () => ({ blocked: [{ listener: "l", target: 1 }], nameless: [] }) },
     replicas: counters({
       all: () => [replica],
       directories: [{ ...directory, cleaner: {}, corruptLogs: {}, found: {}, reserve: {} }],
@@ -67,7 +75,9 @@ function standIn(): Services {
       },
     },
     health: {
-      directories: [{ path: "/", watch: counters({ fsyncMicros: new Histogram() }) }],
+      directories: [
+        { path: "/", watch: counters({ fsyncMicros: new Histogram(), isWaiting: false }), space: () => counters({}) },
+      ],
       unreachable: [1],
     },
     certificates: () => [counters({ listener: "l" })],

@@ -11,6 +11,7 @@ import {
   type DescribeQuorumResponse,
   type ReplicaState,
 } from "../../../protocol/generated/describe-quorum.ts";
+import type { QuorumProgress } from "../lifecycle/health/voters.ts";
 import { type Api, api } from "./handler/api.ts";
 import type { QuorumReplica, QuorumView, Services } from "./handler/services.ts";
 import { messageOrDefault } from "./responses/error-messages.ts";
@@ -75,8 +76,8 @@ function partitionErrors({ topics }: DescribeQuorumRequest, name: ErrorName): De
   };
 }
 
-function described(view: QuorumView, version: number): DescribeQuorumResponse {
-  const { leaderId, epoch, highWatermark, voters, progress } = view;
+/** The voters and the observers are empty unless this node leads. */
+export function progressOf({ leaderId, voters, progress }: QuorumView, version = 2): QuorumProgress {
   const isVoter = (replica: QuorumReplica) =>
     voters.some((voter) => voter.id === replica.id && voter.directoryId === replica.directoryId);
   const state = (replica: QuorumReplica): ReplicaState => ({
@@ -86,15 +87,22 @@ function described(view: QuorumView, version: number): DescribeQuorumResponse {
     lastFetchTimestamp: replica.lastFetchMs,
     lastCaughtUpTimestamp: replica.lastCaughtUpMs,
   });
+  return {
+    leaderId: leaderId ?? -1,
+    currentVoters: progress.filter(isVoter).map(state),
+    observers: progress.filter((replica) => !isVoter(replica)).map(state),
+  };
+}
+
+function described(view: QuorumView, version: number): DescribeQuorumResponse {
+  const { epoch, highWatermark, voters } = view;
   const partition = {
     partitionIndex: 0,
     errorCode: 0,
     errorMessage: "",
-    leaderId: leaderId ?? -1,
     leaderEpoch: epoch,
     highWatermark: highWatermark ?? -1,
-    currentVoters: progress.filter(isVoter).map(state),
-    observers: progress.filter((replica) => !isVoter(replica)).map(state),
+    ...progressOf(view, version),
   };
   const listeners = (endpoints: QuorumView["voters"][number]["endpoints"]) =>
     endpoints.map(({ name, host, port }) => ({ name, host, port }));

@@ -21,6 +21,7 @@ import type { InputBudget, InputReader } from "./input-budget.ts";
 import { Login, type LoginConnection, type LoginRules } from "./login.ts";
 import { ProduceBuffers, TRACKED_BYTES_MIN } from "./produce-buffers.ts";
 import { ReplyQueue, type ReplyQueueEvents, type ReplySlot } from "./reply-queue.ts";
+import type { RequestObserver } from "./request.ts";
 import type { ServerSettings } from "./settings.ts";
 import type { Deferred, Turn } from "./turn.ts";
 
@@ -77,6 +78,7 @@ export class Connection
   lastActiveMs: number;
   clientId = "";
   software: string | null = null;
+  observer: RequestObserver | null = null;
   requestCount = 0;
   bytesIn = 0;
   bytesOut = 0;

@@ -94,6 +94,7 @@ export class Dispatch implements Transport<Request, Outcome> {
     }
     connection.clientId = header.clientId ?? "";
     if (header.apiKey === API_VERSIONS_KEY) connection.software ??= softwareIn(request as ApiVersionsRequest);
+    connection.observer?.(api.message.name, connection);
     const call = new Request(header, connection, slot, api.message.name, frame.length, quotaStartMs);
     return invoke(this.#services, api, request, call, this);
   }

@@ -26,6 +26,8 @@ export interface ConnectionFacts {
   /** Dispatch sets these two, for the list of connected clients. */
   clientId?: string;
   software?: string | null;
+  /** If set, dispatch calls it before each request. */
+  readonly observer?: RequestObserver | null;
   disconnect(): void;
   /** Blocks later requests until the returned function is called. */
   hold(slot: ReplySlot): () => void;
@@ -33,6 +35,8 @@ export interface ConnectionFacts {
   onNextRequest(run: () => void): () => void;
   releaseFrame(slot: ReplySlot): void;
 }
+
+export type RequestObserver = (apiName: string, connection: ConnectionFacts) => void;
 
 export class Request implements Call {
   readonly apiVersion: number;

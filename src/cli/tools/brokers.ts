@@ -9,6 +9,7 @@ import { safeToStop } from "../../services/balancer/safe-to-stop.ts";
 import { counted } from "../../services/balancer/wording.ts";
 import { Execution } from "./balance/execution.ts";
 import { moveOptions, waitOptions } from "./balance/options.ts";
+import { askForFaults } from "./doctor/faults.ts";
 import type { ToolContext } from "./frame/context.ts";
 import { connectionOptions, jsonOption, type Tool, ToolError, type ToolGroup, tool } from "./frame/tool.ts";
 
@@ -113,8 +114,9 @@ const safe = tool({
   async run(options, context) {
     const [id = -1, ...others] = idsOf(context);
     if (others.length > 0) throw new ToolError("Give the id of one node: they must be stopped one at a time.");
-    return Execution.run(await context.connect(options), options, context, async (execution) => {
-      const attempt = () => safeToStop(execution.access, id);
+    const client = await context.connect(options);
+    return Execution.run(client, options, context, async (execution) => {
+      const attempt = () => safeToStop(execution.access, id, (ids) => askForFaults(client, ids));
       const check = await poll(execution, options.wait, attempt, ({ isSafe }) => isSafe);
       if (options.json) context.printJson(check);
       else context.print([`Node ${id} is ${check.isSafe ? "" : "not "}safe to stop.`, ...check.reasons].join("\n"));

@@ -1,14 +1,16 @@
 /** `odradek doctor`: connects as a client would, and explains what is wrong and which setting fixes it. */
 
 import type { MetadataResponse, MetadataResponseBroker } from "../../../protocol/generated/metadata.ts";
+import type { ClockReading } from "../../broker/lifecycle/health/clocks.ts";
 import { formatAddress } from "../../client/errors.ts";
 import { checkAudit } from "./doctor/audit.ts";
 import { checkEventLoops } from "./doctor/event-loop.ts";
-import { askForFaults, faultFindings } from "./doctor/faults.ts";
+import { askForFaults, faultFindings, restoreFindings } from "./doctor/faults.ts";
 import { counted, type Finding, isRequestFailure, isUnavailableToUser, problem } from "./doctor/finding.ts";
 import { checkIdentity } from "./doctor/ingress.ts";
 import { checkListener, type Probes } from "./doctor/listener.ts";
 import { checkPartitions } from "./doctor/partitions.ts";
+import { checkQuorum, clockFindings } from "./doctor/quorum.ts";
 import { expiryFinding, peerCertificate } from "./doctor/tls.ts";
 import { checkTopicPolicies } from "./doctor/topic-policies.ts";
 import { checkTransactions } from "./doctor/transactions.ts";
@@ -95,36 +97,50 @@ async function* examine(
     }
   }
   if (cluster === null) return;
-  const { clusterId, brokers } = cluster;
+  const { brokers } = cluster;
+  /** Each later request to one of these would wait for its timeout. */
+  const silent = new Set<number>();
   const ofBrokers = brokers
     .toSorted((a, b) => a.nodeId - b.nodeId)
     .map(async (broker) => {
-      const advertised = await checkAdvertised(probes, broker, clusterId);
+      const advertised = await checkAdvertised(probes, broker, cluster as MetadataResponse);
+      if (advertised.status !== "ok" && advertised.code !== "advertised-other-broker") silent.add(broker.nodeId);
       return [advertised, ...(advertised.status === "ok" ? await checkCertificate(probes, broker) : [])];
     });
   yield* (await Promise.all(ofBrokers)).flat();
-  const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  const ids = brokers.flatMap(({ nodeId }) => (silent.has(nodeId) ? [] : nodeId)).sort((a, b) => a - b);
+  const ofAllBrokers = (code: string, check: () => Promise<Finding[]>): Promise<Finding[]> | Finding[] =>
+    silent.size === 0
+      ? orSkipped(code, earlier, check)
+      : [skipped(code, `broker ${Math.min(...silent)} cannot be reached.`)];
   const faults = await askForFaults(client, ids);
   yield* faultFindings(faults).filter(({ code }) => code !== "disk-full"); // the check of clients reports those
+  const controllerClock: ClockReading[] = [];
+  yield* await orSkipped("quorum", earlier, () => checkQuorum(client, controllerClock));
+  yield* clockFindings(controllerClock, faults);
   yield* await orSkipped("partitions", earlier, async () =>
     checkPartitions(client, await client.metadata(null), faults),
   );
-  yield* await orSkipped("clients", earlier, async () =>
-    checkUsability(client, await client.metadata([]), faults, earlier),
-  );
-  yield* await orSkipped("transactions", earlier, async () =>
+  yield* await ofAllBrokers("clients", async () => checkUsability(client, await client.metadata([]), faults, earlier));
+  yield* await ofAllBrokers("transactions", async () =>
     checkTransactions(client, await client.metadata(null), transactionAgeMinMs),
   );
+  yield* restoreFindings(faults);
   yield* await orSkipped("policies", earlier, () => checkTopicPolicies(client));
-  yield* await orSkipped("event-loop", earlier, () => checkEventLoops(client, ids));
-  yield* await orSkipped("audit", earlier, () => checkAudit(client, ids));
+  yield* await ofAllBrokers("event-loop", () => checkEventLoops(client, ids));
+  yield* await ofAllBrokers("audit", () => checkAudit(client, ids));
 }
 
 const subjects: Readonly<Record<string, string>> = {
   clients: "whether clients can produce, join groups and start transactions",
   audit: "the audit log",
+  quorum: "the metadata quorum",
   "event-loop": "the event loop delay",
 };
+
+function skipped(code: string, reason: string): Finding {
+  return { status: "skipped", code, message: `Cannot check ${subjects[code] ?? code}: ${reason}` };
+}
 
 async function orSkipped(
   code: string,
@@ -135,18 +151,20 @@ async function orSkipped(
     return await check();
   } catch (failure) {
     if (!isRequestFailure(failure)) throw failure;
-    const message = `Cannot check ${subjects[code] ?? code}: ${failure.message}`;
+    const finding = skipped(code, failure.message);
     // An earlier problem, such as an unreachable broker, explains the failure.
     const isExplained = earlier.some(({ status }) => status === "problem");
-    if (isExplained || isUnavailableToUser(failure)) return [{ status: "skipped", code, message }];
-    return [problem("check-failed", message, "Check the brokers' logs. If they are only slow, raise --timeout-ms.")];
+    if (isExplained || isUnavailableToUser(failure)) return [finding];
+    return [
+      problem("check-failed", finding.message, "Check the brokers' logs. If they are only slow, raise --timeout-ms."),
+    ];
   }
 }
 
 async function checkAdvertised(
   probes: Probes,
   broker: MetadataResponseBroker,
-  clusterId: string | null,
+  { clusterId, brokers }: MetadataResponse,
 ): Promise<Finding> {
   const advertises = `Broker ${broker.nodeId} advertises ${formatAddress(broker)}`;
   const fix = `Clients use the advertised address for every request after the first. Set advertised.listeners of broker ${broker.nodeId} (in a container: KAFKA_ADVERTISED_LISTENERS) to a host and port that reach it from here; clients on another network need a listener of their own.`;
@@ -154,7 +172,7 @@ async function checkAdvertised(
   if (!("status" in result)) {
     if (result.clusterId === clusterId) {
       const responds: Finding = { status: "ok", code: "advertised", message: `${advertises}, which responds.` };
-      return (await checkIdentity(probes.client, broker)) ?? responds;
+      return (await checkIdentity(probes.client, broker, brokers)) ?? responds;
     }
     return problem(
       "advertised-other-cluster",

@@ -5,6 +5,14 @@ import type { Message } from "../../../protocol/message.ts";
 import type { AuditStatus } from "../../common/audit/status.ts";
 import { OWN_KEYS_FROM } from "./api-versions.ts";
 
+/** What goes wrong on the listeners that route by TLS server name. */
+export interface RoutingFaults {
+  /** The live brokers to which this one cannot forward a connection. */
+  readonly blocked: readonly { readonly listener: string; readonly target: number; readonly reason: string }[];
+  /** The clients that have lately produced or consumed without sending a server name. */
+  readonly nameless: readonly { readonly listener: string; readonly client: string }[];
+}
+
 export interface DescribeEventLoopResponse {
   readonly errorCode: number;
   /** Missing after an error, and where nodes share a process. */
@@ -15,7 +23,16 @@ export interface DescribeEventLoopResponse {
   readonly faults?: {
     readonly directories: readonly { readonly path: string; readonly fault: "slow" | "stalled" | "full" }[];
     readonly unreachable: readonly number[];
+    readonly staleUser?: string | undefined;
+    readonly routing?: RoutingFaults | undefined;
+    readonly hasNoVote?: boolean;
   };
+  /** The broker's wall clock. Missing up to release 0.5, like the fields below. */
+  readonly nowMs?: number;
+  /** On which the request arrived. */
+  readonly listener?: string;
+  /** The topics that a restore has not finished, as far as the caller may describe them. */
+  readonly restoring?: readonly string[];
 }
 
 export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {

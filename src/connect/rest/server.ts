@@ -7,6 +7,7 @@ import type { AuditTrail } from "../../common/audit/trail.ts";
 import type { Environment } from "../../common/config/sources.ts";
 import { CONTENT_TYPE, textOf } from "../../common/http/exposition.ts";
 import { MemoryBudget } from "../../common/http/memory.ts";
+import { processMetrics } from "../../common/http/process-metrics.ts";
 import { TimeSlices } from "../../common/http/time-slices.ts";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
 import type { LogLevel } from "../../common/runtime/logger.ts";
@@ -65,8 +66,8 @@ export async function startRest(options: RestOptions): Promise<RestServer> {
       const { status, message } = herder.health();
       return { status: HEALTH_STATUS[status], body: { status, message } };
     },
-    "GET /metrics": () => ({
-      ...ok(textOf(taskMetrics(options.worker.taskHealth(), Date.now()))),
+    "GET /metrics": async () => ({
+      ...ok(textOf([...taskMetrics(options.worker.taskHealth(), Date.now()), ...(await processMetrics())])),
       type: CONTENT_TYPE,
     }),
     ...connectorRoutes(options),

@@ -1,4 +1,5 @@
 /** Whether a node can stop without taking a partition below its minimum ISR, or the quorum below its majority. */
+import { explainStaleLogins, type FaultsOfNode } from "../../broker/lifecycle/health/faults.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { type ClusterAccess, isReassigning, type PartitionState, Rejected, targetOf } from "./cluster/access.ts";
 import { minIsrs } from "./cluster/configs.ts";
@@ -8,8 +9,12 @@ import type { StopCheck } from "./results.ts";
 
 const PARTITIONS_NAMED = 20;
 
-/** @throws Rejected for an id that the cluster does not know */
-export async function safeToStop(access: ClusterAccess, id: number): Promise<StopCheck> {
+/** `faultsOf` asks brokers for their own reports. @throws Rejected for an id that the cluster does not know */
+export async function safeToStop(
+  access: ClusterAccess,
+  id: number,
+  faultsOf: (brokerIds: readonly number[]) => Promise<readonly FaultsOfNode[]>,
+): Promise<StopCheck> {
   const quorum = await readQuorum(access);
   const voters = quorum.currentVoters.map(({ replicaId }) => replicaId);
   const reasons: string[] = [];
@@ -34,6 +39,8 @@ export async function safeToStop(access: ClusterAccess, id: number): Promise<Sto
     brokers.some((broker) => broker.id === id) ||
     [...quorum.currentVoters, ...quorum.observers].some(({ replicaId }) => replicaId === id);
   if (!isKnown) throw new Rejected(`The cluster has no node ${id}.`);
+  // A stop moves leaders and coordinators, and the other brokers must then connect to those.
+  reasons.push(...explainStaleLogins(await faultsOf(responding)).map(({ message, fix }) => `${message}. ${fix}`));
   const short = await belowMinimum(access, hosted, id, responding);
   reasons.push(...short.slice(0, PARTITIONS_NAMED));
   if (short.length > PARTITIONS_NAMED) reasons.push(`The same holds for ${short.length - PARTITIONS_NAMED} more.`);

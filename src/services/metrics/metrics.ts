@@ -10,6 +10,7 @@ import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { isCordoned } from "../../broker/config/cordoned.ts";
 import { NO_LEADER } from "../../broker/metadata/image.ts";
+import { isBeingRestored } from "../../broker/metadata/state-topics.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import { type Family, type LazyFamily, lazily, type Sample, sample } from "../../common/http/exposition.ts";
 import { auditMetrics } from "./audit-metrics.ts";
@@ -18,6 +19,7 @@ import { eventLoopMetrics } from "./event-loop-metrics.ts";
 import { groupMetrics } from "./group-metrics.ts";
 import { healthMetrics } from "./health-metrics.ts";
 import { mirrorMetrics } from "./mirror-metrics.ts";
+import { quorumMetrics } from "./quorum-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
 import { deadLetterMetrics } from "./share-metrics.ts";
@@ -33,11 +35,11 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
   return [
     ...(isBroker ? yield* brokerMetrics(services) : []),
     ...directoryMetrics(services.replicas.directories),
-    ...healthMetrics(services.health),
+    ...healthMetrics(services),
     ...(isBroker ? cordonMetrics(services) : []),
     ...(isController ? yield* controllerMetrics(services) : []),
     ...(isController ? balancerMetrics(services) : []),
-    ...raftMetrics(services),
+    ...quorumMetrics(services),
     ...auditMetrics(services.audit?.queue),
     ...tlsMetrics(services.certificates?.()),
     ...eventLoopMetrics(services.clock.loop),
@@ -184,7 +186,9 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
 
 /** Of every controller, not of the active one alone: as in Apache all but the first come from the metadata. */
 function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]> {
-  const { brokers, topicsById } = image();
+  const current = image();
+  const { brokers, topicsById } = current;
+  let restoring = 0;
   let partitions = 0;
   let withoutLeader = 0;
   let notPreferred = 0;
@@ -194,6 +198,7 @@ function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]
       if (leader === NO_LEADER) withoutLeader++;
       if (leader !== replicas[0]) notPreferred++;
     }
+    if (isBeingRestored(current, topic.name)) restoring++;
     yield;
   }
   const fenced = [...brokers.values()].filter((broker) => broker.fenced).length;
@@ -207,16 +212,7 @@ function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]
     gauge("globalpartitioncount", "Partitions in the cluster.", partitions),
     gauge("offlinepartitionscount", "Partitions without a leader.", withoutLeader),
     gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the preferred replica.", notPreferred),
-  ];
-}
-
-function raftMetrics({ quorum }: Services): Family[] {
-  const { leaderId, epoch, highWatermark } = quorum();
-  const gauge = (name: string, help: string, value: number) => one(`kafka_server_raft_metrics_${name}`, help, value);
-  return [
-    gauge("current_leader", "The leader of the metadata quorum; -1 while none is known.", leaderId ?? -1),
-    gauge("current_epoch", "The epoch of the metadata quorum.", epoch),
-    gauge("high_watermark", "High watermark of the metadata log; -1 while unknown.", highWatermark ?? -1),
+    one("odradek_restore_unfinished_topics", "Topics that are read-only until a restore has finished.", restoring),
   ];
 }
 

@@ -2,6 +2,7 @@
 import { inSlices, type Steps } from "../../../base/slices.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { type LazyFamily, type Sample, textChunks } from "../../common/http/exposition.ts";
+import { processMetrics } from "../../common/http/process-metrics.ts";
 import { readMetrics } from "./metrics.ts";
 
 export async function scrape(
@@ -9,9 +10,10 @@ export async function scrape(
   further: readonly LazyFamily[],
   isVisible?: (sample: Sample) => boolean,
 ): Promise<Buffer<ArrayBuffer>> {
+  const ofProcess = await processMetrics();
   function* steps(): Steps<Buffer<ArrayBuffer>> {
     const chunks: Uint8Array[] = [];
-    for (const text of textChunks([...(yield* readMetrics(services)), ...further], isVisible)) {
+    for (const text of textChunks([...(yield* readMetrics(services)), ...ofProcess, ...further], isVisible)) {
       if (text !== "") chunks.push(Buffer.from(text));
       yield;
     }

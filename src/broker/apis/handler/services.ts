@@ -18,6 +18,7 @@ import type {
   UpdateRaftVoterResponse,
 } from "../../../../protocol/generated/update-raft-voter.ts";
 import type { VoteRequest, VoteResponse } from "../../../../protocol/generated/vote.ts";
+import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
 import type { AuditTrail } from "../../../common/audit/trail.ts";
 import type { LiveConfig } from "../../config/live.ts";
 import type { GroupCoordinator } from "../../groups/group-coordinator.ts";
@@ -137,7 +138,13 @@ export interface Services {
   whenControllerKnown(): Promise<void>;
   readonly replicas: ReplicaManager;
   /** The state of this node's disks, and of its links to leaders. */
-  readonly health: Pick<NodeHealth, "directories" | "unreachable">;
+  readonly health: Pick<NodeHealth, "directories" | "unreachable" | "staleUser">;
+  /** Set at the startup of a broker that routes connections by TLS server name. */
+  routing?: {
+    faults(): RoutingFaults;
+    /** Tries the way to every other broker now. Resolves when `faults` has the results, or after a short time. */
+    check(): Promise<void>;
+  };
   readonly fetchSessions: FetchSessions;
   /** The share partitions that this node leads. */
   readonly sharePartitions: LedPartitions;

@@ -1,10 +1,17 @@
 /** A node's faults as an operator reads them in `/readyz`, the cluster's health and `odradek doctor`. */
+import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
 import { type DiskFault, isDiskFault } from "../../metadata/broker-health.ts";
+import { isControllerWithoutVote, type QuorumMember, replaceAdvice } from "./voters.ts";
 
 export interface NodeFaults {
   readonly directories: readonly { readonly path: string; readonly fault: DiskFault }[];
   /** The ids of the leaders that the node cannot reach. */
   readonly unreachable: readonly number[];
+  /** The node's own SCRAM user, if the cluster has another password for it than the node's file, or none. */
+  readonly staleUser?: string | undefined;
+  readonly routing?: RoutingFaults | undefined;
+  /** The node has the controller role, but is no voter. */
+  readonly hasNoVote?: boolean;
 }
 
 export interface FaultsOfNode {
@@ -15,10 +22,12 @@ export interface FaultsOfNode {
 
 export interface Explanation {
   /** A stable name for scripts. */
-  readonly code: `disk-${DiskFault}` | "broker-unreachable";
+  readonly code: string;
   /** Without a full stop. */
   readonly message: string;
   readonly fix: string;
+  /** Set if only the clients of this listener are affected. */
+  readonly listener?: string;
 }
 
 /** How each fault is explained, after "is slow" or the like. */
@@ -34,13 +43,23 @@ const fixes: Readonly<Record<DiskFault, string>> = {
   full: "Free disk space, or lower the retention of its topics.",
 };
 
-export function faultsOf(health: {
-  readonly directories: readonly { readonly path: string; readonly state: string }[];
-  readonly unreachable: readonly number[];
-}): NodeFaults {
+interface WatchedNode extends QuorumMember {
+  readonly health: {
+    readonly directories: readonly { readonly path: string; readonly state: string }[];
+    readonly unreachable: readonly number[];
+    readonly staleUser: string | null;
+  };
+  readonly routing?: { faults(): RoutingFaults } | undefined;
+}
+
+export function faultsOf(node: WatchedNode): NodeFaults {
+  const { health, routing } = node;
   return {
     directories: health.directories.flatMap(({ path, state }) => (isDiskFault(state) ? { path, fault: state } : [])),
     unreachable: health.unreachable,
+    staleUser: health.staleUser ?? undefined,
+    routing: routing?.faults(),
+    hasNoVote: isControllerWithoutVote(node),
   };
 }
 
@@ -62,7 +81,63 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
       fix: `Check the firewall, the network and the address that broker ${leader} advertises for inter.broker.listener.name.`,
     };
   });
-  return [...disks, ...links];
+  const observers = nodes
+    .filter(({ faults }) => faults?.hasNoVote)
+    .map(({ broker }) => ({
+      code: "controller-without-vote",
+      message: `Controller ${broker} is no voter of the metadata quorum, so it cannot stand in for a failed one`,
+      fix: replaceAdvice(broker),
+    }));
+  return [
+    ...disks,
+    ...links,
+    ...observers,
+    ...explainStaleLogins(nodes, showsPaths),
+    ...explainBlockedRoutes(nodes, showsPaths),
+  ];
+}
+
+export const STALE_LOGIN_FIX =
+  "Give the user the password of the node's file again. To change it, move the brokers to a second user first: see docs/security.md.";
+
+export function explainStaleLogins(nodes: readonly FaultsOfNode[], showsNames = true): Explanation[] {
+  return nodes.flatMap(({ broker, faults }) => {
+    if (faults?.staleUser === undefined) return [];
+    const user = showsNames ? `SCRAM user ${faults.staleUser}` : "its SCRAM user";
+    const message = `Broker ${broker} cannot open new connections to other nodes: its password for ${user} is not the cluster's`;
+    return { code: "broker-login-stale", message, fix: STALE_LOGIN_FIX };
+  });
+}
+
+function explainBlockedRoutes(nodes: readonly FaultsOfNode[], showsReasons: boolean): Explanation[] {
+  const all = nodes.flatMap(
+    ({ broker, faults }) => faults?.routing?.blocked.map((each) => ({ ...each, broker })) ?? [],
+  );
+  return Array.from(Map.groupBy(all, ({ listener, target }) => `${listener} ${target}`).values(), (same) => {
+    const { listener, target, reason } = same[0] as (typeof all)[number];
+    const sources = `Broker${same.length === 1 ? "" : "s"} ${same.map(({ broker }) => broker).join(", ")}`;
+    return {
+      code: "not-forwarded",
+      message: `${sources} cannot forward to broker ${target} on listener ${listener}${showsReasons ? `: ${reason}` : ""}`,
+      fix: "Every broker needs the listener in odradek.sni.routing.listeners, and must reach the port that the others bind for it.",
+      listener,
+    };
+  });
+}
+
+export const SERVER_NAME_FIX =
+  "Make the client send the broker's name in its TLS handshake (SNI): tlsServerName: true in @platformatic/kafka, ssl_check_hostname=True in kafka-python";
+
+/** These are faults of clients, so they do not make a cluster unhealthy. */
+export function explainNamelessClients(nodes: readonly FaultsOfNode[]): Explanation[] {
+  const all = nodes.flatMap(({ faults }) => faults?.routing?.nameless ?? []);
+  const distinct = new Map(all.map((each) => [`${each.listener} ${each.client}`, each]));
+  return Array.from(distinct.values(), ({ listener, client }) => ({
+    code: "client-without-server-name",
+    message: `Client ${client} sends no TLS server name on listener ${listener}, so its requests reach the wrong brokers`,
+    fix: `${SERVER_NAME_FIX}.`,
+    listener,
+  }));
 }
 
 /** Leaves out the full directories that are in `known`, because the caller explains those itself. */
@@ -73,6 +148,6 @@ export function withoutFullDisks(
   return nodes.map(({ broker, faults }) => {
     const isKnown = (path: string): boolean => known.some((each) => each.broker === broker && each.path === path);
     const directories = faults?.directories.filter(({ path, fault }) => fault !== "full" || !isKnown(path)) ?? [];
-    return { broker, faults: { directories, unreachable: faults?.unreachable ?? [] } };
+    return { broker, faults: { ...faults, directories, unreachable: faults?.unreachable ?? [] } };
   });
 }

@@ -10,9 +10,10 @@ import { type DirectoryState, type HealthReport, hasLateDisk, type LinkState } f
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { FetchProgress, LeaderChannel } from "../../partition/follower/fetcher.ts";
 import type { DiskWatch } from "./disk-watch.ts";
-import { diskFaultCauses } from "./faults.ts";
+import { diskFaultCauses, STALE_LOGIN_FIX } from "./faults.ts";
 import { HoldOff } from "./hold-off.ts";
 import { LinkWatch } from "./link-watch.ts";
+import { type ScramLogin, watchLogins } from "./login-watch.ts";
 import { TICK_MS } from "./ticks.ts";
 
 export interface WatchedDirectory {
@@ -20,6 +21,8 @@ export interface WatchedDirectory {
   /** Null if the directory failed before its id was read. */
   readonly id: string | null;
   readonly watch: DiskWatch;
+  /** @throws DiskError */
+  readonly space: () => { readonly totalBytes: number; readonly usableBytes: number };
   /** Null for a directory that holds only the metadata log. */
   readonly logs: Pick<LogDirectory, "offline" | "reserve"> | null;
 }
@@ -39,6 +42,8 @@ export interface NodeHealthOptions {
   /** The progress of the fetches from each leader since the last call. */
   readonly pollFetches: () => ReadonlyMap<number, FetchProgress>;
   readonly connect: (brokerId: number) => LeaderChannel | null;
+  /** Those with which this node authenticates to others. */
+  readonly scramLogins: readonly ScramLogin[];
   /** Called after each tick, with whether `report` has changed. */
   readonly onTick: (hasChanged: boolean) => void;
 }
@@ -54,13 +59,16 @@ export class NodeHealth {
   readonly #options: NodeHealthOptions;
   readonly #directories: readonly Tracked[];
   readonly #links: LinkWatch;
+  readonly #findStaleUser: (image: MetadataImage) => string | null;
   #unreachable: readonly number[] = [];
+  #loggedStaleUser: string | null = null;
   #cancelTimer: Cancel = () => {};
 
   constructor(options: NodeHealthOptions) {
     this.#options = options;
     this.#directories = options.directories.map((each) => ({ ...each, holdOff: new HoldOff(), state: "healthy" }));
     this.#links = new LinkWatch(options.connect);
+    this.#findStaleUser = watchLogins(options.scramLogins);
   }
 
   /** The log directories and that of the metadata log. */
@@ -71,6 +79,12 @@ export class NodeHealth {
   /** The ids of the brokers that this one has followed, and cannot reach. */
   get unreachable(): readonly number[] {
     return this.#unreachable;
+  }
+
+  /** The node's own SCRAM user, if the cluster does not accept its password. A single broker connects to no other. */
+  get staleUser(): string | null {
+    const image = this.#options.image();
+    return image.brokers.size > 1 ? this.#findStaleUser(image) : null;
   }
 
   /** False if stepping aside is off, or there is no other broker. */
@@ -103,6 +117,7 @@ export class NodeHealth {
     this.#links.tick(image(), pollFetches());
     const links = [...this.#links.states()];
     this.#noteUnreachable(links.flatMap(([id, state]) => (state === "unreachable" ? id : [])));
+    this.#noteStaleUser();
     const before = this.report;
     this.report = this.#reportOf(links);
     onTick(JSON.stringify(this.report) !== JSON.stringify(before));
@@ -135,6 +150,16 @@ export class NodeHealth {
       logger.warn(`Broker ${nodeId} cannot reach broker ${id}, which leads some of its partitions`);
     }
     this.#unreachable = now;
+  }
+
+  #noteStaleUser(): void {
+    const { staleUser } = this;
+    if (staleUser !== null && staleUser !== this.#loggedStaleUser) {
+      this.#options.logger.error(
+        `This node's password for SCRAM user ${staleUser} is not the cluster's: new connections to other nodes will fail. ${STALE_LOGIN_FIX}`,
+      );
+    }
+    this.#loggedStaleUser = staleUser;
   }
 
   #reportOf(links: readonly (readonly [number, LinkState])[]): HealthReport | null {

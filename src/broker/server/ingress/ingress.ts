@@ -5,7 +5,9 @@
 import { assert } from "../../../../base/assert.ts";
 import type { Cancel, Link, LinkEvents, Ports } from "../../../../base/ports.ts";
 import type { IngressSettings } from "../../config/ingress.ts";
+import { Connection } from "../connection.ts";
 import { RateLimitedLog } from "../rate-limited-log.ts";
+import type { RequestObserver } from "../request.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { NOT_A_SOURCE, type Preamble, type PreambleRules, readPreamble } from "./preamble.ts";
 import { ProxiedLink } from "./proxied-link.ts";
@@ -22,6 +24,8 @@ export interface IngressParts {
   readonly settings: IngressSettings;
   readonly forwarder: Forwarder;
   readonly forwardingKey: Uint8Array;
+  /** Watches the requests of the connections without a server name, on the listeners that route. */
+  readonly observeNameless?: RequestObserver;
   /** How many more sockets the server and the ingress together may open. */
   freeSockets(): number;
 }
@@ -161,8 +165,15 @@ export class Ingress {
       const events = serve(link);
       handOver(events);
       if (received.length > 0) events.data(received);
-    } else if (serverName === null) link.startTls(received, serve);
+    } else if (serverName === null) link.startTls(received, (own) => this.#observed(listener, serve(own)));
     else link.startTls(received, (own) => onClose(forwarder.watch({ link: own, listener, serverName }), serve, own));
+  }
+
+  /** `events` is no connection if the server has rejected the link. */
+  #observed(listener: string, events: LinkEvents): LinkEvents {
+    const { settings, observeNameless = null } = this.#parts;
+    if (settings.routed.has(listener) && events instanceof Connection) events.observer = observeNameless;
+    return events;
   }
 
   #forget(pending: Pending): void {

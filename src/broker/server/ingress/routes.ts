@@ -65,6 +65,15 @@ export class Routes {
     return owners.some(({ id }) => id === this.#parts.nodeId) ? [] : owners;
   }
 
+  /** The live brokers whose connections this node would forward. */
+  targetsOn(listener: string): BrokerRegistration[] {
+    return [...this.#brokers.values()].filter(({ endpoints, fenced, inControlledShutdown }) => {
+      const host = endpoints.get(listener)?.host;
+      if (host === undefined || fenced || inControlledShutdown) return false;
+      return this.ownersOf(listener, canonicalHost(host)).length > 0;
+    });
+  }
+
   /** Asks once for each run of a broker, and again after a failure. */
   to(broker: BrokerRegistration, listener: string): Promise<Route> {
     const key = `${listener} ${broker.id}`;

@@ -6,6 +6,7 @@ import type { SocketClient } from "../../../client/client.ts";
 import { ClientError } from "../../../client/errors.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { CONTENT_TYPE, textOf } from "../../../common/http/exposition.ts";
+import { processMetrics } from "../../../common/http/process-metrics.ts";
 import { rejectionIn, serveHttp, sharedResources } from "../../../common/http/server.ts";
 import type { Archive } from "../../../services/backup/archive/archive.ts";
 import type { Manifest } from "../../../services/backup/archive/format.ts";
@@ -39,7 +40,8 @@ async function serveMetrics(address: Address, status: FollowStatus, context: Too
     async respond({ method, url = "/" }) {
       if (url.split("?")[0] !== "/metrics") return plain(404, "Not found. Metrics are at /metrics.");
       if (method !== "GET" && method !== "HEAD") return plain(405, "Method not allowed. Use GET or HEAD.");
-      return { status: 200, type: CONTENT_TYPE, body: textOf(backupMetrics(status, clock.nowMs())) };
+      const families = [...backupMetrics(status, clock.nowMs()), ...(await processMetrics())];
+      return { status: 200, type: CONTENT_TYPE, body: textOf(families) };
     },
     respondToFailure(failure) {
       const rejection = rejectionIn(failure);

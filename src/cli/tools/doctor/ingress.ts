@@ -15,6 +15,8 @@ import { formatAddress } from "../../../client/errors.ts";
 import { type Finding, isRequestFailure, problem } from "./finding.ts";
 import { peerCertificate } from "./tls.ts";
 
+const SHARED_PORT_CONNECTIONS = 6;
+
 /** The causes that cannot be told apart from outside. */
 export const HEADER_ADVICE = `A proxy must send a PROXY header exactly if the listener is in ${PROXY_LISTENERS}, and from an address in ${PROXY_SOURCES}; the broker logs which of these is wrong.`;
 
@@ -69,11 +71,30 @@ function respondsAfterHeader({ host, port }: Address, usesTls: boolean, timeoutM
  * Null unless another broker responds at this broker's address. A broker describes only its own settings, and its
  * error names its id. That needs DescribeConfigs on the cluster.
  */
-export async function checkIdentity(client: SocketClient, broker: MetadataResponseBroker): Promise<Finding | null> {
+export async function checkIdentity(
+  client: SocketClient,
+  broker: MetadataResponseBroker,
+  all: readonly MetadataResponseBroker[],
+): Promise<Finding | null> {
+  // Behind one port, a connection reaches the right broker by chance even if none routes.
+  const isShared = client.transport.security.tls !== undefined && all.every(({ port }) => port === broker.port);
+  const connections = isShared && all.length > 1 ? SHARED_PORT_CONNECTIONS : 1;
+  for (let n = 0; n < connections; n++) {
+    const finding = await identityProblem(client, broker, n === 0 ? {} : { purpose: `identity-${n}` });
+    if (finding !== null) return finding;
+  }
+  return null;
+}
+
+async function identityProblem(
+  client: SocketClient,
+  broker: MetadataResponseBroker,
+  connection: { readonly purpose?: string },
+): Promise<Finding | null> {
   const resourceName = String(broker.nodeId);
   const resources = [{ resourceType: configResourceTypes.broker, resourceName, configurationKeys: ["node.id"] }];
   const response = await client
-    .send(broker, DescribeConfigs, { resources, includeSynonyms: false, includeDocumentation: false })
+    .send(broker, DescribeConfigs, { resources, includeSynonyms: false, includeDocumentation: false }, connection)
     .catch((failure) => (isRequestFailure(failure) ? null : Promise.reject(failure)));
   const other = /^Unexpected broker id, expected (\d+)/.exec(response?.results[0]?.errorMessage ?? "")?.[1];
   if (other === undefined) return null;

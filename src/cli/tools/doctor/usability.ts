@@ -15,7 +15,13 @@ import { faultFindings } from "./faults.ts";
 import type { Finding } from "./finding.ts";
 
 /** The problems with which a stock client still works. Any other problem rules that out, whatever it is. */
-const harmless = new Set(["under-replicated"]);
+const harmless = new Set([
+  "under-replicated",
+  "voter-down",
+  "voter-replaced",
+  "controller-without-vote",
+  "client-without-server-name",
+]);
 
 /** `earlier` are the findings of the checks before this one. */
 export async function checkUsability(

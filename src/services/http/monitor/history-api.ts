@@ -29,6 +29,8 @@ export interface History {
   readonly fullDirectories?: readonly string[];
   /** Beside the traffic. */
   readonly faults?: NodeFaults;
+  /** Beside the traffic: the broker's wall clock. Missing up to release 0.5. */
+  readonly nowMs?: number;
   /** Beside the traffic. */
   readonly eventLoop?: EventLoopReport | undefined;
   /** Beside the traffic; missing with auditing off. */
@@ -50,11 +52,8 @@ export const DescribeHistory: Message<HistoryRequest, History> = {
   writeResponse: (to, history) => to.bytes(new TextEncoder().encode(JSON.stringify(history))),
 };
 
-export function localHistory(
-  { audit, clock, config, groups, health, replicas }: Services,
-  monitor: Monitor,
-  { groupId }: HistoryRequest,
-): History {
+export function localHistory(services: Services, monitor: Monitor, { groupId }: HistoryRequest): History {
+  const { audit, clock, config, groups, replicas } = services;
   if (groupId === null) {
     const fullDirectories = fullDirectoriesOf({ replicas, config });
     const remoteError = replicas.tier?.status.error ?? undefined;
@@ -63,7 +62,8 @@ export function localHistory(
       traffic: monitor.traffic,
       remoteError,
       fullDirectories,
-      faults: faultsOf(health),
+      faults: faultsOf(services),
+      nowMs: clock.nowMs(),
       eventLoop: clock.loop?.report(),
       audit: audit?.queue?.status(),
     };

@@ -22,6 +22,7 @@ import type { Plan, Removal } from "../../balancer/results.ts";
 import { safeToStop } from "../../balancer/safe-to-stop.ts";
 import type { JobStarted, PlanSummary } from "../balance-types.ts";
 import type { Session } from "../kafka/session.ts";
+import type { HistoryReader } from "../monitor/history-reader.ts";
 import { INT32_MAX, integer, object } from "../requests/schemas.ts";
 import { type Resource, route } from "./route.ts";
 
@@ -66,10 +67,10 @@ function changing(summary: string, fields = {}, required: string[] = []) {
 
 type Guards = ReturnType<typeof guards>;
 
-export const balance: Resource = async (app) => {
+export const balance: Resource = async (app, { history }) => {
   const shared = guards();
   clusterRoutes(app, shared);
-  brokerRoutes(app, shared);
+  brokerRoutes(app, shared, history);
 };
 
 function clusterRoutes(app: FastifyInstance, { withCluster, change }: Guards): void {
@@ -116,7 +117,7 @@ function clusterRoutes(app: FastifyInstance, { withCluster, change }: Guards): v
   );
 }
 
-function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards): void {
+function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards, history: HistoryReader): void {
   route(
     app,
     "POST /api/v1/brokers/:id/drain",
@@ -151,7 +152,11 @@ function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards): vo
     app,
     "GET /api/v1/brokers/:id/safe-to-stop",
     { summary: "Whether a node can be stopped", isSliced: true },
-    ({ session, name }) => withCluster(session, (access) => safeToStop(access, idOf(name))),
+    ({ session, name }) => {
+      const faultsOf = (ids: readonly number[]) =>
+        Promise.all(ids.map(async (broker) => ({ broker, faults: (await history.selfReport(broker))?.faults })));
+      return withCluster(session, (access) => safeToStop(access, idOf(name), faultsOf));
+    },
   );
 }
 

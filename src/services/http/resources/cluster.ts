@@ -3,12 +3,23 @@
 import { inSlices, mapSteps, type Steps } from "../../../../base/slices.ts";
 import { code, errorName } from "../../../../protocol/errors.ts";
 import { DescribeLogDirs } from "../../../../protocol/generated/describe-log-dirs.ts";
-import type { ReplicaState } from "../../../../protocol/generated/describe-quorum.ts";
+import type {
+  DescribeQuorumResponsePartitionData,
+  ReplicaState,
+} from "../../../../protocol/generated/describe-quorum.ts";
 import { describeQuorum } from "../../../broker/apis/55-describe-quorum.ts";
 import { factsOf } from "../../../broker/apis/responses/cluster-facts.ts";
 import { obstaclesIn } from "../../../broker/config/usability.ts";
-import { explainFaults, withoutFullDisks } from "../../../broker/lifecycle/health/faults.ts";
+import { type ClockReading, clockReading, explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
+import {
+  type Explanation,
+  explainFaults,
+  explainNamelessClients,
+  withoutFullDisks,
+} from "../../../broker/lifecycle/health/faults.ts";
+import { explainVoters, leaderTimeMs } from "../../../broker/lifecycle/health/voters.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
+import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA } from "../../../broker/metadata/topic-names.ts";
 import { auditProblems } from "../../../common/audit/status.ts";
 import { checked, orElse } from "../../../common/http/errors.ts";
@@ -25,12 +36,13 @@ import { known, pageOf, type Resource, route, searchQuery } from "./route.ts";
 
 const WORK = "cluster overview";
 const UNHEALTHY_LISTED = 100;
+const CLIENTS_NAMED = 3;
 const REPORT_TIMEOUT_MS = 1000;
 
 export const cluster: Resource = async (app, { services, history }) => {
   route(app, "GET /api/v1/cluster", { summary: "Brokers and health" }, async ({ session }) => {
     const topics = await visibleTopics(session);
-    const reports = await reportsOf(session, history);
+    const [reports, quorum] = await Promise.all([reportsOf(session, history), quorumReportOf(session)]);
     const brokers = await inSlices(services.clock, WORK, brokersOf(session, topics, reports));
     const unhealthy = await inSlices(
       services.clock,
@@ -44,13 +56,12 @@ export const cluster: Resource = async (app, { services, history }) => {
       brokers,
       topics: topics.length,
       partitions: sum(topics.map(({ partitions }) => partitions.size)),
-      health: healthOf(session, unhealthy.flat(), brokers, reports),
+      health: healthOf(session, unhealthy.flat(), brokers, reports, quorum, topics),
     };
   });
 
   route(app, "GET /api/v1/cluster/quorum", { summary: "The metadata quorum" }, async ({ session }) => {
-    const request = { topics: [{ topicName: CLUSTER_METADATA, partitions: [{ partitionIndex: 0 }] }] };
-    const quorum = checked(checked(await session.call(describeQuorum, request)).topics[0]?.partitions[0]);
+    const quorum = await describedQuorum(session);
     const { leaderId, currentVoters, observers } = quorum;
     const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? quorum.highWatermark;
     const member = (
@@ -115,17 +126,52 @@ function* brokersOf(session: Session, topics: readonly TopicImage[], reports: re
 
 type Report = Pick<History, "remoteError" | "fullDirectories" | "faults" | "eventLoop" | "audit"> & {
   readonly broker: number;
+  readonly clock: ClockReading | null;
 };
+
+interface QuorumReport {
+  readonly faults: readonly Explanation[];
+  /** Of the active controller, which may be no broker. */
+  readonly clock: ClockReading | null;
+}
+
+async function describedQuorum(session: Session): Promise<DescribeQuorumResponsePartitionData> {
+  const request = { topics: [{ topicName: CLUSTER_METADATA, partitions: [{ partitionIndex: 0 }] }] };
+  return checked(checked(await session.call(describeQuorum, request)).topics[0]?.partitions[0]);
+}
+
+/** Null if the response takes too long. */
+function inTime<Value>({ services }: Session, response: Promise<Value>): Promise<Value | null> {
+  const timeout = Promise.withResolvers<null>();
+  const cancel = services.clock.after(REPORT_TIMEOUT_MS, () => timeout.resolve(null));
+  return Promise.race([timeout.promise, response]).finally(cancel);
+}
+
+/** Empty without a leader, which the health names by itself, and for a caller who may not describe the quorum. */
+async function quorumReportOf(session: Session): Promise<QuorumReport> {
+  const { clock, reachesController } = session.services;
+  const sentMs = clock.nowMs();
+  const isAsked = reachesController() && session.may("DESCRIBE", "CLUSTER");
+  const quorum = isAsked ? await inTime(session, describedQuorum(session).catch(orElse(null))) : null;
+  const timeMs = quorum && leaderTimeMs(quorum);
+  if (quorum === null || timeMs === null) return { faults: [], clock: null };
+  return { faults: explainVoters(quorum), clock: clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()) };
+}
 
 /** What only each broker knows of itself. One that does not respond is left out: it will be fenced if it is down. */
 function reportsOf(session: Session, history: HistoryReader): Promise<Report[]> {
-  const timeout = Promise.withResolvers<null>();
-  const cancel = session.services.clock.after(REPORT_TIMEOUT_MS, () => timeout.resolve(null));
-  const read = async (broker: number): Promise<Report> => ({
-    broker,
-    ...(await Promise.race([timeout.promise, history.read(broker, null).catch(orElse(null))])),
-  });
-  return Promise.all(session.liveBrokers.map(read)).finally(cancel);
+  const { clock } = session.services;
+  const read = async (broker: number): Promise<Report> => {
+    const sentMs = clock.nowMs();
+    const report = await inTime(session, history.selfReport(broker));
+    const timeMs = report?.nowMs;
+    return {
+      broker,
+      ...report,
+      clock: timeMs === undefined ? null : clockReading(broker, timeMs, sentMs, clock.nowMs()),
+    };
+  };
+  return Promise.all(session.liveBrokers.map(read));
 }
 
 function healthOf(
@@ -133,6 +179,8 @@ function healthOf(
   all: readonly UnhealthyPartition[],
   brokers: readonly BrokerInfo[],
   reports: readonly Report[],
+  quorum: QuorumReport,
+  topics: readonly TopicImage[],
 ): Cluster["health"] {
   const byState = Object.groupBy(all, ({ problem }) => problem.state);
   const { offline = [], "under-min-isr": underMinIsr = [], "under-replicated": underReplicated = [] } = byState;
@@ -147,6 +195,8 @@ function healthOf(
   const problems = [
     !hasController && "The metadata quorum has no leader",
     ...explainFaults(withoutFullDisks(reports, fullDisks), maySeePaths).map(({ message }) => message),
+    ...quorum.faults.map(({ message }) => message),
+    ...explainClocksAmong([quorum, ...reports].flatMap(({ clock }) => clock ?? [])).map(({ message }) => message),
     fenced > 0 && `${counted(fenced, "broker")} fenced`,
     offline.length > 0 && `${counted(offline.length, "partition")} offline`,
     underMinIsr.length > 0 && `${counted(underMinIsr.length, "partition")} below min.insync.replicas`,
@@ -155,7 +205,16 @@ function healthOf(
     ...reports.flatMap(({ broker, audit }) => auditProblems(broker, audit).map(({ message }) => message)),
     ...obstacles.map(({ message, isMinor }) => !isMinor && message),
   ].filter(Boolean);
-  const notes = obstacles.flatMap(({ message, isMinor }) => (isMinor ? [` ${message}.`] : []));
+  const restoring = topics.filter(({ name }) => isBeingRestored(session.image, name)).length;
+  const notes = [
+    ...obstacles.flatMap(({ message, isMinor }) => (isMinor ? message : [])),
+    ...(maySeePaths
+      ? explainNamelessClients(reports)
+          .slice(0, CLIENTS_NAMED)
+          .map(({ message }) => message)
+      : []),
+    ...(restoring > 0 ? [`${counted(restoring, "topic")} read-only until a restore has finished`] : []),
+  ].map((message) => ` ${message}.`);
   const isUnavailable = !hasController || offline.length + underMinIsr.length > 0;
   return {
     status: isUnavailable ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",

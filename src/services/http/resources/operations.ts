@@ -18,7 +18,8 @@ export const probes: Resource = async (app, { services, isReady }) => {
   probe("/healthz", "The process is running", async () => ({ status: "ok" }));
   probe("/readyz", "The node serves clients", async () => {
     const isFenced = services.config.static.isBroker && services.image().brokers.get(services.nodeId)?.fenced !== false;
-    const faults = { ...faultsOf(services.health), unreachable: [] }; // these are faults of other nodes
+    // Its other faults are those of other nodes, or do not keep it from serving clients.
+    const faults = { directories: faultsOf(services).directories, unreachable: [] };
     const problems = explainFaults([{ broker: services.nodeId, faults }]).map(({ message }) => `${message}.`);
     const refuse = (reason: string): KafkaError =>
       new KafkaError("BROKER_NOT_AVAILABLE", [reason, ...problems].join(" "));

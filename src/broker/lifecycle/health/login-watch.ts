@@ -1,0 +1,31 @@
+/**
+ * Notices when the cluster no longer accepts the SCRAM password with which this node authenticates to the others. Open
+ * connections keep working, so nothing else shows it until a restart makes the node connect again.
+ */
+import { pbkdf2Sync } from "node:crypto";
+import { scramKeys } from "../../../common/security/sasl/scram-keys.ts";
+import { type MetadataImage, type ScramCredential, scramKey } from "../../metadata/image.ts";
+
+export interface ScramLogin {
+  readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512";
+  readonly user: string;
+  readonly password: string;
+}
+
+/** Returns a function that names the first user whose login would fail; null if there is none. */
+export function watchLogins(logins: readonly ScramLogin[]): (image: MetadataImage) => string | null {
+  const checks = logins.map(({ mechanism, user, password }) => {
+    const [id, keyBytes, hash] =
+      mechanism === "SCRAM-SHA-256" ? ([1, 32, "sha256"] as const) : ([2, 64, "sha512"] as const);
+    // The derivation takes milliseconds, so it runs once for each credential.
+    const verdicts = new WeakMap<ScramCredential, boolean>();
+    const matches = ({ salt, iterations, storedKey }: ScramCredential): boolean =>
+      Buffer.compare(scramKeys(id, pbkdf2Sync(password, salt, iterations, keyBytes, hash)).storedKey, storedKey) === 0;
+    const isAccepted = ({ scramCredentials }: MetadataImage): boolean => {
+      const credential = scramCredentials.get(scramKey(id, user));
+      return credential !== undefined && verdicts.getOrInsertComputed(credential, matches);
+    };
+    return { user, isAccepted };
+  });
+  return (image) => checks.find(({ isAccepted }) => !isAccepted(image))?.user ?? null;
+}

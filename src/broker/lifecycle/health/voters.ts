@@ -1,0 +1,74 @@
+/** Finds the voters that the metadata quorum cannot count on, from what its leader reports in DescribeQuorum. */
+import type {
+  DescribeQuorumResponsePartitionData,
+  ReplicaState,
+} from "../../../../protocol/generated/describe-quorum.ts";
+import type { Explanation } from "./faults.ts";
+
+/** A follower fetches at least twice a second. */
+const SILENT_MS = 10_000;
+
+export type QuorumProgress = Pick<DescribeQuorumResponsePartitionData, "leaderId" | "currentVoters" | "observers">;
+
+export interface QuorumMember {
+  readonly nodeId: number;
+  readonly config: { readonly static: { readonly isController: boolean } };
+  quorum(): { readonly voters: readonly { readonly id: number }[] };
+}
+
+export interface VoterFault {
+  readonly id: number;
+  /** "replaced": the node runs with another metadata directory, so it only observes, and its voter is dead for good. */
+  readonly state: "silent" | "replaced";
+}
+
+/** The leader reports its own last fetch as the present. Null before Kafka 3.3, which reports no times. */
+export function leaderTimeMs({ leaderId, currentVoters }: QuorumProgress): number | null {
+  const timeMs = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.lastFetchTimestamp ?? -1;
+  return timeMs < 0 ? null : timeMs;
+}
+
+export function voterFaults(quorum: QuorumProgress): VoterFault[] {
+  const nowMs = leaderTimeMs(quorum);
+  if (nowMs === null) return [];
+  const isFetching = ({ lastFetchTimestamp }: ReplicaState): boolean =>
+    lastFetchTimestamp >= 0 && nowMs - lastFetchTimestamp <= SILENT_MS;
+  return quorum.currentVoters.flatMap((voter): VoterFault[] => {
+    const id = voter.replicaId;
+    const hasSuccessor = quorum.observers.some(
+      (each) => each.replicaId === id && isFetching(each) && each.lastFetchTimestamp > voter.lastFetchTimestamp,
+    );
+    if (hasSuccessor) return [{ id, state: "replaced" }];
+    return isFetching(voter) ? [] : [{ id, state: "silent" }];
+  });
+}
+
+export const replaceAdvice = (id: number): string =>
+  `On node ${id}, run: odradek controllers replace --config server.properties --bootstrap-server HOST:PORT --execute`;
+
+/** A controller that has never been added, or was removed by a recovery of the quorum. It cannot be elected. */
+export function isControllerWithoutVote({ nodeId, config, quorum }: QuorumMember): boolean {
+  if (!config.static.isController) return false;
+  const { voters } = quorum();
+  return voters.length > 0 && !voters.some(({ id }) => id === nodeId);
+}
+
+export function explainVoters(quorum: QuorumProgress): Explanation[] {
+  const faults = voterFaults(quorum);
+  const { length: voters } = quorum.currentVoters;
+  const spare = Math.max(0, voters - faults.length - (Math.floor(voters / 2) + 1));
+  const margin = `${voters - faults.length} of ${voters} voters work, so the quorum survives ${spare === 0 ? "no" : spare} further failure${spare > 1 ? "s" : ""}`;
+  return faults.map(({ id, state }) =>
+    state === "replaced"
+      ? {
+          code: "voter-replaced",
+          message: `Controller ${id} has a new disk, and the quorum still has the voter of its old one: ${margin}`,
+          fix: replaceAdvice(id),
+        }
+      : {
+          code: "voter-down",
+          message: `Voter ${id} does not fetch the metadata log: ${margin}`,
+          fix: `Start controller ${id}, and check its log and its connection to controller ${quorum.leaderId}. If it is gone for good, replace it with odradek controllers replace.`,
+        },
+  );
+}
