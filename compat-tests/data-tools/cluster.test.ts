@@ -48,8 +48,9 @@ test("kill -9 of a leader loses, duplicates and reorders nothing; doctor names t
   const survivors = new Commands(cluster.brokers.find(({ id }) => id !== nodeId)?.bootstrap as string);
   const problems = async () =>
     JSON.parse((await survivors.run("doctor", "--json")).stdout).filter(({ status }) => status === "problem");
-  await until(async () => (await problems()).length === 2);
+  await until(async () => (await problems()).length === 3);
   expect(await problems()).toMatchObject([
+    { code: "voter-down", message: expect.stringContaining(`Voter ${nodeId} does not fetch`) },
     {
       code: "offline-partitions",
       message: expect.stringMatching(/^1 partition .*: single-\d\.$/),

@@ -167,8 +167,10 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
           );
         }
         for (const { expr } of alertQueries()) await prometheus(expr);
-        // The load of the machine is not the cluster's fault.
-        await until(async () => (await alerts()).every((name) => name === "OdradekEventLoopSlow"));
+        // The load and the free space of the machine are not the cluster's fault.
+        await until(async () =>
+          (await alerts()).every((name) => ["OdradekEventLoopSlow", "OdradekDiskFilling"].includes(name)),
+        );
       },
       TIMEOUT_MS,
     );

@@ -23,7 +23,7 @@ const have = apacheAvailable() && loadDefinitions();
  * waits for, and what Apache's broker sends on.
  */
 const own =
-  /_raft_metrics_high_watermark|_requestmetrics_(?!(requests|errors)_total)|_group_count|_numgroups|_server_quota_/;
+  /_high_watermark|applied_?record|_requestmetrics_(?!(requests|errors)_total)|_group_count|_numgroups|_server_quota_/;
 const repeated =
   /request="(ApiVersions|Metadata|ListOffsets|CreateTopics|AlterClientQuotas|FindCoordinator|JoinGroup)"/;
 

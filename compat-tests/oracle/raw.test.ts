@@ -25,6 +25,12 @@ const { cases } = await import("./cases/all.ts"); // after fixed-time.ts
 const have = apacheAvailable() && loadDefinitions();
 const reasons = new Map(Object.entries(known as Record<string, string>));
 
+/**
+ * In this step a static member rejoins under its own id. Apache rejects that, and we accept it (member-epochs.test.ts).
+ * Odradek gets the rejected join before it once more instead, so that all later steps are compared in the same state.
+ */
+const OWN_REJOIN = { title: "A static member of a streams group keeps its tasks over a restart", step: 9 };
+
 const recording = new RecordedResponses("raw");
 
 /** The keys of the APIs that a listener serves, in the shape of a case's responses. */
@@ -59,12 +65,16 @@ describe.skipIf(!have)("raw requests", () => {
       const isKnown = reasons.has(one.title);
       const answers: Answered[] = [];
       // Our node shows what it has acknowledged: only Apache is asked again, or waited for where it is to differ.
-      const expected = isKnown || one.otherwise !== undefined ? undefined : answers;
+      const hasRejoin = one.title === OWN_REJOIN.title;
+      const steps = hasRejoin ? one.steps.with(OWN_REJOIN.step, one.steps[OWN_REJOIN.step - 1]) : one.steps;
+      const expected = isKnown || hasRejoin || one.otherwise !== undefined ? undefined : answers;
       const [theirs, ours] = await Promise.all([
         ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => allHaveLearned(to, [to]), expected })),
-        runCase(odradek, one, sorts, [], { answers }),
+        runCase(odradek, { ...one, steps }, sorts, [], { answers }),
       ]);
-      const found = differencesOf(theirs, ours.map(condensed));
+      const found = differencesOf(theirs, ours.map(condensed)).filter(
+        (line) => !(hasRejoin && line.startsWith(`${OWN_REJOIN.step} `) && line.includes(" errorMessage: ")),
+      );
       if (isKnown) expect(found, "no longer differs: take it from the list").not.toEqual([]);
       else expect(found.sort()).toEqual([...(one.otherwise ?? [])].sort());
       expect(noticesMutation(theirs), "a mutation is noticed").toBe(true);

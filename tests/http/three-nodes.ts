@@ -1,4 +1,4 @@
-/** Three combined nodes of a dynamic quorum in this process, each with its own file, clock and log, that can restart. */
+/** Three combined nodes of a dynamic quorum in this process. Each has its own file and clock, and can restart. */
 
 import { expect } from "bun:test";
 import { rmSync, writeFileSync } from "node:fs";

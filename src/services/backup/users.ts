@@ -1,4 +1,4 @@
-/** SCRAM users in a backup. Kafka's API lists them, and only Odradek's gives out the keys that stand for their passwords. */
+/** SCRAM users in a backup. Kafka's API lists them, and only Odradek's gives out their keys. */
 import { KafkaError } from "../../../protocol/errors.ts";
 import { AlterUserScramCredentials } from "../../../protocol/generated/alter-user-scram-credentials.ts";
 import { DescribeUserScramCredentials } from "../../../protocol/generated/describe-user-scram-credentials.ts";

@@ -81,7 +81,8 @@ function findMember(
     return member;
   }
   const before = instanceId === null ? undefined : staticMember(group, instanceId);
-  // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic member does.
+  // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic
+  // member does.
   const isSameMember = before?.memberId === memberId && !isReplaceable(before);
   if (before !== undefined && !isSameMember) {
     if (!isReplaceable(before)) throw unreleasedInstance(instanceId, memberId, before.memberId);

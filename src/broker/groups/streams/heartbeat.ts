@@ -113,7 +113,8 @@ function findMember(change: GroupChange, request: StreamsGroupHeartbeatRequest):
   const { memberId, memberEpoch, instanceId } = request;
   if (memberEpoch === 0) {
     const before = staticMember(group, instanceId);
-    // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic member does.
+    // A client keeps its member id after a lost response or FENCED_MEMBER_EPOCH. It then rejoins as a dynamic
+    // member does.
     const isSameMember = before?.memberId === memberId && before.epoch !== STATIC_LEAVE_EPOCH;
     if (before !== undefined && !isSameMember) return replaceStatic(change, before, memberId);
     context.log.info(`[GroupId ${group.groupId}] Member ${memberId} joins the streams group`);

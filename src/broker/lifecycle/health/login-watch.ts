@@ -2,8 +2,7 @@
  * Notices when the cluster no longer accepts the SCRAM password with which this node authenticates to the others. Open
  * connections keep working, so nothing else shows it until a restart makes the node connect again.
  */
-import { pbkdf2Sync } from "node:crypto";
-import { scramKeys } from "../../../common/security/sasl/scram-keys.ts";
+import { isPasswordOf } from "../../../common/security/sasl/scram-keys.ts";
 import { type MetadataImage, type ScramCredential, scramKey } from "../../metadata/image.ts";
 
 export interface ScramLogin {
@@ -15,12 +14,10 @@ export interface ScramLogin {
 /** Returns a function that names the first user whose login would fail; null if there is none. */
 export function watchLogins(logins: readonly ScramLogin[]): (image: MetadataImage) => string | null {
   const checks = logins.map(({ mechanism, user, password }) => {
-    const [id, keyBytes, hash] =
-      mechanism === "SCRAM-SHA-256" ? ([1, 32, "sha256"] as const) : ([2, 64, "sha512"] as const);
+    const id = mechanism === "SCRAM-SHA-256" ? 1 : 2;
     // The derivation takes milliseconds, so it runs once for each credential.
     const verdicts = new WeakMap<ScramCredential, boolean>();
-    const matches = ({ salt, iterations, storedKey }: ScramCredential): boolean =>
-      Buffer.compare(scramKeys(id, pbkdf2Sync(password, salt, iterations, keyBytes, hash)).storedKey, storedKey) === 0;
+    const matches = (credential: ScramCredential): boolean => isPasswordOf(password, id, credential);
     const isAccepted = ({ scramCredentials }: MetadataImage): boolean => {
       const credential = scramCredentials.get(scramKey(id, user));
       return credential !== undefined && verdicts.getOrInsertComputed(credential, matches);

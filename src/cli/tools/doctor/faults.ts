@@ -38,7 +38,7 @@ export function findingOf({ code, message, fix }: Explanation): Finding {
   return problem(code, `${message}.`, fix);
 }
 
-/** A fault of another listener than the one in use is a note: the clients that this command stands for are not affected. */
+/** A fault of another listener is only a note, because this command stands for the clients of the one that it uses. */
 export function faultFindings(nodes: readonly BrokerReport[]): Finding[] {
   return [...explainFaults(nodes), ...explainNamelessClients(nodes)].map((each) => {
     const isElsewhere = each.listener !== undefined && !nodes.some(({ listener }) => listener === each.listener);

@@ -1,5 +1,5 @@
 /** Derives StoredKey and ServerKey from a salted password (RFC 5802, section 3). */
-import { createHash, createHmac } from "node:crypto";
+import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 
 /** A real salted password has the length of one hash, so it cannot be mistaken for this mark and two keys. */
 const IMPORTED = Buffer.from("odradek-imported-keys:");
@@ -26,4 +26,18 @@ export function scramKeys(mechanism: 1 | 2, saltedPassword: Uint8Array) {
   const hmac = (text: string) => createHmac(hash, saltedPassword).update(text).digest();
   const storedKey = new Uint8Array(createHash(hash).update(hmac("Client Key")).digest());
   return { storedKey, serverKey: new Uint8Array(hmac("Server Key")) };
+}
+
+/** Whether a stored credential is that of the password. It blocks for some milliseconds. */
+export function isPasswordOf(
+  password: string,
+  mechanism: 1 | 2,
+  {
+    salt,
+    iterations,
+    storedKey,
+  }: { readonly salt: Uint8Array; readonly iterations: number; readonly storedKey: Uint8Array },
+): boolean {
+  const salted = pbkdf2Sync(password, salt, iterations, storedKey.length, mechanism === 1 ? "sha256" : "sha512");
+  return Buffer.compare(scramKeys(mechanism, salted).storedKey, storedKey) === 0;
 }

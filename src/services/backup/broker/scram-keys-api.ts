@@ -1,6 +1,7 @@
 /**
- * ExportScramKeys, an API of Odradek's own that ApiVersions does not list: every SCRAM credential, for a backup. The keys
- * do not let anyone authenticate as the user, but allow guessing passwords offline, so no ACL grants them (ADR 56).
+ * ExportScramKeys, an API of Odradek's own that ApiVersions does not list: every SCRAM credential, for a backup. The
+ * keys do not let anyone authenticate as the user. They do allow guessing passwords offline, so no ACL grants
+ * them (ADR 56).
  */
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Message } from "../../../../protocol/message.ts";

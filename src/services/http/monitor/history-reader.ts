@@ -37,7 +37,7 @@ export class HistoryReader {
     return this.#send(brokerId, DescribeHistory, { groupId });
   }
 
-  /** What a broker knows of its own health. One without an HTTP or metrics listener has no history, but reports this. */
+  /** What a broker knows of its own health. One without an HTTP or metrics listener reports only a part. */
   async selfReport(brokerId: number): Promise<Omit<History, "errorCode"> | null> {
     const history = await this.read(brokerId, null).catch(orElse(null));
     if (history !== null || this.#stateOf(brokerId, DescribeHistory.name).retryAtMs !== Infinity) return history;
