@@ -1,31 +1,48 @@
 /** Runs many histories on one server. */
-import { expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { checkModel, NO_TEST_TIMEOUT } from "../../../base/testing/model.ts";
 import type { Dialect } from "./dialect.ts";
+import { type JdbcServer, jdbcEndState } from "./migrations/jdbc.ts";
+import { migrationModel } from "./migrations/model.ts";
 import { captureModel } from "./model.ts";
 
-export function historyTest<Server extends { dispose(): Promise<void> }>(
+export function historyTest<Server extends JdbcServer & { dispose(): Promise<void> }>(
   name: string,
   isInstalled: boolean,
   start: () => Promise<Server>,
   dialectOf: (server: Server) => Promise<Dialect>,
 ): void {
-  test.skipIf(!isInstalled)(
-    `the topics equal the tables of ${name} after any history`,
-    async () => {
-      const server = await start();
-      try {
-        const dialect = await dialectOf(server);
+  describe.skipIf(!isInstalled)(`on ${name}`, () => {
+    let server: Server;
+    let dialect: Dialect;
+
+    beforeAll(async () => {
+      server = await start();
+      dialect = await dialectOf(server);
+    });
+    afterAll(() => server?.dispose());
+
+    test(
+      "the topics equal the tables after any history",
+      async () => {
         const options = { seeds: 5, longSeeds: 200, mustReach: ["altered", "prepared and committed"] };
         const { histories, counts } = await checkModel(
           captureModel(() => dialect),
           options,
         );
         expect(counts["the task failed"] ?? 0).toBeLessThan(Math.max(2, histories / 20));
-      } finally {
-        await server.dispose();
-      }
-    },
-    NO_TEST_TIMEOUT,
-  );
+      },
+      NO_TEST_TIMEOUT,
+    );
+
+    test(
+      "the JDBC sink's copies equal the tables after any migrations",
+      async () => {
+        const model = migrationModel(dialect, (box) => jdbcEndState(box, server, dialect.name));
+        const mustReach = ["Django", "Prisma", "Rails", "Flyway", "a reading ended"];
+        await checkModel(model, { seeds: 3, longSeeds: 30, mustReach });
+      },
+      NO_TEST_TIMEOUT,
+    );
+  });
 }

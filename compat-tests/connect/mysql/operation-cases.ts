@@ -266,6 +266,37 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     await db.query("DROP DATABASE unlogged");
   });
 
+  test("a reading follows the migrations that change rows, also along an ENUM in the key", async () => {
+    const db =
+      await database(`CREATE TABLE e (k enum('z', 'b', 'a'), s set('y', 'x'), v varchar(5), PRIMARY KEY (k, s));
+      INSERT INTO e VALUES ('a', 'x', ''), ('z', 'x', ''), ('z', 'y', ''), ('b', 'y,x', ''), ('b', '', '')`);
+    const source = db.start({ "odradek.reread.mode": "auto", "incremental.snapshot.chunk.size": "1" });
+    await source.streaming();
+    await db.query(`ALTER TABLE e MODIFY v varchar(9), ADD INDEX (v); ALTER TABLE e ALTER v SET DEFAULT 'x';
+      ALTER TABLE e ADD n int DEFAULT (1 + 1)`);
+    const records = await source.pollUntil((all) => all.some(({ awaitsEarlier }) => awaitsEarlier));
+    expect([...new Set(records.map(({ value: { after } }) => `${after.k} ${after.s} ${after.n}`))]).toEqual([
+      "z y 2",
+      "z x 2",
+      "b  2",
+      "b y,x 2",
+      "a x 2",
+    ]);
+    expect(source.logs.filter((line) => line.includes("again:"))).toEqual([
+      expect.stringContaining('column "n" was added'),
+    ]);
+  });
+
+  if (flavor === "mariadb") {
+    test("a sequence gives no records, whether it is older than the connector or already dropped", async () => {
+      const db = await database("CREATE SEQUENCE s NOCACHE");
+      const offset = await stopped(db, {});
+      await db.query(`SELECT NEXTVAL(s); CREATE SEQUENCE gone; SELECT NEXTVAL(gone); DROP SEQUENCE gone;
+        INSERT INTO t VALUES (4, 'd')`);
+      expect(await db.start({}, offset).through("c t 4")).toEqual(["c t 4"]);
+    });
+  }
+
   test("a statement that removes or replaces rows without logging them causes a warning", async () => {
     const db = await database(`ALTER TABLE t PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (9),
       PARTITION q VALUES LESS THAN (99));

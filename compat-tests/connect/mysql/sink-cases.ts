@@ -1,9 +1,12 @@
 /** The tests of the JDBC sink's MySQL dialect. They share the servers of source.test.ts, which are costly to start. */
-import { expect, test } from "bun:test";
+
+import { describe, expect, test } from "bun:test";
 import sink from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
+import { MysqlConnection } from "../../../src/connect/connectors/mysql/connection.ts";
 import { mysql } from "../../../src/connect/connectors/mysql-source/connector.ts";
 import { recordsOf, startSink, structOf, typed } from "../../../src/connect/connectors/sink-support/testing/sink.ts";
 import type { Mysql } from "../../lib/mysql.ts";
+import { copyTests } from "../copy-cases.ts";
 import { RunningSource } from "../postgres/source-task.ts";
 import { prepare } from "./capture.ts";
 import { COMMON_COLUMNS, typed as typedTable } from "./scenarios.ts";
@@ -33,6 +36,23 @@ export function sinkTests(server: () => Mysql): void {
       rows: await server().query(`SELECT * FROM ${name}.t ORDER BY 1`),
     };
   }
+
+  describe("under migrations", () => {
+    copyTests(async () => {
+      const [name, { options, flavor }] = [`sink${count++}`, server()];
+      await server().query(`CREATE DATABASE ${name}`);
+      const settings = {
+        "connection.url": `jdbc:${flavor}://${options.host}:${options.port}/${name}`,
+        "connection.username": options.user,
+        "connection.password": options.password,
+      };
+      const sql = async (text) => {
+        const connection = await MysqlConnection.open({ ...options, database: name }, new AbortController().signal);
+        return connection.query(text).finally(() => connection.close());
+      };
+      return { isPostgres: false, settings, sql };
+    });
+  });
 
   test("copies every column type into a table that it creates", async () => {
     const source = new RunningSource(
@@ -100,7 +120,7 @@ export function sinkTests(server: () => Mysql): void {
     ]);
   });
 
-  test("gives old rows an added column's default, unless that may be computed", async () => {
+  test("gives old rows the default of an added field of a topic that is not from change capture", async () => {
     const valueSchema = structOf({
       s: typed("string", undefined, { defaultValue: "it's" }),
       n: typed("int32", undefined, { defaultValue: 0 }),
@@ -109,7 +129,7 @@ export function sinkTests(server: () => Mysql): void {
       { key: { id: 2 }, value: { s: "x", n: 5 }, valueSchema },
     ]);
     expect(rows).toEqual([
-      [1, "it's", null],
+      [1, "it's", 0],
       [2, "x", 5],
     ]);
   });

@@ -52,7 +52,7 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
     return { db, source, sink, copy };
   }
 
-  test("has NULL in the old rows of a column whose default is computed", async () => {
+  test("has NULL in the old rows of a column with a default, until the table is read again", async () => {
     const { db, source, sink, copy } = await capture(
       "added",
       "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)",
@@ -62,9 +62,10 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
       INSERT INTO t (id) VALUES (2)`);
     await copy(await source.take(1));
     expect(await server.query("SELECT * FROM added WHERE id = 1")).toEqual([
-      { id: "1", at: null, u: null, s: null, m: null, b: null, c: "7" },
+      { id: "1", at: null, u: null, s: null, m: null, b: null, c: null },
     ]);
-    expect(sink.seen.logs.filter((line) => line.includes("with NULL in the existing rows"))).toHaveLength(5);
+    expect(sink.seen.logs.filter((line) => line.includes("with NULL in the existing rows"))).toHaveLength(6);
+    await source.pollUntil(() => source.warning?.endsWith("odradek reread db.public.t"));
   });
 
   test("keeps a large value of any type that an update did not change", async () => {

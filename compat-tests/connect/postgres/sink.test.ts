@@ -4,6 +4,7 @@ import { RetriableError } from "../../../src/connect/api/errors.ts";
 import { LogicalType } from "../../../src/connect/api/schema.ts";
 import confluent from "../../../src/connect/connectors/jdbc-sink/confluent-jdbc.ts";
 import debezium from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
+import { disconnect } from "../../../src/connect/connectors/postgres/connection.ts";
 import {
   arrayOf,
   recordsOf,
@@ -12,6 +13,7 @@ import {
   typed,
 } from "../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { hasPostgres, type Postgres, startPostgres } from "../../lib/postgres.ts";
+import { copyTests } from "../copy-cases.ts";
 
 const PLACEHOLDER = "__debezium_unavailable_value";
 const row = (id, fields) => ({ key: { id }, value: { id, ...fields } });
@@ -283,6 +285,29 @@ describe.skipIf(!hasPostgres())("the PostgreSQL sink", () => {
     const truncating = await start({ "truncate.enabled": "true", "collection.name.format": format });
     await truncating.put("t", [event("c", 2, {}), event("t"), event("c", 3, { a: 3 }), tombstone(2)]);
     expect(await rows("sourced")).toEqual([["3", "3"]]);
+  });
+
+  describe("under migrations", () => {
+    let count = 0;
+    copyTests(async () => {
+      const schema = `copies${count++}`;
+      await server.query(`CREATE SCHEMA ${schema}`);
+      const sql = async (text) => {
+        const client = await server.connect();
+        try {
+          await client.query(`SET search_path = ${schema}`);
+          return (await client.query({ text, rowMode: "array" })).rows;
+        } finally {
+          await disconnect(client);
+        }
+      };
+      const url = `${server.jdbcUrl}?user=postgres&currentSchema=${schema}`;
+      return {
+        isPostgres: true,
+        sql,
+        settings: { "connection.url": url, "connection.password": server.options.password },
+      };
+    });
   });
 
   test("a lost connection is retried from the batch that failed", async () => {

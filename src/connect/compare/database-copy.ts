@@ -1,7 +1,7 @@
 /** The tables of a JDBC sink, in PostgreSQL, MySQL or MariaDB. */
 import type { Schema, Value } from "../api/schema.ts";
 import { ReadAhead } from "../connectors/change-capture/read-ahead.ts";
-import { changeOf, folded } from "../connectors/jdbc-sink/changes.ts";
+import { changeOf, destinationOf, folded } from "../connectors/jdbc-sink/changes.ts";
 import { optionsOf as mysqlOptionsOf } from "../connectors/jdbc-sink/mysql/dialect.ts";
 import { literalOf } from "../connectors/jdbc-sink/mysql/types.ts";
 import type { SinkOptions } from "../connectors/jdbc-sink/options.ts";
@@ -33,7 +33,9 @@ export function databaseCopy(options: SinkOptions): Copy {
     commitIntervalMs: 0,
     rowsOf(record) {
       // A record's place in Kafka is nothing that the source has.
-      const change = changeOf(record, options.keyMode === "kafka" ? { ...options, keyMode: "none" } : options);
+      const destination = destinationOf(record, options);
+      const change =
+        destination && changeOf(destination, options.keyMode === "kafka" ? { ...options, keyMode: "none" } : options);
       return change?.kind === "write" ? [{ table: change.table, fields: [...change.key, ...change.fields] }] : [];
     },
     open: (table, fields) => (options.isMysql ? openMysql : openPostgres)(options, table, fields),

@@ -1,20 +1,36 @@
 /** Reads a record, plain or in Debezium's envelope, as a change of one table. */
+
 import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
-import type { Schema } from "../../api/schema.ts";
+import type { Schema, Struct } from "../../api/schema.ts";
+import { isStruct } from "../../values/schemas.ts";
 import { MAX_IDENTIFIER_BYTES } from "../postgres/identifiers.ts";
 import { operationOf } from "../sink-support/envelope.ts";
+import { type ReadingMark, readingOf } from "../sink-support/readings.ts";
 import { fieldAt, fieldsOf, type NamedValue } from "../sink-support/values.ts";
-import { type SinkOptions, TABLE_PLACEHOLDER } from "./options.ts";
+import { followsKeys, type SinkOptions, TABLE_PLACEHOLDER } from "./options.ts";
 
-export interface Change {
-  readonly kind: "write" | "delete" | "truncate";
+/** A record's place: its table, and what feeds that. */
+export interface Destination {
   /** [[DATABASE.]SCHEMA.]TABLE. */
   readonly table: string;
+  readonly record: SinkRecord;
+  /** It comes from change capture, with or without its envelope. */
+  readonly isCaptured: boolean;
+  readonly mark: ReadingMark | null;
+  /** The record's topic and, after a space, its source table if an envelope names that. */
+  readonly feed: string;
+}
+
+export interface Change extends Destination {
+  readonly kind: "write" | "delete" | "truncate";
   readonly key: readonly NamedValue[];
   /** The fields that are not in the key. */
   readonly fields: readonly NamedValue[];
 }
+
+/** The table's definition is in the way of a record. For change capture, that holds up only this table. */
+export class Misfit extends DataError {}
 
 const COORDINATES = ["__connect_topic", "__connect_partition", "__connect_offset"] as const;
 const STRING: Schema = { type: "string", optional: false };
@@ -37,33 +53,64 @@ export function checkName(name: string): void {
   }
 }
 
+/** Null for a record that names no table. @throws DataError */
+export function destinationOf(record: SinkRecord, options: SinkOptions): Destination | null {
+  const { value, valueSchema = null, headers } = record;
+  // A tombstone has no source to name its table. It follows the delete event, which has.
+  if (value === null && options.tableFormat.includes("${source.")) return null;
+  const source =
+    isStruct(value) && typeof value.op === "string" && isStruct(value.source ?? null) ? (value.source as Struct) : null;
+  const mark = readingOf(record);
+  const isCaptured =
+    typeof source?.connector === "string" ||
+    mark !== null ||
+    headers?.some(({ key }) => key.startsWith("__debezium.")) === true ||
+    (valueSchema?.name?.endsWith(".Value") === true && record.keySchema?.name?.endsWith(".Key") === true);
+  const sourceTable =
+    typeof source?.table === "string" ? ` ${source.name}.${source.schema ?? source.db}.${source.table}` : "";
+  return { table: tableOf(record, options), record, isCaptured, mark, feed: record.origin.topic + sourceTable };
+}
+
 /** Null for a record that changes nothing. @throws DataError */
-export function changeOf(record: SinkRecord, options: SinkOptions): Change | null {
+export function changeOf(destination: Destination, options: SinkOptions): Change | null {
+  const { record } = destination;
   const schema = record.valueSchema ?? null;
-  let fields = fieldsOf(schema, record.value);
+  const fields = fieldsOf(schema, record.value);
   if (fields === null && record.value !== null) {
     throw new DataError("The record's value must be a struct or a JSON object: check value.converter");
   }
   const operation = fields === null ? "d" : operationOf(schema, fields);
-  if (operation === "t") {
-    return options.truncates ? { kind: "truncate", table: tableOf(record, options), key: [], fields: [] } : null;
-  }
+  if (operation === "t") return options.truncates ? { ...destination, kind: "truncate", key: [], fields: [] } : null;
   if (fields === null || operation === "d") {
-    // A tombstone has no source to name its table. It follows the delete event, which has.
-    if (!options.deletes || (fields === null && options.tableFormat.includes("${source."))) return null;
-    return { kind: "delete", table: tableOf(record, options), key: keyOf(record, [], options), fields: [] };
+    // The tombstone of a table without a key names no row.
+    if (!options.deletes || (fields === null && (record.key ?? null) === null && followsKeys(options))) return null;
+    return { ...destination, kind: "delete", key: keyOf(record, [], options), fields: [] };
   }
-  if (operation !== null) {
-    const after = fields.find(({ name }) => name === "after");
-    fields = after === undefined ? null : fieldsOf(after.schema, after.value);
-    if (fields === null) throw new DataError(`The change event with op ${shown(operation)} has no row in "after"`);
-  }
-  if (options.replacesNulls) fields = fields.map(withDefault);
+  const row = operation === null ? fields : rowIn(fields, "after");
+  if (row === null) throw new DataError(`The change event with op ${shown(operation ?? "")} has no row in "after"`);
+  return writeOf(destination, row, options);
+}
+
+/** The write that has the columns of a delete event's old row, if that has a schema. */
+export function shapeOf(destination: Destination, options: SinkOptions): Change | null {
+  const { valueSchema = null, value } = destination.record;
+  const row = valueSchema === null ? null : rowIn(fieldsOf(valueSchema, value) ?? [], "before");
+  return row && writeOf(destination, row, options);
+}
+
+function rowIn(envelope: readonly NamedValue[], name: string): NamedValue[] | null {
+  const row = envelope.find((field) => field.name === name);
+  return row === undefined ? null : fieldsOf(row.schema, row.value);
+}
+
+function writeOf(destination: Destination, row: readonly NamedValue[], options: SinkOptions): Change {
+  const { record } = destination;
+  const fields = options.replacesNulls ? row.map(withDefault) : row;
   const key = keyOf(record, fields, options);
   const others = fields.filter(
     ({ name }) => options.includesField(record.topic, name) && !key.some((each) => each.name === name),
   );
-  return { kind: "write", table: tableOf(record, options), key, fields: others };
+  return { ...destination, kind: "write", key, fields: others };
 }
 
 function withDefault(field: NamedValue): NamedValue {
@@ -94,7 +141,7 @@ function keyOf(record: SinkRecord, row: readonly NamedValue[], options: SinkOpti
   const key = keyFields.length === 0 ? available : keyFields.map((name) => fieldNamed(available, name));
   if (key.length === 0) throw new DataError("The record's key has no fields");
   const missing = key.find(({ value }) => value === null);
-  if (missing !== undefined) throw new DataError(`The key field ${shown(missing.name)} is missing or null`);
+  if (missing !== undefined) throw new Misfit(`The key field ${shown(missing.name)} is missing or null`);
   return key;
 }
 
@@ -103,7 +150,7 @@ function fieldNamed(fields: readonly NamedValue[], name: string): NamedValue {
 }
 
 function fieldsOfKey({ key = null, keySchema = null }: SinkRecord, names: readonly string[]): readonly NamedValue[] {
-  if (key === null) throw new DataError("The record has no key, and the key mode is record_key");
+  if (key === null) throw new Misfit("The record has no key, and the key mode is record_key");
   const fields = fieldsOf(keySchema, key);
   if (fields !== null) return fields;
   if (names.length !== 1) {

@@ -16,7 +16,7 @@ const settings = {
     type: "string",
     default: "none",
     oneOf: ["none", "basic"],
-    doc: "With basic, missing tables are created and missing columns are added.",
+    doc: "With basic, missing tables and columns are created, and those tables follow changes of types and keys.",
   },
   "collection.name.format": { type: "string", default: null, doc: `[SCHEMA.]TABLE. The default is \${topic}.` },
   "table.name.format": { type: "string", default: `\${topic}`, doc: "The older name of collection.name.format." },

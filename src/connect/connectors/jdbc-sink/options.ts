@@ -3,13 +3,13 @@ import { ConfigError } from "../../api/errors.ts";
 import type { ConfigOf } from "../../api/settings.ts";
 import { type ConnectionOptions, SSL_MODES } from "../postgres/connection.ts";
 
-export interface Target {
+export interface Server {
   readonly connection: ConnectionOptions;
   readonly isMysql: boolean;
   readonly searchPath: string | null;
 }
 
-export interface SinkOptions extends Target {
+export interface SinkOptions extends Server {
   readonly insertMode: "insert" | "upsert" | "update";
   readonly keyMode: "none" | "kafka" | "record_key" | "record_value";
   readonly keyFields: readonly string[];
@@ -32,6 +32,10 @@ export interface SinkOptions extends Target {
   readonly maxRetries: number | null;
   readonly retryBackoffMs: number;
 }
+
+/** Whether a table has one row for each key of its topic, and so can follow a source's migrations. */
+export const followsKeys = ({ insertMode, keyMode }: SinkOptions): boolean =>
+  insertMode === "upsert" && keyMode === "record_key";
 
 export const commonSettings = {
   "connection.url": {
@@ -90,7 +94,7 @@ function translateMysql(parameters: URLSearchParams): void {
 }
 
 /** No message quotes the URL, which may contain a password. */
-export function targetOf(config: ConfigOf<typeof commonSettings>, user: string | null): Target {
+export function targetOf(config: ConfigOf<typeof commonSettings>, user: string | null): Server {
   const invalid = (problem: string): ConfigError => new ConfigError("connection.url", `connection.url ${problem}`);
   const url = URL.parse(config["connection.url"].replace(/^jdbc:/, ""));
   const isMysql = url?.protocol === "mysql:" || url?.protocol === "mariadb:";

@@ -5,7 +5,7 @@ import type { Schema, Value } from "../../api/schema.ts";
 import type { Placeholder } from "../postgres/placeholder.ts";
 import type { NamedValue } from "../sink-support/values.ts";
 import { type Change, shown } from "./changes.ts";
-import type { Column, Table } from "./tables.ts";
+import type { Column, Table } from "./dialect.ts";
 import type { ColumnType } from "./types.ts";
 
 export interface Row {

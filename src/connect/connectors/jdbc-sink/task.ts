@@ -3,22 +3,47 @@ import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
-import type { Dialect, RecordWriter } from "./dialect.ts";
+import { readingOf } from "../sink-support/readings.ts";
+import type { Dialect } from "./dialect.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
-import type { SinkOptions } from "./options.ts";
+import { followsKeys, type SinkOptions } from "./options.ts";
 import { postgresDialect } from "./postgres/dialect.ts";
+import { type SkippedRecord, Writer } from "./writer.ts";
 
 export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysqlDialect : postgresDialect);
+
+/** The pause between two looks at the state of the copies, while no reading is under way, and while one is. */
+const UPKEEP_MS = { idle: 5_000, reading: 200 };
+
+/** A topic's records of two readings are never in one batch, so the earlier ones are written before the table changes. */
+function* batchesOf(records: readonly SinkRecord[], size: number): Generator<SinkRecord[]> {
+  let batch: SinkRecord[] = [];
+  const ids = new Map<string, number>();
+  for (const record of records) {
+    const id = readingOf(record)?.id ?? 0;
+    if (batch.length === size || (ids.get(record.origin.topic) ?? id) !== id) {
+      yield batch;
+      batch = [];
+      ids.clear();
+    }
+    ids.set(record.origin.topic, id);
+    batch.push(record);
+  }
+  if (batch.length > 0) yield batch;
+}
 
 export class JdbcSinkTask implements SinkTask {
   private readonly options: SinkOptions;
   private readonly context: SinkTaskContext;
-  private writer: RecordWriter | null = null;
+  private writer: Writer | null = null;
   /** The records of a failed `put` that were written or rejected, which its repetition skips. */
   private readonly done = new Set<SinkRecord>();
   private retries = 0;
   readonly #topicIds = new Map<string, string | null>();
   readonly #dialect: Dialect;
+  #upkeepMs = -Infinity;
+  /** About the copies. */
+  #warning: string | null = null;
 
   constructor(options: SinkOptions, context: SinkTaskContext) {
     this.options = options;
@@ -27,15 +52,13 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    if (records.length === 0) return;
+    if (records.length === 0) return this.#upkeep();
     if (this.options.keyMode === "kafka") this.#checkTopics(records);
     const { batchSize, maxRetries, retryBackoffMs } = this.options;
     const pending = records.filter((record) => !this.done.has(record));
     try {
-      this.writer ??= await this.#dialect.open(this.options, this.context);
-      for (let at = 0; at < pending.length; at += batchSize) {
-        await this.write(this.writer, pending.slice(at, at + batchSize));
-      }
+      const writer = await this.#opened();
+      for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
     } catch (error) {
       await this.stop();
       const { isRetriable } = this.#dialect.failureOf(error);
@@ -44,15 +67,38 @@ export class JdbcSinkTask implements SinkTask {
       this.context.setWarning(message);
       throw new RetriableError(message, { cause: error, retryAfterMs: retryBackoffMs });
     }
-    if (this.retries > 0) this.context.setWarning(null);
+    if (this.retries > 0) this.context.setWarning(this.#warning);
     this.retries = 0;
     this.done.clear();
+    await this.#upkeep();
   }
 
   async stop(): Promise<void> {
     const { writer } = this;
     this.writer = null;
     await writer?.close();
+  }
+
+  async #opened(): Promise<Writer> {
+    const { options, context } = this;
+    this.writer ??= new Writer(await this.#dialect.open(options, context), this.#dialect, options, context);
+    return this.writer;
+  }
+
+  /** Ends the readings that all tasks have written, and renews the warning. A failure is left to the next write. */
+  async #upkeep(): Promise<void> {
+    const pauseMs = this.writer?.copies?.isBusy ? UPKEEP_MS.reading : UPKEEP_MS.idle;
+    const isDue = this.writer?.copies?.hasChanged || performance.now() - this.#upkeepMs >= pauseMs;
+    if (!followsKeys(this.options) || !isDue) return;
+    try {
+      const warning = (await (await this.#opened()).copies?.upkeep()) ?? null;
+      if (warning !== this.#warning) this.context.setWarning(warning);
+      this.#warning = warning;
+    } catch (error) {
+      this.context.log("debug", `Cannot check the state of the copies: ${(error as Error).message}`);
+      await this.stop();
+    }
+    this.#upkeepMs = performance.now();
   }
 
   /** The offsets of a topic that is created again are the keys of rows that its predecessor wrote. */
@@ -67,9 +113,10 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   /** Halves a batch that fails, until the bad records stand alone. The others are written in their order. */
-  private async write(writer: RecordWriter, records: readonly SinkRecord[], isRepeated = false): Promise<void> {
+  private async write(writer: Writer, records: readonly SinkRecord[], isRepeated = false): Promise<void> {
+    let misfits: readonly SkippedRecord[] = [];
     try {
-      await writer.write(records);
+      misfits = await writer.write(records);
     } catch (error) {
       const failure = this.#dialect.failureOf(error);
       const isBadRecord = error instanceof DataError || failure.isBadRecord;
@@ -81,12 +128,17 @@ export class JdbcSinkTask implements SinkTask {
       }
       if (!isRepeated) {
         // A column's type may have been changed to take this very record.
-        writer.tables.clear();
+        writer.clear();
         return this.write(writer, records, true);
       }
       const reason = printable((error as Error).message, []);
       const message = `${this.#dialect.name} rejected the record (${failure.code}): ${reason}`;
       await this.context.reject(records[0]!, error instanceof DataError ? error : new DataError(message));
+    }
+    for (const { record, error } of misfits) {
+      if (this.context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all")
+        await this.context.reject(record, error);
+      else this.context.reportDropped(error.message);
     }
     for (const record of records) this.done.add(record);
   }

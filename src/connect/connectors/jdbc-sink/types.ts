@@ -116,9 +116,10 @@ function scalarText(schema: Schema | null, value: Value, type: string): string {
     }
     return Object.is(value, -0) ? "-0" : String(value);
   }
-  if (typeof value === "boolean") return type === "bit" || type === "varbit" ? String(Number(value)) : String(value);
+  if (typeof value === "boolean")
+    return /^(bit|varbit|int[248]|numeric)$/.test(type) ? String(Number(value)) : String(value);
   const decimal = decimalText(schema, value);
-  if (decimal !== null) return decimal;
+  if (decimal !== null) return /^int[248]$/.test(type) ? decimal.replace(/\.0+$/, "") : decimal;
   if (value instanceof Uint8Array) return byteaText(value);
   const entries = type === "hstore" ? fieldsOf(schema, value) : null;
   if (entries === null) return toJsonText(schema, value);

@@ -2,6 +2,7 @@
  * Finds what keeps the changes of captured tables out of the binlog, beyond the settings that `readServer` requires,
  * and whether a server has all the transactions of an offset.
  */
+
 import { RetriableError } from "../../api/errors.ts";
 import { qualifiedName, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
 import {
@@ -12,6 +13,7 @@ import {
   SYNTAX_ERROR,
   UNREADABLE_TABLE,
 } from "../mysql/connection.ts";
+import { rereadCommand } from "../sink-support/readings.ts";
 import { MariaDbGtids } from "./binlog/gtids.ts";
 import { binlogStatus, capturedTables, type Server } from "./catalog.ts";
 import { PositionLostError } from "./offset.ts";
@@ -107,7 +109,7 @@ async function cascades(checked: Checked): Promise<string | null> {
           WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL') ORDER BY 1, 2`,
       );
   if (names.length === 0) return null;
-  return `A foreign key of ${listed(names)} has CASCADE or SET NULL: the server does not log the rows that this changes, so they get no records`;
+  return `A foreign key of ${listed(names)} has CASCADE or SET NULL: the server does not log the rows that this changes, so they get no records. To repair a copy, run: ${rereadCommand("TOPIC")}`;
 }
 
 async function engines(checked: Checked): Promise<string | null> {

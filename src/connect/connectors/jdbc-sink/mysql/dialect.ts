@@ -2,7 +2,7 @@
 import { errorNumber, isTransient, MysqlConnection, type MysqlOptions } from "../../mysql/connection.ts";
 import type { Dialect } from "../dialect.ts";
 import type { SinkOptions } from "../options.ts";
-import { MysqlWriter } from "./writer.ts";
+import { MysqlTarget } from "./target.ts";
 
 const SSL_MODES = {
   disable: "disabled",
@@ -22,6 +22,8 @@ const STALE_TABLE = new Set([1050, 1054, 1060, 1146]);
 /** A primary that became a replica. */
 const READ_ONLY = new Set([1290, 1836]);
 
+const FOREIGN_KEY = new Set([1832, 1833, 3780]);
+
 export function optionsOf({ connection }: SinkOptions): MysqlOptions {
   const { host, port, user, database, password = null, sslRootCert = null, sslCert = null, sslKey = null } = connection;
   return {
@@ -40,7 +42,7 @@ export function optionsOf({ connection }: SinkOptions): MysqlOptions {
 export const mysqlDialect: Dialect = {
   name: "MySQL",
   async open(options, context) {
-    return new MysqlWriter(await MysqlConnection.open(optionsOf(options), context.signal), options, context);
+    return new MysqlTarget(await MysqlConnection.open(optionsOf(options), context.signal), options, context);
   },
   check: (options) =>
     MysqlConnection.check(optionsOf(options), async (connection) => {
@@ -56,6 +58,8 @@ export const mysqlDialect: Dialect = {
       isBadRecord,
       isStaleTable: STALE_TABLE.has(number),
       isRetriable: isTransient(error) || READ_ONLY.has(number),
+      isDenied: number === 1142 || number === 1044,
+      isDependedOn: FOREIGN_KEY.has(number),
     };
   },
 };

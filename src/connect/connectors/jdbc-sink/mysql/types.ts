@@ -1,8 +1,10 @@
 /** Maps Connect's and Debezium's types to MySQL's column types, and their values to literals. */
+
 import { DataError } from "../../../api/errors.ts";
 import { LogicalType, type Schema, type Struct, type Value } from "../../../api/schema.ts";
 import { bufferOf } from "../../../values/schemas.ts";
 import { quoteText } from "../../mysql/connection.ts";
+import type { NamedValue } from "../../sink-support/values.ts";
 import { columnText, newColumnType } from "../types.ts";
 
 const SCALE_MAX = 30;
@@ -33,15 +35,59 @@ const TYPES = new Map(
   }),
 );
 
-/** Keys of text must differ whenever their bytes do, which `collation` ensures. */
-export function mysqlColumnType(schema: Schema | null, value: Value, collation: string | null): string {
+/** How text and bytes are declared in a key. Keys must differ whenever their bytes do, which `collation` ensures. */
+export interface KeyText {
+  readonly collation: string;
+  readonly length: number;
+}
+
+const INDEX_BYTES_MAX = 3072;
+/** A decimal takes at most 30 bytes, and a UUID 36 characters. */
+const FIXED_BYTES_MAX = 36 * 4;
+
+/** The characters of each text in a key: 255, unless the key's columns would then exceed the limit of an index. */
+export function keyTextLength(key: readonly NamedValue[]): number {
+  const types = key.map(({ schema, value }) => mysqlColumnType(schema, value, null));
+  const texts = types.filter((type) => type.startsWith("long")).length;
+  const fixedBytes = types.reduce(
+    (sum, type) => sum + (type.startsWith("long") ? 0 : /^(char|decimal)/.test(type) ? FIXED_BYTES_MAX : 8),
+    0,
+  );
+  return Math.min(255, Math.floor((INDEX_BYTES_MAX - fixedBytes) / 4 / texts));
+}
+
+const KINDS: readonly (readonly [declaration: RegExp, kind: string])[] = [
+  [/^(boolean|tinyint\(1\)$)/, "boolean"],
+  [/^(tinyint|smallint(?!.*unsigned))/, "smallint"],
+  [/^(smallint|mediumint|int(?!.*unsigned))/, "integer"],
+  [/^(int|bigint(?!.*unsigned))/, "bigint"],
+  [/^bigint/, "numeric(0)"],
+  [/^float/, "real"],
+  [/^double/, "double precision"],
+  [/^(datetime|timestamp)/, "timestamp"],
+  [/^char\(36\)/, "uuid"],
+  // MariaDB's JSON.
+  [/^longtext COLLATE utf8mb4_bin$/, "json"],
+  [/^(\w*text|(var)?char)/, "text"],
+  [/^(\w*blob|(var)?binary)/, "bytea"],
+  [/^bit/, "varbit"],
+];
+
+/** A column's type in the terms of `fit.ts`. */
+export function kindOfDeclaration(declaration: string): string {
+  const [, places] = /^decimal\(\d+,(\d+)\)/.exec(declaration) ?? [];
+  if (places !== undefined) return `numeric(${places})`;
+  return KINDS.find(([pattern]) => pattern.test(declaration))?.[1] ?? declaration.replace(/\W.*/s, "");
+}
+
+export function mysqlColumnType(schema: Schema | null, value: Value, key: KeyText | null): string {
   const scale = Number(schema?.parameters?.scale);
   if (schema?.name === LogicalType.DECIMAL && scale >= 0 && scale <= SCALE_MAX) return `decimal(65,${scale})`;
   if (SHAPE_SCHEMA.test(schema?.name ?? "")) return "geometry";
   const type = TYPES.get(newColumnType(schema, value)) ?? "json";
   if (type === "longtext")
-    return collation === null ? "longtext CHARACTER SET utf8mb4" : `varchar(255) COLLATE ${collation}`;
-  return type === "longblob" && collation !== null ? "varbinary(255)" : type;
+    return key === null ? "longtext CHARACTER SET utf8mb4" : `varchar(${key.length}) COLLATE ${key.collation}`;
+  return type === "longblob" && key !== null ? `varbinary(${key.length})` : type;
 }
 
 /** `type` is a DATA_TYPE of information_schema. @throws DataError */

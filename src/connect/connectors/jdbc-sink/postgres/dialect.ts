@@ -1,8 +1,8 @@
 /** PostgreSQL as a dialect of the JDBC sink. */
 import { isTransient, sqlState } from "../../postgres/connection.ts";
 import type { Dialect } from "../dialect.ts";
+import { PostgresTarget } from "./target.ts";
 import { checkServer } from "./transaction.ts";
-import { Writer } from "./writer.ts";
 
 /**
  * The states that a record can cause: keys that are equal only to PostgreSQL, invalid values, constraints, limits,
@@ -18,7 +18,7 @@ const RETRIABLE_STATE = /^(25006|57014)/;
 
 export const postgresDialect: Dialect = {
   name: "PostgreSQL",
-  open: (options, context) => Writer.open(options, context),
+  open: (options, context) => PostgresTarget.open(options, context),
   check: checkServer,
   failureOf(error) {
     // Before version 16, hstore reports invalid text as an internal error.
@@ -28,6 +28,8 @@ export const postgresDialect: Dialect = {
       isBadRecord: BAD_RECORD_STATE.test(code),
       isStaleTable: STALE_TABLE_STATE.test(code),
       isRetriable: isTransient(error) || RETRIABLE_STATE.test(code),
+      isDenied: code === "42501",
+      isDependedOn: /^(0A000|2BP01|42804)/.test(code),
     };
   },
 };

@@ -1,21 +1,13 @@
-/** Writes records over one connection, each call in one transaction. */
-import type { SinkTaskContext } from "../../../api/connector.ts";
+/** Writes a group of rows, whose values are literals. */
 import { DataError } from "../../../api/errors.ts";
-import type { SinkRecord } from "../../../api/records.ts";
 import { errorNumber, type MysqlConnection } from "../../mysql/connection.ts";
-import { Placeholder } from "../../postgres/placeholder.ts";
-import { changeOf } from "../changes.ts";
-import type { RecordWriter } from "../dialect.ts";
 import type { SinkOptions } from "../options.ts";
-import { type Group, groupsOf, type Row, rowOf, unsentValueWarning } from "../rows.ts";
-import { type MysqlTable, Tables } from "./tables.ts";
-import { literalOf } from "./types.ts";
+import { type Group, type Row, unsentValueWarning } from "../rows.ts";
 
 /** Well below any server's max_allowed_packet. A longer row goes alone. */
 const STATEMENT_CHARACTERS_MAX = 1 << 20;
 const OVERFLOW = 1690;
 
-/** A row's values are literals. */
 const assignments = ({ columns, values }: Row): string[] =>
   columns.map(({ quotedName }, at) => `${quotedName} = ${values[at] ?? "NULL"}`);
 const keyMatch = (row: Row): string => assignments(row).slice(0, row.keyLength).join(" AND ");
@@ -26,7 +18,7 @@ const insertInto = ({ table, columns }: Row): string =>
 /** MySQL updates the row that has any of the unique values. If that has another key, an overflow ends the statement. */
 function onDuplicate({ table, columns, keyLength }: Row): string {
   const key = columns.slice(0, keyLength);
-  const isUnique = (table as MysqlTable).uniqueKeys.some(
+  const isUnique = table.uniqueKeys?.some(
     (names) => names.length === keyLength && key.every(({ name }) => names.includes(name)),
   );
   if (!isUnique)
@@ -41,53 +33,25 @@ function onDuplicate({ table, columns, keyLength }: Row): string {
   return ` ON DUPLICATE KEY UPDATE ${updates}`;
 }
 
-export class MysqlWriter implements RecordWriter {
-  readonly tables: Tables;
+export class MysqlStatements {
   readonly #connection: MysqlConnection;
   readonly #options: SinkOptions;
-  readonly #context: SinkTaskContext;
-  readonly #placeholder: Placeholder;
+  readonly #warn: (message: string) => void;
 
-  constructor(connection: MysqlConnection, options: SinkOptions, context: SinkTaskContext) {
-    this.tables = new Tables(connection, options, (message) => context.log("warn", message));
+  constructor(connection: MysqlConnection, options: SinkOptions, warn: (message: string) => void) {
     this.#connection = connection;
     this.#options = options;
-    this.#context = context;
-    this.#placeholder = new Placeholder(options.placeholder);
+    this.#warn = warn;
   }
 
-  async write(records: readonly SinkRecord[]): Promise<void> {
-    const rows: Row[] = [];
-    for (const record of records) {
-      const change = changeOf(record, this.#options);
-      const table = change && (this.tables.cached(change) ?? (await this.tables.prepare(change)));
-      if (change === null || table === null) continue;
-      rows.push(
-        rowOf(
-          change,
-          table,
-          this.#placeholder,
-          (name) => table.columns.get(name.toLowerCase()),
-          (schema, value, type) => literalOf(schema, value, type.name),
-        ),
-      );
-    }
-    if (rows.length === 0) return;
-    await this.#connection.query("BEGIN");
+  async write(group: Group): Promise<void> {
     try {
-      for (const group of groupsOf(rows, this.#options.reduces && this.#options.insertMode !== "insert"))
-        await this.#run(group);
-      await this.#connection.query("COMMIT");
+      await this.#run(group);
     } catch (error) {
-      await this.#connection.query("ROLLBACK");
       if (errorNumber(error) === OVERFLOW && (error as Error).message.includes("~"))
         throw new DataError("A row with another key has the same value in a unique index");
       throw error;
     }
-  }
-
-  async close(): Promise<void> {
-    this.#connection.close();
   }
 
   async #run(group: Group): Promise<void> {
@@ -110,7 +74,7 @@ export class MysqlWriter implements RecordWriter {
     );
     if (Number(matched) > 0 || this.#options.insertMode === "update") return;
     await this.#connection.query(insertInto(row) + tuple(row));
-    this.#context.log("warn", unsentValueWarning(row));
+    this.#warn(unsentValueWarning(row));
   }
 
   async #inStatements(start: string, parts: readonly string[], separator: string, end: string): Promise<void> {

@@ -1,0 +1,383 @@
+/**
+ * The sink's side of ADR 59: follows the readings of each copy, says where a change belongs, and remembers what could
+ * not be written. A task plans with the states that it last read, and its transaction checks that they still hold.
+ */
+
+import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
+import type { SinkTaskContext } from "../../api/connector.ts";
+import { DataError } from "../../api/errors.ts";
+import { BoundedCache } from "../../values/bounded-cache.ts";
+import { hasCommitted, readingEnds, rereadCommand } from "../sink-support/readings.ts";
+import { type Change, type Destination, Misfit, shapeOf, shown } from "./changes.ts";
+import { type CopyReading, type CopyState, CopyStates } from "./copy-states.ts";
+import { type Dialect, OWN_COMMENT, type Table, type Target, type TargetName } from "./dialect.ts";
+import type { SinkOptions } from "./options.ts";
+import { Rebuilds, type SaveState } from "./rebuilds.ts";
+import type { Tables } from "./tables.ts";
+
+const CACHED_COPIES_MAX = 10_000;
+const PUBLISH_RETRY_MS = 5_000;
+const WARNINGS_MAX = 5;
+
+const NEW_READING = { obsolete: [], hasRows: false, isSpoiled: false, isPublishing: false };
+const UNTRACKED = "The sink's user may not create its table of states, so a reading removes no rows";
+const SHARED = "several topics or tables feed it, so a reading of one has removed no rows and changed no key";
+const ROUTED = `may keep rows that its source no longer has. Other topics may feed it too, so a reading removes rows only if its comment starts with "${OWN_COMMENT}"`;
+
+/** Where a change goes: to `table`, and its key also to `keys`. */
+export interface Route {
+  readonly table: TargetName;
+  readonly keys: Table | null;
+}
+
+/** Whether two feeds are of different topics, or of different source tables as far as both name one. */
+function differ(a: string, b: string): boolean {
+  return a !== b && !a.startsWith(`${b} `) && !b.startsWith(`${a} `);
+}
+
+export class Copies {
+  readonly #target: Target;
+  readonly #tables: Tables;
+  readonly #dialect: Dialect;
+  readonly #options: SinkOptions;
+  readonly #context: SinkTaskContext;
+  readonly #states: CopyStates;
+  readonly #rebuilds: Rebuilds;
+  /** Null for a copy that has no state. */
+  #cache = new BoundedCache<CopyState | null>(CACHED_COPIES_MAX);
+  readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
+  /** By copy: why its reading could not be published, and when to try again. */
+  readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
+  /** The copies whose states could not be stored, for lack of a privilege, each with its warning. */
+  readonly #unstored = new Map<string, string | null>();
+  /** Some reading has not ended. */
+  isBusy = false;
+  /** This task has changed a state since the last upkeep. */
+  hasChanged = false;
+
+  constructor(target: Target, tables: Tables, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
+    this.#target = target;
+    this.#tables = tables;
+    this.#dialect = dialect;
+    this.#options = options;
+    this.#context = context;
+    this.#states = new CopyStates(target, context.connectorName);
+    this.#rebuilds = new Rebuilds(target, tables, this.#states);
+  }
+
+  clear(): void {
+    this.#cache = new BoundedCache(CACHED_COPIES_MAX);
+    this.#states.clear();
+  }
+
+  /** Notes what the record says about its table's reading. Returns the state under which it is to be written. */
+  async track(destination: Destination): Promise<CopyState | null> {
+    const { table: copy, mark, record } = destination;
+    let state = this.#cache.get(copy);
+    if (state === undefined) state = this.#cache.set(copy, (await this.#states.read([copy])).get(copy) ?? null);
+    if (mark !== null && this.#unstored.get(copy) === null)
+      this.#unstored.set(copy, `${shown(copy)} may differ from its source. ${UNTRACKED}`);
+    if (!destination.isCaptured || this.#unstored.has(copy)) return state;
+    if (!state?.isShared && (await this.#hasOtherFeed(destination, state))) state = await this.#share(destination);
+    if (mark === null) return state;
+    if (state?.isShared) return mark.phase === "last" ? this.#note(destination, SHARED) : state;
+    if (mark.id > (state?.id ?? 0)) state = await this.#begin(destination, mark.id);
+    if (state?.id !== mark.id || state.reading === null) return state;
+    const [bringsRows, bringsEnd] = [
+      mark.phase !== "done" && !state.reading.hasRows,
+      mark.phase !== "open" && state.end === null,
+    ];
+    if (!bringsRows && !bringsEnd) return state;
+    const offsets = bringsEnd ? await readingEnds(this.#context, record.origin.topic) : null;
+    return this.#change(destination, async (now, save) => {
+      if (now.id !== mark.id || now.reading === null) return;
+      const end = now.end ?? (offsets && { offsets, timestamp: record.timestamp ?? null });
+      await save({ ...now, end, reading: { ...now.reading, hasRows: now.reading.hasRows || bringsRows } });
+    });
+  }
+
+  /** Whether the table's latest reading includes the record's effect. */
+  isSuperseded({ mark, record }: Destination, state: CopyState | null): boolean {
+    if (state === null || !state.supersedes || (mark?.id ?? 0) >= state.id) return false;
+    if (state.end === null) return true;
+    const isYounger = (record.timestamp ?? 0) > (state.end.timestamp ?? Infinity);
+    return !isYounger && record.origin.offset < (state.end.offsets[record.origin.partition] ?? 0);
+  }
+
+  /** Null if there is nothing to write, or if the state has changed and the batch is planned again. @throws Misfit */
+  async route(change: Change, state: CopyState | null): Promise<Route | null> {
+    const table = this.#tables.nameOf(change.table);
+    // Its key is invented, and it only shows the columns of an empty table.
+    const isInvented = change.kind === "delete" && change.mark?.phase === "last";
+    const reading = state?.reading ?? null;
+    if (state === null || reading === null || reading.mode === "upsert" || reading.mode === "fresh")
+      return isInvented ? null : { table, keys: null };
+    if (reading.mode === "undecided") {
+      if (reading.isSpoiled) return isInvented ? null : { table, keys: null };
+      const first = isInvented ? shapeOf(change, this.#options) : change;
+      if (first?.kind === "write") await this.#decide(first, state.id);
+      return null;
+    }
+    if (isInvented) return null;
+    const present = await this.#tables.find(table);
+    const work = await this.#tables.find(this.#rebuilds.workName(change.table, present, state.slot));
+    if (work === null || (present === null && reading.mode === "merge")) {
+      await this.#recover(change, state);
+      return null;
+    }
+    if (reading.mode === "rebuild") return { table: work, keys: null };
+    if (reading.obsolete.length > 0 && (await this.#dropReused(change, present as Table, reading))) return null;
+    return { table, keys: work };
+  }
+
+  /** Returns false if the table was replaced instead, so that the change fits now. */
+  async misfit(
+    destination: Destination,
+    change: Change | null,
+    state: CopyState | null,
+    { message }: Misfit,
+  ): Promise<boolean> {
+    const { mark } = destination;
+    const trouble = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
+    if (this.#unstored.has(destination.table)) {
+      this.#unstored.set(destination.table, `${trouble}. ${UNTRACKED}`);
+      return true;
+    }
+    let isReplaced = false;
+    // Different messages can alternate, so the first one stands.
+    if (state?.trouble?.startsWith("Records of") && state.reading?.isSpoiled !== false) return true;
+    await this.#change(destination, async (now, save) => {
+      // The record was judged by an outdated state, and is planned again.
+      if (now.revision !== (state?.revision ?? 0)) return;
+      // The reading of an empty table has not always shown its columns.
+      if (
+        change?.kind === "write" &&
+        now.reading === null &&
+        now.trouble === null &&
+        mark?.id === now.id &&
+        !now.isShared
+      )
+        isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot);
+      if (isReplaced) return save(now);
+      this.#context.log("warn", trouble);
+      await save({ ...now, trouble, reading: now.reading && { ...now.reading, isSpoiled: true } });
+    });
+    return !isReplaced;
+  }
+
+  /**
+   * In the transaction, before its writes: whether the states that exist are still those of the plan. They then stay so.
+   * After its writes: whether the other copies still have none. A reading that has written one of these rows has one.
+   */
+  async areCurrent(planned: ReadonlyMap<string, CopyState | null>, isBefore: boolean): Promise<boolean> {
+    const copies = [...planned].filter(([, state]) => (state !== null) === isBefore).map(([copy]) => copy);
+    const states = await this.#states.read(copies, this.#target.shareLock);
+    return copies.every((copy) => states.get(copy)?.revision === planned.get(copy)?.revision);
+  }
+
+  /** Publishes the readings that all tasks have written. Returns the warning for the task's status. */
+  async upkeep(): Promise<string | null> {
+    const states = await this.#states.readAll();
+    for (const [copy, state] of states) {
+      if (state.reading === null || state.end === null) continue;
+      // The task that publishes sees the progress of the others only in their committed offsets.
+      this.#context.requestCommit();
+      if (performance.now() < (this.#blocked.get(copy)?.retryAtMs ?? 0)) continue;
+      if (await hasCommitted(this.#context, state.topic, state.end.offsets))
+        states.set(copy, await this.#tryToEnd(copy, state));
+    }
+    const reading = [...states].filter(([, state]) => state.reading !== null);
+    for (const copy of this.#blocked.keys()) if (!states.get(copy)?.reading) this.#blocked.delete(copy);
+    [this.isBusy, this.hasChanged] = [reading.length > 0, false];
+    this.#context.setMetric("RebuildingTables", reading.length);
+    const warnings = [...states].flatMap(([copy, state]) => this.#warningOf(copy, state) ?? []);
+    warnings.push(...[...this.#unstored.values()].filter((warning) => warning !== null));
+    const more = warnings.length > WARNINGS_MAX ? [`${warnings.length - WARNINGS_MAX} more tables have a warning`] : [];
+    return [...warnings.slice(0, WARNINGS_MAX), ...more].join(". ") || null;
+  }
+
+  #warningOf(copy: string, { trouble, reading, end, sourceTopic, isShared }: CopyState): string | null {
+    const command = rereadCommand(sourceTopic);
+    const blocked = this.#blocked.get(copy);
+    if (blocked !== undefined)
+      return `The new version of ${shown(copy)} is complete, but cannot be published yet: ${blocked.problem}`;
+    if (trouble !== null && reading?.isSpoiled !== false)
+      return isShared
+        ? `${shown(copy)}: ${trouble}`
+        : `${trouble}. To repair the copy, remove the cause if it remains, and run: ${command}`;
+    if (reading === null || end !== null) return null;
+    return `${shown(copy)} waits for the end of a reading. If the source is no longer reading it, run: ${command}`;
+  }
+
+  async #hasOtherFeed({ table: copy, feed, mark, record }: Destination, state: CopyState | null): Promise<boolean> {
+    if (
+      state !== null &&
+      state.id > 0 &&
+      (state.topic !== record.origin.topic || (mark && mark.topic !== state.sourceTopic))
+    )
+      return true;
+    let first = this.#feeds.get(copy);
+    if (first === undefined) {
+      const comment = (await this.#tables.find(this.#tables.nameOf(copy)))?.comment ?? "";
+      // A comment may have lost characters that are not ASCII.
+      first = this.#feeds.set(
+        copy,
+        new RegExp(`^${OWN_COMMENT}: a copy of ([ ->@-~]{1,900})$`).exec(comment)?.[1] ?? feed,
+      );
+    }
+    return differ(first, feed);
+  }
+
+  #share(destination: Destination): Promise<CopyState | null> {
+    return this.#change(destination, async (now, save) => {
+      const trouble = now.reading === null ? now.trouble : SHARED;
+      await save({ ...now, isShared: true, reading: null, supersedes: false, trouble });
+      await this.#rebuilds.dropWork(destination.table);
+    });
+  }
+
+  async #note(destination: Destination, trouble: string): Promise<CopyState | null> {
+    const state = this.#cache.get(destination.table) ?? null;
+    return state?.trouble ? state : this.#change(destination, (now, save) => save({ ...now, trouble }));
+  }
+
+  /**
+   * Whether this topic is surely the table's only one. The sink's own tables note their first, but for another table
+   * only the settings can show it: a transform may have given several topics one name.
+   */
+  #isOnlyFeed({ record, mark }: Destination, table: Table | null): boolean {
+    if (table === null || table.comment.startsWith(OWN_COMMENT)) return true;
+    const isNamedByTopic = record.topic === record.origin.topic && this.#options.tableFormat.includes(`\${topic}`);
+    const isOnlyTopic = this.#context.rawConfig.topics?.trim() === record.origin.topic;
+    return mark?.topic === record.origin.topic && (isNamedByTopic || isOnlyTopic);
+  }
+
+  #begin(destination: Destination, id: number): Promise<CopyState | null> {
+    const { table: copy, record, mark } = destination;
+    return this.#change(destination, async (now, save) => {
+      if (now.id >= id || now.isShared) return;
+      const table = await this.#target.describe(this.#tables.nameOf(copy));
+      const supersedes = this.#options.deletes && this.#isOnlyFeed(destination, table);
+      const reading: CopyReading = { ...NEW_READING, mode: supersedes ? "undecided" : "upsert" };
+      const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
+      await save({ ...now, ...topics, id, reading, supersedes, end: null, slot: now.slot === 0 ? 1 : 0 });
+      await this.#rebuilds.dropWork(copy);
+      this.#context.log("info", `Reading ${id} of ${shown(copy)} has begun`);
+    });
+  }
+
+  async #decide(change: Change, id: number): Promise<void> {
+    await this.#change(change, async (now, save) => {
+      if (now.id !== id || now.reading?.mode !== "undecided") return;
+      // A reading that stays undecided is that of an empty table, so its first row cannot just be a bad record.
+      const decision = await this.#rebuilds.decide(change, now.slot).catch((error: Error) => {
+        throw error instanceof DataError || this.#dialect.failureOf(error).isBadRecord
+          ? new Misfit(error.message)
+          : error;
+      });
+      await save({ ...now, reading: { ...now.reading, ...decision } });
+    });
+  }
+
+  /** The source has a new column with the name of one that it dropped, whose values must not stay. */
+  async #dropReused(change: Change, table: Table, { obsolete }: CopyReading): Promise<boolean> {
+    const reused = change.fields
+      .map(({ name }) => this.#target.columnOf(table, name)?.name ?? "")
+      .filter((name) => obsolete.includes(name));
+    if (reused.length === 0) return false;
+    await this.#change(change, async (now, save) => {
+      const names = now.reading?.obsolete.filter((name) => reused.includes(name)) ?? [];
+      if (now.reading === null || names.length === 0) return;
+      await this.#rebuilds.dropColumns((await this.#target.describe(table)) ?? table, names);
+      await save({
+        ...now,
+        reading: { ...now.reading, obsolete: now.reading.obsolete.filter((name) => !names.includes(name)) },
+      });
+    });
+    return true;
+  }
+
+  /** A table of the reading is missing: another task has moved on or died while publishing, or the user dropped it. */
+  async #recover(destination: Destination, planned: CopyState): Promise<void> {
+    await this.#change(destination, async (now, save) => {
+      if (now.revision !== planned.revision || now.reading === null) return;
+      if (now.reading.isPublishing) return this.#end(destination.table, now, save);
+      const trouble = `A table for the reading of ${shown(destination.table)} was dropped`;
+      await save({ ...now, trouble, reading: { ...now.reading, mode: "fresh", isSpoiled: true } });
+    });
+  }
+
+  /** A view or a long query can keep one table from being published, which must not stop the others. */
+  async #tryToEnd(copy: string, state: CopyState): Promise<CopyState> {
+    try {
+      const ended = await this.#transition(copy, state, (now, save) =>
+        this.#target.impatiently(async () => {
+          if (now.id === state.id && now.reading !== null) await this.#end(copy, now, save);
+        }),
+      );
+      return ended ?? state;
+    } catch (error) {
+      if (/^0?$/.test(this.#dialect.failureOf(error).code)) throw error;
+      const problem = printable((error as Error).message, []);
+      this.#blocked.set(copy, { problem, retryAtMs: performance.now() + PUBLISH_RETRY_MS });
+      return state;
+    }
+  }
+
+  async #end(copy: string, state: CopyState, save: SaveState): Promise<void> {
+    const { mode, hasRows, isSpoiled } = state.reading as CopyReading;
+    const ended = { ...state, reading: null, trouble: null };
+    if (isSpoiled) await save({ ...ended, trouble: state.trouble });
+    else if (!hasRows && mode !== "fresh")
+      await save({ ...ended, trouble: `The sink has missed a reading of ${shown(copy)}` });
+    else if (mode === "upsert" && this.#options.deletes) await save({ ...ended, trouble: `${shown(copy)} ${ROUTED}` });
+    else await this.#rebuilds.publish(copy, state, ended, save);
+    await this.#rebuilds.dropWork(copy);
+    this.#context.log("info", `Reading ${state.id} of ${shown(copy)} has ended`);
+  }
+
+  async #change(
+    { table: copy, record, mark }: Destination,
+    step: (now: CopyState, save: SaveState) => Promise<void>,
+  ): Promise<CopyState | null> {
+    const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
+    const first = { id: 0, reading: null, supersedes: false, end: null, isShared: false, trouble: null, revision: 0 };
+    try {
+      await this.#states.prepare(copy);
+    } catch (error) {
+      if (!this.#dialect.failureOf(error).isDenied) throw error;
+      this.#unstored.set(copy, null);
+      this.hasChanged = true;
+      this.#tables.clear();
+      return null;
+    }
+    return this.#transition(copy, { ...topics, ...first, slot: 0 }, step);
+  }
+
+  /** Runs a step with the copy's present state, or `initial` if it has none, while no other task runs one. */
+  async #transition(
+    copy: string,
+    initial: CopyState,
+    step: (now: CopyState, save: SaveState) => Promise<void>,
+  ): Promise<CopyState | null> {
+    const target = this.#target;
+    try {
+      const result = await target.exclusively(this.#tables.nameOf(copy), async () => {
+        let state = (await this.#states.read([copy], "FOR UPDATE")).get(copy) ?? null;
+        await step(state ?? initial, async (next) => {
+          const revised = { ...next, revision: (state?.revision ?? Date.now()) + 1 };
+          await this.#states.write(copy, revised, state === null);
+          state = revised;
+        });
+        return state;
+      });
+      return this.#cache.set(copy, result);
+    } catch (error) {
+      this.#cache.delete(copy);
+      throw error;
+    } finally {
+      this.#tables.clear();
+      this.hasChanged = true;
+    }
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The steps of a reading that change tables: its work table is created, and at the end the result is published. Each
+ * runs inside `exclusively`, and can be repeated, because MySQL commits its statements one by one.
+ */
+import type { Change } from "./changes.ts";
+import type { CopyReading, CopyState, CopyStates } from "./copy-states.ts";
+import type { Column, Table, Target, TargetName } from "./dialect.ts";
+import { commentFor, hasType, type Tables } from "./tables.ts";
+
+/** Stores the state. */
+export type SaveState = (state: CopyState) => Promise<void>;
+
+export class Rebuilds {
+  readonly #target: Target;
+  readonly #tables: Tables;
+  readonly #states: CopyStates;
+
+  constructor(target: Target, tables: Tables, states: CopyStates) {
+    this.#target = target;
+    this.#tables = tables;
+    this.#states = states;
+  }
+
+  /** It is in the schema of its table, so that it can take that table's place. */
+  workName(copy: string, table: Table | null, slot: number): TargetName {
+    return this.#states.workName(copy, (table ?? this.#tables.nameOf(copy)).schema, slot);
+  }
+
+  /** Chooses the mode from the reading's first row, and creates the work table. @throws Misfit */
+  async decide(change: Change, slot: number): Promise<Pick<CopyReading, "mode" | "obsolete">> {
+    const [target, tables] = [this.#target, this.#tables];
+    const table = await target.describe(tables.nameOf(change.table));
+    if (table === null) return { mode: "fresh", obsolete: [] };
+    const work = this.workName(change.table, table, slot);
+    await this.#drop(work);
+    const isOwn = tables.isOwn(table);
+    if (isOwn && !tables.canBecome(table, change)) {
+      await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
+      return { mode: "rebuild", obsolete: [] };
+    }
+    tables.checkKey(table, change);
+    const key = change.key.map(({ name }) => target.columnOf(table, name) as Column);
+    const columns = key.map(({ quotedName, declaration }) => `${quotedName} ${declaration}`);
+    await target.query(
+      `CREATE TABLE ${target.quote(work)} (${columns}, PRIMARY KEY (${key.map(({ quotedName }) => quotedName)}))`,
+    );
+    const kept = new Set([...key, ...change.fields.map(({ name }) => target.columnOf(table, name))]);
+    const obsolete = isOwn ? [...table.columns.values()].filter((column) => column.isOwn && !kept.has(column)) : [];
+    return { mode: "merge", obsolete: obsolete.map(({ name }) => name) };
+  }
+
+  /** Replaces one of the sink's own tables that has no rows by one with the change's columns. False if it has rows. */
+  async recreateIfEmpty(change: Change, slot: number): Promise<boolean> {
+    const target = this.#target;
+    const table = await target.describe(this.#tables.nameOf(change.table));
+    if (table === null || !this.#tables.isOwn(table)) return false;
+    if ((await target.query(`SELECT 1 FROM ${table.quotedName} LIMIT 1`)).length > 0) return false;
+    const work = this.workName(change.table, table, slot);
+    await this.#drop(work);
+    await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
+    await target.replace(table, (await target.describe(work)) as Table, this.workName(change.table, table, 1 - slot));
+    await this.dropWork(change.table);
+    return true;
+  }
+
+  /** Makes the table equal to a complete reading, and stores `ended`. */
+  async publish(copy: string, state: CopyState, ended: CopyState, save: SaveState): Promise<void> {
+    const target = this.#target;
+    const reading = state.reading as CopyReading;
+    const table = await target.describe(this.#tables.nameOf(copy));
+    const work = await target.describe(this.workName(copy, table, state.slot));
+    if (reading.mode === "rebuild" && work !== null) {
+      await save({ ...state, reading: { ...reading, isPublishing: true } });
+      const name = target.quote({ schema: null, name: this.#tables.nameOf(copy).name });
+      if (table !== null) await target.replace(table, work, this.workName(copy, table, 1 - state.slot));
+      else await target.query(`ALTER TABLE ${work.quotedName} RENAME TO ${name}`);
+    } else if (table !== null && (reading.mode === "undecided" || (reading.mode === "merge" && work !== null))) {
+      await this.dropColumns(table, reading.obsolete);
+      await target.transaction(async () => {
+        // First, because it waits for the writes that are under way, and holds up later ones.
+        await save(ended);
+        await target.query(
+          `DELETE FROM ${table.quotedName}${work === null || reading.mode === "undecided" ? "" : unseenIn(table, work)}`,
+        );
+      });
+      return;
+    }
+    await save(ended);
+  }
+
+  async dropColumns(table: Table, names: readonly string[]): Promise<void> {
+    const columns = [...table.columns.values()].filter(({ name, isOwn }) => isOwn && names.includes(name));
+    if (columns.length === 0) return;
+    await this.#target.query(
+      `ALTER TABLE ${table.quotedName} ${columns.map(({ quotedName }) => `DROP COLUMN ${quotedName}`)}`,
+    );
+  }
+
+  async dropWork(copy: string, slots: readonly number[] = [0, 1]): Promise<void> {
+    const table = await this.#target.describe(this.#tables.nameOf(copy));
+    for (const slot of slots) await this.#drop(this.workName(copy, table, slot));
+  }
+
+  async #drop(name: TargetName): Promise<void> {
+    if (await this.#target.exists(name)) await this.#target.query(`DROP TABLE ${this.#target.quote(name)}`);
+  }
+}
+
+/** The condition for the rows whose keys the work table lacks. */
+function unseenIn(table: Table, keys: Table): string {
+  const matches = [...keys.columns.values()].map(
+    ({ quotedName }) => `k.${quotedName} = ${table.quotedName}.${quotedName}`,
+  );
+  return ` WHERE NOT EXISTS (SELECT 1 FROM ${keys.quotedName} k WHERE ${matches.join(" AND ")})`;
+}
