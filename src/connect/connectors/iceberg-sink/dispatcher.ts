@@ -155,8 +155,8 @@ export class Dispatcher {
     change: Change,
     mark: ReadingMark | null,
   ): boolean {
-    const { rebuilder, rows, claims } = writer;
-    if (rebuilder.isOutdated(record, mark)) claims.took(assigned.name, record.origin.offset);
+    const { rebuilder, rows } = writer;
+    if (rebuilder.isOutdated(record, mark)) writer.skip(assigned.name, record.origin.offset);
     else if (mark?.phase === "last" || rebuilder.hasNews(record, change, mark) || !rows.write(record, change))
       return false;
     else this.#wrote(writer, assigned, record, change);
@@ -202,7 +202,7 @@ export class Dispatcher {
     const mayHaveEarlierRecords = () => this.#mayHaveEarlierRecords(writer, assigned, record);
     const endOffsets = () => readingEnds(this.#context, assigned.topic);
     await writer.followReading({ record, change, mark, shape, endOffsets });
-    if (writer.rebuilder.isOutdated(record, mark)) return writer.claims.took(assigned.name, record.origin.offset);
+    if (writer.rebuilder.isOutdated(record, mark)) return writer.skip(assigned.name, record.origin.offset);
     try {
       const isWritten = await writer.rows.writeSlowly(record, change, { inferShape, mayHaveEarlierRecords });
       if (!isWritten) this.#context.reportDropped(`table ${name} has no key`);
@@ -211,6 +211,8 @@ export class Dispatcher {
       if (!(error instanceof DataError && change.kind === "delete" && mark?.phase === "last")) throw error;
     }
     this.#wrote(writer, assigned, record, change);
+    // The record may have been left out. Its offset is committed all the same, because a rebuild may wait for it.
+    writer.includeOffsets();
     // Record after record can add a column, long before the upkeep of the next commit.
     if (this.#config["odradek.iceberg.upkeep.enabled"]) await writer.upkeep.removeSchemas();
   }

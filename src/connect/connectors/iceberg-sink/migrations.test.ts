@@ -6,7 +6,7 @@ import { structOf, typed } from "../sink-support/testing/sink.ts";
 import { Cleaner } from "./table/cleaner.ts";
 import { Table } from "./table/table.ts";
 import { lakes, TOLERANT, UPSERT } from "./testing/lake.ts";
-import { liveRowsOf, rollBack } from "./testing/other-engine.ts";
+import { liveRowsOf, rewriteAndExpire, rollBack } from "./testing/other-engine.ts";
 import { drain, Member } from "./testing/worker.ts";
 
 const lakeWith = lakes();
@@ -244,6 +244,20 @@ test("a rollback to before a rebuild makes the sink rebuild the table again", as
   await rollBack(table, table.metadata.snapshots.length - length);
   await drain(lake, [await Member.join(lake, [0])]);
   expect(await lake.rows()).toEqual([{ code: "a", w: "01" }]);
+});
+
+test("it also does so if another engine expires the sink's snapshots before the reading is written again", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write } = await lake.start();
+  await write(OLD_EVENTS);
+  const { length } = (await lake.table()).metadata.snapshots;
+  await write([before("r", OLD_ROWS[0], ["last", 5])]);
+  const table = await lake.table();
+  await rollBack(table, table.metadata.snapshots.length - length);
+  await Member.join(lake, [0]);
+  await rewriteAndExpire(await lake.table());
+  await drain(lake, [await Member.join(lake, [0])]);
+  expect(await lake.rows()).toEqual([OLD_ROWS[0]]);
 });
 
 test("upkeep keeps the hidden files, but a version whose file another engine has removed is not published", async () => {

@@ -177,6 +177,12 @@ export class TableWriter {
     if (this.claims.hasAdvanced) this.rows.batch ??= new Batch(this.table);
   }
 
+  /** Passes a record from before a reading. The next commit has its offset, for which the rebuild waits. */
+  skip(partition: string, offset: number): void {
+    this.claims.took(partition, offset);
+    if (this.batch === null) this.includeOffsets();
+  }
+
   /** Drops the batch and all claims. Its stored files are left to the removal of orphans. */
   reset(): void {
     this.claims = new Claims(this.table.name);
