@@ -217,6 +217,38 @@ test.each([
   expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringContaining("several topics go to it")]);
 });
 
+test.each([
+  [{}, [OLD_ROWS[0]], null],
+  [{ transforms: "rename" }, OLD_ROWS, expect.stringContaining("it may have rows of other topics")],
+])(
+  "a table of version 0.5 is rebuilt if its claims show that it has one topic: %j",
+  async (settings, rows, warning) => {
+    const lake = lakeWith({ ...BY_TOPIC, ...settings });
+    const { task, seen } = await lake.createTask((catalog) => {
+      const create = catalog.create.bind(catalog);
+      catalog.create = (name, { properties: { "odradek.copy-of": _, ...properties }, ...table }) =>
+        create(name, { ...table, properties });
+      return catalog;
+    });
+    await task.open(["t", "u"].map((topic) => ({ topic, partition: 0 })));
+    lake.produce([...OLD_EVENTS, before("r", OLD_ROWS[0], ["last", 5])]);
+    for (const [at, record] of lake.log[0].entries()) {
+      await task.put([record]);
+      await task.flush([{ topic: "t", partition: 0, offset: at + 1 }]);
+    }
+    expect([await lake.rows(), seen.warning]).toEqual([rows, warning]);
+  },
+);
+
+test("topics whose names give the same table cause a warning", async () => {
+  const { task, seen } = await lakeWith(BY_TOPIC).createTask();
+  const positions = ["a.b", "a-b"].map((topic) => ({ topic, partition: 0, offset: 0 }));
+  await task.open(positions);
+  await task.put(positions.map((origin) => ({ ...OLD_EVENTS[0], ...origin, origin })));
+  await task.flush(positions.map((each) => ({ ...each, offset: 1 })));
+  expect(seen.warning).toStartWith("The topics a.b, a-b share the table db.a_b");
+});
+
 test("a sink that has missed the reading removes nothing, and names the command", async () => {
   const lake = lakeWith(UPSERT);
   const { write, seen } = await lake.start();

@@ -58,6 +58,19 @@ export class OpenTables {
     return [...this.#writers.values()];
   }
 
+  /** For the task's status. */
+  get warnings(): string[] {
+    // With transforms, a table has the claims of all topics, and it may be meant to get several.
+    const isByTopic = this.#config["odradek.iceberg.namespace"] !== "" && !this.#context.rawConfig.transforms?.trim();
+    return this.writers.flatMap(({ warnings, claimedTopics, table }) => {
+      if (!isByTopic || claimedTopics.size <= 1) return warnings;
+      const shared =
+        `The topics ${[...claimedTopics].join(", ")} share the table ${table.name}, because its name has _ for . and -. ` +
+        "Rename one with the RegexRouter transform, and write to a new table.";
+      return [...warnings, shared];
+    });
+  }
+
   get hasAllRouted(): boolean {
     return this.#hasAllRouted;
   }

@@ -301,8 +301,7 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   #reportWarnings(): void {
-    const ofTables = this.#tables.writers.flatMap(({ warnings }) => warnings);
-    const all = [...this.#dispatcher.pauses.warnings, ...ofTables, ...this.#dispatcher.warnings];
+    const all = [...this.#dispatcher.pauses.warnings, ...this.#tables.warnings, ...this.#dispatcher.warnings];
     const more = all.length > WARNINGS_MAX ? [`There are ${all.length - WARNINGS_MAX} more warnings.`] : [];
     this.#context.setWarning(all.length === 0 ? null : [...all.slice(0, WARNINGS_MAX), ...more].join("\n"));
   }

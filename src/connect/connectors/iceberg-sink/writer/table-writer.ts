@@ -75,6 +75,11 @@ export class TableWriter {
     return this.#options.declaredTypes.size > 0;
   }
 
+  /** The topics that the connector's tasks have claimed in the table. */
+  get claimedTopics(): ReadonlySet<string> {
+    return this.#claimedTopics;
+  }
+
   /** Its outcome must be known before the batch takes more rows. */
   get hasUnconfirmedCommit(): boolean {
     return this.#unconfirmed !== null;
