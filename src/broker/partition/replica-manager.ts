@@ -328,6 +328,7 @@ export class ReplicaManager {
       ...changes.createdTopics.map((after) => ({ after, partitions: after.partitions.keys() })),
       ...changes.changedTopics,
     ]);
+    this.placement.isFirstImage = false;
     if (changesBrokers(before, this.image)) {
       await Promise.all(this.fetchers.brokersChanged(this.image).map((each) => this.applyRoleAfterTruncation(each)));
       // Stop waiting for a follower that was just fenced or has stepped aside, even if its partition has not changed.

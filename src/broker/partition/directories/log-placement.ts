@@ -14,7 +14,7 @@ import {
 import type { ReplicaManagerOptions } from "../replica-manager-options.ts";
 import type { LogMoves } from "./log-moves.ts";
 
-/** The replica could be elected for its records, but its log is gone. The others would truncate to match an empty one. */
+/** The replica could be elected, but its log is gone. The others would truncate to match an empty one. */
 export class LogMissing extends KafkaError {
   constructor(name: string) {
     super(
@@ -37,6 +37,8 @@ export class LogPlacement {
   private readonly beingCreated = new Map<LogDirectory, number>();
   /** The replicas whose logs were missing at startup, until the controller no longer counts on them. */
   private readonly missing = new Set<string>();
+  /** A later image may have partitions that were created after this broker was unfenced, and never had a log. */
+  isFirstImage = true;
 
   constructor(options: ReplicaManagerOptions, moves: LogMoves) {
     this.options = options;
@@ -55,7 +57,7 @@ export class LogPlacement {
       await directory.delete(topic.name, partition); // the empty log, if there is one
       return stray.directory.restoreStray(stray.log, topic.name);
     }
-    if (this.isMissing(topic, partition, directory, started)) throw new LogMissing(`${topic.name}-${partition}`);
+    if (this.isMissing(topic, partition, directory)) throw new LogMissing(`${topic.name}-${partition}`);
     this.countCreating(directory, 1);
     return directory.create(topic.name, partition, topic.id).finally(() => this.countCreating(directory, -1));
   }
@@ -96,7 +98,7 @@ export class LogPlacement {
    * Whether an empty log would take the place of one that the controller counts on. The controller notices a new disk
    * by its directory id. It cannot notice a deleted partition, or a disk that was formatted with its former id.
    */
-  private isMissing(topic: TopicImage, partition: number, chosen: LogDirectory, started: boolean): boolean {
+  private isMissing(topic: TopicImage, partition: number, chosen: LogDirectory): boolean {
     const { nodeId, directories, directoryIds } = this.options;
     const name = `${topic.name}-${partition}`;
     const role = topic.partitions.get(partition);
@@ -110,7 +112,7 @@ export class LogPlacement {
     const wasFormattedAgain = directories.some(({ path, isNew }) => isNew && directoryIds?.get(path) === assigned);
     const hasLostIt = assigned === LOST_DIRECTORY || wasFormattedAgain || directories.some((each) => each.lacks(name));
     if (isSafe || !this.isElectable(role)) this.missing.delete(key);
-    else if (!started && hasLostIt) this.missing.add(key);
+    else if (this.isFirstImage && hasLostIt) this.missing.add(key);
     return this.missing.has(key);
   }
 

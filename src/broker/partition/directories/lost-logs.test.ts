@@ -81,3 +81,13 @@ test("a replica whose directory was deleted is offline until another one leads",
   await broker.setTopic([follower]);
   expect(state()).toEqual([false, ["/a/orders-0"]]);
 });
+
+test.each([
+  ["was there before", false],
+  ["is created during the startup", true],
+])("on a new disk with the id that a replica is assigned to, a partition that %s", async (_, isCreated) => {
+  const broker = await TwoDirectories.open();
+  if (isCreated) await broker.registerSecondBroker();
+  await broker.setTopic([{ replicas: [1, 2], isr: [1, 2], directories: ["id-a", "other"] }]);
+  expect(broker.logs()).toEqual(isCreated ? ["/a/orders-0"] : []);
+});
