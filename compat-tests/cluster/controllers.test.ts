@@ -136,3 +136,16 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  "a controller with another id takes the place of the only voter",
+  async () => {
+    cluster = await startCluster({ kind: "odradek", nodes: { controllers: 2, brokers: 0 }, dynamicQuorum: true });
+    const [old, successor] = cluster.nodes;
+    const flags = ["--bootstrap-controller", successor.controller, "--old-id", "1", "--execute", "--wait"];
+    const { exitCode, stdout } = await runCommand("controllers", ["replace", "--config", successor.file, ...flags]);
+    expect(stdout).toMatch(new RegExp(`Added voter 2 .*Removed voter 1 with directory id ${old.directoryId}`, "s"));
+    expect([exitCode, stdout.trimEnd().split("\n").at(-1)]).toEqual([0, expect.stringContaining("The voters are 2.")]);
+  },
+  TIMEOUT_MS,
+);

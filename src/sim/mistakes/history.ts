@@ -47,6 +47,8 @@ export type Step =
   | { readonly kind: "write"; readonly ending: "none" | "commit" | "abort" }
   | { readonly kind: "createTopic" }
   | { readonly kind: "restart"; readonly node: number; readonly isKill: boolean }
+  /** The disks of the two other voters are lost for good, and the quorum is recovered. */
+  | { readonly kind: "majorityLost"; readonly survivor: number }
   | MistakeStep;
 
 function drawMistake(dice: Dice): Mistake {
@@ -75,11 +77,12 @@ export function generate(dice: Dice): History<Setup, Step> {
     stopsAll: dice.chance(0.4),
     delaysMs: Array.from({ length: size }, () => dice.pick([0, 0, 1_000, 8_000])),
   });
-  const steps = stepsOf<Step>(dice, 7, [
-    [3, () => ({ kind: "write", ending: dice.pick(["none", "commit", "abort"] as const) })],
-    [1, () => ({ kind: "createTopic" })],
-    [1, () => ({ kind: "restart", node: dice.below(12), isKill: dice.chance(0.5) })],
-    [4, mistake],
+  const steps = stepsOf<Step>(dice, 6, [
+    [6, () => ({ kind: "write", ending: dice.pick(["none", "commit", "abort"] as const) })],
+    [2, () => ({ kind: "createTopic" })],
+    [2, () => ({ kind: "restart", node: dice.below(12), isKill: dice.chance(0.5) })],
+    [1, () => ({ kind: "majorityLost", survivor: dice.below(3) })],
+    [8, mistake],
   ]);
   const first = (["none", "abort", "commit"] as const).map((ending) => ({ kind: "write", ending }) as const);
   return { setup, steps: [...first, ...steps] };

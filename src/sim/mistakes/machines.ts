@@ -125,6 +125,19 @@ export class Machine {
     return tool({ clock, disk: new ProcessDisk(this.node.disk, life, () => {}), random: world.dice(life.name) });
   }
 
+  /** Runs a command, and cuts the power after that many disk operations. */
+  async interrupt(tool: (ports: RepairPorts) => Promise<unknown>, operations: number): Promise<void> {
+    const interrupted = this.runTool((ports) => {
+      (ports.disk as ProcessDisk).operationsLeft = operations;
+      return tool(ports);
+    });
+    const ended = interrupted.catch((error: unknown) => {
+      if (!(error instanceof Error) || error.name !== "HostGone") throw error;
+    });
+    await Promise.race([ended, this.#network.world.sleep(1_000)]); // an interrupted fsync never returns
+    this.node.disk.powerCut();
+  }
+
   #settings(): Record<string, string> {
     const { size, isDynamic } = this.#setup;
     const roles = this.isVoter ? "broker,controller" : "broker";

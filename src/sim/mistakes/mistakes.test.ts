@@ -4,6 +4,7 @@ import { modelTest, NO_TEST_TIMEOUT, runHistory } from "../../../base/testing/mo
 import type { Mistake, MistakeStep, Setup, Step } from "./history.ts";
 import { mistakesModel } from "./model.ts";
 
+const model = mistakesModel(process.env.MODEL_TRACE ? console.log : null);
 const one: Setup = { size: 1, isDynamic: true, directories: 1 };
 const fixed: Setup = { size: 3, isDynamic: false, directories: 1 };
 const dynamic: Setup = { ...fixed, isDynamic: true };
@@ -17,6 +18,7 @@ test.each<[string, Setup, Mistake, Partial<MistakeStep>]>([
   ["two empty static voters start before the survivor", fixed, twoWiped, survivorLast],
   ["the same, after kill -9", fixed, twoWiped, { ...survivorLast, isKill: true }],
   ["two voters are formatted with their first ids", dynamic, twoWiped, { stopsAll: true, delaysMs: [1_000, 8_000, 0] }],
+  ["the survivor runs on while they start", fixed, twoWiped, {}],
   ["a transaction index is deleted", one, { kind: "fileDeleted", file: "transactionIndex", pick: 0 }, {}],
   ["a transaction index is emptied", one, { kind: "fileEmptied", file: "transactionIndex", pick: 0 }, {}],
   ["the first segment is deleted", one, { kind: "fileDeleted", file: "segment", pick: 0 }, {}],
@@ -27,12 +29,19 @@ test.each<[string, Setup, Mistake, Partial<MistakeStep>]>([
   "no record is lost when %s",
   async (_, setup, mistake, how) => {
     const step = { kind: "mistake", mistake, node: 0, isKill: false, stopsAll: false, delaysMs: [], ...how } as const;
-    await runHistory(mistakesModel, { setup, steps: [...writes, step] });
+    await runHistory(model, { setup, steps: [...writes, step] });
   },
   NO_TEST_TIMEOUT,
 );
 
-modelTest("every acknowledged record is back once a mistake is undone", mistakesModel, {
+// One of the survivors is the active controller.
+test.each([0, 1, 2])(
+  "a quorum is recovered from a lost majority, with power losses during the recovery: survivor %d",
+  (survivor) => runHistory(model, { setup: fixed, steps: [...writes, { kind: "majorityLost", survivor }] }),
+  NO_TEST_TIMEOUT,
+);
+
+modelTest("every acknowledged record is back once a mistake is undone", model, {
   seeds: 6,
   longSeeds: 200,
   mustReach: ["written during a mistake"],

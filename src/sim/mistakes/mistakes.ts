@@ -16,7 +16,7 @@ export interface Made {
   undo(): void;
 }
 
-/** `machines` are those that the mistake needs; `earlier` is a copy of the first one's disk. Null if it does not apply. */
+/** `earlier` is a copy of the first machine's disk. Null if the mistake does not apply to these machines. */
 export async function make(mistake: Mistake, machines: readonly Machine[], earlier: Directory): Promise<Made | null> {
   const [machine, other] = machines as [Machine, Machine | undefined];
   const { disk } = machine.node;

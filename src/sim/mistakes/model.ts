@@ -11,7 +11,7 @@ import type { History, Model, RunContext } from "../../../base/testing/model.ts"
 import { AddRaftVoter } from "../../../protocol/generated/add-raft-voter.ts";
 import { ElectLeaders } from "../../../protocol/generated/elect-leaders.ts";
 import { readMetaProperties } from "../../broker/identity/meta-properties.ts";
-import { setMetadataLogAside } from "../../broker/identity/repair/metadata-files.ts";
+import { type RepairPorts, setMetadataLogAside } from "../../broker/identity/repair/metadata-files.ts";
 import { executeRecovery, planRecovery } from "../../broker/identity/repair/quorum-recovery.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import { askAny } from "../../client/admin/cluster.ts";
@@ -31,6 +31,7 @@ const POLL_MS = 250;
 /** Longer than the latest start, an election and a broker's session. */
 const MISTAKE_MS = 22_000;
 const PROGRESS_MS = 120_000;
+const INTERRUPTIONS = 3;
 const UNCLEAN_ELECTION = 1;
 const LACKS_METADATA = /odradek controllers recover/;
 
@@ -41,10 +42,11 @@ interface Partition {
   readonly values: string[];
 }
 
-export const mistakesModel: Model<Setup, Step> = {
+/** `print` gets the trace, with the nodes' logs. */
+export const mistakesModel = (print: ((line: string) => void) | null = null): Model<Setup, Step> => ({
   generate,
   run(history, context) {
-    const world = new World(context.seed, process.env.MODEL_TRACE ? console.log : null);
+    const world = new World(context.seed, print);
     let isDone = false;
     new Run(world, history.setup, context).run(history).then(
       () => {
@@ -56,7 +58,7 @@ export const mistakesModel: Model<Setup, Step> = {
     if (!isDone) world.fail("progress", "the history does not end");
     if (world.violation !== null) throw world.violation;
   },
-};
+});
 
 class Run {
   readonly #world: World;
@@ -93,6 +95,7 @@ class Run {
       if (step.kind === "write") await this.#write(step.ending, this.#partitions);
       else if (step.kind === "createTopic") await this.#createTopic(`later${++this.#serial}`, [ids.slice(-3)]);
       else if (step.kind === "restart") await this.#restart(this.#machineAt(step.node), step.isKill);
+      else if (step.kind === "majorityLost") await this.#loseMajority(this.#machineAt(step.survivor));
       else await this.#mistake(step);
     }
     await this.#write("commit", this.#partitions);
@@ -168,6 +171,22 @@ class Run {
     await Promise.all(affected.map((machine) => machine.stop()));
     made.undo();
     await this.#settle(others);
+  }
+
+  async #loseMajority(survivor: Machine): Promise<void> {
+    const lost = this.#machines.filter((machine) => machine.isVoter && machine !== survivor);
+    await this.#settle();
+    await this.#world.sleep(1_000); // the survivor learns of the last ISR changes
+    for (const machine of lost) await machine.stop(true);
+    await this.#world.sleep(this.#context.dice.pick([0, 0, 5_000]));
+    for (const machine of lost) {
+      machine.node.disk.replaced();
+      await machine.format(false);
+    }
+    for (const { replicas, values } of this.#partitions) {
+      if (replicas.every((id) => lost.some((machine) => machine.id === id))) values.length = 0;
+    }
+    await this.#recover(survivor);
   }
 
   #replicasOf({ topic, index }: Partition, machines = this.#machines): Replica[] {
@@ -255,7 +274,9 @@ class Run {
     this.#world.note(`the operator recovers the quorum from node ${survivor.id}`);
     this.#context.count("quorum recovered");
     await Promise.all(this.#machines.map((machine) => machine.stop()));
-    await survivor.runTool((ports) => executeRecovery(ports, planRecovery(ports, survivor.node.config)));
+    const recover = (ports: RepairPorts) => executeRecovery(ports, planRecovery(ports, survivor.node.config));
+    for (let n = 0; n < INTERRUPTIONS; n++) await survivor.interrupt(recover, this.#context.dice.below(150));
+    await survivor.runTool(recover);
     survivor.start();
     await this.#world.sleep(2_000);
     const others = this.#machines.filter((machine) => machine !== survivor);

@@ -32,6 +32,8 @@ export type RepairPorts = Pick<Ports, "disk" | "clock" | "random">;
 export interface StoredMetadata {
   /** Includes the records that were not known to be committed. */
   readonly image: MetadataImage;
+  /** Without them. */
+  readonly committedImage: MetadataImage;
   /** The end of the valid records. */
   readonly end: OffsetAndEpoch;
   /** The highest epoch that the node has seen, in its log or in an election. */
@@ -58,6 +60,9 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
     // The records of the snapshot at offset 0 were never committed: the first leader copies them into the log.
     if (end.offset > 0) loader.loadSnapshot(snapshot.records.map(readKnownRecord), provenance);
   }
+  const points = readOffsets(disk, `${directory}/${RECOVERY_POINTS_FILE}`);
+  const committedOffset = typeof points === "string" ? 0 : (points?.get(METADATA_LOG) ?? 0);
+  let committedImage = loader.image;
   const segments = names.filter((name) => name.endsWith(LOG_SUFFIX)).sort();
   for (const decoded of segments.values().flatMap((name) => validBatches(disk, `${path}/${name}`))) {
     const { baseOffset, lastOffset, epoch, appendTimeMs, records, control } = decoded;
@@ -66,11 +71,10 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
     loader.load([{ baseOffset, epoch, timestampMs: appendTimeMs, records: records.map(readKnownRecord) }]);
     for (const change of control.map(decodeControl)) if (change?.type === "voters") voters = change.voters;
     end = { offset: lastOffset + 1, epoch };
+    if (end.offset <= committedOffset) committedImage = loader.image;
   }
   const highestEpoch = Math.max(end.epoch, readElection(disk, `${path}/quorum-state`)?.epoch ?? 0);
-  const points = readOffsets(disk, `${directory}/${RECOVERY_POINTS_FILE}`);
-  const committedOffset = typeof points === "string" ? 0 : (points?.get(METADATA_LOG) ?? 0);
-  return { image: loader.image, end, highestEpoch, committedOffset, voters };
+  return { image: loader.image, committedImage, end, highestEpoch, committedOffset, voters };
 }
 
 function* validBatches(disk: Disk, path: string): Generator<DecodedBatch> {

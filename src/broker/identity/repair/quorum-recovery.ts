@@ -73,7 +73,7 @@ export function planRecovery(
   const lostBrokers = otherVoters
     .map(({ id }) => id)
     .filter((id) => stored.image.brokers.has(id) && !keptBrokers.includes(id));
-  return { directory, stored, survivor, otherVoters, lostBrokers, ...recoveredImage(stored.image, lostBrokers) };
+  return { directory, stored, survivor, otherVoters, lostBrokers, ...recoveredImage(stored, lostBrokers) };
 }
 
 function staticVoters({ quorumVoters, controllerListenerNames: [name = ""] }: StaticConfig): VoterSet {
@@ -82,14 +82,18 @@ function staticVoters({ quorumVoters, controllerListenerNames: [name = ""] }: St
   });
 }
 
-function recoveredImage(image: MetadataImage, lost: readonly number[]): Pick<RecoveryPlan, "recovered" | "endangered"> {
+function recoveredImage(
+  { image, committedImage }: StoredMetadata,
+  lost: readonly number[],
+): Pick<RecoveryPlan, "recovered" | "endangered"> {
   const target = targetOf(image);
   const endangered: string[] = [];
   const nextProducerId = Math.max(0, image.nextProducerId) + SKIPPED_PRODUCER_IDS;
   const records = [record("ProducerIdsRecord", { brokerId: -1, brokerEpoch: -1, nextProducerId })];
   for (const topic of image.topicsById.values()) {
     for (const [index, before] of topic.partitions) {
-      const after = withoutBrokers(before, lost);
+      const committed = committedImage.topicsById.get(topic.id)?.partitions.get(index);
+      const after = withoutBrokers(before, lost) ?? withCommittedIsr(before, committed, lost);
       if (after === null) endangered.push(`${topic.name}-${index}`);
       const leaderEpoch = before.leaderEpoch + SKIPPED_EPOCHS;
       const partitionEpoch = before.partitionEpoch + SKIPPED_EPOCHS;
@@ -109,6 +113,19 @@ function withoutBrokers(partition: PartitionRegistration, lost: readonly number[
   if (isr.length === 0 && elr.length === 0) return remaining(partition.lastKnownElr).length > 0 ? partition : null;
   const leader = lost.includes(partition.leader) ? (isr[0] ?? NO_LEADER) : partition.leader;
   return { ...partition, isr, elr, leader, lastKnownElr: remaining(partition.lastKnownElr) };
+}
+
+/**
+ * An active controller that is stopped right after the others have died takes its own broker out of the ISRs, in
+ * records that are never committed. So where the latest ISR is lost, the last one that was committed counts.
+ */
+function withCommittedIsr(
+  latest: PartitionRegistration,
+  committed: PartitionRegistration | undefined,
+  lost: readonly number[],
+): PartitionRegistration | null {
+  const isr = committed?.isr.filter((id) => latest.replicas.includes(id) && !lost.includes(id)) ?? [];
+  return isr.length === 0 ? null : { ...latest, isr, leader: isr[0] as number, elr: [], lastKnownElr: [] };
 }
 
 /** The caller holds the directory's lock. Returns the path of the copy of the log as it was. */

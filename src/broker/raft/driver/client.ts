@@ -136,8 +136,8 @@ export class RaftClient {
   }
 
   /**
-   * For the leader: whether that voter responds at the address. It uses BeginQuorumEpoch, which names the voter, so that
-   * the port of a broker or of another controller does not pass.
+   * For the leader: whether that voter responds at the address. It uses BeginQuorumEpoch, which names the voter, so
+   * that the port of a broker or of another controller does not pass.
    */
   async reaches(voter: ReplicaKey, address: HostAndPort): Promise<boolean> {
     const response = await this.announceAt(address, voter, this.host.state.epoch).catch(() => null);

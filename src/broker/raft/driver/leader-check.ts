@@ -91,8 +91,8 @@ export function judge(own: CommittedRecord, data: PartitionData): "has" | "lacks
 }
 
 /**
- * The end of what the log alone proves to be committed, for a startup after a crash. A leader appends nothing more until
- * the first batch of its epoch is committed. So a second batch in an epoch proves the first, and all before it.
+ * The end of what the log alone proves to be committed, for a startup after a crash. A leader appends nothing more
+ * until the first batch of its epoch is committed. So a second batch in an epoch proves the first, and all before it.
  */
 function provenByLog({ log }: RaftHost): number {
   let end = log.logEndOffset;

@@ -140,7 +140,7 @@ export class VoterRequests {
     });
   }
 
-  /** A new address is tried before it is stored. With a wrong one in the voter set, no election could reach the voter. */
+  /** A new address is tried before it is stored. With a wrong one, no election could reach the voter. */
   private async isReachable(request: UpdateRaftVoterRequest): Promise<boolean> {
     const voter = this.validUpdate(request);
     const address = this.ownListener(request.listeners);

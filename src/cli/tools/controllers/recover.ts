@@ -77,7 +77,8 @@ function planLines({ stored, survivor, otherVoters, lostBrokers, endangered, dir
     missing > 0 && `- This log is corrupt or incomplete: it lacks ${counted(missing, "committed record")}.`,
     endangered.length > 0 &&
       `- No other broker has an in-sync replica of ${listed(endangered)}. Without the disks of ${listed(lostBrokers)}, ` +
-        "they need an unclean election, or start empty if they had one replica.",
+        "elect their leaders with kafka-leader-election.sh --election-type unclean, before any empty broker starts. " +
+        "Those with one replica start empty.",
   ].filter((line) => line !== false);
 }
 
