@@ -117,6 +117,11 @@ export class ApplicationHistory {
         return this.#cluster.outage(step.ms);
       case "recreateTopic":
         return this.#offsets.excusing(() => this.#recreateTopic());
+      case "shutDown":
+        // So that the signal finds handlers at work.
+        for (const partition of [0, 1]) await this.#produce(partition, ["slow", "slow"]);
+        await this.#cluster.world.sleep(300);
+        return this.#affectMember(step);
       case "deleteRetryTopic":
         return this.#deleteRetryTopic();
       case "uncleanElection":
