@@ -14,6 +14,14 @@ function describe(message: k.KafkaMessage): unknown {
   return [all, magic, isControl, texts, wrong];
 }
 
+const formats = new Map<number, boolean>();
+function countFormat({ message }: k.EachMessagePayload): number {
+  const { magicByte, isControlRecord } = message;
+  formats.set(magicByte, isControlRecord);
+  const copy: { magicByte: number } = { magicByte };
+  return message.magicByte >= 2 ? Math.max(message.magicByte + 1, copy.magicByte) : message.magicByte.toFixed().length;
+}
+
 const traceOf = (headers: k.KafkaMessage["headers"]) => headers["trace"]?.toString();
 const eachMessage = async ({ message }: k.EachMessagePayload) => void traceOf(message.headers);
 const eachBatch: k.EachBatchHandler = ({ batch }) => {
@@ -76,5 +84,5 @@ export async function main(): Promise<unknown> {
   const code: number = group.errorCode;
   const acls = await admin.describeAcls({ resourceType: 1, resourcePatternType: 1, operation: 1, permissionType: 1 });
   const reason: string | null = acls.errorMessage;
-  return [readers, shared, fake, moves, socketArgs, grow, code, reason, group.state === "Reconciling"];
+  return [countFormat, readers, shared, fake, moves, socketArgs, grow, code, reason, group.state === "Reconciling"];
 }
