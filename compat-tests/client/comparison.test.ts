@@ -18,7 +18,16 @@ const settingsWith = (authorizer: string) => ({
   "offsets.topic.num.partitions": "1",
   "transaction.state.log.num.partitions": "1",
 });
-const settings = settingsWith("org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+const settings = {
+  ...settingsWith("org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+  "group.consumer.min.heartbeat.interval.ms": "100",
+  "group.consumer.heartbeat.interval.ms": "200",
+  "group.share.min.record.lock.duration.ms": "4000",
+  "group.share.record.lock.duration.ms": "4000",
+  "share.coordinator.state.topic.num.partitions": "1",
+  "share.coordinator.state.topic.replication.factor": "1",
+  "share.coordinator.state.topic.min.isr": "1",
+};
 
 const clusters = {
   Odradek: () => startOdradek({ settings }),
@@ -91,7 +100,76 @@ for (const [name, start] of Object.entries(clusters)) {
       await until(async () => (await h.committed(topic))[0] === "2");
     });
 
+    const assignors = {
+      "round robin": {},
+      cooperativeSticky: { partitionAssigners: [ours.PartitionAssigners.cooperativeSticky] },
+      ...(!/ 2\.\d/.test(name) && { "KIP-848": { groupProtocol: "consumer" } }),
+    };
+    for (const [assignor, options] of Object.entries(assignors)) {
+      test(named(`with retry topics, members that join in turn share the source partitions: ${assignor}`), async () => {
+        await using h = harness(ours, broker.bootstrap);
+        const [topic, shares] = [await h.topic("t", 6), []];
+        const retryTopics = { delays: [100, 200], deadLetterTopic: h.name("dead") };
+        for (const index of [0, 1, 2]) {
+          const consumer = await h.consumer(topic, options);
+          consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+            shares[index] = payload.memberAssignment[topic]?.length;
+          });
+          await consumer.run({ retryTopics, eachMessage: () => {} });
+          await until(() => shares.length > index && shares.every((share) => share === 6 / shares.length));
+        }
+        expect(shares).toEqual([2, 2, 2]);
+      });
+    }
+
+    test(named("a retry topic keeps its messages for longer than their delay"), async () => {
+      await using h = harness(ours, broker.bootstrap);
+      const [topic, admin] = [await h.topic("t"), await h.admin()];
+      const run = async (delayDays: number): Promise<void> => {
+        const retryTopics = { delays: [delayDays * 86_400_000], deadLetterTopic: h.name("dead") };
+        const consumer = await h.consumer(topic);
+        await consumer.run({ retryTopics, eachMessage: () => {} });
+        await consumer.disconnect();
+      };
+      const retentionDays = async (): Promise<number> => {
+        const resource = { type: ours.ConfigResourceTypes.TOPIC, name: `${h.name("group")}.${topic}.retry-0` };
+        const { resources } = await admin.describeConfigs({
+          resources: [{ ...resource, configNames: ["retention.ms"] }],
+        });
+        return resources[0].configEntries[0].configValue / 86_400_000;
+      };
+      await run(14);
+      expect(await retentionDays()).toBe(21);
+      // Before Kafka 2.3, a single config cannot be changed.
+      if (name.includes("2.1")) return;
+      await run(30);
+      await until(async () => (await retentionDays()) === 37);
+    });
+
     if (!/ 2\.\d/.test(name)) {
+      test.skipIf(!isLong)(
+        `a share group's job that takes three lock durations is delivered once ${LONG_ONLY}`,
+        async () => {
+          await using h = harness(ours, broker.bootstrap);
+          const [topic, producer, deliveries] = [await h.topic("t"), await h.producer(), []];
+          await using worker = h.kafka.shareConsumer({ groupId: h.name("jobs") });
+          await worker.subscribe({ topics: [topic] });
+          let [longOffset, isDone] = [null, false];
+          const eachMessage = async ({ message, deliveryCount }) => {
+            longOffset ??= message.offset;
+            if (message.offset !== longOffset) return;
+            deliveries.push(deliveryCount);
+            await Bun.sleep(12_000);
+            isDone = true;
+          };
+          await worker.run({ concurrency: 2, eachMessage });
+          // A new share group starts at the end of the log, at a moment that the worker does not know.
+          await until(() => producer.send({ topic, messages: [{ value: "job" }] }).then(() => longOffset !== null));
+          await until(() => isDone);
+          expect(deliveries).toEqual([1]);
+        },
+      );
+
       test(
         named("offsets in a transaction carry their topic's id, so those of a deleted topic are rejected"),
         async () => {

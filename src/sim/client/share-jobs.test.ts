@@ -1,6 +1,7 @@
 /** A share group whose handlers take longer than the lock of a record, which is 30 s. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { IncrementalAlterConfigs } from "../../../protocol/generated/incremental-alter-configs.ts";
+import { isolate } from "./processes.ts";
 import { numbered, Scenario } from "./scenario.ts";
 
 setDefaultTimeout(120_000);
@@ -18,8 +19,9 @@ async function configure(s, settings = {}) {
 }
 
 /** A message such as "a:90" takes 90 s. Each start is added to `starts`, as "a:90 1" for the first delivery. */
-async function startWorker(s, starts, options = {}) {
-  const consumer = s.cluster.process().kafka.shareConsumer({ groupId: "jobs" });
+async function startWorker(s, starts, options = {}, config = {}) {
+  const { host, kafka } = s.cluster.process();
+  const consumer = kafka.shareConsumer({ groupId: "jobs", ...config });
   const done = [];
   await consumer.subscribe({ topics: ["t"] });
   await consumer.run({
@@ -33,7 +35,7 @@ async function startWorker(s, starts, options = {}) {
       done.push(value);
     },
   });
-  return { consumer, done };
+  return { host, consumer, done };
 }
 
 for (const nodeCount of [1, 3]) {
@@ -109,3 +111,44 @@ scenario("a job that was running when its broker restarted is delivered again, a
   await s.sleep(400_000);
   expect(starts.map((each) => each.split(" ")[0])).toEqual(["a:60", "a:60", "b:60"]);
 });
+
+scenario("a job that exceeds handlerTimeout is released, and its handler's place is free again", async (s) => {
+  await configure(s);
+  await s.send(["hang", "b"]);
+  const [starts, signals, timeouts] = [[], [], []];
+  const eachMessage = ({ message, deliveryCount, signal }) => {
+    signals.push(signal);
+    return String(message.value) === "hang" && deliveryCount === 1 ? new Promise(() => {}) : undefined;
+  };
+  const { consumer, done } = await startWorker(s, starts, { handlerTimeout: 50_000, eachMessage });
+  consumer.on(consumer.events.HANDLER_TIMEOUT, ({ payload }) => timeouts.push(payload));
+  await s.until(() => done.length === 2);
+  await s.sleep(60_000);
+  expect(starts.sort()).toEqual(["b 1", "hang 1", "hang 2"]);
+  expect(signals.map(({ reason }) => reason?.name)).toEqual(["TimeoutError", undefined, undefined]);
+  expect(timeouts).toEqual([{ groupId: "jobs", topic: "t", partition: 0, offset: "0" }]);
+});
+
+for (const isOutage of [false, true]) {
+  scenario(
+    `at shutdownTimeout, a job is aborted and goes to another worker${isOutage ? ", in an outage" : ""}`,
+    async (s) => {
+      await configure(s);
+      await s.send(["a"]);
+      const starts = [];
+      // It returns normally when it is aborted, which must not accept its message.
+      const eachMessage = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", resolve));
+      const { host, consumer, done } = await startWorker(s, starts, { eachMessage }, { shutdownTimeout: 5_000 });
+      await s.until(() => starts.length > 0);
+      const outage = isOutage && isolate(s.cluster.site, host, s.cluster.site.nodes, 40_000);
+      const startMs = s.nowMs;
+      await consumer.disconnect();
+      expect(s.nowMs - startMs).toBeWithin(4_000, 5_010);
+      expect(done).toEqual(["a"]);
+      await outage;
+      await startWorker(s, starts);
+      await s.until(() => starts.length === 2);
+      expect(starts).toEqual(["a 1", "a 2"]);
+    },
+  );
+}

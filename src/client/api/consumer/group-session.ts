@@ -223,8 +223,7 @@ export class GroupSession implements Session, HandlerHost {
   /** Aborts the signals of the handlers that still run. Their messages do not count as processed. */
   cutOffHandlers(): void {
     this.hasFailed = true;
-    for (const { cancellation } of this.#dispatcher.running)
-      cancellation.abort(Object.assign(new Error("The consumer has stopped."), { name: "AbortError" }));
+    for (const { cancellation } of this.#dispatcher.running) cancellation.cutOff();
   }
 
   setPaused({ feed }: OwnedPartition, isPaused: boolean): void {

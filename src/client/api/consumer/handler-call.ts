@@ -1,5 +1,6 @@
 /** One call of the application's handler: its trace, its timeout and its AbortSignal. */
 import { withResolvers } from "../../../../base/portable.ts";
+import type { Clock } from "../../../../base/ports.ts";
 import { processTracer } from "../tracing.ts";
 import type { KafkaMessage } from "../types/consumer.ts";
 import { consumerEvents } from "./events.ts";
@@ -9,7 +10,7 @@ import { type HandlerHost, HandlerTimeoutError, type RunningHandler } from "./ha
 export class Cancellation {
   /** Once this is set, the handler's return no longer means that it has processed its message. */
   reason: Error | null = null;
-  onAbort: (() => void) | null = null;
+  #onAbort: (() => void) | null = null;
   #controller: AbortController | null = null;
 
   get signal(): AbortSignal {
@@ -23,10 +24,34 @@ export class Cancellation {
     if (this.reason !== null && !(this.reason instanceof HandlerTimeoutError)) throw this.reason;
   }
 
-  abort(reason: Error): void {
+  /** The consumer stops without waiting for the handler. */
+  cutOff(): void {
+    this.#abort(Object.assign(new Error("The consumer has stopped."), { name: "AbortError" }));
+  }
+
+  /**
+   * Calls the handler, and rejects with `reason` at the timeout or at `cutOff`. JavaScript cannot stop the handler, so
+   * it may still be running then; its result is ignored.
+   */
+  async run(call: () => Promise<void> | void, clock: Clock, timeoutMs: number | undefined): Promise<void> {
+    const aborted = withResolvers<void>();
+    this.#onAbort = aborted.resolve;
+    const cancelTimer =
+      timeoutMs === undefined ? null : clock.after(timeoutMs, () => this.#abort(new HandlerTimeoutError(timeoutMs)));
+    try {
+      await Promise.race([call(), aborted.promise]);
+    } catch (failure) {
+      if (this.reason === null) throw failure;
+    } finally {
+      cancelTimer?.();
+    }
+    if (this.reason !== null) throw this.reason;
+  }
+
+  #abort(reason: Error): void {
     if (this.reason !== null) return;
     this.reason = reason;
-    this.onAbort?.();
+    this.#onAbort?.();
     this.#controller?.abort(reason);
   }
 }
@@ -44,10 +69,6 @@ export function callHandler(
   return processTracer.isOn ? processTracer.trace({ groupId, topic, partition, messages }, async () => call()) : call();
 }
 
-/**
- * Calls the handler, and rejects as soon as its `cancellation` is aborted. JavaScript cannot stop the handler, so it may
- * still be running then; its result is ignored.
- */
 async function callWithTimeout(
   host: HandlerHost,
   running: RunningHandler,
@@ -57,23 +78,15 @@ async function callWithTimeout(
   const { clock } = host.client.ports;
   const { cancellation } = running;
   const startMs = clock.ticksMs();
-  const aborted = withResolvers<void>();
-  cancellation.onAbort = aborted.resolve;
-  const cancelTimer = clock.after(timeoutMs, () => cancellation.abort(new HandlerTimeoutError(timeoutMs)));
   try {
-    await Promise.race([call(), aborted.promise]);
+    await cancellation.run(call, clock, timeoutMs);
   } catch (failure) {
-    if (cancellation.reason === null) throw failure;
-  } finally {
-    cancelTimer();
+    if (cancellation.reason instanceof HandlerTimeoutError) {
+      reportTimeout(host, running);
+      cancellation.reason.wasInOutage = await hasHadOutage(host, startMs);
+    }
+    throw failure;
   }
-  const { reason } = cancellation;
-  if (reason === null) return;
-  if (reason instanceof HandlerTimeoutError) {
-    reportTimeout(host, running);
-    reason.wasInOutage = await hasHadOutage(host, startMs);
-  }
-  throw reason;
 }
 
 export function reportTimeout({ connection, groupId }: HandlerHost, { owned, offset }: RunningHandler): void {

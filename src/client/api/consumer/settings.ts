@@ -17,6 +17,7 @@ export const sharedRules: Rules<ShareConsumerConfig> = {
   retry: is.object,
   maxInFlightRequests: is.amount(0),
   rackId: is.string,
+  shutdownTimeout: is.amount(0),
 };
 
 export const groupRules: Rules<ConsumerConfig> = {
@@ -25,7 +26,6 @@ export const groupRules: Rules<ConsumerConfig> = {
   sessionTimeout: is.amount(1),
   rebalanceTimeout: is.amount(1),
   heartbeatInterval: is.amount(0),
-  shutdownTimeout: is.amount(0),
   maxBytesPerPartition: is.amount(0),
   readUncommitted: is.boolean,
   groupProtocol: is.oneOf("classic", "consumer"),

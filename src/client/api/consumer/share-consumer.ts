@@ -10,17 +10,22 @@ import { processTracer } from "../tracing.ts";
 import { translate } from "../translate-errors.ts";
 import type { ShareConsumer, ShareConsumerConfig, ShareConsumerRunConfig } from "../types/consumer.ts";
 import { consumerEvents } from "./events.ts";
+import { Cancellation } from "./handler-call.ts";
+import { HandlerTimeoutError } from "./handlers.ts";
 import { messageOf } from "./messages.ts";
 import { sharedProperties, sharedRules } from "./settings.ts";
 import { SharePace } from "./share-pace.ts";
+import { ShutdownDeadline } from "./shutdown-deadline.ts";
 import { findTopics } from "./subscribe.ts";
 import { type Session, Supervisor } from "./supervisor.ts";
 import { TurnTaker } from "./turn-taker.ts";
 
-const events = { ...connectionEvents("consumer"), STOP: consumerEvents.STOP, CRASH: consumerEvents.CRASH };
+const { STOP, CRASH, HANDLER_TIMEOUT } = consumerEvents;
+const events = { ...connectionEvents("consumer"), STOP, CRASH, HANDLER_TIMEOUT };
 const runRules: Rules<ShareConsumerRunConfig> = {
   eachMessage: is.function,
   concurrency: is.integer(1),
+  handlerTimeout: is.amount(1),
   signal: is.signal,
 };
 const POLL_TIMEOUT_MS = 60_000;
@@ -52,7 +57,7 @@ export function createShareConsumer(context: Context, given: ShareConsumerConfig
       requireIdle();
       runConfig.signal?.throwIfAborted();
       const open = (client: Client): ShareSession =>
-        new ShareSession(client, connection, groupId, [...topics], runConfig);
+        new ShareSession(client, connection, config, [...topics], runConfig);
       supervisor = new Supervisor(connection, groupId, open, runConfig.signal);
       await supervisor.started;
     },
@@ -68,19 +73,26 @@ class ShareSession implements Session {
   readonly #config: ShareConsumerRunConfig;
   readonly #member: Member;
   readonly #turns: TurnTaker;
+  readonly #client: Client;
+  readonly #shutdownTimeoutMs: number | undefined;
+  readonly #deadline = new ShutdownDeadline();
+  /** Of the handlers that are running. */
+  readonly #cancellations = new Set<Cancellation>();
   #onJoined: () => void = () => {};
   #isRunning = true;
 
   constructor(
     client: Client,
     connection: Connection,
-    groupId: string,
+    { groupId, shutdownTimeout }: ShareConsumerConfig,
     topics: readonly string[],
     config: ShareConsumerRunConfig,
   ) {
     this.#connection = connection;
     this.#groupId = groupId;
     this.#config = config;
+    this.#client = client;
+    this.#shutdownTimeoutMs = shutdownTimeout;
     this.#member = new Member(client, topics, { warn: connection.warn, assignmentChanged: () => this.#onJoined() });
     this.#turns = new TurnTaker(client.ports.clock);
   }
@@ -118,13 +130,24 @@ class ShareSession implements Session {
     }
   }
 
+  stopping(): void {
+    if (this.#shutdownTimeoutMs === undefined) return;
+    this.#deadline.start(this.#client, this.#shutdownTimeoutMs);
+    void this.#deadline.handlers.promise.then(() => {
+      for (const cancellation of this.#cancellations) cancellation.cutOff();
+    });
+  }
+
   halt(): void {
     this.#isRunning = false;
     this.#member.interrupt();
   }
 
   async close(): Promise<void> {
-    await this.#member.close().catch((failure: unknown) => this.#connection.logger.error(translate(failure).message));
+    const closed = this.#member
+      .close()
+      .catch((failure: unknown) => this.#connection.logger.error(translate(failure).message));
+    await Promise.race([closed, this.#deadline.leave.promise]);
   }
 
   async #handle(record: ConsumerRecord): Promise<Acknowledgement> {
@@ -134,7 +157,9 @@ class ShareSession implements Session {
     const settle = (chosen: Acknowledgement) => (): void => {
       outcome = chosen;
     };
-    const handle = async (): Promise<void> =>
+    const { events, ports } = this.#connection;
+    const cancellation = new Cancellation();
+    const call = (): Promise<void> | void =>
       this.#config.eachMessage({
         topic,
         partition,
@@ -142,13 +167,25 @@ class ShareSession implements Session {
         deliveryCount,
         release: settle("release"),
         reject: settle("reject"),
+        get signal() {
+          return cancellation.signal;
+        },
       });
+    const handle = (): Promise<void> => cancellation.run(call, ports.clock, this.#config.handlerTimeout);
+    this.#cancellations.add(cancellation);
     try {
       await (processTracer.isOn
         ? processTracer.trace({ groupId: this.#groupId, topic, partition, messages: [message] }, handle)
         : handle());
       return outcome;
     } catch (failure) {
+      if (cancellation.reason instanceof HandlerTimeoutError)
+        events.emit(HANDLER_TIMEOUT, () => ({
+          groupId: this.#groupId,
+          topic,
+          partition,
+          offset: String(record.offset),
+        }));
       const { message: reason, stack } = translate(failure);
       this.#connection.logger.error(`Error when calling eachMessage: ${reason}`, {
         topic,
@@ -157,6 +194,8 @@ class ShareSession implements Session {
         stack,
       });
       return outcome === "accept" ? "release" : outcome;
+    } finally {
+      this.#cancellations.delete(cancellation);
     }
   }
 }

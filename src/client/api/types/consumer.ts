@@ -35,6 +35,12 @@ export interface ShareConsumerConfig {
   maxInFlightRequests?: number | null | undefined;
   /** The consumer's rack. The broker may then name a follower in this rack to fetch from. */
   rackId?: string | undefined;
+  /**
+   * `stop` and `disconnect` resolve within this time. Its last fifth, at most 5000, is for committing and leaving: a
+   * handler that still runs then has its `signal` aborted. Default: handlers get `rebalanceTimeout`, and those of a
+   * share consumer have no limit.
+   */
+  shutdownTimeout?: number | undefined;
 }
 
 /** The options of `kafka.consumer()`. All times are in ms. */
@@ -51,11 +57,6 @@ export interface ConsumerConfig extends ShareConsumerConfig {
    * `handlerTimeout` plus 15000 if that is more.
    */
   rebalanceTimeout?: number | undefined;
-  /**
-   * `stop` and `disconnect` resolve within this time. A handler that still runs after four fifths of it, or 5000 before
-   * its end if that is later, has its `signal` aborted. Default: handlers get `rebalanceTimeout`.
-   */
-  shutdownTimeout?: number | undefined;
   /** The time between two heartbeats, which must be less than `sessionTimeout`. Default: 3000. */
   heartbeatInterval?: number | undefined;
   /** The most bytes that one fetch asks for from each partition. Default: 1 MiB. */
@@ -475,7 +476,7 @@ export interface Consumer extends Connectable<ConsumerEventMap> {
 }
 
 /** What the handler of a share consumer gets. */
-export interface SharedMessagePayload extends TopicPartition {
+export interface SharedMessagePayload extends TopicPartition, Pick<EachMessagePayload, "signal"> {
   /** The message to handle. */
   message: KafkaMessage;
   /** How often the message has been delivered to the group; 1 at the first delivery. */
@@ -490,15 +491,20 @@ export interface SharedMessagePayload extends TopicPartition {
 export interface ShareConsumerRunConfig extends Abortable {
   /** Called with each message. Returning accepts the message, and throwing offers it to the group again. */
   eachMessage(payload: SharedMessagePayload): Promise<void> | void;
+  /** A call of the handler that takes longer counts as a throw, and its `signal` is aborted. Default: no limit. */
+  handlerTimeout?: number | undefined;
   /** How many handlers run at once. Default: 1. */
   concurrency?: number | undefined;
 }
 
 /** A member of a share group: a queue whose members share partitions, and acknowledge each message. */
 export interface ShareConsumer
-  extends Connectable<ConnectionEventMap<"consumer"> & Pick<ConsumerEventMap, "consumer.stop" | "consumer.crash">> {
+  extends Connectable<
+    ConnectionEventMap<"consumer"> &
+      Pick<ConsumerEventMap, "consumer.stop" | "consumer.crash" | "consumer.handler_timeout">
+  > {
   /** The names of the events, for `on`. */
-  readonly events: ConnectionEvents<"consumer"> & Pick<ConsumerEvents, "STOP" | "CRASH">;
+  readonly events: ConnectionEvents<"consumer"> & Pick<ConsumerEvents, "STOP" | "CRASH" | "HANDLER_TIMEOUT">;
   /** Names the topics that the consumer reads. Call it before `run`. */
   subscribe(subscription: { topics: string[] }): Promise<void>;
   /** Starts to deliver messages to the handler. Resolves when the consumer has its first partitions, or has crashed. */
