@@ -50,6 +50,19 @@ describe("three members that join in turn share the source partitions", () => {
   });
 });
 
+scenario(
+  "KIP-848 keeps the broker's assignor for topics of one partition, which range would give to one member",
+  async (s) => {
+    const topics = numbered("small", 6);
+    for (const topic of topics) await s.cluster.createTopic(topic, 1);
+    const options = { config: groupProtocols.consumer, topics: [/^small/], retryTopics };
+    const members = [await s.start(options), await s.start(options)];
+    await s.sleep(8_000);
+    expect(members.map(({ assignment }) => Object.keys(assignment).length)).toEqual([9, 9]);
+    expect(logged(members[0], 'use groupProtocol "classic"')).toBe(true);
+  },
+);
+
 describe("patterns", () => {
   scenario("two groups do not read each other's retry topics, however often they start", async (s) => {
     for (const topic of ["orders-eu", "orders-us"]) await s.cluster.createTopic(topic, 1);

@@ -94,6 +94,8 @@ class ConsumerState {
   readonly #topics = new Map<string, Reset>();
   /** The topics that `subscribe` was given by name. A pattern has matched the others. */
   readonly #named = new Set<string>();
+  /** By topic, as of `subscribe`. */
+  readonly #partitionCounts = new Map<string, number>();
   #run: Run | null = null;
 
   constructor(connection: Connection, config: ConsumerConfig, members: LocalMembers, consumer: () => Consumer) {
@@ -122,8 +124,10 @@ class ConsumerState {
     for (const topic of added) this.#topics.set(topic, reset);
     for (const topic of wanted) if (typeof topic === "string") this.#named.add(topic);
     try {
-      for (const topic of await this.#connection.call((client) => findTopics(client, wanted)))
+      for (const [topic, count] of await this.#connection.call((client) => findTopics(client, wanted))) {
         this.#topics.set(topic, reset);
+        this.#partitionCounts.set(topic, count);
+      }
     } catch (failure) {
       for (const topic of added) this.#topics.delete(topic);
       throw failure;
@@ -205,6 +209,9 @@ class ConsumerState {
     const resets = [...(plan?.stages.values() ?? [])].map(
       ({ topic, source }) => [topic, topic === source ? (subscribed.get(topic) as Reset) : "earliest"] as const,
     );
+    const sourceCounts = [...this.#partitionCounts].flatMap(([topic, count]) =>
+      plan?.stages.get(topic)?.failureCount === 0 ? count : [],
+    );
     const controls = new Controls();
     const options = {
       connection,
@@ -215,7 +222,7 @@ class ConsumerState {
       resets: new Map(plan === undefined ? subscribed : resets),
       starts: new StartPositions(),
       retryPlan: plan ?? null,
-      settings: runSettings(this.#config, config, connection.warn),
+      settings: runSettings(this.#config, config, sourceCounts, connection.warn),
       inContext: captureContext(),
       onControls: () => this.session?.followControls(),
     };

@@ -63,10 +63,11 @@ export interface RunSettings extends Pick<GroupSettings, "rebalanceTimeoutMs" | 
   readonly shutdownTimeoutMs: number | null;
 }
 
-/** @throws KafkaJSNonRetriableError */
+/** `sourceCounts` has the partition count of each topic that has retry topics. @throws KafkaJSNonRetriableError */
 export function runSettings(
   config: ConsumerConfig,
   run: ConsumerRunConfig,
+  sourceCounts: readonly number[],
   warn: (message: string) => void,
 ): RunSettings {
   const { handlerTimeout = 0 } = run;
@@ -83,7 +84,7 @@ export function runSettings(
   }
   return {
     rebalanceTimeoutMs,
-    serverAssignor: serverAssignorOf(config, run, warn),
+    serverAssignor: serverAssignorOf(config, run, sourceCounts, warn),
     // A program for kafkajs allows for a slow handler with a long `sessionTimeout`, and often leaves `rebalanceTimeout` as it is.
     progressTimeoutMs: Math.max(rebalanceTimeoutMs, config.sessionTimeout ?? 0),
     shutdownTimeoutMs: config.shutdownTimeout ?? null,
@@ -92,15 +93,24 @@ export function runSettings(
 
 /**
  * The broker's `uniform` assignor counts the nearly idle partitions of retry topics like any other, and so may give one
- * member all source partitions. Its `range` assignor divides each topic by itself.
+ * member all source partitions. Its `range` assignor divides each topic by itself, which fails only
+ * for small topics: it gives all topics of one partition to the same member.
  */
 function serverAssignorOf(
   config: ConsumerConfig,
   run: ConsumerRunConfig,
+  sourceCounts: readonly number[],
   warn: (message: string) => void,
 ): string | null {
   const given = config.groupRemoteAssignor ?? null;
   if (config.groupProtocol !== "consumer" || !run.retryTopics?.delays?.length) return given;
+  const singleCount = sourceCounts.filter((count) => count === 1).length;
+  if (singleCount > 1 && singleCount > sourceCounts.reduce((sum, count) => sum + count, 0) / 2) {
+    warn(
+      'No assignor of the broker balances topics of one partition that have retry topics; use groupProtocol "classic".',
+    );
+    return given;
+  }
   if (given === "uniform")
     warn(
       'Using the groupRemoteAssignor "range": with retry topics, "uniform" may give one member all source partitions.',

@@ -49,7 +49,8 @@ export function createShareConsumer(context: Context, given: ShareConsumerConfig
       checkOptions("subscribe", subscription, { topics: is.array }, connection.warn);
       expect("option topics", subscription.topics, is.array);
       requireIdle();
-      for (const topic of await connection.call((client) => findTopics(client, subscription.topics))) topics.add(topic);
+      for (const [topic] of await connection.call((client) => findTopics(client, subscription.topics)))
+        topics.add(topic);
     },
     async run(options) {
       const runConfig = checkOptions("run", options, runRules, connection.warn);
