@@ -93,7 +93,9 @@ modelTest("the application gets every message, in order, and again only after a 
   longSeeds: 500,
   timeoutMs: 600_000,
   mustReach: [
-    ...(isLong ? ["crash"] : []),
+    ...(isLong ? ["crash", "a key outlasted its retries", "a shutdown cut a handler off"] : []),
+    "a handler timed out",
+    "a retry topic was deleted",
     "dead letter",
     "a handler hung",
     "outage",

@@ -182,7 +182,7 @@ export class GroupSession implements Session, HandlerHost {
     if (shutdownTimeoutMs !== null) this.#deadline.start(this.client, shutdownTimeoutMs);
   }
 
-  /** When a service is down, every message fails. The application is asked as often as a restart would have asked it. */
+  /** When a service is down, every message fails. `restartOnFailure` is called as often as restarts would call it. */
   reportFailure(error: Error): void {
     const { logger, ports, retry } = this.connection;
     if (!this.isRunning || ports.clock.ticksMs() < this.#nextFailureReportMs) return;
