@@ -32,6 +32,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is a controller but no voter; run odradek controllers replace on it."
+      - alert: OdradekControllerAddressRejected
+        expr: max by (job) (odradek_quorum_rejected_addresses) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A controller of {{ $labels.job }} advertises an address that the others cannot reach; odradek doctor names it."
       - alert: OdradekElectionsRepeating
         expr: max by (job) (delta(kafka_server_raft_metrics_current_epoch[5m])) > 10
         for: 5m

@@ -1,5 +1,6 @@
 /** The cluster's health, `odradek doctor` and the metrics of the alerts name what an operator has got wrong. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { connect, newTopic, transactor, valuesOf } from "../backup/support.ts";
 import { httpClient, until } from "./support.ts";
 import { startThreeNodes } from "./three-nodes.ts";
@@ -68,6 +69,22 @@ describe("on three nodes", () => {
     await until(async () => (await cluster.health()).status === "healthy");
   });
 
+  test("a controller that advertises a wrong port is named, until it is corrected", async () => {
+    const id = cluster.nodes[1].services.controllerId() === 2 ? 3 : 2;
+    const address = `127.0.0.1:${await reservePort()}`;
+    const others = cluster.nodes[id].listeners.broker.map(({ name, host, port }) => `${name}://${host}:${port}`);
+    await cluster.nodes[id].stop();
+    await cluster.start(id, { "advertised.listeners": `${others},CONTROLLER://${address}` });
+    const message = has(`Controller ${id} advertises an address that the quorum has not accepted: ${address}`);
+    await until(async () => (await cluster.health()).summary.startsWith(`Controller ${id}`));
+    expect(await cluster.health()).toMatchObject({ status: "degraded", summary: message });
+    expect((await cluster.doctor()).problems).toMatchObject([{ code: "controller-address", message }]);
+    expect(await cluster.metrics([1])).toContain("odradek_quorum_rejected_addresses 1\n");
+    await cluster.nodes[id].stop();
+    await cluster.start(id);
+    await until(async () => (await cluster.health()).status === "healthy");
+  });
+
   test("the dead voter of a controller with a new disk is named, until it is swapped", async () => {
     await cluster.nodes[3].stop();
     await cluster.format(3, "--no-initial-controllers");
@@ -87,6 +104,10 @@ describe("on three nodes", () => {
     await until(async () => (await cluster.health()).summary.startsWith("Controller 3 is no voter"));
     expect((await cluster.doctor()).problems).toMatchObject([{ code: "controller-without-vote", fix }]);
     expect(await cluster.metrics([3])).toContain("odradek_quorum_controller_without_vote 1\n");
+
+    expect((await cluster.run("controllers replace --execute --wait --config", cluster.fileOf(3))).exitCode).toBe(0);
+    await until(async () => (await cluster.health()).status === "healthy");
+    expect(await cluster.doctor()).toEqual({ exitCode: 0, problems: [] });
   });
 });
 

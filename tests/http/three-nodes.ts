@@ -79,6 +79,7 @@ export async function startThreeNodes(common = {}, formatArgs = []) {
     lines,
     clockShiftsMs,
     bootstrap: addressesOf(bound, 0),
+    fileOf: (id) => join(directory.path, `${id}.properties`),
     format,
     start,
     run,

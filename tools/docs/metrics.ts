@@ -60,7 +60,7 @@ function standIn(): Services {
     clock: { loop, nowMs: () => 0 },
     config: { static: { isBroker: true, isController: true }, get: () => [] },
     image: emptyImage,
-    quorum: () => counters({ voters: [counters({})], progress: [counters({})] }),
+    quorum: () => counters({ voters: [counters({ endpoints: [] })], progress: [counters({})] }),
     routing: { faults: () => ({ blocked: [{ listener: "l", target: 1 }], nameless: [] }) },
     replicas: counters({
       all: () => [replica],

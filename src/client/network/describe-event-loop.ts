@@ -26,6 +26,11 @@ export interface DescribeEventLoopResponse {
     readonly staleUser?: string | undefined;
     readonly routing?: RoutingFaults | undefined;
     readonly hasNoVote?: boolean;
+    readonly rejectedAddresses?: readonly {
+      readonly id: number;
+      readonly advertised: string;
+      readonly stored: string;
+    }[];
   };
   /** The broker's wall clock. Missing up to release 0.5, like the fields below. */
   readonly nowMs?: number;

@@ -1,7 +1,7 @@
 /** The metadata quorum as this node sees it, and how far the node has applied its log. */
 import { progressOf } from "../../broker/apis/55-describe-quorum.ts";
 import type { QuorumView, Services } from "../../broker/apis/handler/services.ts";
-import { isControllerWithoutVote, voterFaults } from "../../broker/lifecycle/health/voters.ts";
+import { isControllerWithoutVote, rejectedAddresses, voterFaults } from "../../broker/lifecycle/health/voters.ts";
 import { type Family, sample } from "../../common/http/exposition.ts";
 
 const gauge = (name: string, help: string, value: number): Family => ({
@@ -34,6 +34,11 @@ export function quorumMetrics(services: Services): Family[] {
       ? [
           gauge("kafka_controller_kafkacontroller_lastappliedrecordoffset", applied, offset),
           voterMetric(view),
+          gauge(
+            "odradek_quorum_rejected_addresses",
+            "Controllers that advertise an address which the quorum has not accepted.",
+            rejectedAddresses(services).length,
+          ),
           gauge(
             "odradek_quorum_controller_without_vote",
             "1 if this controller is no voter.",

@@ -1,7 +1,13 @@
 /** A node's faults as an operator reads them in `/readyz`, the cluster's health and `odradek doctor`. */
 import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
 import { type DiskFault, isDiskFault } from "../../metadata/broker-health.ts";
-import { isControllerWithoutVote, type QuorumMember, replaceAdvice } from "./voters.ts";
+import {
+  isControllerWithoutVote,
+  type QuorumMember,
+  type RejectedAddress,
+  rejectedAddresses,
+  replaceAdvice,
+} from "./voters.ts";
 
 export interface NodeFaults {
   readonly directories: readonly { readonly path: string; readonly fault: DiskFault }[];
@@ -12,6 +18,8 @@ export interface NodeFaults {
   readonly routing?: RoutingFaults | undefined;
   /** The node has the controller role, but is no voter. */
   readonly hasNoVote?: boolean;
+  /** Of any controller, as this node's metadata shows them. */
+  readonly rejectedAddresses?: readonly RejectedAddress[];
 }
 
 export interface FaultsOfNode {
@@ -60,6 +68,7 @@ export function faultsOf(node: WatchedNode): NodeFaults {
     staleUser: health.staleUser ?? undefined,
     routing: routing?.faults(),
     hasNoVote: isControllerWithoutVote(node),
+    rejectedAddresses: rejectedAddresses(node),
   };
 }
 
@@ -92,6 +101,7 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
     ...disks,
     ...links,
     ...observers,
+    ...explainRejectedAddresses(nodes, showsPaths),
     ...explainStaleLogins(nodes, showsPaths),
     ...explainBlockedRoutes(nodes, showsPaths),
   ];
@@ -107,6 +117,15 @@ export function explainStaleLogins(nodes: readonly FaultsOfNode[], showsNames = 
     const message = `Broker ${broker} cannot open new connections to other nodes: its password for ${user} is not the cluster's`;
     return { code: "broker-login-stale", message, fix: STALE_LOGIN_FIX };
   });
+}
+
+function explainRejectedAddresses(nodes: readonly FaultsOfNode[], showsAddresses: boolean): Explanation[] {
+  const byId = new Map(nodes.flatMap(({ faults }) => faults?.rejectedAddresses ?? []).map((each) => [each.id, each]));
+  return Array.from(byId.values(), ({ id, advertised, stored }) => ({
+    code: "controller-address",
+    message: `Controller ${id} advertises an address that the quorum has not accepted${showsAddresses ? `: ${advertised}, instead of ${stored}` : ""}`,
+    fix: `Give the controller listener in advertised.listeners of node ${id} an address that the other controllers reach, and restart it.`,
+  }));
 }
 
 function explainBlockedRoutes(nodes: readonly FaultsOfNode[], showsReasons: boolean): Explanation[] {

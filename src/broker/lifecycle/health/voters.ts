@@ -1,8 +1,11 @@
 /** Finds the voters that the metadata quorum cannot count on, from what its leader reports in DescribeQuorum. */
+
+import type { Address } from "../../../../base/ports.ts";
 import type {
   DescribeQuorumResponsePartitionData,
   ReplicaState,
 } from "../../../../protocol/generated/describe-quorum.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { Explanation } from "./faults.ts";
 
 /** A follower fetches at least twice a second. */
@@ -13,7 +16,22 @@ export type QuorumProgress = Pick<DescribeQuorumResponsePartitionData, "leaderId
 export interface QuorumMember {
   readonly nodeId: number;
   readonly config: { readonly static: { readonly isController: boolean } };
-  quorum(): { readonly voters: readonly { readonly id: number }[] };
+  image(): Pick<MetadataImage, "controllers">;
+  quorum(): {
+    readonly leaderId: number | null;
+    readonly kraftVersion: number;
+    readonly voters: readonly {
+      readonly id: number;
+      readonly endpoints: readonly (Address & { readonly name: string })[];
+    }[];
+  };
+}
+
+/** A controller that advertises another address than the one at which the quorum knows it. */
+export interface RejectedAddress {
+  readonly id: number;
+  readonly advertised: string;
+  readonly stored: string;
 }
 
 export interface VoterFault {
@@ -51,6 +69,21 @@ export function isControllerWithoutVote({ nodeId, config, quorum }: QuorumMember
   if (!config.static.isController) return false;
   const { voters } = quorum();
   return voters.length > 0 && !voters.some(({ id }) => id === nodeId);
+}
+
+/**
+ * The leader stores a follower's new address in the voter set only if it reaches it there. A static quorum takes its
+ * addresses from the nodes' files instead, where they may differ from the advertised ones.
+ */
+export function rejectedAddresses({ quorum, image }: QuorumMember): RejectedAddress[] {
+  const { voters, leaderId, kraftVersion } = quorum();
+  const { controllers } = image();
+  return (kraftVersion === 0 ? [] : voters).flatMap(({ id, endpoints: [own] }) => {
+    const registered = own && controllers.get(id)?.endpoints.get(own.name);
+    if (!own || !registered || id === leaderId) return [];
+    const [advertised, stored] = [`${registered.host}:${registered.port}`, `${own.host}:${own.port}`];
+    return advertised === stored ? [] : { id, advertised, stored };
+  });
 }
 
 export function explainVoters(quorum: QuorumProgress): Explanation[] {

@@ -19,6 +19,7 @@ const harmless = new Set([
   "under-replicated",
   "voter-down",
   "voter-replaced",
+  "controller-address",
   "controller-without-vote",
   "client-without-server-name",
 ]);
