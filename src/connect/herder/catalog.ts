@@ -1,9 +1,14 @@
 /** What the herder needs to know about a connector's config: its class, and whether it comes from the operator. */
+
 import { version } from "../../../package.json";
 import type { RawConfig } from "../api/settings.ts";
 import type { Plugins } from "../plugins/plugins.ts";
+import { isPlainRequest } from "../settings/reread-requests.ts";
 import type { ConnectorSpec } from "../worker/types.ts";
 import type { ConnectorType } from "./herder.ts";
+
+const withoutRequests = (config: RawConfig): RawConfig =>
+  Object.fromEntries(Object.entries(config).filter(([name, value]) => !isPlainRequest(name, value)));
 
 export class Catalog {
   readonly #plugins: Pick<Plugins, "connectorOf">;
@@ -15,13 +20,13 @@ export class Catalog {
     this.#hasExactlyOnceSources = hasExactlyOnceSources;
   }
 
-  /** The config comes from a file of the operator. Any change of it through the REST API ends the trust. */
+  /** The config comes from a file of the operator. Any change of it through the REST API ends the trust, but for a request for a reading. */
   trust(name: string, config: RawConfig): void {
-    this.#trusted.set(name, { ...config, name });
+    this.#trusted.set(name, withoutRequests({ ...config, name }));
   }
 
   specOf(name: string, config: RawConfig): ConnectorSpec {
-    return { name, config, isTrusted: Bun.deepEquals(this.#trusted.get(name), config) };
+    return { name, config, isTrusted: Bun.deepEquals(this.#trusted.get(name), withoutRequests(config)) };
   }
 
   /** The config topic may name a class that this worker does not have. The connector's status says so. */

@@ -106,8 +106,14 @@ test("only the unchanged config of a file is trusted", async () => {
   const { herder, supervisor, runner } = await start([{ path: "a.properties", name: "a", config: { file: "x" } }]);
   await supervisor.settled("a");
   expect(runner.running.get("a-0").connector.isTrusted).toBe(true);
-  await herder.patch("a", { file: "y" });
-  expect(runner.running.get("a-0").connector.isTrusted).toBe(false);
+  const isTrustedAfter = async (changes) => {
+    await herder.patch("a", changes);
+    await supervisor.settled("a");
+    return runner.running.get("a-0").connector.isTrusted;
+  };
+  expect(await isTrustedAfter({ "odradek.reread.request.t": `\${file:/secrets:pin}` })).toBe(false);
+  expect(await isTrustedAfter({ "odradek.reread.request.t": "1" })).toBe(true);
+  expect(await isTrustedAfter({ file: "y" })).toBe(false);
 });
 
 test("one invalid file starts no connector", async () => {

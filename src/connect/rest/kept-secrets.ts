@@ -2,8 +2,10 @@
  * An update may keep a stored secret: by sending it back hidden, or by leaving it out of a PATCH. The caller does not
  * know that secret, so the update must not change where or how the secret is sent.
  */
+
 import type { RawConfig, Setting } from "../api/settings.ts";
 import type { Plugins } from "../plugins/plugins.ts";
+import { isPlainRequest } from "../settings/reread-requests.ts";
 import type { TaskRunner } from "../worker/types.ts";
 import type { ConfigChanges } from "./bodies.ts";
 import { RestError } from "./routes.ts";
@@ -56,7 +58,9 @@ export async function applyChanges(parts: SecretParts, stored: RawConfig, change
   if (kept.length === 0) return result;
 
   const connector = await parts.plugins.find("connector", stored["connector.class"]?.trim() ?? "");
-  const risky = changed.filter((name) => !isHarmless(name, connector?.plugin.settings[name]));
+  const risky = changed.filter(
+    (name) => !isPlainRequest(name, changes[name]) && !isHarmless(name, connector?.plugin.settings[name]),
+  );
   // A setting is a secret by the declaration of its plugin, which a change of a transform's type replaces.
   const after = (await Secrets.of(parts.worker, result)).shown;
   if (risky.length === 0 && kept.every((name) => after[name] === shown[name])) return result;

@@ -99,6 +99,7 @@ test.each([
   { "consumer.override.bootstrap.servers": "elsewhere:9092" },
   { "ssl.mode": "disable" },
   { undeclared: "elsewhere" },
+  { "odradek.reread.request.t": `\${file:/secrets:pin}` },
   { "transforms.a.type": "Echo" },
   { topics: "[hidden]" },
   // Not even a correct guess passes.
@@ -109,6 +110,12 @@ test.each([
   expect((await send("PATCH /connectors/a/config", change)).status).toBe(400);
   expect((await send(validate, edited)).status).toBe(400);
   expect(configs.get("a")).toEqual(stored);
+});
+
+test("a request for a reading keeps the secrets, whatever words its topic has", async () => {
+  const request = { "odradek.reread.request.shop.public.authors": "1" };
+  expect((await send("PATCH /connectors/a/config", request)).status).toBe(200);
+  expect(configs.get("a")).toEqual({ ...stored, ...request });
 });
 
 test("removing a setting is a change too, and any change passes with the secrets", async () => {

@@ -65,3 +65,10 @@ test.each([
   const results = values.map((value) => create(raw)({ ...change, value }));
   expect(results.map((record) => (record === null ? "dropped" : record.value))).toEqual(expected);
 });
+
+test("the delete that ends the reading of an empty table is not rewritten into a row", () => {
+  const headers = [{ key: "__odradek.reading", schema: STRING, value: "last 5 t" }];
+  const record = { ...change, headers, value: { before: change.value.after, after: null, op: "d" } };
+  const inMode = (mode) => create({ "delete.tombstone.handling.mode": mode })(record);
+  expect([inMode("rewrite"), inMode("rewrite-with-tombstone")]).toMatchObject([null, { value: null, headers }]);
+});

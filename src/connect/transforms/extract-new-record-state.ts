@@ -1,9 +1,11 @@
 /** Debezium's ExtractNewRecordState: replaces a change's envelope with the row. */
+
 import { ConfigError, DataError } from "../api/errors.ts";
 import type { Transform } from "../api/processing.ts";
 import type { ConnectRecord, Header } from "../api/records.ts";
 import { type Field, type Schema, type Struct, type StructSchema, setField, type Value } from "../api/schema.ts";
 import type { ConfigOf, RawConfig, Settings } from "../api/settings.ts";
+import { endsReading } from "../values/reading-header.ts";
 import { fieldOf, isStruct, OPTIONAL_STRING, perSchema, STRING } from "../values/schemas.ts";
 import {
   copyFields,
@@ -182,6 +184,9 @@ function create(config: Config, raw: RawConfig): Transform {
     const state = envelope.after ?? envelope.before ?? null;
     // A truncate has neither row.
     if (state === null || (isDelete && mode === "drop")) return null;
+    // Rewritten, it would become a row that the table never had.
+    if (isDelete && isRewrite && endsReading(record))
+      return keepsTombstones ? { ...record, valueSchema: null, value: null } : null;
     const row = requireStruct(state, PURPOSE);
     const added = plan.headers.map(({ name, schema, read }) => ({ key: name, schema, value: read(envelope) }));
     if (isDelete) lastDelete = { key: record.key, headers: added };

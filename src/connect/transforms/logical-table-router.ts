@@ -5,7 +5,7 @@ import type { TransformPlugin } from "../api/processing.ts";
 import type { Schema, StructSchema } from "../api/schema.ts";
 import { adjustName } from "../values/avro-names.ts";
 import { BoundedCache } from "../values/bounded-cache.ts";
-import { READING_HEADER } from "../values/reading-header.ts";
+import { withoutReading } from "../values/reading-header.ts";
 import { perSchema, STRING } from "../values/schemas.ts";
 import { defineTransform, requireStruct, requireStructSchema, structLike } from "./common.ts";
 import { renamer } from "./routing.ts";
@@ -69,8 +69,7 @@ function router(keyFieldName: string): TransformPlugin {
       return {
         ...record,
         topic,
-        // A reading is of one table, and a sink must not rebuild the copy of several from it.
-        ...(record.headers && { headers: record.headers.filter((header) => header.key !== READING_HEADER) }),
+        ...(record.headers && { headers: withoutReading(record.headers) }),
         keySchema: struct && keySchema && keySchemaOf(keySchema, topic),
         key: struct && isUnique ? { ...struct, [field]: identify?.(record.topic) ?? record.topic } : struct,
         valueSchema: valueSchema?.name?.endsWith(".Envelope") ? envelopeOf(valueSchema, topic) : valueSchema,

@@ -1,4 +1,5 @@
 /** Debezium's outbox EventRouter: turns each row that is inserted into an outbox table into the event that it holds. */
+
 import { ConfigError, DataError } from "../api/errors.ts";
 import type { Header } from "../api/records.ts";
 import type { Field, Schema, SchemaAndValue, Struct, StructSchema } from "../api/schema.ts";
@@ -7,6 +8,7 @@ import { withCurrentNames } from "../settings/foreign-settings.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
 import { adjustName } from "../values/avro-names.ts";
 import { BoundedCache } from "../values/bounded-cache.ts";
+import { withoutReading } from "../values/reading-header.ts";
 import { fieldOf, perSchema } from "../values/schemas.ts";
 import { defineTransform, fieldValue, requireStruct, requireStructSchema, structLike } from "./common.ts";
 import { PayloadExpander } from "./outbox-payload.ts";
@@ -211,7 +213,7 @@ export default defineTransform(settings, (_, raw) => {
       value,
       timestamp: timestampOf(plan.timestamp, row) ?? (envelope.ts_ms as number | null),
       headers: [
-        ...(record.headers ?? []),
+        ...withoutReading(record.headers ?? []),
         header("id", plan.id),
         ...plan.headers.map(({ name, field }) => header(name, field)),
       ],

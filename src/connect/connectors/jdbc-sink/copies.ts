@@ -50,7 +50,7 @@ export class Copies {
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
   /** The copies whose states could not be stored, for lack of a privilege, each with its warning. */
   readonly #unstored = new Map<string, string | null>();
-  /** Some reading has not ended. */
+  /** The source has ended some reading that is not yet published. */
   isBusy = false;
   /** This task has changed a state since the last upkeep. */
   hasChanged = false;
@@ -188,7 +188,7 @@ export class Copies {
     }
     const reading = [...states].filter(([, state]) => state.reading !== null);
     for (const copy of this.#blocked.keys()) if (!states.get(copy)?.reading) this.#blocked.delete(copy);
-    [this.isBusy, this.hasChanged] = [reading.length > 0, false];
+    [this.isBusy, this.hasChanged] = [reading.some(([, { end }]) => end !== null), false];
     this.#context.setMetric("RebuildingTables", reading.length);
     const warnings = [...states].flatMap(([copy, state]) => this.#warningOf(copy, state) ?? []);
     warnings.push(...[...this.#unstored.values()].filter((warning) => warning !== null));
@@ -206,7 +206,7 @@ export class Copies {
         ? `${shown(copy)}: ${trouble}`
         : `${trouble}. To repair the copy, remove the cause if it remains, and run: ${command}`;
     if (reading === null || end !== null) return null;
-    return `${shown(copy)} waits for the end of a reading. If the source is no longer reading it, run: ${command}`;
+    return `${shown(copy)} waits for the end of a reading. If the source still has the table, but is not reading it, run: ${command}`;
   }
 
   async #hasOtherFeed({ table: copy, feed, mark, record }: Destination, state: CopyState | null): Promise<boolean> {

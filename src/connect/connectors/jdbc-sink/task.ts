@@ -12,8 +12,8 @@ import { type SkippedRecord, Writer } from "./writer.ts";
 
 export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysqlDialect : postgresDialect);
 
-/** The pause between two looks at the state of the copies, while no reading is under way, and while one is. */
-const UPKEEP_MS = { idle: 5_000, reading: 200 };
+/** The pause between two looks at the state of the copies, usually, and while a reading waits to be published. */
+const UPKEEP_MS = { idle: 5_000, reading: 500 };
 
 /** A topic's records of two readings are never in one batch, so the earlier ones are written before the table changes. */
 function* batchesOf(records: readonly SinkRecord[], size: number): Generator<SinkRecord[]> {

@@ -2,19 +2,18 @@
  * The contract between a change capture source that reads a table again and the sinks that rebuild their copy from that
  * reading. ADR 59 explains it, with an example.
  */
+
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { ConnectRecord, Header } from "../../api/records.ts";
+import { REREAD_REQUEST } from "../../settings/reread-requests.ts";
 import { READING_HEADER } from "../../values/reading-header.ts";
 import { bufferOf, STRING } from "../../values/schemas.ts";
 
-export { READING_HEADER };
+export { READING_HEADER, REREAD_REQUEST };
 
 /** The source's setting that says what follows a migration: `auto`, `warn` or `ignore`. */
 export const REREAD_MODE = "odradek.reread.mode";
-
-/** Followed by a table's topic, it is a setting of the source. Each new value asks for one reading of that table. */
-export const REREAD_REQUEST = "odradek.reread.request.";
 
 /**
  * - `open`: the source is still reading the table.
