@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { checkModel, NO_TEST_TIMEOUT } from "../../../base/testing/model.ts";
 import type { Dialect } from "./dialect.ts";
+import { icebergEndState } from "./migrations/iceberg.ts";
 import { type JdbcServer, jdbcEndState } from "./migrations/jdbc.ts";
 import { migrationModel } from "./migrations/model.ts";
 import { captureModel } from "./model.ts";
@@ -41,6 +42,15 @@ export function historyTest<Server extends JdbcServer & { dispose(): Promise<voi
         const model = migrationModel(dialect, (box) => jdbcEndState(box, server, dialect.name));
         const mustReach = ["Django", "Prisma", "Rails", "Flyway", "a reading ended"];
         await checkModel(model, { seeds: 3, longSeeds: 30, mustReach });
+      },
+      NO_TEST_TIMEOUT,
+    );
+
+    test(
+      "the Iceberg sink's copies equal the tables after any migrations",
+      async () => {
+        const options = { seeds: 2, longSeeds: 30, mustReach: ["a reading ended"] };
+        await checkModel(migrationModel(dialect, icebergEndState), options);
       },
       NO_TEST_TIMEOUT,
     );
