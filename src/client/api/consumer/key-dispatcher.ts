@@ -43,6 +43,41 @@ interface Call extends Keyed {
   cancellation: Cancellation;
 }
 
+/**
+ * `signal` is created on demand, and is an own property so that `{ ...payload }` has it. All payloads share its getter:
+ * one in an object literal makes each payload a slow object in V8, which doubles the CPU time for a message.
+ */
+class Payload implements EachMessagePayload {
+  static readonly #signal = {
+    enumerable: true,
+    get(this: Payload): AbortSignal {
+      return this.#cancellation.signal;
+    },
+  };
+  readonly topic: string;
+  readonly partition: number;
+  readonly message: EachMessagePayload["message"];
+  readonly heartbeat: EachMessagePayload["heartbeat"];
+  readonly pause: EachMessagePayload["pause"];
+  declare readonly signal: AbortSignal;
+  readonly #cancellation: Cancellation;
+
+  constructor(host: HandlerHost, call: Call, record: ConsumerRecord) {
+    this.topic = record.topic;
+    this.partition = record.partition;
+    this.message = messageOf(record);
+    this.heartbeat = async () => {
+      call.progressMs = host.client.ports.clock.ticksMs();
+    };
+    this.pause = () => {
+      host.setPaused(call.owned, true);
+      return () => host.setPaused(call.owned, false);
+    };
+    this.#cancellation = call.cancellation;
+    Object.defineProperty(this, "signal", Payload.#signal);
+  }
+}
+
 class Window {
   readonly owned: OwnedPartition;
   readonly queue = new KeyedQueue<Call>();
@@ -247,22 +282,7 @@ export class KeyDispatcher implements Dispatcher {
     const { retryTopics } = host;
     const { cancellation } = call;
     const record = call.record as ConsumerRecord;
-    const { topic, partition } = record;
-    const payload: EachMessagePayload = {
-      topic,
-      partition,
-      message: messageOf(record),
-      get signal() {
-        return cancellation.signal;
-      },
-      heartbeat: async () => {
-        call.progressMs = host.client.ports.clock.ticksMs();
-      },
-      pause: () => {
-        host.setPaused(call.owned, true);
-        return () => host.setPaused(call.owned, false);
-      },
-    };
+    const payload = new Payload(host, call, record);
     const handler = host.config.eachMessage as NonNullable<ConsumerRunConfig["eachMessage"]>;
     const handle = (): Promise<void> | void => callHandler(host, call, [payload.message], () => handler(payload));
     await (retryTopics === null ? handle() : retryTopics.handle(record, payload, handle));
