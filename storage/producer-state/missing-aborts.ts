@@ -23,6 +23,8 @@ import { openBefore } from "./aborted-check.ts";
 /** One for each consumer that reads old records, up to this number. */
 const SCANS_MAX = 16;
 const BATCHES_PER_STEP = 256;
+/** Each header of a large batch may be a read from the disk. */
+const BYTES_PER_STEP = 4 << 20;
 
 /** The markers in [from, next) have their entries. */
 interface Scan {
@@ -53,7 +55,7 @@ export class MissingAborts {
     const scan = this.scanAt(offset, isTiered);
     while (scan.next < upToOffset || scan.open.values().some((first) => first < upToOffset)) {
       if (scan.next >= this.indexedFrom) return;
-      const incomplete = this.advance(scan);
+      const incomplete = this.advance(scan, upToOffset);
       if (incomplete !== null) yield* this.rebuild(incomplete);
       yield;
     }
@@ -74,9 +76,10 @@ export class MissingAborts {
   }
 
   /** Walks some headers. It stops before a marker that has no entry, and returns its segment. */
-  private advance(scan: Scan): Segment | null {
+  private advance(scan: Scan, upToOffset: number): Segment | null {
     const segment = this.segmentAt(scan.next);
     const walk = segment.searchFor(scan.next);
+    const stepEnd = walk.position + BYTES_PER_STEP;
     for (let count = 0; count < BATCHES_PER_STEP; ) {
       if (!walk.next()) {
         // At an invalid header too: the read that gets there reports it.
@@ -103,6 +106,7 @@ export class MissingAborts {
         }
       }
       scan.next = lastOffset + 1;
+      if (walk.position >= stepEnd || (scan.next >= upToOffset && scan.open.size === 0)) break;
     }
     return null;
   }
