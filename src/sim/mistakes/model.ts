@@ -170,7 +170,9 @@ class Run {
     world.note("the operator undoes the mistake");
     await Promise.all(affected.map((machine) => machine.stop()));
     made.undo();
-    await this.#settle(others);
+    // The controller trusts no replica if two came back with other disks, or if all crashed and the last leader did.
+    // The manual's step for that is an unclean election.
+    await this.#settle(others, made.hidesRecords && (count > 1 || (isKill && stopped === all)));
   }
 
   async #loseMajority(survivor: Machine): Promise<void> {
@@ -219,7 +221,7 @@ class Run {
    * Starts all nodes, follows the manual where the cluster asks for it, and waits until every replica is in sync.
    * `untouched` are the machines that the last mistake left alone.
    */
-  async #settle(untouched: readonly Machine[] = []): Promise<void> {
+  async #settle(untouched: readonly Machine[] = [], mayElect = false): Promise<void> {
     const world = this.#world;
     for (const machine of this.#machines) machine.start();
     const startMs = world.nowMs;
@@ -231,8 +233,7 @@ class Run {
       }
       for (const { failure } of failed) world.fail("O1 every node starts again", failure as string);
       if (world.nowMs > startMs + PROGRESS_MS) world.fail("O1 the cluster comes to rest", reason);
-      // Two replicas that came back with other disks are not trusted. The manual's step for that is an election.
-      const isDue = world.nowMs > startMs + PROGRESS_MS / 4 && untouched.length === this.#machines.length - 2;
+      const isDue = mayElect && world.nowMs > startMs + PROGRESS_MS / 4;
       if (isDue && reason.endsWith("no leader")) await this.#electUncleanly();
       await world.sleep(POLL_MS);
     }
