@@ -88,8 +88,9 @@ test.skipIf(!hasPostgres())("odradek reread repairs a copy whose table has anoth
   };
   await until(() => isEqual("t"), 100);
 
-  await db.query(`ALTER TABLE t DROP CONSTRAINT t_pkey, ALTER id TYPE text USING 'k' || id; ALTER TABLE t RENAME id TO code;
-    ALTER TABLE t ADD PRIMARY KEY (code); DELETE FROM t WHERE n <= 10; INSERT INTO u VALUES (2)`);
+  await db.query(`ALTER TABLE t DROP CONSTRAINT t_pkey, ALTER id TYPE text USING 'k' || id;
+    ALTER TABLE t RENAME id TO code; ALTER TABLE t ADD PRIMARY KEY (code);
+    DELETE FROM t WHERE n <= 10; INSERT INTO u VALUES (2)`);
   for (const name of ["source", "sink"])
     await until(async () => (await status(name)).includes("odradek reread shop.public.t"), 100);
   await until(() => isEqual("u"), 100);

@@ -127,7 +127,8 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
   test("renamed labels and dropped partitions count, but new ones do not", async () => {
     const { db, source } = await start(
       `CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE t (id int PRIMARY KEY, m mood);
-      CREATE TABLE p (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (9);
+      CREATE TABLE p (id int PRIMARY KEY) PARTITION BY RANGE (id);
+      CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (9);
       CREATE TABLE u (id int PRIMARY KEY)`,
       { "publish.via.partition.root": "true" },
     );

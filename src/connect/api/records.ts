@@ -39,7 +39,10 @@ export interface SourceRecord extends ConnectRecord {
   readonly sourcePartition: SourceMap;
   /** Where reading resumes once this record and all before it are in Kafka. */
   readonly sourceOffset: SourceMap;
-  /** The worker sends it, or what follows if it is dropped, only after Kafka has acknowledged all earlier records. @internal */
+  /**
+   * The worker sends it, or what follows if it is dropped, only after Kafka has acknowledged all earlier records.
+   * @internal
+   */
   readonly awaitsEarlier?: boolean;
 }
 

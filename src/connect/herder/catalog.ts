@@ -20,7 +20,10 @@ export class Catalog {
     this.#hasExactlyOnceSources = hasExactlyOnceSources;
   }
 
-  /** The config comes from a file of the operator. Any change of it through the REST API ends the trust, but for a request for a reading. */
+  /**
+   * The config comes from a file of the operator. Any change of it through the REST API ends the trust, but for a
+   * request for a reading.
+   */
   trust(name: string, config: RawConfig): void {
     this.#trusted.set(name, withoutRequests({ ...config, name }));
   }

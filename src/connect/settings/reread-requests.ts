@@ -3,6 +3,8 @@
 /** Followed by a table's topic, it is a setting of the source. Each new value asks for one reading of that table. */
 export const REREAD_REQUEST = "odradek.reread.request.";
 
-/** Such a setting is only compared with its earlier value. It has no variable, so it cannot reach a secret or a file. */
+/**
+ * Such a setting is only compared with its earlier value. It has no variable, so it cannot reach a secret or a file.
+ */
 export const isPlainRequest = (name: string, value: string | null | undefined): boolean =>
   name.startsWith(REREAD_REQUEST) && /^[\w.:-]{0,100}$/.test(value ?? "");

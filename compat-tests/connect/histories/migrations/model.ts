@@ -167,7 +167,10 @@ class Run {
     return rows;
   }
 
-  /** In PostgreSQL, these frameworks run a migration in one transaction. In MySQL, the source may run between statements. */
+  /**
+   * In PostgreSQL, these frameworks run a migration in one transaction. In MySQL, the source may run between
+   * statements.
+   */
   async #migrate(kind: keyof typeof MIGRATIONS, table: AppTable, dice: Dice): Promise<void> {
     const app = this.#app;
     const statements = MIGRATIONS[kind](app, table, dice);
@@ -196,7 +199,8 @@ class Run {
     );
     await this.#box.sql(`INSERT INTO markers VALUES (${++this.#markers})`);
     const [isMarker, records] = [({ topic }: { topic: string }) => topic.endsWith(".markers"), [] as SourceRecord[]];
-    // It goes on while it gets the markers of earlier polls, so that a small batch size does not leave it behind for good.
+    // It goes on while it gets the markers of earlier polls, so that a small batch size does not leave it behind
+    // for good.
     for (let batch = await this.#source.poll(); ; batch = await this.#source.poll()) {
       records.push(...batch.filter((record) => !isMarker(record)));
       if (records.length > 0 || batch.length === 0 || batch.some(({ key }) => (key as Struct).id === this.#markers))

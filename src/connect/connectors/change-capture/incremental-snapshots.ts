@@ -31,7 +31,9 @@ export interface ChunkRequest extends TableName {
   readonly filter: string | null;
   readonly after: readonly string[] | null;
   readonly size: number;
-  /** The key of the only row that is wanted. Only a database that leaves values out of its changes is asked for that. */
+  /**
+   * The key of the only row that is wanted. Only a database that leaves values out of its changes is asked for that.
+   */
   readonly only?: readonly string[] | undefined;
   /** It is for a reading, which has no table of signals, and waits only briefly for a lock. */
   readonly isReading?: boolean;

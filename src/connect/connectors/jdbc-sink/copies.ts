@@ -166,7 +166,8 @@ export class Copies {
   }
 
   /**
-   * In the transaction, before its writes: whether the states that exist are still those of the plan. They then stay so.
+   * In the transaction, before its writes: whether the states that exist are still those of the plan. They then
+   * stay so.
    * After its writes: whether the other copies still have none. A reading that has written one of these rows has one.
    */
   async areCurrent(planned: ReadonlyMap<string, CopyState | null>, isBefore: boolean): Promise<boolean> {

@@ -1,4 +1,6 @@
-/** What the tasks of a sink share about each copy. It is in a table beside the copies, which is created on first need. */
+/**
+ * What the tasks of a sink share about each copy. It is in a table beside the copies, which is created on first need.
+ */
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import type { Target, TargetName } from "./dialect.ts";

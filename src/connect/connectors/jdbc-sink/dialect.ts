@@ -46,7 +46,9 @@ export interface Target {
   query(sql: string): Promise<readonly (readonly (string | null)[])[]>;
   /** Inside another transaction, it is a part of that. */
   transaction<T>(work: () => Promise<T>): Promise<T>;
-  /** No other task does so for this name meanwhile. In PostgreSQL it is one transaction; MySQL commits each statement. */
+  /**
+   * No other task does so for this name meanwhile. In PostgreSQL it is one transaction; MySQL commits each statement.
+   */
   exclusively<T>(name: TargetName, work: () => Promise<T>): Promise<T>;
   /** Makes a statement of `work` fail if it waits long for a reader's lock, because other readers queue behind it. */
   impatiently(work: () => Promise<void>): Promise<void>;

@@ -115,7 +115,10 @@ export class Tables {
     return table;
   }
 
-  /** Whether the table has the change's key, and its columns have the types that the sink would create, or can be widened to them. */
+  /**
+   * Whether the table has the change's key, and its columns have the types that the sink would create, or can be
+   * widened to them.
+   */
   canBecome(table: Table, change: Change): boolean {
     const target = this.#target;
     const fits = (field: NamedValue, isKey: boolean): boolean => {

@@ -15,7 +15,9 @@ export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysql
 /** The pause between two looks at the state of the copies, usually, and while a reading waits to be published. */
 const UPKEEP_MS = { idle: 5_000, reading: 500 };
 
-/** A topic's records of two readings are never in one batch, so the earlier ones are written before the table changes. */
+/**
+ * A topic's records of two readings are never in one batch, so the earlier ones are written before the table changes.
+ */
 function* batchesOf(records: readonly SinkRecord[], size: number): Generator<SinkRecord[]> {
   let batch: SinkRecord[] = [];
   const ids = new Map<string, number>();

@@ -111,7 +111,9 @@ export class StreamedTables {
     return this.#rereads.watch(this.#snapshots.watch(this.#session.tableEvents(table)));
   }
 
-  /** MariaDB logs a sequence's state as a row of a table. No CREATE TABLE has made that table, so the history lacks it. */
+  /**
+   * MariaDB logs a sequence's state as a row of a table. No CREATE TABLE has made that table, so the history lacks it.
+   */
   #isSequence(name: TableName, { columns }: TableMap): boolean {
     if (!this.#session.server.isMariaDb || columns.length !== SEQUENCE_COLUMNS) return false;
     const definition = this.#history.get(name);

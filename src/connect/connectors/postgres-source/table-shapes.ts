@@ -2,7 +2,9 @@
 import type { TableName } from "../change-capture/table-filter.ts";
 import { KEY_INDEX_SQL, type Query, type Table } from "./events/catalog.ts";
 
-/** `version` is the transaction that last changed the column's definition. `flags` has `g`enerated and `m`issing value. */
+/**
+ * `version` is the transaction that last changed the column's definition. `flags` has `g`enerated and `m`issing value.
+ */
 type ShapeColumn = readonly [number: number, name: string, type: string, version: string, flags: string];
 
 export interface TableShape extends TableName {
@@ -133,7 +135,8 @@ export function catalogDifference(before: TableShape, after: TableShape): Differ
     if (newName === undefined) return { change: `${column(name)} was dropped` };
     if (newName !== name) return { change: `${column(name)} was renamed to ${JSON.stringify(newName)}` };
     if (newType !== type) return { change: `${column(name)} has another type` };
-    // ALTER TYPE ... USING can keep the type. VACUUM FULL and TRUNCATE also give a new file, but leave the columns alone.
+    // ALTER TYPE ... USING can keep the type. VACUUM FULL and TRUNCATE also give a new file, but leave the columns
+    // alone.
     if (isRewritten && newVersion !== version) return { change: `${column(name)} was rewritten` };
   }
   const labels = new Set(after.labels.map(String));
