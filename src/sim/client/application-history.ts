@@ -153,7 +153,7 @@ export class ApplicationHistory {
       world.pause(client.life);
       this.#lasting.push(world.sleep(step.ms).then(() => world.resume(client.life)));
     } else if (step.kind === "pause") {
-      this.#model.paused();
+      this.#model.holdBack([...Array(PARTITION_COUNT).keys()]);
       consumer.pause([{ topic: INPUT }]);
       this.#lasting.push(world.sleep(step.ms).then(() => consumer.resume([{ topic: INPUT }])));
     }

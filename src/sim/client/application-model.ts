@@ -142,9 +142,10 @@ export class ApplicationModel {
     this.#incarnation++;
   }
 
-  /** A member has paused the topic. */
-  paused(): void {
-    for (const message of this.#recent) message.isHeldBack ||= !message.isProcessed;
+  /** A rebalance does not wait for the unprocessed messages of these partitions, as when they are paused. */
+  holdBack(partitions: readonly number[]): void {
+    for (const message of this.#recent)
+      message.isHeldBack ||= !message.isProcessed && partitions.includes(message.partition);
   }
 
   /**

@@ -61,6 +61,7 @@ export class Application {
   readonly #producer: Producer;
   #mayCrash = false;
   #isStopping = false;
+  #isRebalancing = false;
 
   constructor(
     cluster: ClientCluster,
@@ -81,7 +82,11 @@ export class Application {
     this.consumer = kafka.consumer({ ...config, shutdownTimeout, allowAutoTopicCreation: true });
     this.consumer.on(this.consumer.events.GROUP_JOIN, ({ payload }) => {
       this.partitions = payload.memberAssignment[INPUT] ?? [];
+      this.#isRebalancing = false;
       model.assigned(this.partitions);
+    });
+    this.consumer.on(this.consumer.events.REBALANCING, () => {
+      this.#isRebalancing = true;
     });
     this.consumer.on(this.consumer.events.CRASH, ({ payload }) => {
       count("crash");
@@ -219,6 +224,8 @@ export class Application {
   #aborted({ name }: Error): void {
     this.#count(name === "TimeoutError" ? "a handler timed out" : "a shutdown cut a handler off");
     this.#model.hasFault ||= name !== "TimeoutError";
+    // The hang has used up most of the 5 s in which a member that gives partitions up handles overtaken messages.
+    if (this.#isRebalancing || this.#isStopping) this.#model.holdBack(this.partitions);
     this.#mayCrash ||= this.#crashesAtFailures;
   }
 
