@@ -183,6 +183,8 @@ class Unmatched {
     const { bytes } = this.#rows;
     if (left !== null && right !== null) {
       const later = compareBytes(left.key, right.key) > 0 ? left : right;
+      // Java reads value by value. Records with one key and time share a row, as the results of a self-join do.
+      if (splitParts(later.value).length > 1) return int64(later.key, 0);
       const [next = later] = bytes.range(successor(later.key), null);
       return int64(next.key, 0);
     }

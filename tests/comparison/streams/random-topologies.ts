@@ -257,7 +257,10 @@ export function randomCase(seed) {
   const program = randomProgram(seed);
   // Our session and sliding stores have no cache.
   const cacheBytes = seed % 2 === 0 || /session|sliding/.test(program.join()) ? 0 : 1 << 20;
-  const inputs = randomInputs(topicsOf(program), seed, 60);
+  return caseOf(seed, program, randomInputs(topicsOf(program), seed, 60), cacheBytes);
+}
+
+export function caseOf(seed, program, inputs, cacheBytes = 0) {
   const head = `case ${seed} ${cacheBytes}`;
   const topology = topologyOfProgram(program);
   const read = topology.parts.nodes.flatMap(({ topics = [], isInternal }) =>

@@ -73,7 +73,7 @@ export class MemoryCluster {
         for (const source of subtopology.sources) {
           const [topic] = sourceTopics("app", source);
           // As an instance does at startup.
-          const [first] = this.log(topic).flat();
+          const [first] = source.isInternal ? [] : this.log(topic).flat();
           if (first !== undefined) await source.keySerde.load?.(first.key, topic);
           task.addInput(source, this.#input(topic, partition));
         }
