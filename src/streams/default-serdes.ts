@@ -6,7 +6,17 @@ import { StreamsError } from "./errors.ts";
 import { isSerde } from "./options.ts";
 import { forKeys, type Serde, type SerdePair, Serdes, stringSerde } from "./serdes.ts";
 
-const METHODS = ["serialize", "deserialize", "open", "load", "partitionKey", "join", "stableKey", "encodings"] as const;
+const METHODS = [
+  "serialize",
+  "deserialize",
+  "open",
+  "load",
+  "partitionKey",
+  "join",
+  "stableKey",
+  "stableSchemaId",
+  "encodings",
+] as const;
 const JAVA_CLASS =
   /^(?:org\.apache\.kafka\.common\.serialization\.Serdes\$)?(String|Long|Integer|Double|ByteArray)(?:Serde)?$/;
 

@@ -64,6 +64,10 @@ export class RegistrySerde<T> implements Serde<T> {
   readonly #inputs = new Set<string>();
   /** By topic: the schemas of the keys that it has read, in the order in which they appeared. */
   readonly #seenKeys = new Map<string, Set<SchemaVersion>>();
+  /** By topic: the first key that it has read, if that is JSON. */
+  readonly #exampleKeys = new Map<string, JsonValue | undefined>();
+  /** By source topic: the key schema that it had when the application first started. */
+  readonly #firstSchemas = new Map<string, SchemaVersion>();
   /** The schema of each decoded object, so that one that passes through is written as it was read. */
   readonly #origins = new WeakMap<object, SchemaVersion>();
   /** Ids whose records need no more requests. */
@@ -92,6 +96,7 @@ export class RegistrySerde<T> implements Serde<T> {
       load: (bytes, topic) => this.#loadKey(bytes, topic),
       serialize: (key, topic) => this.#serializeKey(key as JsonValue, topic),
       deserialize: (bytes, topic) => this.#deserializeKey(bytes, topic) as T,
+      stableSchemaId: (topic) => this.#producersSchema(topic)?.id ?? -1,
       stableKey: (key, topic) => this.#stableKey(key as JsonValue, topic),
     };
     return this.#keySerde;
@@ -106,12 +111,13 @@ export class RegistrySerde<T> implements Serde<T> {
     const { topic, isKey, isWritten, isInternal } = use;
     const subject = subjectOf(topic, isKey);
     try {
-      if (isWritten) await this.#openOutput(use);
+      if (use.recordsSchemaOf !== undefined) await this.#recordSchema(subject, use.recordsSchemaOf);
+      else if (isWritten) await this.#openOutput(use);
       else if (!isInternal) await this.#openInput(subject);
       else {
         // A store is read in the middle of a record, where nothing can wait for the registry.
         await this.#subjects.refresh(subject);
-        for (const each of isKey ? this.#relatives() : [this]) await each.#followInputs();
+        for (const each of this.#relatives()) await each.#followInputs();
       }
       Subjects.revision++;
     } catch (cause) {
@@ -148,7 +154,7 @@ export class RegistrySerde<T> implements Serde<T> {
   *encodings(value: T, topic: string): Generator<Uint8Array> {
     const bytes = this.serialize(value, topic);
     const writer = this.#writerOf(bytes, topic);
-    for (const version of this.#subjects.schemas.values()) {
+    for (const version of this.#relatives().flatMap((each) => [...each.#subjects.schemas.values()])) {
       const other = version.encodeIfValid(value as JsonValue) ?? version.translate(bytes, writer);
       if (other !== null) yield other;
     }
@@ -172,8 +178,12 @@ export class RegistrySerde<T> implements Serde<T> {
     try {
       return version.encode(value);
     } catch (cause) {
-      const inputs = [...this.#inputVersions(), ...this.#versionsOf(output.inputs), ...(isInternal ? versions : [])];
-      const asInput = encodeWithLast(isInternal ? inputs : inputs.filter((each) => !rejected.has(each)), value);
+      const inputs = [...this.#inputVersions(), ...this.#versionsOf(output.inputs)];
+      // Only the application reads an internal topic, so it can have the schema of any input.
+      const choices = isInternal
+        ? [...this.#relatives().flatMap((each) => each.#inputVersions()), ...inputs, ...versions]
+        : inputs.filter((each) => !rejected.has(each));
+      const asInput = encodeWithLast(choices, value);
       if (asInput !== null && (followsInput || isInternal)) return asInput;
       // A `schema` option keeps only its own fields of a value from another version of the input.
       const known = asInput === null || this.#options.schema === undefined ? null : version.encodeKnownFields(value);
@@ -222,14 +232,22 @@ export class RegistrySerde<T> implements Serde<T> {
     return key;
   }
 
-  /** In a topic that others write, the schema of the first key read is that of its producers. */
   #stableKey(key: JsonValue, topic: string): Uint8Array | null {
     if (this.#outputs.key.get(topic)?.isInternal === true) return this.#serializeKey(key, topic);
     const encoding = this.#derive("read", topic, () => {
-      const [first = this.#subjects.versionsOf(subjectOf(topic, true)).at(-1)] = this.#seenKeys.get(topic) ?? [];
-      return first === undefined ? null : new KeyEncoding(first, this.#keyVersions());
+      const first = this.#producersSchema(topic);
+      if (first === undefined) return null;
+      // Records may be sent to partitions by it from now on, so a first key with another schema must not replace it.
+      this.#seenKeys.set(topic, new Set([first, ...(this.#seenKeys.get(topic) ?? [])]));
+      return new KeyEncoding(first, this.#keyVersions(), this.#exampleKeys.get(topic));
     });
     return encoding?.encode(key) ?? null;
+  }
+
+  /** That of the topic's first key. While it has none, its latest at the application's first start. */
+  #producersSchema(topic: string): SchemaVersion | undefined {
+    const [seen] = this.#seenKeys.get(topic) ?? [];
+    return seen ?? this.#firstSchemas.get(topic) ?? this.#subjects.versionsOf(subjectOf(topic, true)).at(-1);
   }
 
   #derive<Value>(purpose: "written" | "read" | "later", topic: string, create: () => Value): Value {
@@ -267,6 +285,23 @@ export class RegistrySerde<T> implements Serde<T> {
     const versions = this.#subjects.versionsOf(subject);
     await this.#followOutputs();
     for (const { id } of versions) this.#loadedIds.add(id);
+  }
+
+  async #recordSchema(subject: string, source: string): Promise<void> {
+    if (this.#firstSchemas.has(source)) return;
+    await this.#subjects.refresh(subject);
+    if (this.#subjects.versionsOf(subject).length === 0) {
+      const definition = await this.#subjects.definitionOf(subjectOf(source, true), "latest").catch((cause) => {
+        if (isUnavailable(cause)) throw cause;
+        // The principal may not be allowed to read that subject.
+        return null;
+      });
+      if (definition === null) return;
+      await this.#subjects.registerIfCompatible(subject, definition);
+      await this.#subjects.refresh(subject);
+    }
+    const [first] = this.#subjects.versionsOf(subject);
+    if (first !== undefined) this.#firstSchemas.set(source, first);
   }
 
   async #openOutput({ topic, isKey, isInternal, inputTopics = [] }: SerdeUse): Promise<void> {
@@ -310,6 +345,8 @@ export class RegistrySerde<T> implements Serde<T> {
       const version = isFramed(bytes) ? this.#subjects.schemas.get(int32(bytes, 1)) : undefined;
       const seen = getOrInsert(this.#seenKeys, topic, () => new Set<SchemaVersion>());
       if (version === undefined || seen.has(version)) return;
+      if (seen.size === 0 && version.schema.schemaType === "JSON")
+        this.#exampleKeys.set(topic, version.decodeIfValid(bytes));
       seen.add(version);
       Subjects.revision++;
     };
@@ -318,9 +355,9 @@ export class RegistrySerde<T> implements Serde<T> {
 
   async #load(id: number): Promise<void> {
     try {
-      const isNew = !this.#inputVersions().some((each) => each.id === id);
       if ((await this.#subjects.fetch(id)) === null) return;
-      await (isNew ? this.#followInputs() : this.#followOutputs());
+      // Keys try the schemas of all inputs by id, so every lower id must be known before this one is used.
+      for (const each of this.#relatives()) await each.#followInputs();
       this.#loadedIds.add(id);
     } catch (cause) {
       throw isUnavailable(cause) ? new UnavailableError(messageOf(cause), { cause }) : cause;

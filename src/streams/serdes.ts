@@ -26,6 +26,8 @@ export interface Serde<T> {
    * the application reads. Null if that topic cannot have the key.
    */
   stableKey?(key: T, topic: string): Uint8Array | null;
+  /** @internal With `stableKey`: the id of the schema that it tries first for a source topic; -1 if there is none. */
+  stableSchemaId?(topic: string): number;
   /** @internal The other bytes that it may have written for this value, at other times. */
   encodings?(value: T, topic: string): Iterable<Uint8Array>;
   /** @internal Of a stand-in for a default serde: the serde that it stands for. */
@@ -46,6 +48,8 @@ export interface SerdeUse {
   readonly isInternal: boolean;
   /** @internal Of a written topic: the source topics that these keys or values come from, the likeliest first. */
   readonly inputTopics?: readonly string[];
+  /** @internal The topic does not exist. Its subject only records the key schema that this source topic began with. */
+  readonly recordsSchemaOf?: string;
 }
 
 /** Up to this length a loop is faster than a call into the runtime. */

@@ -217,3 +217,32 @@ test("the registry's serdes can be the defaults", async () => {
   await app.start();
   await reaches(() => app.table("out"), all(String));
 });
+
+test("subscriptions to a table that was empty are not lost in silence when its producers use another schema", async () => {
+  const define = (builder, name) =>
+    builder
+      .table(name("orders"))
+      .leftJoin(
+        builder.table(name("names"), { keySerde: serde() }),
+        (id) => ({ id: Number(id) }),
+        (_order, text) => `${text}`,
+      )
+      .toStream()
+      .to(name("out"));
+  const app = await restartable(define, { orders: 1, names: 3, out: 1 });
+  const older = await producerOf(broker, app.name("names"), schemaOf("AVRO", "Key", ["id"]));
+  await producerOf(broker, app.name("names"), schemaOf("AVRO", "Key", ["id"], ["region"]));
+  await app.seed(
+    "orders",
+    ids.map((id) => ({ key: `${id}`, value: `${id}` })),
+  );
+  await app.start();
+  await reaches(
+    () => app.table("out"),
+    all(() => "null"),
+  );
+  await older(ids.map((id) => [{ id }, "name"]));
+  await until(() => app.errors.length > 0);
+  await app.start();
+  expect(app.log.join()).toContain("has rows whose keys belong to another partition");
+});

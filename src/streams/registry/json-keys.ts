@@ -31,23 +31,27 @@ function propertiesOf(definition: Definition): JsonObject {
 }
 
 /**
- * The key with its members in the order of the first schema, and the others by name. One of those others is left out
- * if it is null without a default, or has the default of the first later schema that declares it.
+ * The key with the members of `example`, or else of the first schema, in that order, and the others by name. Those
+ * first members get their defaults if they are missing. Another member is left out if it has the default of the first
+ * schema that declares it; null is the default of one that a later version has added without any.
  */
-export function normalized(key: JsonValue, definitions: readonly Definition[]): JsonValue {
-  const itemsOf = (definition: Definition): Definition => keywordOf(definition, "items");
-  if (Array.isArray(key)) return key.map((item) => normalized(item, definitions.map(itemsOf)));
+export function normalized(key: JsonValue, definitions: readonly Definition[], example?: JsonValue): JsonValue {
+  if (Array.isArray(key)) {
+    const items = definitions.map((definition) => keywordOf(definition, "items"));
+    return key.map((item) => normalized(item, items, Array.isArray(example) ? example[0] : undefined));
+  }
   if (!isObject(key)) return key;
   const all = definitions.map(propertiesOf);
-  const first = all[0] ?? {};
+  const usual = isObject(example) ? example : (all[0] ?? {});
   const result: JsonObject = {};
-  for (const name of new Set([...Object.keys(first), ...Object.keys(key).sort()])) {
-    const member = memberOf(key, name);
-    if (member === undefined) continue;
+  for (const name of new Set([...Object.keys(usual), ...Object.keys(key).sort()])) {
     const declared = all.map((properties) => memberOf(properties, name));
-    const added = Object.hasOwn(first, name) ? undefined : declared.find((each) => each !== undefined);
-    if (added !== undefined && isDeepStrictEqual(member, keywordOf(added, "default") ?? null)) continue;
-    setMember(result, name, normalized(member, declared));
+    const declaredAt = declared.findIndex((each) => each !== undefined);
+    const fallback = keywordOf(declared[declaredAt], "default");
+    const member = Object.hasOwn(key, name) ? key[name] : fallback;
+    const isImplied = isDeepStrictEqual(member, fallback === undefined && declaredAt > 0 ? null : fallback);
+    if (member === undefined || (isImplied && !Object.hasOwn(usual, name))) continue;
+    setMember(result, name, normalized(member, declared, isObject(example) ? memberOf(example, name) : undefined));
   }
   return result;
 }

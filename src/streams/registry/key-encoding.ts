@@ -16,11 +16,16 @@ const REMEMBERED_CHARACTERS_MAX = 256;
 export class KeyEncoding {
   readonly #versions: readonly SchemaVersion[];
   readonly #definitions: readonly JsonValue[] | null;
+  readonly #example: JsonValue | undefined;
   /** By their text: keys that do not match the first schema, for which the search costs several exceptions. */
   readonly #searched = new Map<string, Uint8Array | null>();
 
-  /** `first` is the topic's own schema. The others are tried by id, so that a new one comes last. */
-  constructor(first: SchemaVersion, others: readonly SchemaVersion[]) {
+  /**
+   * `first` is the topic's own schema. The others are tried by id, so that a new one comes last. `example` is a key of
+   * the topic's producers, which shows how they write JSON.
+   */
+  constructor(first: SchemaVersion, others: readonly SchemaVersion[], example?: JsonValue) {
+    this.#example = example;
     const isAlike = ({ schema }: SchemaVersion): boolean => schema.schemaType === first.schema.schemaType;
     const byId = new Map(others.filter(({ id }) => id !== first.id).map((each) => [each.id, each]));
     const sorted = [...byId.values()].sort((a, b) => Number(isAlike(b)) - Number(isAlike(a)) || a.id - b.id);
@@ -30,7 +35,7 @@ export class KeyEncoding {
 
   /** Null if no schema matches. */
   encode(given: JsonValue): Uint8Array | null {
-    const key = this.#definitions === null ? given : normalized(given, this.#definitions);
+    const key = this.#definitions === null ? given : normalized(given, this.#definitions, this.#example);
     const first = this.#versions[0] as SchemaVersion;
     const known = this.#searched.size === 0 ? undefined : this.#searched.get(jsonText(key));
     if (known !== undefined) return known;

@@ -36,6 +36,15 @@ export class SchemaVersion {
     return codecOf(this.schema).at(frame.messageIndexes).decode(bytes, frame.payloadStart, bytes.length, "plain");
   }
 
+  decodeIfValid(bytes: Uint8Array): JsonValue | undefined {
+    try {
+      return this.decode(bytes);
+    } catch (cause) {
+      if (cause instanceof PayloadError) return undefined;
+      throw cause;
+    }
+  }
+
   /** Null if the value does not match. */
   encodeIfValid(value: JsonValue): Uint8Array | null {
     try {

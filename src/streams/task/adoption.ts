@@ -74,9 +74,25 @@ export class Adoption {
     }
   }
 
-  *#scanStores(checksKeys: boolean): Generator<void> {
+  /** Whether the schema that chooses the store's partitions is not the one of the task's last commit. */
+  #hasNewHome({ spec }: StateStore): boolean {
+    const { marks, applicationId } = this.#task;
+    const home = homeOfStore(this.#host.plan, applicationId, spec);
+    if (home === null || !home.isFollowed || home.source.isInternal) return false;
+    const { keySerde } = home.source;
+    const [name, id] = [
+      `odradek.key.schema.${spec.name}`,
+      (keySerde.inner ?? keySerde).stableSchemaId?.(home.topic) ?? -1,
+    ];
+    const isNew = (marks.get(name) ?? -1) !== id;
+    marks.set(name, id);
+    return isNew;
+  }
+
+  *#scanStores(isForeign: boolean): Generator<void> {
     for (const store of this.#task.stores.values()) {
       const { spec, bytes } = store;
+      const checksKeys = this.#hasNewHome(store) || isForeign;
       const mayHaveOldKeys = checksKeys && (spec.adopt !== undefined || spec.keySerde.stableKey !== undefined);
       // Java keeps the mark of a task that it takes back, so the mark does not rule out its rows.
       if (!mayHaveOldKeys && spec.differsFromJava !== true) continue;

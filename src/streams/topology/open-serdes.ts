@@ -25,6 +25,10 @@ export async function openSerdes(
       const home = homeOfSink(plan, applicationId, sink);
       const use = { isWritten: true, isInternal: sink.isInternal, inputTopics: inputTopicsOf(plan, sink) };
       joined(sink);
+      if (home !== null && !home.source.isInternal) {
+        const topic = `${sinkTopics(applicationId, sink)[0]}-home`;
+        await home.source.keySerde.open?.({ ...use, topic, isKey: true, recordsSchemaOf: home.topic });
+      }
       for (const topic of sinkTopics(applicationId, sink))
         await openPair(sink, { ...use, topic }, home === null ? [] : [home.topic]);
     }

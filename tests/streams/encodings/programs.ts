@@ -58,7 +58,7 @@ const operators = {
     (serdes, table) => table.mapValues((value, key) => ({ ...value, n: value.n + (key.region ?? 0) }), serdes),
   ],
   suppress: ["T", "T", (_serdes, table) => table.suppress(Suppressed.untilTimeLimit(0))],
-  join: ["TT", "T", (serdes, left, right) => left.outerJoin(right, pair, serdes)],
+  join: ["TT", "T", (serdes, left, right, store) => left.outerJoin(right, pair, { ...serdes, store })],
   foreignJoin: ["TT", "T", (serdes, left, right) => left.leftJoin(right, keyFor, pair, serdes)],
   regroup: [
     "T",
@@ -104,14 +104,18 @@ export function topologyOf(program, serdesOf) {
     const [name, ...rest] = line;
     const topic = `in${at}`;
     const serdes = isSource(line) ? serdesOf(topic) : results[rest[0]].serdes;
+    const topics = isSource(line) ? [topic] : rest.flatMap((input) => [...results[input].topics]);
+    // As the manual says, a join of two tables that come from the same one needs a store, with any serdes.
+    const store = new Set(topics).size < topics.length ? `store${at}` : undefined;
     const stream = () => (rest[0] ? builder.stream(topic, serdes).repartition() : builder.stream(topic, serdes));
     const sources = {
       stream,
       table: () => (rest[0] ? stream().toTable() : builder.table(topic, serdes)),
       global: () => builder.globalTable(topic, serdes),
     };
-    const result = sources[name]?.() ?? operators[name][2](serdes, ...rest.map((input) => results[input].result));
-    results.push({ result, serdes });
+    const result =
+      sources[name]?.() ?? operators[name][2](serdes, ...rest.map((input) => results[input].result), store);
+    results.push({ result, serdes, topics: new Set(topics) });
     if (name === "global") continue;
     const table = "toStream" in result ? result : result.groupByKey(serdes).reduce(add, serdes);
     table.toStream().to(`out${at}`, serdes);
