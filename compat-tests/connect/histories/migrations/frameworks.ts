@@ -137,7 +137,7 @@ export const MIGRATIONS = {
     const start = `ALTER TABLE ${table.name}`;
     return [
       `${start} ADD ${column.name} ${app.typeSql("text")}`,
-      `UPDATE ${table.name} SET ${column.name} = left(md5(concat_ws('-', ${table.key})), 12)`,
+      `UPDATE ${table.name} SET ${column.name} = concat_ws('-', 'k', ${table.key})`,
       ...rekeyed(app, table, [column.name]),
     ];
   },
