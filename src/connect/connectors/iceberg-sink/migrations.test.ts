@@ -240,6 +240,22 @@ test.each([
   },
 );
 
+test("a connector with a new name rebuilds the table once the user says that it is the only one", async () => {
+  const lake = lakeWith(UPSERT);
+  const earlier = await lake.createTask();
+  earlier.context.connectorName = "earlier";
+  lake.produce(OLD_EVENTS);
+  await earlier.task.open([{ topic: "t", partition: 0 }]);
+  await earlier.task.put(lake.log[0]);
+  await earlier.task.flush([{ topic: "t", partition: 0, offset: 2 }]);
+  const { write, seen } = await lake.start();
+  await write([before("r", OLD_ROWS[0], ["last", 5])]);
+  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringContaining("only-connector to sink")]);
+  await setProperties(lake, { "odradek.only-connector": "sink" });
+  await write([before("r", OLD_ROWS[0], ["last", 6])]);
+  expect([await lake.rows(), seen.warning]).toEqual([[OLD_ROWS[0]], null]);
+});
+
 test("topics whose names give the same table cause a warning", async () => {
   const { task, seen } = await lakeWith(BY_TOPIC).createTask();
   const positions = ["a.b", "a-b"].map((topic) => ({ topic, partition: 0, offset: 0 }));

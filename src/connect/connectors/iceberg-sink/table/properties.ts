@@ -11,6 +11,8 @@ export const CHECKS_ROUTES = "odradek.checks-routes";
  * reads its table again. Tables of version 0.5 lack it, and a user can set it on a table of their own.
  */
 export const COPY_OF = "odradek.copy-of";
+/** A user sets it to a connector's name, to say that the other connectors with offsets in the table are retired. */
+export const ONLY_CONNECTOR = "odradek.only-connector";
 /** `ID TOPIC` of the latest reading that could not replace the table, and so may have left outdated rows in it. */
 export const NOT_REBUILT = "odradek.not-rebuilt";
 /** The sequence number of the last snapshot that changed a column's type. */

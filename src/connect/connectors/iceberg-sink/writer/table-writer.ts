@@ -13,7 +13,7 @@ import {
   topicsNameOf,
   writingTopicsIn,
 } from "../table/progress.ts";
-import { COPY_OF, CREATED_BY } from "../table/properties.ts";
+import { COPY_OF, CREATED_BY, ONLY_CONNECTOR } from "../table/properties.ts";
 import { nextSnapshot } from "../table/snapshots.ts";
 import { hasState, stateOf } from "../table/state.ts";
 import type { Attempt, Table } from "../table/table.ts";
@@ -121,10 +121,16 @@ export class TableWriter {
   /** A rebuild removes every row that the reading lacks, so the table must have no rows but those of its topic. */
   obstacleTo(topic: string): Obstacle | null {
     const { connector, upserts, isRouted } = this.#options;
-    const { [COPY_OF]: copied, [CREATED_BY]: creator } = this.table.metadata.properties ?? {};
+    const { properties = {} } = this.table.metadata;
+    const { [COPY_OF]: copied, [CREATED_BY]: creator } = properties;
     if (!upserts) return { reason: "the sink only appends", remedy: null };
     if (isRouted) return { reason: "a route field chooses the tables", remedy: null };
-    if (this.#hasOtherConnectors) return { reason: "another connector has written to it", remedy: null };
+    if (this.#hasOtherConnectors && properties[ONLY_CONNECTOR] !== connector) {
+      return {
+        reason: "another connector has written to it",
+        remedy: `let the sink delete that connector's rows by setting the table property ${ONLY_CONNECTOR} to ${connector}`,
+      };
+    }
     const isOnly = (topics: ReadonlySet<string>): boolean => topics.size === Number(topics.has(topic));
     // With transforms, a task claims all its partitions in each table, also those that have no records for it.
     const hasOtherRows = this.#options.recordsTopics
