@@ -174,6 +174,20 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect([await rows("t"), later.seen.warning]).toEqual([["1", "2"], warning && expect.stringContaining(warning)]);
   });
 
+  test("goes on after a task has died between the swap and the record of it", async () => {
+    const { db, put, rows, progress, run } = await start();
+    progress.other = 0;
+    await put(change("t", id(1), {}), change("t", { code: [TEXT, "x"] }, {}, "last 5"));
+    const schema = db.isPostgres ? "current_schema()" : "database()";
+    const [state, work] = await db.sql(`SELECT table_name FROM information_schema.tables
+      WHERE table_schema = ${schema} AND table_name LIKE 'odradek%' ORDER BY 1`);
+    await db.sql(`UPDATE ${state} SET state = replace(state, '"isPublishing":false', '"isPublishing":true')`);
+    for (const statement of ["DROP TABLE t", `ALTER TABLE ${work} RENAME TO t`]) await db.sql(statement);
+    const next = await run();
+    await next.put(change("t", { code: [TEXT, "y"] }, {}, "done 5"));
+    expect([await rows("t"), next.seen.warning]).toEqual([["x", "y"], null]);
+  });
+
   test("leaves out a table without a key, with a warning", async () => {
     const { put, rows, seen } = await start();
     await put(change("log", null, { v: [INT, 1] }), { topic: "log", key: null, value: null }, change("t", id(1), {}));

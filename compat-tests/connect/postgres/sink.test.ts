@@ -5,6 +5,7 @@ import { LogicalType } from "../../../src/connect/api/schema.ts";
 import confluent from "../../../src/connect/connectors/jdbc-sink/confluent-jdbc.ts";
 import debezium from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
 import { disconnect } from "../../../src/connect/connectors/postgres/connection.ts";
+import { readingHeader } from "../../../src/connect/connectors/sink-support/readings.ts";
 import {
   arrayOf,
   recordsOf,
@@ -308,6 +309,16 @@ describe.skipIf(!hasPostgres())("the PostgreSQL sink", () => {
         settings: { "connection.url": url, "connection.password": server.options.password },
       };
     });
+  });
+
+  test("a user that may create no tables still upserts a reading's rows, with a warning", async () => {
+    await server.query(`CREATE ROLE writer LOGIN PASSWORD '${server.options.password}'; CREATE SCHEMA given;
+      CREATE TABLE given.t (id int PRIMARY KEY); INSERT INTO given.t VALUES (1);
+      GRANT USAGE ON SCHEMA given TO writer; GRANT ALL ON given.t TO writer`);
+    const sink = await start({ "connection.url": `${server.jdbcUrl}?user=writer&currentSchema=given` });
+    await sink.put("t", [{ ...row(2, {}), headers: [readingHeader({ phase: "last", id: 5, topic: "t" })] }]);
+    expect(await rows("given.t")).toEqual([["1"], ["2"]]);
+    expect(sink.seen.warning).toContain("may not create its table of states");
   });
 
   test("a lost connection is retried from the batch that failed", async () => {
