@@ -1,0 +1,1 @@
+ALTER TABLE customers ALTER joined TYPE timestamp;
