@@ -19,7 +19,7 @@ export const command = tool({
       path: (path) => context.path(path),
     });
     // A worker would wait for a cluster that it cannot reach.
-    const client = await context.connect(given, { ownKeys: /^(schema\.registry|basic\.auth|bearer\.auth)\./ });
+    const client = await context.connect(given);
     await client.retry(() => client.metadata([]));
     client.close();
 

@@ -84,6 +84,12 @@ test("an invalid value, an empty file and a key that nothing reads are reported"
   expect(await produce("parse.kye=true")).toBe("WARN reader: Ignoring unknown setting parse.kye on line 1.\n");
 });
 
+test("a command that does not use the schema registry accepts its settings in the same file", async () => {
+  const registry = "schema.registry.url=https://r\nbasic.auth.user.info=a:b\nschema.registry.ssl.truststore.type=PEM";
+  const { exitCode, stderr } = await run("topics --list", save("both", client + registry));
+  expect([exitCode, stderr]).toEqual([0, ""]);
+});
+
 test.each(["zkCli.sh -server", "topics --list --zookeeper"])("%s refuses the JVM flag for TLS", async (line) => {
   const [word, ...args] = line.split(" ");
   const env = { CLIENT_JVMFLAGS: "-Dzookeeper.client.secure=true" };

@@ -9,7 +9,6 @@ import { CommandFailed, connectionOptions, type OptionSpecs, type OptionValues, 
 import type { Endpoints } from "./reconcile.ts";
 
 const REGISTRY_URL = "schema.registry.url";
-const REGISTRY_KEY = /^(schema\.registry|basic\.auth|bearer\.auth)\./;
 const CONNECT_URLS = "odradek.connect.urls";
 const CONNECT_USER_INFO = "odradek.connect.user.info";
 
@@ -23,7 +22,7 @@ export const endpointOptions = {
 } as const satisfies OptionSpecs;
 
 export async function connect(options: OptionValues<typeof endpointOptions>, context: ToolContext): Promise<Endpoints> {
-  const client = await context.connect(options, { ownKeys: REGISTRY_KEY });
+  const client = await context.connect(options);
   const { properties } = client;
   const registryUrl = options["schema-registry-url"] ?? properties.string(REGISTRY_URL);
   const connectUrls = options["connect-url"]?.split(",") ?? properties.list(CONNECT_URLS);

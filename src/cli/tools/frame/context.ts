@@ -24,14 +24,14 @@ export interface PropertyLayers {
   readonly defaults?: Iterable<readonly [string, string]>;
   /** These replace the file's. */
   readonly overrides?: Iterable<readonly [string, string]>;
-  /** The names of the properties that the command reads itself. */
-  readonly ownKeys?: RegExp;
 }
 
 const DEFAULT_BOOTSTRAP_SERVER = "localhost:9092";
 /** `odradek NAME` gives up on the bootstrap servers after this; Apache's scripts wait for default.api.timeout.ms. */
 const BOOTSTRAP_TIMEOUT_MS = 3_000;
 const FILE_BYTES_MAX = 256 << 20;
+/** One file or profile serves all commands, so those that do not use the schema registry accept its settings too. */
+const REGISTRY_KEY = /^(schema\.registry|basic\.auth|bearer\.auth)\./;
 
 export class ToolContext {
   readonly io: ToolIo;
@@ -173,7 +173,7 @@ export class ToolContext {
     const surroundings = { environment: this.io.env, workingDirectory: this.io.workingDirectory, readFile };
     const client = await Client.create({
       ports: this.io.ports,
-      properties: await this.#checked(this.clientProperties(options, layers), surroundings, layers.ownKeys),
+      properties: await this.#checked(this.clientProperties(options, layers), surroundings),
       readFile,
       surroundings,
       ...(this.isScript ? {} : { bootstrapTimeoutMs: BOOTSTRAP_TIMEOUT_MS }),
@@ -209,13 +209,13 @@ export class ToolContext {
   }
 
   /** @throws ToolError for a security setting that cannot be honoured */
-  async #checked({ texts }: ClientProperties, surroundings: Surroundings, ownKeys?: RegExp): Promise<ClientProperties> {
+  async #checked({ texts }: ClientProperties, surroundings: Surroundings): Promise<ClientProperties> {
     const { prepareClientSettings } = await import("../../../client/check-properties.ts");
     const { brokerKeys } = await import("../../../broker/config/input/known-keys.ts");
     const settings = new Map(texts);
     const warnings: string[] = [];
     try {
-      const has = (name: string): boolean => brokerKeys.has(name) || ownKeys?.test(name) === true;
+      const has = (name: string): boolean => brokerKeys.has(name) || REGISTRY_KEY.test(name);
       prepareClientSettings(settings, surroundings, warnings, { ...brokerKeys, has });
     } catch (cause) {
       throw cause instanceof ConfigError ? new ToolError(this.#located(cause.message), { cause }) : cause;
