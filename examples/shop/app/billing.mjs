@@ -6,8 +6,8 @@ import { kafkaAs, onShutdown, openDatabase, registryAs } from "./connections.mjs
 const kafka = kafkaAs("billing");
 const warehouse = openDatabase("warehouse");
 const sales = typedTopic("shop.sales", { key: Serdes.String(), value: Serdes.SchemaRegistry(registryAs("billing")) });
-const producer = kafka.producer({ idempotent: true });
-const consumer = kafka.consumer({ groupId: "billing", sessionTimeout: 10_000, heartbeatInterval: 1_000 });
+const producer = kafka.producer({ idempotent: true, shutdownTimeout: 5_000 });
+const consumer = kafka.consumer({ groupId: "billing", sessionTimeout: 10_000, heartbeatInterval: 1_000, shutdownTimeout: 20_000 });
 
 async function bill({ message }) {
   const { key: order, value: sale } = await sales.decode(message);
@@ -30,6 +30,7 @@ await consumer.connect();
 await consumer.subscribe({ topics: ["shop.sales"], fromBeginning: true });
 await consumer.run({
   concurrency: 8,
+  handlerTimeout: 10_000,
   retryTopics: { delays: [1_000, 10_000, 60_000], deadLetterTopic: "billing.dead" },
   eachMessage: bill,
 });

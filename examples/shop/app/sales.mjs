@@ -8,9 +8,10 @@ const avro = () => Serdes.SchemaRegistry(registryAs("sales"));
 const builder = new StreamsBuilder();
 
 // A value is a change event, with the row in `after`. That is null if the row was deleted.
+const keySerde = avro();
 const table = (name) =>
   builder
-    .table(`shop.public.${name}`, { keySerde: avro(), valueSerde: avro(), store: name })
+    .table(`shop.public.${name}`, { keySerde, valueSerde: avro(), store: name })
     .filter((_key, change) => change.after !== null);
 
 const sales = table("orders").join(

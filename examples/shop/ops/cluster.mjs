@@ -22,8 +22,8 @@ export const adminEnvironment = {
 async function run(...args) {
   try {
     return (await promisify(execFile)(odradek, args, { env: adminEnvironment })).stdout;
-  } catch ({ stdout, stderr }) {
-    throw new Error(`odradek ${args[0]} failed: ${stdout}${stderr}`);
+  } catch ({ code, stdout, stderr }) {
+    throw Object.assign(new Error(`odradek ${args[0]} failed: ${stdout}${stderr}`), { exitCode: code });
   }
 }
 
@@ -97,17 +97,12 @@ export async function rollingRestart() {
 /** Gives a node an empty disk. It copies its partitions from the others, and takes the old disk's place as a voter. */
 export async function replaceDisk(id) {
   await down(`node-${id}`);
-  const folder = join(data, `node-${id}`);
-  rmSync(folder, { recursive: true, force: true });
-  await format(id, "--no-initial-controllers");
+  rmSync(join(data, `node-${id}`), { recursive: true, force: true });
+  const replace = ["controllers", "replace", "--config", configFile(`node-${id}.properties`), "--execute"];
+  // The first run formats the disk, and exits with 2 because the node has yet to start.
+  await run(...replace).catch((error) => error.exitCode === 2 || Promise.reject(error));
   await startNodes(id);
-  const status = await run("metadata-quorum", "describe", "--status");
-  const old = JSON.parse(/CurrentVoters:\s*(.*)/.exec(status)[1]).find((voter) => voter.id === id);
-  await run("metadata-quorum", "remove-controller", "-i", `${id}`, `--controller-directory-id=${old.directoryId}`);
-  const own = configFile("new-voter.properties");
-  write(own, `${readFileSync(configFile(`node-${id}.properties`))}security.protocol=SSL\n`);
-  const internal = `127.0.0.1:${portsOfNode(id).internalPort}`;
-  await run("metadata-quorum", "--bootstrap-server", internal, "--command-config", own, "add-controller");
+  console.log(await run(...replace, "--wait"));
 }
 
 /** Replaces the whole cluster with a new one, and fills that from the last backup. */
