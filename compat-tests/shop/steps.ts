@@ -23,9 +23,8 @@ const MIGRATIONS = readdirSync(join(root, "examples/shop/migrations")).length - 
 export function generateSteps(dice: Dice, more: number): Step[] {
   const node = () => dice.between(1, 3);
   const victims = dice.shuffled<Program>([dice.pick(NODES), ...CLIENTS, "nginx", "postgres"]);
-  const migrations = (length: number) => Array.from({ length }, (): Step => ({ kind: "migrate" }));
   const steps: Step[] = [
-    ...migrations(MIGRATIONS - 3),
+    ...Array.from({ length: MIGRATIONS }, (): Step => ({ kind: "migrate" })),
     { kind: "new schema" },
     { kind: "deploy", programs: dice.shuffled(CLIENTS) },
     { kind: "kill", programs: victims.slice(0, 4) },
@@ -42,8 +41,7 @@ export function generateSteps(dice: Dice, more: number): Step[] {
       [1, () => ({ kind: dice.pick(["outage", "lose disk"] as const), node: node() })],
     ]),
   ];
-  // The last three migrations can stop a sink for good, which would hide the faults of all later steps.
-  return [{ kind: "slow job" }, ...dice.shuffled(steps), ...migrations(3)];
+  return [{ kind: "slow job" }, ...dice.shuffled(steps)];
 }
 
 export const nameOf = (step: Step): string =>
@@ -60,7 +58,7 @@ export async function perform(step: Step, run: Run): Promise<string> {
       return `migrate ${/Applied (\S+)\.sql/.exec(await printed)?.[1]}`;
     }
     case "slow job":
-      await runSlowJob(run);
+      await writes.during(Promise.all([runSlowJob(run), hangHandler(run)]));
       break;
     case "new schema":
       await writes.during(addSchemaVersion(shop));
@@ -101,12 +99,25 @@ async function runSlowJob(run: Run): Promise<void> {
   const sql = "SELECT attempts FROM parcels WHERE order_id = $1 AND is_packed";
   const parcel = async (order: number) => (await run.shop.database("warehouse").query(sql, [order])).rows[0];
   const slow = await run.writes.addOrder("paid", 1_000_000);
-  await run.writes.during(until(() => parcel(slow), 200));
+  await until(() => parcel(slow), 200);
   // A second delivery would come before that of a later job.
   const later = await run.writes.addOrder("paid", 100);
   await until(() => parcel(later), 200);
   const { attempts } = await parcel(slow);
   if (attempts !== 1) run.report("slow job", "parcels", `the job was delivered ${attempts} times`);
+}
+
+/** A lock on one invoice hangs its handler until that has timed out. The oracle then expects the retry's invoice. */
+async function hangHandler({ shop, writes }: Run): Promise<void> {
+  const order = writes.newId();
+  const locker = await shop.database("warehouse").connect();
+  try {
+    await locker.query(`BEGIN; INSERT INTO invoices VALUES (${order}, 0)`);
+    await writes.addOrder("paid", 100, order);
+    await until(() => shop.read("logs/billing.log").includes("within handlerTimeout"), 200);
+  } finally {
+    locker.release(true);
+  }
 }
 
 /** The new version of shop.sales has one more field. Billing goes on running, and meets it in a record. */

@@ -45,8 +45,11 @@ export class Writes {
     while (!(await this.#unlessInterrupted(all))) await Bun.sleep(200);
   }
 
-  async addOrder(status: string, cents: number): Promise<number> {
-    const id = ++this.#lastId;
+  newId(): number {
+    return ++this.#lastId;
+  }
+
+  async addOrder(status: string, cents: number, id = this.newId()): Promise<number> {
     const lines = [1, 2, 3].map((line) => `(${id}, ${line}, ${this.#dice.between(1, 9)}, ${line}.50)`);
     await this.#sql(`INSERT INTO orders SELECT ${id}, ${this.#oneOf("customers", "id")}, '${status}', ${cents};
       INSERT INTO order_lines VALUES ${lines}`);
@@ -83,7 +86,7 @@ export class Writes {
   }
 
   #addCustomer(): Promise<unknown> {
-    const id = ++this.#lastId;
+    const id = this.newId();
     const country = this.#dice.pick(COUNTRIES);
     return this.#sql(`INSERT INTO customers VALUES (${id}, 'Customer ${id}', '${country}', '2024-02-29')`);
   }
