@@ -22,17 +22,7 @@ import { generateSteps, perform, type Step } from "./steps.ts";
 import { Writes } from "./writes.ts";
 
 /** Expected failures, by name. The first history must show each, so a fault that is fixed must leave this list. */
-const KNOWN_FAULTS: Record<string, RegExp> = {
-  "a share group's job outlasts its lock": /^slow job: parcels: the job was delivered/,
-  "under Bun, a closed TLS handshake is final": /task of \S+ failed: .*SSL handshake failed/,
-  "a foreign-key join misses updates for rows of an older schema": /: (sales, column country|revenue, column \w+): /,
-  "old rows lack a new column's default in Iceberg": /: lake of orders, column channel: .* null for web/,
-  "old rows lack a default that was dropped at once": /: (copy|lake) of customers, column tier: .* null for basic/,
-  "old rows are null in a renamed column": /: (copy|lake) of customers, column full_name: .* has null/,
-  "a date column cuts the timestamps that it was widened to": /^migrate 006.*: copy of customers, column joined/,
-  "a date that is widened stops the Iceberg sink": /^migrate 00[678].*: (task of lake|state of lake|lake of)/,
-  "a column that is widened to bigint stops the JDBC sink": /^migrate 00[78].*: (task of copy|state of copy|copy of)/,
-};
+const KNOWN_FAULTS: Record<string, RegExp> = {};
 
 const HISTORY_TIMEOUT_MS = 20 * 60_000;
 const isKnown = (fault: string) => Object.values(KNOWN_FAULTS).some((pattern) => pattern.test(fault));
