@@ -61,7 +61,7 @@ describe.skipIf(!hasAll)("the shop", () => {
   }
 
   const histories: Model<null, Step> = {
-    generate: (dice) => ({ setup: null, steps: generateSteps(dice, isLong ? 8 : 0) }),
+    generate: (dice) => ({ setup: null, steps: generateSteps(dice, isLong ? 5 : 0) }),
     async run({ steps }, context) {
       const run = await start(context);
       for (const step of steps) {

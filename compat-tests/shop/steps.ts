@@ -83,7 +83,7 @@ export async function perform(step: Step, run: Run): Promise<string> {
     case "lose disk":
       await writes.during(shop.kill(`node-${step.node}` as Program, { staysDown: true }));
       await withWrites("replace-disk", `${step.node}`);
-      await until(() => hasThreeVoters(shop), 200);
+      await until(() => hasThreeVoters(shop).catch(() => false), 200);
       break;
     case "restore":
       // Until the step has settled, which shows that the tables have been read again.

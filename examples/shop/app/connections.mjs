@@ -17,7 +17,7 @@ export const kafkaAs = (username) =>
     clientId: username,
     ssl: { ca },
     sasl: { mechanism: "scram-sha-512", username, password: passwordOf(username) },
-    retry: { maxRetryTime: 2_000 },
+    retry: { retries: Infinity, maxRetryTime: 2_000 },
   });
 
 /** The same for Streams, which takes Java's properties. */

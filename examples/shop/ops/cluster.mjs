@@ -99,8 +99,8 @@ export async function replaceDisk(id) {
   await down(`node-${id}`);
   rmSync(join(data, `node-${id}`), { recursive: true, force: true });
   const replace = ["controllers", "replace", "--config", configFile(`node-${id}.properties`), "--execute"];
-  // The first run formats the disk, and exits with 2 because the node has yet to start.
-  await run(...replace).catch((error) => error.exitCode === 2 || Promise.reject(error));
+  // Once the others have a leader, the command formats the disk, and exits with 2 because the node has yet to start.
+  await waitFor("the new disk", () => run(...replace).catch((error) => error.exitCode === 2 || Promise.reject(error)));
   await startNodes(id);
   console.log(await run(...replace, "--wait"));
 }
