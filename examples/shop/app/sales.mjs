@@ -44,7 +44,6 @@ const app = new Streams(builder.build(), {
   "processing.guarantee": "exactly_once_v2",
   "commit.interval.ms": 500,
   "state.dir": join(data, "state"),
-  "repartition.purge.interval.ms": 3_600_000,
 });
 onShutdown(() => app.close());
 await app.start();

@@ -119,6 +119,9 @@ export async function restore() {
   await startCluster();
   // `apply` declares the connectors again, so only their offsets are needed.
   console.log(await run("restore", "--from", backup, "--exclude", "connect-(configs|status)"));
+  // A group's offsets can be older than the restored state, and an aggregate would then count some records twice.
+  const inputs = "shop.public.customers,shop.public.orders";
+  await run("streams-application-reset", "--application-id", "sales", "--input-topics", inputs);
   await apply();
   await startSales();
 }

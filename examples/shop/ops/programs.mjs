@@ -54,7 +54,8 @@ export const programs = () => ({
         "--to",
         join(data, "backups/current"),
       ],
-      ...["--follow", "--interval", "10s", "--keep", "1h"],
+      // The state of Streams is left out, because it is computed again after a restore.
+      ...["--follow", "--interval", "10s", "--keep", "1h", "--exclude", "sales-.*|shop[.]revenue"],
     ],
   },
   sales: app("sales"),
