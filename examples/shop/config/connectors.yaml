@@ -37,14 +37,11 @@ spec:
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaConnector
-# A table keeps the offsets and topic ids of each connector name. Restored topics have new ids, so each cluster
-# gets a connector of another name, which continues from the restored offsets of the same group.
-metadata: { name: "lake-{{generation}}" }
+metadata: { name: lake }
 spec:
   class: org.apache.iceberg.connect.IcebergSinkConnector
   config:
     topics.regex: shop[.]public[.].*
-    consumer.override.group.id: connect-lake
     iceberg.catalog.warehouse: "{{data}}/lake"
     odradek.iceberg.namespace: kafka
     iceberg.tables.auto-create-enabled: true

@@ -1,7 +1,7 @@
 // What an operator does with the cluster. Each step is a command of `odradek`, run as the user "admin".
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -74,7 +74,7 @@ export async function apply() {
 
   await up("connect", "backup", "billing", "shipping");
   await waitFor("Connect", async () => (await fetch(`${connectUrl}/health`)).ok);
-  write(configFile("connectors.yaml"), render("connectors.yaml", cluster()));
+  write(configFile("connectors.yaml"), render("connectors.yaml"));
   console.log(await run("apply", "-f", configFile("connectors.yaml"), "--connect-url", connectUrl));
 }
 
@@ -122,6 +122,10 @@ export async function restore() {
   // A group's offsets can be older than the restored state, and an aggregate would then count some records twice.
   const inputs = "shop.public.customers,shop.public.orders";
   await run("streams-application-reset", "--application-id", "sales", "--input-topics", inputs);
+  // The Iceberg tables have the offsets of the old topics, so the sink fills new ones from the start.
+  renameSync(join(data, "lake"), join(data, `lake-of-cluster-${generation}`));
+  mkdirSync(join(data, "lake"));
+  await run("consumer-groups", "--delete", "--group", "connect-lake");
   await apply();
   await startSales();
 }
