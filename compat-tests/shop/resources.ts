@@ -12,15 +12,13 @@ export interface Usage {
 function usageOf(pid: number): Usage {
   const kilobytes = Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]);
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ").filter(Boolean).map(Number);
-  return children
-    .map(usageOf)
-    .reduce(
-      (sum, child) => ({
-        megabytes: sum.megabytes + child.megabytes,
-        descriptors: sum.descriptors + child.descriptors,
-      }),
-      { megabytes: Math.round(kilobytes / 1024), descriptors: readdirSync(`/proc/${pid}/fd`).length },
-    );
+  return children.map(usageOf).reduce(
+    (sum, child) => ({
+      megabytes: sum.megabytes + child.megabytes,
+      descriptors: sum.descriptors + child.descriptors,
+    }),
+    { megabytes: Math.round(kilobytes / 1024), descriptors: readdirSync(`/proc/${pid}/fd`).length },
+  );
 }
 
 export const sampleUsage = (shop: Shop): Record<string, Usage> =>

@@ -7,7 +7,12 @@ const kafka = kafkaAs("billing");
 const warehouse = openDatabase("warehouse");
 const sales = typedTopic("shop.sales", { key: Serdes.String(), value: Serdes.SchemaRegistry(registryAs("billing")) });
 const producer = kafka.producer({ idempotent: true, shutdownTimeout: 5_000 });
-const consumer = kafka.consumer({ groupId: "billing", sessionTimeout: 10_000, heartbeatInterval: 1_000, shutdownTimeout: 20_000 });
+const consumer = kafka.consumer({
+  groupId: "billing",
+  sessionTimeout: 10_000,
+  heartbeatInterval: 1_000,
+  shutdownTimeout: 20_000,
+});
 
 async function bill({ message }) {
   const { key: order, value: sale } = await sales.decode(message);

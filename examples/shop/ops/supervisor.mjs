@@ -1,5 +1,5 @@
-// Stands in for systemd or Kubernetes. A program runs while the file data/run/NAME.up exists, and is started again if it
-// exits. Its process group is in data/run/NAME.pid, and its output in data/logs/NAME.log.
+// Stands in for systemd or Kubernetes. A program runs while the file data/run/NAME.up exists, and is started again
+// if it exits. Its process group is in data/run/NAME.pid, and its output in data/logs/NAME.log.
 import { spawn } from "node:child_process";
 import { existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
