@@ -175,8 +175,10 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
 
   test("it names cut values, missing columns and emptied tables, and asks for the repair", async () => {
     const [from, to] = [await databases.PostgreSQL(), await databases.PostgreSQL()];
-    await from.query(`CREATE TABLE a (id int PRIMARY KEY, zip text, at timestamp); INSERT INTO a VALUES (1, '02134', '2020-01-10 13:45');
-      CREATE TABLE b (id int PRIMARY KEY); INSERT INTO b VALUES (1); CREATE TABLE c (id int PRIMARY KEY); INSERT INTO c VALUES (1);
+    await from.query(`CREATE TABLE a (id int PRIMARY KEY, zip text, at timestamp);
+      INSERT INTO a VALUES (1, '02134', '2020-01-10 13:45');
+      CREATE TABLE b (id int PRIMARY KEY); INSERT INTO b VALUES (1);
+      CREATE TABLE c (id int PRIMARY KEY); INSERT INTO c VALUES (1);
       CREATE TABLE empty (id int PRIMARY KEY)`);
     await copied(from.source, to.sink);
     expect(await compare(from.source, to.sink)).toMatchObject({

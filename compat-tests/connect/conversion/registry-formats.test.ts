@@ -1,6 +1,6 @@
 /**
- * The Protobuf and JSON Schema converters with the registry of a node in this process. Confluent's converters are not on
- * Maven Central, so its serializers for Python are the other side.
+ * The Protobuf and JSON Schema converters with the registry of a node in this process. Confluent's converters are
+ * not on Maven Central, so its serializers for Python are the other side.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync } from "node:fs";

@@ -168,7 +168,7 @@ export class ShareConsumer {
   #scheduleRenewal(nodeId: number, session: ShareSession): void {
     if (this.#isClosed || this.#renewals.has(nodeId) || !session.isBusy) return;
     const renew = async (): Promise<void> => {
-      const failure = await session.renew();
+      const failure = await session.renew().finally(this.#findLeadersIfLate(0));
       if (failure !== null) {
         const { message } = this.#client.explain(failure) as Error;
         this.#events.warn(`The locks of records were not renewed, so they may be delivered again: ${message}`);
@@ -185,10 +185,7 @@ export class ShareConsumer {
 
   async #fetch(nodeId: number, partitions: readonly SharePartition[]): Promise<void> {
     let failures: ReadonlyMap<string, unknown>;
-    const cancel = whileOverdue(this.#client.ports.clock, this.#settings.maxWaitMs, async () => {
-      await this.#refresh([...this.#assigned.values()]);
-      this.#poller.notify();
-    });
+    const cancel = this.#findLeadersIfLate(this.#settings.maxWaitMs);
     try {
       if (nodeId < 0) throw new KafkaError("LEADER_NOT_AVAILABLE", "The partition does not exist or has no leader.");
       const session = getOrInsert(this.#sessions, nodeId, () => this.#newSession(nodeId));
@@ -209,6 +206,14 @@ export class ShareConsumer {
     await this.#client.sleep(this.#settings.retryBackoffMs);
     // If this fails too, the next fetch fails again, and counts towards the outage.
     await this.#refresh(partitions).catch(() => {});
+  }
+
+  /** A broker that does not respond may have lost its partitions, and their new leaders get the next fetches. */
+  #findLeadersIfLate(waitMs: number): Cancel {
+    return whileOverdue(this.#client.ports.clock, waitMs, async () => {
+      await this.#refresh([...this.#assigned.values()]);
+      this.#poller.notify();
+    });
   }
 
   #refresh(partitions: readonly SharePartition[]): Promise<void> {

@@ -1,4 +1,4 @@
-/** The records that a share consumer has acquired from one broker and not yet acknowledged, and when their locks end. */
+/** The records that a share consumer holds from one broker, and when their locks end. */
 
 import type { ConsumerRecord } from "../requests/fetched-records.ts";
 import { partitionName } from "../topic-partitions.ts";

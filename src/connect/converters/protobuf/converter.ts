@@ -1,4 +1,4 @@
-/** Confluent's ProtobufConverter: a message after the id of its schema in a registry, and its indexes in that schema. */
+/** Confluent's ProtobufConverter: a message after the id of its registered schema, and its indexes in that schema. */
 import { type DescMessage, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { reflect } from "@bufbuild/protobuf/reflect";
 import { Frame, prefixOf } from "../../../common/schemas/codec/framing.ts";

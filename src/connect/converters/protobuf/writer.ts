@@ -1,4 +1,4 @@
-/** Builds Protobuf messages from Connect values. Fields are matched by name, so any fitting message can be the target. */
+/** Builds Protobuf messages from Connect values. Fields are matched by name, so the target can be any message. */
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { type ReflectList, type ReflectMap, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
 import { digitCount } from "../../../common/numbers/decimal.ts";

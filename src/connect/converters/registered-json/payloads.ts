@@ -1,4 +1,4 @@
-/** The JSON of Confluent's JsonSchemaConverter. It is that of Apache's JsonConverter, except for unions and some maps. */
+/** The JSON of Confluent's JsonSchemaConverter. Only unions and some maps differ from Apache's JsonConverter. */
 import { OPEN_OBJECT } from "../../../common/json/characters.ts";
 import { DataError } from "../../api/errors.ts";
 import type { ArraySchema, MapSchema, Schema, Struct, StructSchema, Value } from "../../api/schema.ts";

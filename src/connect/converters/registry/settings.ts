@@ -1,4 +1,4 @@
-/** The settings that the registry's three converters share, under Confluent's names, and the registry client that they describe. */
+/** The settings that the registry's three converters share, and the registry client that they describe. */
 
 import { ClientProperties } from "../../../client/properties.ts";
 import { RegistryClient, type RegistryClientOptions } from "../../../common/schemas/codec/registry-client.ts";
