@@ -121,8 +121,8 @@ class ShareSession implements Session {
     try {
       while (this.#isRunning) {
         await (runningCount === concurrency ? nextFinish() : null);
-        await this.#turns.turnIfDue(clock.ticksMs());
         for (const record of await this.#member.poll(POLL_TIMEOUT_MS, concurrency - runningCount)) {
+          await this.#turns.turnIfDue(clock.ticksMs());
           if (this.#isRunning) void start(record);
         }
       }
