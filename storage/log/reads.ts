@@ -160,7 +160,7 @@ export class Reads {
   /** Rebuilds the transaction indexes that lack an entry for records in [offset, upToOffset). */
   *completion(offset: number, upToOffset: number): Steps {
     if (offset >= this.indexedFrom) return;
-    this.missingAborts ??= new MissingAborts(this.segments, this.indexedFrom, this.deps.logger);
+    this.missingAborts ??= new MissingAborts(this.segments, this.indexedFrom, this.deps.logger, this.checkRange);
     const steps = this.missingAborts.complete(offset, upToOffset, (this.deps.settings.tiering ?? "off") !== "off");
     while (!this.guard(() => this.reporting(() => steps.next())).done) yield;
   }

@@ -34,14 +34,19 @@ interface Scan {
   readonly open: Map<number, number>;
 }
 
+/** Validates the batches between two positions, also their offsets, which no checksum covers. */
+type CheckRange = (segment: Segment, from: number, to: number) => void;
+
 export class MissingAborts {
   private readonly segments: SegmentList;
   private readonly indexedFrom: number;
   private readonly logger: Logger;
+  private readonly check: CheckRange;
   private readonly scans: Scan[] = [];
 
   /** The indexes are known to be complete from `indexedFrom` on. */
-  constructor(segments: SegmentList, indexedFrom: number, logger: Logger) {
+  constructor(segments: SegmentList, indexedFrom: number, logger: Logger, check: CheckRange) {
+    this.check = check;
     this.segments = segments;
     this.indexedFrom = indexedFrom;
     this.logger = logger;
@@ -125,7 +130,9 @@ export class MissingAborts {
       for (let position = 0; position < each.sizeBytes; ) {
         yield;
         if (!isCurrent(each) || !isCurrent(segment) || aborted.changes !== changes) return;
-        position = replay(each, position, open, each === segment ? entries : []);
+        const end = replay(each, position, open, each === segment ? entries : []);
+        this.check(each, position, end);
+        position = end;
       }
     }
     aborted.replace(entries);
