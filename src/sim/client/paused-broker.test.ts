@@ -99,6 +99,9 @@ scenario("a share consumer", async ({ sites, kafka, send, seen, eachMessage, pau
   await consumer.subscribe({ topics: ["t"] });
   await consumer.run({ eachMessage });
   await sites.until("the consumer receives messages", () => send("before").then(() => seen.length > 0));
+  // The broker stores where the group starts only with its first acknowledgement. Until then, a new leader would start
+  // the group at the end of the log again.
+  await sites.a.network.world.sleep(1_000);
   pause();
   void send("after");
   await sites.until("the second message arrives", () => seen.includes("after"));
