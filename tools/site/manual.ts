@@ -32,11 +32,13 @@ const navigation: Manual["navigation"] = {
     "docs/client.md": "The client",
     "docs/from-kafkajs.md": "Moving from kafkajs",
     "docs/streams.md": "Streams",
+    "docs/streams-from-java.md": "Moving from Java's Streams",
     "docs/testing-your-code.md": "Testing your code",
     "docs/http.md": "HTTP gateway",
     "docs/rest-proxy.md": "REST Proxy's API",
     "docs/packages.md": "Packages and the binary",
     "examples/README.md": "Examples",
+    "examples/shop/README.md": "A shop that uses every part",
   },
   "Look at data": {
     "docs/console.md": "The console",
@@ -57,6 +59,8 @@ const navigation: Manual["navigation"] = {
     "docs/connect/mysql-tutorial.md": "MySQL tutorial",
     "docs/connect/mysql-source.md": "MySQL source",
     "docs/connect/sinks.md": "Database, HTTP and S3 sinks",
+    "docs/connect/migrations.md": "Copies and migrations",
+    "docs/connect/compare.md": "Checking a copy",
     "docs/connect/search-sink.md": "OpenSearch, Elasticsearch",
     "docs/connect/iceberg-tutorial.md": "Iceberg tutorial",
     "docs/connect/iceberg.md": "Iceberg tables",
@@ -130,7 +134,7 @@ const navigation: Manual["navigation"] = {
 export const manual: Manual = {
   root: join(import.meta.dirname, "../.."),
   version,
-  pages: ["*.md", "docs/**/*.md", "bench/*.md", "bench/results/*.md", "examples/README.md"],
+  pages: ["*.md", "docs/**/*.md", "bench/*.md", "bench/results/*.md", "examples/README.md", "examples/shop/README.md"],
   navigation,
   indexedFolders: { "docs/adr": "docs/adr/README.md", "bench/results": "bench/README.md" },
   // Most readers want a guide first, then the reference, and last what is written for contributors.
