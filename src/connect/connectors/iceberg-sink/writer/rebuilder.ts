@@ -209,7 +209,8 @@ export class Rebuilder {
   #schemaFor({ record, change, shape }: Arrival, knowsColumns: boolean): TableSchema {
     const { metadata, schema } = this.#table;
     const { evolves, idColumns } = this.#options;
-    // A deletion may lack the key columns that a setting names. Those do not change with the source's key.
+    // A deletion may lack the key columns that a setting names.
+    // Those do not change with the source's key.
     if (!evolves || (!knowsColumns && idColumns.length > 0))
       return { ...schema, "schema-id": nextSchemaIdOf(metadata) };
     const wanted = newSchemaFor(record, change, knowsColumns ? shape() : null, this.#options);
