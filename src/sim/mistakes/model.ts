@@ -275,11 +275,16 @@ class Run {
     this.#world.note(`the operator recovers the quorum from node ${survivor.id}`);
     this.#context.count("quorum recovered");
     await Promise.all(this.#machines.map((machine) => machine.stop()));
+    const { endangered } = await survivor.runTool((ports) => planRecovery(ports, survivor.node.config));
     const recover = (ports: RepairPorts) => executeRecovery(ports, planRecovery(ports, survivor.node.config));
     for (let n = 0; n < INTERRUPTIONS; n++) await survivor.interrupt(recover, this.#context.dice.below(150));
     await survivor.runTool(recover);
     survivor.start();
     await this.#world.sleep(2_000);
+    if (endangered.some((name) => !name.startsWith("lone"))) {
+      await this.#world.sleep(10_000); // the other brokers are fenced
+      await this.#electUncleanly(); // as the plan says
+    }
     const others = this.#machines.filter((machine) => machine !== survivor);
     for (const machine of others) await machine.runTool((ports) => setMetadataLogAside(ports, "/data"));
     await this.#settle();
