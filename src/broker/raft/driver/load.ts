@@ -99,7 +99,6 @@ export function ownKey({ self, canBecomeVoter, random, logger }: RaftOptions, { 
   const current = latestOf(voters).value;
   if (canBecomeVoter !== false || !isVoter(current, self)) return self;
   const problem = `Node ${self.id} is a voter of the quorum, but process.roles does not include controller`;
-  if (current.length === 1) throw new Error(`${problem}. It is the only voter, so add the role again.`);
   logger.warn(`${problem}: it does not vote. Add the role again, or remove the voter`);
   return { id: self.id, directoryId: randomUuid(random) };
 }
