@@ -330,6 +330,10 @@ test("bad data is a DataError that names its cause", async () => {
     [() => write("bad", schema, { a: 2 ** 31 }), "found a number (field a)"],
     [() => write("bad", schema, null), "null value for non-optional"],
     [() => write("bad", structOf({ a: string }), { a: "x" }), "incompatible"],
+    [
+      () => write("bad", structOf({ a: string }), { a: "x" }),
+      `'{"compatibility":"NONE"}' REGISTRY_URL/config/bad-value`,
+    ],
     [() => write("twice", twice, {}), "two different schemas with the name S"],
   ] as const) {
     expect(await failureOf(attempt())).toMatch(new RegExp(`^${DataError.name}: .*${RegExp.escape(cause)}`, "s"));

@@ -128,7 +128,10 @@ class RegistryConverter<Config> implements Converter {
     const { "use.schema.id": fixedId, "normalize.schemas": normalize } = this.#config;
     const definition = { schemaType: this.#format.schemaType, schema: text };
     if (this.#config["auto.register.schemas"]) {
-      return { id: await registry.register(subject, definition, normalize), chosen: null };
+      const id = await registry.register(subject, definition, normalize).catch((error: unknown) => {
+        throw error instanceof RegistryRequestError && error.status === 409 ? incompatible(subject, error) : error;
+      });
+      return { id, chosen: null };
     }
     if (fixedId < 0 && !this.#config["use.latest.version"]) {
       const id = await registry.idOf(subject, definition, normalize);
@@ -174,6 +177,15 @@ export function load<T>(cache: BoundedCache<T | Promise<T>>, key: string, loadin
     },
   );
   return cache.set(key, result) as Promise<T>;
+}
+
+/** The registry protects the topic's other consumers, so only an operator can decide to allow such a schema. */
+function incompatible(subject: string, { message }: RegistryRequestError): DataError {
+  const command = `curl -X PUT --json '{"compatibility":"NONE"}' REGISTRY_URL/config/${encodeURIComponent(subject)}`;
+  return new DataError(
+    `The subject ${subject} rejects the record's schema. If its consumers can follow such a change, as the JDBC and ` +
+      `Iceberg sinks follow a migration, run this and restart the task: ${command}\nThe registry's reason: ${message}`,
+  );
 }
 
 /** Only a fault of the record or its schema is a `DataError`. A registry that is down or denies access is not one. */
