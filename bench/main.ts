@@ -170,7 +170,7 @@ if (options.help) {
   console.log("npm run bench -- mirror");
   console.log("npm run bench -- backup");
   console.log("npm run bench -- forwarding");
-  console.log("npm run bench -- client [bun]");
+  console.log("npm run bench -- client [bun | COMMIT]");
   console.log("npm run bench -- iceberg [keys] [--odradek-only]");
   console.log("npm run bench -- streams [windows|keys]");
   console.log("npm run bench -- connect [schemas | mysql] [--odradek-only]");
@@ -195,6 +195,10 @@ if (names[0] === "services") {
 }
 if (names[0] === "mirror") {
   await (await import("./mirror.ts")).runMirrorBench();
+  process.exit(0);
+}
+if (names[0] === "client" && /^[\da-f]{7,40}$/.test(names[1] ?? "")) {
+  await (await import("./clients/earlier.ts")).compareClientWith(names[1] as string);
   process.exit(0);
 }
 if (names[0] === "client") {

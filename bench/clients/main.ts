@@ -8,8 +8,8 @@ import { packLibraries } from "../../tools/pack-libraries.ts";
 import { connect } from "../mirror.ts";
 import { startOurs } from "../subject.ts";
 
-const RECORDS = 500_000;
-const PARTITIONS = 6;
+export const RECORDS = 500_000;
+export const PARTITIONS = 6;
 const root = join(import.meta.dir, "../..");
 
 const modules = {
@@ -27,6 +27,14 @@ interface Result {
 
 const nodeMajor = (node: string): number => Number.parseInt(String(Bun.spawnSync([node, "-v"]).stdout).slice(1), 10);
 
+/** `words` are the arguments of worker.mjs. */
+export async function runWorker(runtime: string, words: readonly string[]): Promise<Result> {
+  const program = [runtime === "bun" ? process.execPath : runtime, join(import.meta.dir, "worker.mjs")];
+  const child = Bun.spawn([...program, ...words], { timeout: 300_000 });
+  if ((await child.exited) !== 0) throw new Error(`${words[0]} failed to ${words.at(-1)} under ${runtime}`);
+  return (await new Response(child.stdout).json()) as Result;
+}
+
 export async function runClientBench(runtime = "node"): Promise<void> {
   await packLibraries();
   const broker = await startOurs("page cache");
@@ -38,12 +46,8 @@ export async function runClientBench(runtime = "node"): Promise<void> {
         console.log("@platformatic/kafka is left out: it needs Node 22, or `npm run bench -- client bun`.");
         continue;
       }
-      const run = async (phase: string, topic: string): Promise<Result> => {
-        const args = [join(import.meta.dir, "worker.mjs"), library, path, broker.bootstrap, topic, `${RECORDS}`, phase];
-        const child = Bun.spawn([runtime === "bun" ? process.execPath : runtime, ...args], { timeout: 300_000 });
-        if ((await child.exited) !== 0) throw new Error(`${library} failed to ${phase} under ${runtime}`);
-        return (await new Response(child.stdout).json()) as Result;
-      };
+      const run = (phase: string, topic: string): Promise<Result> =>
+        runWorker(runtime, [library, path, broker.bootstrap, topic, `${RECORDS}`, phase]);
       for (const name of [library, `${library}-latency`]) {
         await createTopic(client, {
           name,
