@@ -1,6 +1,6 @@
 /** Restores that are interrupted or given up, of offsets alone, and of users and settings. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporary } from "../../compat-tests/lib/place.ts";
 import { runCommand } from "../../src/cli/tools/testing/run.ts";
@@ -236,6 +236,8 @@ test("one restore brings back users and settings too, after an interruption; cre
     [false, true, true],
     [false, false, true],
   ]);
+  const modesOf = (name) => manifestsOf(name).map((path) => statSync(path).mode & 0o777);
+  expect([modesOf("names"), modesOf("keys")]).toEqual([[0o666 & ~process.umask()], [0o600, 0o600]]);
 
   await using fresh = await site(2, authorizer);
   const run = (location, ...args) => fresh.run("restore", "--from", location, ...args);

@@ -16,10 +16,10 @@ export class FileStore implements BackupStore {
     this.root = join(path, folder);
   }
 
-  async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2]): Promise<void> {
+  async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2], mode = 0o666): Promise<void> {
     const path = join(this.root, key);
     const created = await mkdir(dirname(path), { recursive: true }).catch(fail);
-    const file = await open(path, "w").catch(fail);
+    const file = await open(path, "w", mode).catch(fail);
     try {
       for await (const chunk of content()) await file.writeFile(chunk).catch(fail);
       await file.sync().catch(fail);
@@ -34,11 +34,11 @@ export class FileStore implements BackupStore {
   }
 
   /** Unlike a rename, a link fails if its name exists. */
-  async create(key: string, bytes: Uint8Array): Promise<boolean> {
+  async create(key: string, bytes: Uint8Array, isSecret = false): Promise<boolean> {
     const path = join(this.root, key);
     const suffix = `.${crypto.randomUUID().slice(0, 8)}.tmp`;
     try {
-      await this.put(key + suffix, bytes.length, () => [bytes]);
+      await this.put(key + suffix, bytes.length, () => [bytes], isSecret ? 0o600 : 0o666);
       await link(path + suffix, path);
       await syncDirectory(dirname(path));
       return true;
