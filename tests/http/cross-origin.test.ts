@@ -68,6 +68,18 @@ test("the console's cookie counts for the console, and not for a listed origin",
   expect((await call("GET /session", undefined, { ...headers, ...admin })).body.principal).toBe("User:admin");
 });
 
+test("a listed origin changes nothing without a preflight, so not with a password that the browser remembers", async () => {
+  const pause = (headers) =>
+    fetch(`${cluster.nodes[0].httpUrl}/api/v1/connectors/c/pause`, { method: "POST", headers });
+  const json = { "content-type": "application/json" };
+  const { status } = await pause(basic("admin"));
+  expect(status).not.toBe(415);
+  expect((await pause({ ...admin, ...json })).status).toBe(status);
+  for (const type of [{}, { "content-type": "" }, { "content-type": "text/plain; application/json" }]) {
+    expect(corsOf(await pause({ ...admin, ...type }))).toEqual([415, APP]);
+  }
+});
+
 test.each(["*", "https://*.example.org", "app.example.org", `${APP}/shop`, "null"])("%s is no origin", (text) => {
   const overrides = [
     ["odradek.http.listener", "127.0.0.1:0"],

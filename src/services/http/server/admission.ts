@@ -17,7 +17,7 @@ import type { ListenerParts } from "../listener.ts";
 import { httpActor } from "../requests/actor.ts";
 import { auditRoutes, isProxyTraffic } from "./audit.ts";
 import { Authenticator } from "./authentication.ts";
-import { allowReading, isPreflight, sendPreflight } from "./cross-origin.ts";
+import { allowReading, isPreflight, requirePreflighted, sendPreflight } from "./cross-origin.ts";
 
 /** For client quotas. A caller cannot choose it: Produce treats one client id specially. */
 const CLIENT_ID = "odradek-http";
@@ -47,6 +47,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
     if (routeOptions.config.isPublic) return;
     const isOwnOrigin = checkOrigin(headers) === "own";
     if (!isOwnOrigin && isPreflight(request)) return sendPreflight(reply);
+    if (!isOwnOrigin) requirePreflighted(request);
     if (!parts.isReady()) throw new KafkaError("BROKER_NOT_AVAILABLE", "The node is starting or shutting down.");
     const origin = httpActor(request.raw, settings.listener.name);
     const identity = await authenticator.authenticate(request.raw, origin, isOwnOrigin);

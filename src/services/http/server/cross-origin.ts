@@ -3,6 +3,7 @@
  * so a browser shows such a page nothing that it fetched with a cookie or a remembered password.
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { HttpError } from "../../../common/http/errors.ts";
 
 const PREFLIGHT_SECONDS = 600;
 
@@ -20,6 +21,18 @@ export function allowReading(
 
 export function isPreflight({ method, headers }: FastifyRequest): boolean {
   return method === "OPTIONS" && headers["access-control-request-method"] !== undefined;
+}
+
+/**
+ * A browser sends a POST without a preflight unless it has a type such as JSON, and a page can make it add the password
+ * or the certificate of the console's user. The page could not read the response, but the change would be made. No
+ * preflight allows those credentials.
+ * @throws HttpError
+ */
+export function requirePreflighted({ method, headers }: FastifyRequest): void {
+  if (method !== "POST" || /^application\/([\w.]+\+)?json\s*(;|$)/i.test(headers["content-type"] ?? "")) return;
+  const message = "A POST from another origin needs Content-Type: application/json, even without a body.";
+  throw new HttpError(415, "INVALID_REQUEST", message);
 }
 
 /** A preflight has no credentials. The request that follows is authenticated and authorized like any other. */
