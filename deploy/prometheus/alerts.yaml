@@ -161,7 +161,7 @@ groups:
         annotations:
           summary: "Requests to {{ $labels.instance }} wait for its event loop."
       - alert: OdradekMemoryHigh
-        expr: process_resident_memory_bytes / odradek_memory_limit_bytes > 0.9
+        expr: odradek_memory_anonymous_bytes / odradek_memory_limit_bytes > 0.9
         for: 15m
         labels: { severity: warning }
         annotations:

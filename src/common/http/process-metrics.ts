@@ -9,6 +9,7 @@ export interface ProcessFigures {
   readonly systemSeconds: number;
   readonly startSeconds: number;
   readonly residentBytes: number;
+  readonly anonymousBytes: number;
   readonly heapUsedBytes: number;
   readonly heapBytes: number;
   readonly memoryLimitBytes: number;
@@ -18,8 +19,9 @@ export interface ProcessFigures {
 }
 
 export async function processMetrics(): Promise<Family[]> {
-  const [virtualKib, openFilesMax, openFiles] = await Promise.all([
+  const [virtualKib, anonymousKib, openFilesMax, openFiles] = await Promise.all([
     numberIn("/proc/self/status", /^VmSize:\s+(\d+) kB/m),
+    numberIn("/proc/self/status", /^RssAnon:\s+(\d+) kB/m),
     numberIn("/proc/self/limits", /^Max open files +(\d+)/m),
     countOpenFiles().catch(() => null),
   ]);
@@ -30,6 +32,7 @@ export async function processMetrics(): Promise<Family[]> {
     systemSeconds: system / 1e6,
     startSeconds: Math.round(performance.timeOrigin / 1000),
     residentBytes: rss,
+    anonymousBytes: anonymousKib === null ? rss : anonymousKib * 1024,
     heapUsedBytes: heapUsed,
     heapBytes: heapTotal,
     memoryLimitBytes: Math.min(process.constrainedMemory() || Infinity, totalmem()),
@@ -61,6 +64,7 @@ export function processFamilies(figures: ProcessFigures): Family[] {
     ["process_virtual_memory_bytes", "Virtual memory. Only on Linux.", figures.virtualBytes],
     ["process_open_fds", "Open files and connections. Only on Linux.", figures.openFiles],
     ["process_max_fds", "The limit of open files and connections. Only on Linux.", figures.openFilesMax],
+    ["odradek_memory_anonymous_bytes", "Resident memory, on Linux without mapped files.", figures.anonymousBytes],
     ["odradek_heap_used_bytes", "The JavaScript objects of the main thread.", figures.heapUsedBytes],
     ["odradek_heap_size_bytes", "The JavaScript heap of the main thread, used or not.", figures.heapBytes],
     ["odradek_memory_limit_bytes", "The container's memory limit, or the machine's memory.", figures.memoryLimitBytes],
