@@ -3,8 +3,9 @@
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { DescribeConfigs } from "../../../protocol/generated/describe-configs.ts";
+import { inheritedText } from "../../broker/config/inherit.ts";
 import { BROKER_HEALTH_PREFIX, SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX } from "../../broker/config/rows/own.ts";
-import { brokerConfigs } from "../../broker/config/table.ts";
+import { brokerConfigs, topicConfigs } from "../../broker/config/table.ts";
 import { MIRROR_SOURCE_PREFIX } from "../../broker/metadata/state-topics.ts";
 import { askNode, describeCluster } from "../../client/admin/cluster.ts";
 import type { ConfigEntry } from "../../client/admin/configs.ts";
@@ -121,6 +122,19 @@ export async function planDynamicSettings(
     if (Object.keys(settings).length > 0) plan.push({ ...resource, settings });
   }
   return plan;
+}
+
+/** The topic defaults that still hold after the plan. A restored topic must not inherit one that is about to change. */
+export function unchangedDefaults(
+  defaults: Readonly<Record<string, string>> | null,
+  plan: readonly DynamicSettings[],
+): Readonly<Record<string, string>> | null {
+  const levels = plan.flatMap(({ type, settings }) =>
+    type === "broker" ? [new Map(Object.entries(settings).map(([name, value]) => [name, value ?? ""]))] : [],
+  );
+  const changed = [...topicConfigs.values()].filter((row) => levels.some((each) => inheritedText(each, row) !== null));
+  const kept = Object.entries(defaults ?? {}).filter(([name]) => !changed.some((row) => row.name === name));
+  return defaults && Object.fromEntries(kept);
 }
 
 /** Resolves with the settings that were added. */

@@ -8,7 +8,7 @@ import { sharedTopicDefaults } from "../../topic-policies/facts.ts";
 import type { Archive } from "../archive/archive.ts";
 import { type DynamicSettings, type GroupState, type Manifest, timeText } from "../archive/format.ts";
 import { lossText } from "../archive/losses.ts";
-import { restoreDynamicSettings } from "../dynamic-settings.ts";
+import { restoreDynamicSettings, unchangedDefaults } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
@@ -185,7 +185,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   checkTime(point, plan.topics, options, problems);
   noteLosses(point, options);
   const extras = await planExtras(client, backup, options, { hasOtherTopics, problems, notice });
-  const clusterDefaults = await sharedTopicDefaults(client);
+  const clusterDefaults = unchangedDefaults(await sharedTopicDefaults(client), extras.dynamicSettings);
   const topics = plan.topics.map(
     (each) => ({ ...adapted(each, options, clusterDefaults), ...selected.get(each.name) }) as TopicWork,
   );
