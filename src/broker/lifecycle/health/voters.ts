@@ -9,7 +9,7 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import type { Explanation } from "./faults.ts";
 
 /** A follower fetches at least twice a second. */
-const SILENT_MS = 10_000;
+export const SILENT_MS = 10_000;
 
 export type QuorumProgress = Pick<DescribeQuorumResponsePartitionData, "leaderId" | "currentVoters" | "observers">;
 
@@ -86,8 +86,11 @@ export function rejectedAddresses({ quorum, image }: QuorumMember): RejectedAddr
   });
 }
 
-export function explainVoters(quorum: QuorumProgress): Explanation[] {
-  const faults = voterFaults(quorum);
+/** If `isLeaderNew`, a voter that has not fetched from it yet counts as working. */
+export function explainVoters(quorum: QuorumProgress, isLeaderNew = false): Explanation[] {
+  const isAwaited = (id: number): boolean =>
+    isLeaderNew && quorum.currentVoters.some((each) => each.replicaId === id && each.lastFetchTimestamp < 0);
+  const faults = voterFaults(quorum).filter(({ id, state }) => state === "replaced" || !isAwaited(id));
   const { length: voters } = quorum.currentVoters;
   const spare = Math.max(0, voters - faults.length - (Math.floor(voters / 2) + 1));
   const margin = `${voters - faults.length} of ${voters} voters work, so the quorum survives ${spare === 0 ? "no" : spare} further failure${spare > 1 ? "s" : ""}`;

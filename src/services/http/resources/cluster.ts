@@ -17,6 +17,7 @@ import {
   explainNamelessClients,
   withoutFullDisks,
 } from "../../../broker/lifecycle/health/faults.ts";
+import type { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import { explainVoters, leaderTimeMs } from "../../../broker/lifecycle/health/voters.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
@@ -39,10 +40,10 @@ const UNHEALTHY_LISTED = 100;
 const CLIENTS_NAMED = 3;
 const REPORT_TIMEOUT_MS = 1000;
 
-export const cluster: Resource = async (app, { services, history }) => {
+export const cluster: Resource = async (app, { services, history, leaderAge }) => {
   route(app, "GET /api/v1/cluster", { summary: "Brokers and health" }, async ({ session }) => {
     const topics = await visibleTopics(session);
-    const [reports, quorum] = await Promise.all([reportsOf(session, history), quorumReportOf(session)]);
+    const [reports, quorum] = await Promise.all([reportsOf(session, history), quorumReportOf(session, leaderAge)]);
     const brokers = await inSlices(services.clock, WORK, brokersOf(session, topics, reports));
     const unhealthy = await inSlices(
       services.clock,
@@ -148,14 +149,15 @@ function inTime<Value>({ services }: Session, response: Promise<Value>): Promise
 }
 
 /** Empty without a leader, which the health names by itself, and for a caller who may not describe the quorum. */
-async function quorumReportOf(session: Session): Promise<QuorumReport> {
+async function quorumReportOf(session: Session, leaderAge: LeaderAge): Promise<QuorumReport> {
   const { clock, reachesController } = session.services;
   const sentMs = clock.nowMs();
   const isAsked = reachesController() && session.may("DESCRIBE", "CLUSTER");
   const quorum = isAsked ? await inTime(session, describedQuorum(session).catch(orElse(null))) : null;
   const timeMs = quorum && leaderTimeMs(quorum);
   if (quorum === null || timeMs === null) return { faults: [], clock: null };
-  return { faults: explainVoters(quorum), clock: clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()) };
+  const faults = explainVoters(quorum, leaderAge.isNew(quorum.leaderEpoch));
+  return { faults, clock: clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()) };
 }
 
 /** What only each broker knows of itself. One that does not respond is left out: it will be fenced if it is down. */

@@ -3,6 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { compareText } from "../../../../base/compare-text.ts";
+import type { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
 import type { Page, PageQuery, Routes } from "../api-types.ts";
@@ -49,6 +50,7 @@ export interface Gateway extends GatewayParts {
   readonly history: HistoryReader;
   /** Unwinds when the listener has closed. */
   readonly cleanup: CleanupStack;
+  readonly leaderAge: LeaderAge;
 }
 
 export type Resource = (app: FastifyInstance, gateway: Gateway) => Promise<void>;

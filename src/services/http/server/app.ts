@@ -3,6 +3,7 @@
 import swagger, { type SwaggerTransform } from "@fastify/swagger";
 import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { version } from "../../../../package.json";
+import { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import type { Accept } from "../../../common/http/connections.ts";
 import { bodyOf, HttpError, statusOf } from "../../../common/http/errors.ts";
 import { sendGatewayError } from "../../registry/routes/failure.ts";
@@ -25,11 +26,13 @@ const sendError: SendError = (error, request, reply) => {
 };
 
 export async function createServer(parts: GatewayParts, cleanup: CleanupStack): Promise<Accept> {
-  const { config } = parts.services;
+  const { clock, config } = parts.services;
   const { app, accept } = createApp(parts, sendError);
   const openapi = { openapi: "3.1.0", info: { title: "Odradek", version }, ...security };
   await app.register(swagger, { openapi, transform: withRecordsBody });
-  registerRoutes(app, { ...parts, cleanup, history: new HistoryReader(parts) }, config.static.isBroker);
+  const leaderAge = new LeaderAge(clock, () => parts.services.quorum());
+  cleanup.defer(() => leaderAge.stop());
+  registerRoutes(app, { ...parts, cleanup, leaderAge, history: new HistoryReader(parts) }, config.static.isBroker);
   await app.ready();
   return accept;
 }
