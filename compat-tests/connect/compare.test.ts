@@ -215,6 +215,37 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
     expect(patches).toEqual(["a", "b", "c"].map((name) => `odradek.reread.request.shop.public.${name}`));
   });
 
+  test("it compares the tables whose records the sink skips for lack of a key, and the others", async () => {
+    const [from, to] = [await databases.PostgreSQL(), await databases.PostgreSQL()];
+    await from.query(`CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
+      CREATE TABLE emptied (owner int UNIQUE); INSERT INTO emptied VALUES (1);
+      CREATE TABLE keyless (n int); INSERT INTO keyless VALUES (1)`);
+    await copied(from.source, to.sink);
+    await from.query("TRUNCATE emptied");
+    const { stdout, exitCode } = await compare(from.source, to.sink);
+    expect([exitCode, ...stdout.trimEnd().split("\n")]).toEqual([
+      1,
+      "EQUAL    shop_public_a: 1 row",
+      "DIFFERS  shop_public_emptied: 1 row; the source has 0",
+      "         (owner=1) is only in the copy",
+      "DIFFERS  shop_public_keyless: 1 row; the source has 1",
+      "         The copy has no such table.",
+      "         A row (the table has no key) is missing in the copy",
+      "Of 3 tables, 2 differ.",
+      "A reading needs a key. First add a primary key to the source of: shop_public_emptied, shop_public_keyless",
+    ]);
+  });
+
+  test("in Iceberg, the spaces of a JSON value are no difference", async () => {
+    const { query, source } = await databases.PostgreSQL();
+    await query(`CREATE TABLE t (id int PRIMARY KEY, j json, s text);
+      INSERT INTO t VALUES (1, '{"a":1}', NULL), (2, NULL, '{"a":1}')`);
+    const sink = await copied(source, "Iceberg");
+    await query(`UPDATE t SET j = replace(j::text, ':', ': ')::json, s = replace(s, ':', ': ')`);
+    const [{ differences }] = JSON.parse((await compare(source, sink, "--json")).stdout).tables;
+    expect(differences).toEqual([{ key: "(id=2)", kind: "changed", columns: ["s"] }]);
+  });
+
   test("it follows transforms, and waits for a copy that is behind", async () => {
     const [from, to] = [await databases.PostgreSQL(), await databases.PostgreSQL()];
     await from.query(

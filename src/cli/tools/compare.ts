@@ -74,14 +74,17 @@ export const command = tool({
     }
     const tables = result.tables.map((each) => ({ ...each, error: each.error && redacted(each.error) }));
     const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0);
-    const topics = differing.flatMap((table) => table.topics);
+    const topics = differing.flatMap((table) => (table.canBeReread ? table.topics : []));
+    const keyless = differing.flatMap((table) => (table.canBeReread ? [] : shown(table.table)));
     if (given.json) context.printJson({ ...result, tables });
     else for (const line of reportOf({ ...result, tables })) context.print(line);
     if (given.repair && topics.length > 0) {
       await requestReread({ url: workerUrl(given.url, context), connector: source.name }, topics);
       if (!given.json) context.print(`Asked ${source.name} to read again: ${topics.join(", ")}`);
     } else if (!given.json && topics.length > 0) context.print(`To repair: odradek reread ${topics.join(" ")}`);
-    return topics.length > 0 || tables.some(({ error }) => error !== null) ? 1 : 0;
+    if (!given.json && keyless.length > 0)
+      context.print(`A reading needs a key. First add a primary key to the source of: ${keyless.join(", ")}`);
+    return differing.length > 0 || tables.some(({ error }) => error !== null) ? 1 : 0;
   },
 });
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "../../../base/message-of.ts";
 import { DataError } from "../api/errors.ts";
 import type { SourceRecord } from "../api/records.ts";
-import type { Value } from "../api/schema.ts";
+import type { Field, Value } from "../api/schema.ts";
 import { fieldsOf, type NamedValue, plainText } from "../connectors/sink-support/values.ts";
 import type { Pipeline } from "./connectors.ts";
 import { type ComparedRow, Ledger, type RowDifference } from "./ledger.ts";
@@ -27,6 +27,8 @@ export interface TableResult {
   /** The topics of the source's tables that it is a copy of. */
   readonly topics: readonly string[];
   readonly sourceRows: number;
+  /** Whether the source's table has a key without nulls, which a reading needs. */
+  readonly canBeReread: boolean;
   readonly exists: boolean;
   readonly missingColumns: readonly string[];
   readonly differingCount: number;
@@ -77,7 +79,10 @@ interface Layout {
   readonly fields: readonly NamedValue[];
   /** Indexes into `fields`; none if the source's table has no key. */
   readonly key: readonly number[];
+  readonly canBeReread: boolean;
 }
+
+const isRequired = ({ schema }: Field): boolean => !schema.optional;
 
 /** From the table's sample record. If a transform drops that or fails on its empty values, from its first real one. */
 async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }: Comparison): Promise<Layout[]> {
@@ -88,10 +93,11 @@ async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }:
     const keyNames = fieldsOf(record.keySchema ?? null, record.key ?? null)?.map(({ name }) => name) ?? [];
     const isCompared = ({ name }: NamedValue): boolean =>
       keyNames.includes(name) || (!ignoredColumns.has(name) && (name in after || !ADDED_FIELD.test(name)));
+    const canBeReread = given.keySchema?.type === "struct" && given.keySchema.fields.every(isRequired);
     return copy.rowsOf(record).map((row) => {
       const fields = row.fields.filter(isCompared);
       const key = keyNames.map((name) => fields.findIndex((field) => field.name === name));
-      return { table: row.table, fields, key: key.includes(-1) ? [] : key };
+      return { table: row.table, fields, key: key.includes(-1) ? [] : key, canBeReread };
     });
   };
   try {
@@ -121,7 +127,7 @@ class TableCheck {
   constructor(table: string, comparison: Comparison) {
     this.#comparison = comparison;
     const empty = { sourceRows: 0, missingColumns: [], differingCount: 0, differences: [], busyCount: 0 };
-    this.result = { table, topics: [], exists: true, ...empty, error: null };
+    this.result = { table, topics: [], exists: true, canBeReread: true, ...empty, error: null };
   }
 
   get isSettled(): boolean {
@@ -178,6 +184,7 @@ class TableCheck {
     const nameAt = (index: number): string => (fields[index] as NamedValue).name;
     return {
       sourceRows,
+      canBeReread: layout.canBeReread,
       exists: described !== null,
       missingColumns: fields.filter((_, at) => described?.columnTypes[at] === null).map(({ name }) => name),
       differingCount,

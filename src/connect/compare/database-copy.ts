@@ -1,7 +1,7 @@
 /** The tables of a JDBC sink, in PostgreSQL, MySQL or MariaDB. */
 import type { Schema, Value } from "../api/schema.ts";
 import { ReadAhead } from "../connectors/change-capture/read-ahead.ts";
-import { changeOf, destinationOf, folded } from "../connectors/jdbc-sink/changes.ts";
+import { type Change, changeOf, type Destination, destinationOf, folded, Misfit } from "../connectors/jdbc-sink/changes.ts";
 import { optionsOf as mysqlOptionsOf } from "../connectors/jdbc-sink/mysql/dialect.ts";
 import { literalOf } from "../connectors/jdbc-sink/mysql/types.ts";
 import type { SinkOptions } from "../connectors/jdbc-sink/options.ts";
@@ -32,15 +32,24 @@ export function databaseCopy(options: SinkOptions): Copy {
   return {
     commitIntervalMs: 0,
     rowsOf(record) {
-      // A record's place in Kafka is nothing that the source has.
       const destination = destinationOf(record, options);
-      const change =
-        destination && changeOf(destination, options.keyMode === "kafka" ? { ...options, keyMode: "none" } : options);
+      const change = destination && comparedChangeOf(destination, options);
       return change?.kind === "write" ? [{ table: change.table, fields: [...change.key, ...change.fields] }] : [];
     },
     open: (table, fields) => (options.isMysql ? openMysql : openPostgres)(options, table, fields),
     close() {},
   };
+}
+
+/** The sink skips a record without a whole key, but its row is one that the copy should have. */
+function comparedChangeOf(destination: Destination, options: SinkOptions): Change | null {
+  try {
+    // A record's place in Kafka is nothing that the source has.
+    if (options.keyMode !== "kafka") return changeOf(destination, options);
+  } catch (error) {
+    if (!(error instanceof Misfit)) throw error;
+  }
+  return changeOf(destination, { ...options, keyMode: "none" });
 }
 
 function copiedTable(

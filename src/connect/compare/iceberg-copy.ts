@@ -9,6 +9,9 @@ import { fieldsOf } from "../connectors/sink-support/values.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
 import { bufferOf } from "../values/schemas.ts";
 import type { Copy } from "./sides.ts";
+import { type Spelling, spellingOf } from "./value-texts.ts";
+
+const JSON_TYPE = "io.debezium.data.Json";
 
 /** @throws ConfigError */
 export function icebergCopy(raw: RawConfig): Copy {
@@ -30,7 +33,10 @@ export function icebergCopy(raw: RawConfig): Copy {
       const present = columns.filter((column) => column !== undefined);
       const positions = columns.map((column) => present.indexOf(column as Column));
       const converters = columns.map((column, at) => column && converterTo(column, fields[at]?.schema ?? null));
-      const textAt = (field: number, cell: Cell): string => textOf((columns[field] as Column).type, cell);
+      // MySQL's binlog gives a JSON value without the spaces that a query prints.
+      const spellings = fields.map(({ schema }) => (schema?.name === JSON_TYPE ? spellingOf(schema, "json") : String));
+      const textAt = (field: number, cell: Cell): string =>
+        (spellings[field] as Spelling)(textOf((columns[field] as Column).type, cell));
       return {
         columnTypes: columns.map((column) => (column === undefined ? null : JSON.stringify(column.type))),
         expected: (field, value) => textAt(field, converters[field]?.(value) ?? null),
