@@ -153,6 +153,13 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(source.warning).toContain("still have their rows: public.gone");
   });
 
+  test.each(["public.*", "public.t"])("a table that was written under another name is read (%s)", async (tables) => {
+    const { db, source } = await start(ROWS, { ...AUTO, "table.include.list": tables });
+    await db.query("ALTER TABLE t RENAME TO away; UPDATE away SET v = 9; ALTER TABLE away RENAME TO t");
+    const rows = (await ended(source)).filter((record) => summary(record).startsWith("r t"));
+    expect(rows.map(({ value }) => value.after.v)).toEqual([9, 9, 9]);
+  });
+
   test("a filtered publication gets a table that was created again", async () => {
     const { db, source } = await start(ROWS, { ...AUTO, "publication.autocreate.mode": "filtered" });
     await db.query("DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (7)");

@@ -378,6 +378,7 @@ export class Capture {
     const { query } = this.database;
     let visibleTxId: number | null = null;
     return async (relation, txId) => {
+      watch.named(relation);
       if (!this.filter.captures(relation)) return null;
       while (txId !== null && txId !== visibleTxId && (await isCommitPending(query, txId))) {
         await sleep(COMMIT_POLL_MS, undefined, { signal: this.signal });

@@ -50,6 +50,8 @@ interface KnownTable extends TableName {
   streamed?: StreamShape;
   /** The stream has shown the table, but the next reading of the catalog lacked it. */
   isUnconfirmed?: boolean;
+  /** The stream has had changes of it under another name, which are not in this name's topic. */
+  wasRenamed?: boolean;
 }
 
 export interface WatchParts {
@@ -113,6 +115,14 @@ export class MigrationWatch {
   earlierKey(relation: Relation): readonly string[] {
     const streamed = lastStreamed(this.#tables.get(idOf(relation)));
     return streamed?.oid === relation.oid ? streamed.key : [];
+  }
+
+  /** Call it for each Relation message, also of a table that is not captured. */
+  named(relation: Relation): void {
+    if (this.#tables.get(idOf(relation))?.shape?.oid === relation.oid) return;
+    for (const known of this.#tables.values()) {
+      if (known.shape?.oid === relation.oid) [known.wasRenamed, this.#text] = [true, undefined];
+    }
   }
 
   /** The stream has described a table. Call it before the next record. */
@@ -199,6 +209,7 @@ export class MigrationWatch {
 
   #differenceOf(known: KnownTable | undefined, shape: TableShape, earlierOids: ReadonlySet<unknown>): Difference {
     const { rereads } = this.#parts;
+    if (known?.wasRenamed && known.shape?.oid === shape.oid) return { change: "it had another name for a while" };
     if (known?.shape !== undefined) return catalogDifference(known.shape, shape);
     if (rereads.wasDropped(shape)) return { change: "it was created again" };
     if (known?.streamed?.oid !== shape.oid && earlierOids.has(shape.oid)) return { change: "it had another name" };
