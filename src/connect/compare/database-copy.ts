@@ -1,7 +1,14 @@
 /** The tables of a JDBC sink, in PostgreSQL, MySQL or MariaDB. */
 import type { Schema, Value } from "../api/schema.ts";
 import { ReadAhead } from "../connectors/change-capture/read-ahead.ts";
-import { type Change, changeOf, type Destination, destinationOf, folded, Misfit } from "../connectors/jdbc-sink/changes.ts";
+import {
+  type Change,
+  changeOf,
+  type Destination,
+  destinationOf,
+  folded,
+  Misfit,
+} from "../connectors/jdbc-sink/changes.ts";
 import { optionsOf as mysqlOptionsOf } from "../connectors/jdbc-sink/mysql/dialect.ts";
 import { literalOf } from "../connectors/jdbc-sink/mysql/types.ts";
 import type { SinkOptions } from "../connectors/jdbc-sink/options.ts";
