@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { root } from "./place.ts";
 
 export const RELEASE_0_4 = "33c39866";
+export const RELEASE_0_5 = "204c3083";
 
 /** The oldest is first. */
-export const RELEASED_COMMITS: readonly string[] = ["56436a6", "54fdb99d", "ba9ae0d3", RELEASE_0_4];
+export const RELEASED_COMMITS: readonly string[] = ["56436a6", "54fdb99d", "ba9ae0d3", RELEASE_0_4, RELEASE_0_5];
 
 /** False in a shallow clone or a source archive. The caller then skips its test. */
 export function hasCommit(commit: string): boolean {

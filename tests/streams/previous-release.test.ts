@@ -2,12 +2,11 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { checkOut, hasCommit } from "../../compat-tests/lib/releases.ts";
+import { checkOut, hasCommit, RELEASE_0_5 } from "../../compat-tests/lib/releases.ts";
 import * as current from "../../src/streams/index.ts";
 import { producerOf, schemaOf } from "./encodings/schemas.ts";
 import { application, broker, place, reaches, useBroker } from "./support.ts";
 
-const RELEASE_0_5 = "204c3083";
 const ids = [...Array(6).keys()];
 const all = (textOf) => Object.fromEntries(ids.map((id) => [id, textOf(id)]));
 
