@@ -96,7 +96,7 @@ export class ClassicMembership extends Membership {
       await this.client.sleep(Math.min(heartbeatIntervalMs, isIncomplete ? MISSING_TOPIC_INTERVAL_MS : Infinity));
       if (this.hasLeft) return;
       await this.heartbeat();
-      if (isIncomplete || subscription.metadata.isStale) await subscription.refresh(counts.map(([topic]) => topic));
+      if (isIncomplete || subscription.isStale) await subscription.refresh(counts.map(([topic]) => topic));
     }
   }
 

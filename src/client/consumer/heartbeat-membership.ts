@@ -53,7 +53,7 @@ export class HeartbeatMembership extends Membership {
         const intervalMs = subscription.hasMissingTopics ? MISSING_TOPIC_INTERVAL_MS : Infinity;
         await this.client.sleep(Math.min(this.#intervalMs, intervalMs, earlyIntervalMs));
         earlyIntervalMs *= 2;
-        if (subscription.hasMissingTopics || subscription.metadata.isStale) await subscription.refresh();
+        if (subscription.hasMissingTopics || subscription.isStale) await subscription.refresh();
       } catch (failure) {
         // The group may have expired or been deleted while this member could not reach it.
         const isGroupGone = this.epoch !== JOIN_EPOCH && isError(failure, "GROUP_ID_NOT_FOUND");

@@ -15,6 +15,7 @@ export class Subscription {
   protected readonly topics: Topics;
   readonly #warn: (message: string) => void;
   readonly #startMs: number;
+  #refreshedMs = -Infinity;
 
   constructor(client: Client, metadata: TopicMetadata, topics: Topics, warn: (message: string) => void) {
     this.metadata = metadata;
@@ -28,8 +29,21 @@ export class Subscription {
     return this.names.some((name) => !this.metadata.topics.has(name));
   }
 
+  /**
+   * Older than metadata.max.age.ms. The age of `metadata` does not tell: commits and fetches refresh only their own
+   * topics, and so find neither a new topic nor the new partitions of another.
+   */
+  get isStale(): boolean {
+    return this.client.ports.clock.ticksMs() - this.#refreshedMs >= this.metadata.maxAgeMs;
+  }
+
   /** Refreshes the metadata of the subscribed topics and of `others`, which the leader of a classic group assigns. */
   async refresh(others: readonly string[] = []): Promise<void> {
+    await this.load(others);
+    this.#refreshedMs = this.client.ports.clock.ticksMs();
+  }
+
+  protected async load(others: readonly string[]): Promise<void> {
     const { client, metadata, topics } = this;
     if ("matches" in topics) {
       await client.retry(() => metadata.refresh(null));

@@ -99,6 +99,28 @@ describe("delivery", () => {
     await broker.waitForGroup("connect-shaped.in");
   });
 
+  test.each(["classic", "consumer"])("a sink that commits often finds a new topic, in a %s group", async (protocol) => {
+    const name = `busy-${protocol}`;
+    // Each commit refreshes the metadata of its own topics, here more often than metadata.max.age.ms.
+    const sink = await script(name, Array(5_000).fill("1"), {
+      async put(_records, context) {
+        context.requestCommit();
+        await Bun.sleep(10);
+      },
+    });
+    const connector = await run(name, {
+      topics: "",
+      "topics.regex": `${name}.*`,
+      "consumer.override.group.protocol": protocol,
+      "consumer.override.metadata.max.age.ms": "1000",
+      "consumer.override.max.poll.records": "1",
+    });
+    await connector.until(() => sink.records.length > 0);
+    await broker.createTopic({ name: `${name}.new`, partitions: 1 });
+    await connector.until(() => sink.calls.filter((call) => call.startsWith("open")).length > 1);
+    expect(sink.records.length).toBeLessThan(5_000);
+  });
+
   test("only what flush returns is committed, and open can say where to start", async () => {
     const sink = await script("partly", ["1", "2", "3"], {
       put: (_records, context) => context.requestCommit(),

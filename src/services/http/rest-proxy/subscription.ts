@@ -17,7 +17,7 @@ export class InstanceSubscription extends Subscription {
     this.#reserve = reserve;
   }
 
-  override async refresh(others: readonly string[] = []): Promise<void> {
+  protected override async load(others: readonly string[]): Promise<void> {
     const { topics } = this;
     this.names = ("matches" in topics ? await this.#matching(topics) : topics).toSorted();
     const names = [...new Set([...this.names, ...others])];
