@@ -202,7 +202,8 @@ describe("outages", () => {
     expect(asked.map(([name]) => name)).toEqual(Array(3).fill("KafkaJSNumberOfRetriesExceeded"));
     expect(asked.map(([, atMs], n) => atMs - startMs >= 10_000 * (n + 1))).toEqual([true, true, true]);
     expect(member.crashes).toMatchObject([{ restart: false }]);
-    expect(member.events).toEqual(["GROUP_JOIN", "STOP", "CRASH"]);
+    // The first STOP is that of the outage.
+    expect(member.events).toEqual(["GROUP_JOIN", "STOP", "STOP", "CRASH"]);
   });
 
   scenario("a brokers function is called again, and finds a cluster that was not at its first addresses", async (s) => {

@@ -110,6 +110,37 @@ describe("the events of an outage", () => {
     });
   }
 
+  scenario("a consumer that restartOnFailure ends at once has only the events of its crash", async (s) => {
+    const member = await s.start({ config: { retry: { restartOnFailure: async () => false } } });
+    const events = recorded(member);
+    await s.cluster.outage(50_000);
+    expect(events).toEqual(["STOP", "DISCONNECT", "CRASH"]);
+  });
+
+  for (const refusedCall of [1, 2]) {
+    scenario(
+      `a listener of STOP can run the consumer again after refusal ${refusedCall} of restartOnFailure`,
+      async (s) => {
+        let calls = 0;
+        const member = await s.start({ config: { retry: { restartOnFailure: async () => ++calls !== refusedCall } } });
+        const remove = member.consumer.on(member.consumer.events.STOP, () => s.run(member));
+        await s.cluster.outage(60_000);
+        await s.sleep(30_000);
+        await s.send(["a"]);
+        await s.sleep(30_000);
+        remove();
+        expect([member.crashes.length, member.seen]).toEqual([1, ["a"]]);
+      },
+    );
+  }
+
+  scenario("a restartOnFailure that hangs does not hold the events back", async (s) => {
+    const member = await s.start({ config: { retry: { restartOnFailure: () => new Promise(() => {}) } } });
+    const events = recorded(member);
+    await s.cluster.outage(20_000);
+    expect(events).toEqual(["DISCONNECT", "STOP"]);
+  });
+
   scenario("an outage that the retries outlast has none", async (s) => {
     const events = recorded(await s.start());
     await s.cluster.outage(3_000);

@@ -144,11 +144,8 @@ export class GroupSession implements Session, HandlerHost {
     return this.#group.coordinator.lastOutageMs;
   }
 
-  get isInOutage(): boolean {
-    return this.#events.isInOutage;
-  }
-
   outageLasts(): void {
+    if (!this.isRunning) return;
     const lastHeartbeatMs = this.#renewedUntilMs - this.#group.settings.sessionTimeoutMs;
     const isCutOff = this.client.ports.clock.ticksMs() - lastHeartbeatMs >= this.client.retryTimeoutMs;
     // Otherwise a handler has reported it, whose producer may even use another cluster.

@@ -24,16 +24,12 @@ export class SessionEvents {
     this.#joiningSinceMs = connection.ports.clock.ticksMs();
   }
 
-  get isInOutage(): boolean {
-    return this.#state === "outage";
-  }
-
   /**
    * In an outage, kafkajs emits STOP, DISCONNECT and CRASH, and later CONNECT and GROUP_JOIN. Health checkers rely on
    * that. This consumer does not crash, so STOP comes last: checkers take it for "alive, but not ready".
    */
   outageBegan(): void {
-    if (this.isInOutage) return;
+    if (this.#state === "outage") return;
     this.#state = "outage";
     this.#connection.events.emit(consumerEvents.DISCONNECT);
     this.#connection.events.emit(consumerEvents.STOP);
@@ -45,7 +41,7 @@ export class SessionEvents {
       // One heartbeat after CONNECT, since the first response may have begun a rebalance, which has its own GROUP_JOIN.
       this.#state = "connected";
       this.#connection.events.emit(consumerEvents.GROUP_JOIN, () => ({ ...this.#joined, isResumed: true }));
-    } else if (this.isInOutage && !mayBeUnreadable()) this.#outageEnded();
+    } else if (this.#state === "outage" && !mayBeUnreadable()) this.#outageEnded();
     this.#connection.events.emit(consumerEvents.HEARTBEAT, () => ({
       ...this.#member(),
       groupGenerationId: this.#membership.epoch,
@@ -83,7 +79,7 @@ export class SessionEvents {
     };
     logger.info("Consumer has joined the group", payload);
     this.#joined = payload;
-    if (this.isInOutage) this.#outageEnded();
+    if (this.#state === "outage") this.#outageEnded();
     this.#state = "connected";
     events.emit(consumerEvents.GROUP_JOIN, () => payload);
   }

@@ -24,14 +24,14 @@ export interface Session {
   close(): Promise<void>;
   /** After `close`, which does not wait for ever. */
   readonly handlersReturned: Promise<unknown>;
-  /** It has emitted DISCONNECT and STOP for an outage that has not ended. */
-  readonly isInOutage?: boolean;
-  /** A request has failed for longer than `retry` allows. */
+  /** A request has failed for longer than `retry` allows, and `restartOnFailure` has not ended the session for it. */
   outageLasts?(): void;
 }
 
 /** While an outage outlasts `retry`, a `brokers` function and `restartOnFailure` are called this often. */
 const OUTAGE_REPORT_INTERVAL_MS = 10_000;
+/** How long the events of an outage wait for `restartOnFailure`. */
+const DECISION_WAIT_MS = 1_000;
 const STUCK_WARNING_INTERVAL_MS = 60_000;
 
 export class Supervisor<Own extends Session> {
@@ -49,7 +49,8 @@ export class Supervisor<Own extends Session> {
   /** The outage or lasting failure at which `restartOnFailure` has chosen to end the consumer. */
   #finalError: Error | null = null;
   #nextOutageReportMs = -Infinity;
-  #hasEndedInOutage = false;
+  /** Resolves when the last call of `restartOnFailure` for an outage has returned, or has taken too long. */
+  #outageDecided: Promise<void> = Promise.resolve();
 
   constructor(connection: Connection, groupId: string, open: (client: Client) => Own, signal?: AbortSignal) {
     this.#connection = connection;
@@ -93,10 +94,9 @@ export class Supervisor<Own extends Session> {
       logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack });
       const restart = error !== this.#finalError && (await this.#shouldRestart(error));
       if (!restart) this.#state = "ended";
-      if (!this.#hasEndedInOutage) {
-        events.emit(consumerEvents.STOP);
-        events.emit(consumerEvents.DISCONNECT);
-      }
+      // Also after those of an outage: only now can a listener run the consumer again.
+      events.emit(consumerEvents.STOP);
+      events.emit(consumerEvents.DISCONNECT);
       events.emit(consumerEvents.CRASH, () => ({ error, groupId, restart }));
       if (!restart) return error;
       onStarted();
@@ -125,7 +125,6 @@ export class Supervisor<Own extends Session> {
     } finally {
       await this.session?.close();
       this.#handlersReturned = this.session?.handlersReturned ?? this.#handlersReturned;
-      this.#hasEndedInOutage = this.session?.isInOutage === true;
       this.session = null;
       this.#connection.close();
     }
@@ -146,12 +145,23 @@ export class Supervisor<Own extends Session> {
     }
   }
 
-  /** The session goes on. Only an application's own `restartOnFailure` can end it. */
+  /**
+   * The session goes on. Only an application's own `restartOnFailure` can end it. That is asked first, so that a
+   * consumer that it ends emits only the events of its crash.
+   */
   async #reportOutage(failure: unknown): Promise<void> {
     const connection = this.#connection;
+    const { session } = this;
+    if (this.#state !== "running") return;
+    if (connection.ports.clock.ticksMs() >= this.#nextOutageReportMs)
+      this.#outageDecided = connection.within(DECISION_WAIT_MS, this.#decideOnOutage(failure));
+    await this.#outageDecided;
+    session?.outageLasts?.();
+  }
+
+  async #decideOnOutage(failure: unknown): Promise<void> {
+    const connection = this.#connection;
     const { clock } = connection.ports;
-    if (this.#state === "running") this.session?.outageLasts?.();
-    if (this.#state !== "running" || clock.ticksMs() < this.#nextOutageReportMs) return;
     this.#nextOutageReportMs = Infinity;
     const error = connection.explainRetried(failure);
     connection.warn(`The cluster is unavailable; the consumer keeps its positions and waits: ${error.message}`);
