@@ -70,6 +70,21 @@ describe("the memory of a consumer with concurrency", () => {
     expect(result.runningMax).toBeGreaterThan(20);
   });
 
+  scenario("the messages of a key that fails do not keep their responses in memory", async (s) => {
+    let isFailing = true;
+    const heldBytes = [];
+    const handle = ({ message }) => {
+      if (String(message.key) !== "k0") return;
+      if (isFailing) throw new Error("not yet");
+      heldBytes.push(message.value.buffer.byteLength + message.key.buffer.byteLength);
+    };
+    const result = await backlog(s, { concurrency: 4, handle });
+    await s.until(() => result.handled === COUNT - BATCHES);
+    isFailing = false;
+    await s.until(() => result.handled === COUNT);
+    expect(heldBytes).toEqual(Array(BATCHES).fill(VALUE_BYTES + 2));
+  });
+
   scenario("the option is rejected without concurrency", async (s) => {
     const failure = await s.start({ bufferMemory }).catch((error) => error);
     expect(failure.message).toContain("bufferMemory needs concurrency");

@@ -78,6 +78,16 @@ class Payload implements EachMessagePayload {
   }
 }
 
+/**
+ * For a message that may wait long. A record is a view of its fetch response, so 50 waiting messages of 20 KB, each from
+ * another response of 10 MB, would keep 500 MB in memory.
+ */
+function copyOf(record: ConsumerRecord): ConsumerRecord {
+  const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...record, key: copy(record.key), value: copy(record.value), headers };
+}
+
 class Window {
   readonly owned: OwnedPartition;
   readonly queue = new KeyedQueue<Call>();
@@ -88,6 +98,8 @@ class Window {
   end: PartitionFeed["position"];
   sizeBytes = 0;
   addedCount = 0;
+  /** The messages before this sequence came in earlier fetch responses than the next one. */
+  responseSequence = 0;
   runningCount = 0;
   highestStarted = -1;
   /** Its next message is from a retry topic, and not due yet. */
@@ -179,6 +191,7 @@ export class KeyDispatcher implements Dispatcher {
       try {
         for (const record of feed.read(this.#messagesMax - items.length)) this.#add(window, record);
         window.end = feed.position;
+        if (feed.buffered === null) window.responseSequence = window.addedCount;
       } catch (failure) {
         if (items.length === 0) throw failure;
         feed.seek(feed.position);
@@ -202,6 +215,7 @@ export class KeyDispatcher implements Dispatcher {
     const sizeBytes = (record.key?.length ?? 0) + (record.value?.length ?? 0);
     window.sizeBytes += sizeBytes;
     this.#windowBytes += sizeBytes;
+    const isHeldUp = (window.queue.unfinished(key)[0]?.sequence ?? Infinity) < window.responseSequence;
     window.queue.add({
       key,
       sequence: window.addedCount++,
@@ -209,7 +223,7 @@ export class KeyDispatcher implements Dispatcher {
       owned: window.owned,
       offset: record.offset,
       sizeBytes,
-      record,
+      record: isHeldUp ? copyOf(record) : record,
       progressMs: 0,
       failures: 0,
       cancellation: new Cancellation(),
@@ -290,6 +304,10 @@ export class KeyDispatcher implements Dispatcher {
   }
 
   async #retry(window: Window, call: Call, delayMs: number): Promise<void> {
+    if (call.failures === 1) {
+      for (const each of call.key === null ? [call] : window.queue.unfinished(call.key))
+        each.record = copyOf(each.record as ConsumerRecord);
+    }
     await this.#host.client.sleep(delayMs);
     call.cancellation = new Cancellation();
     window.queue.retry(call);
