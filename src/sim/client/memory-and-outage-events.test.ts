@@ -85,6 +85,17 @@ describe("the memory of a consumer with concurrency", () => {
     expect(heldBytes).toEqual(Array(BATCHES).fill(VALUE_BYTES + 2));
   });
 
+  scenario("nor do those that wait in a retry topic", async (s) => {
+    const heldBytes = [];
+    const eachMessage = ({ message }) => {
+      if (heldBytes.push(message.value.buffer.byteLength) === 1) throw new Error("not yet");
+    };
+    await s.start({ concurrency: 4, retryTopics: { delays: [30_000], deadLetterTopic: "dead" }, eachMessage });
+    await s.send(["abc"]);
+    await s.until(() => heldBytes.length === 2);
+    expect(heldBytes[1]).toBe(3);
+  });
+
   scenario("the option is rejected without concurrency", async (s) => {
     const failure = await s.start({ bufferMemory }).catch((error) => error);
     expect(failure.message).toContain("bufferMemory needs concurrency");

@@ -79,8 +79,8 @@ class Payload implements EachMessagePayload {
 }
 
 /**
- * For a message that may wait long. A record is a view of its fetch response, so 50 waiting messages of 20 KB, each from
- * another response of 10 MB, would keep 500 MB in memory.
+ * For a message that may wait long. A record is a view of its fetch response, so 50 waiting messages of 20 KB, each
+ * from another response of 10 MB, would keep 500 MB in memory.
  */
 function copyOf(record: ConsumerRecord): ConsumerRecord {
   const copy = (bytes: Uint8Array | null): Uint8Array | null => bytes && new Uint8Array(bytes);
@@ -215,7 +215,9 @@ export class KeyDispatcher implements Dispatcher {
     const sizeBytes = (record.key?.length ?? 0) + (record.value?.length ?? 0);
     window.sizeBytes += sizeBytes;
     this.#windowBytes += sizeBytes;
-    const isHeldUp = (window.queue.unfinished(key)[0]?.sequence ?? Infinity) < window.responseSequence;
+    const oldestOfKey = window.queue.unfinished(key)[0]?.sequence ?? Infinity;
+    const isHeldUp = oldestOfKey < window.responseSequence && oldestOfKey <= window.highestStarted;
+    const isDue = (this.#host.retryTopics?.dueInMs(record) ?? null) === null;
     window.queue.add({
       key,
       sequence: window.addedCount++,
@@ -223,7 +225,7 @@ export class KeyDispatcher implements Dispatcher {
       owned: window.owned,
       offset: record.offset,
       sizeBytes,
-      record: isHeldUp ? copyOf(record) : record,
+      record: isHeldUp || !isDue ? copyOf(record) : record,
       progressMs: 0,
       failures: 0,
       cancellation: new Cancellation(),
