@@ -42,15 +42,21 @@ export async function checkTakeover(takeover: Takeover): Promise<void> {
         "Let Java's application emit them and delete that topic, or reset the application with streams-application-reset.",
     );
   }
+  const lacksRows = ({ spec }: StateStore): boolean =>
+    spec.sourceTopic !== undefined && processedTopics.includes(spec.sourceTopic);
   if (unwritten.length > 0 && unused.length > 0) {
+    const wayOut =
+      " If that state is not needed, or belongs to another application, and no table relies on Java's " +
+      "topology.optimization, skip these checks: with all instances stopped, " +
+      `run consumer-groups --group ${applicationId} --all-topics --reset-offsets --to-current --execute`;
     throw new StreamsError(
       `The store ${unwritten.map(({ spec }) => spec.name).join(", ")} has no state, but the application that committed ` +
         `the offsets has left state in ${unused.join(", ")}, which this topology does not use. Give the store the name ` +
-        "that it had there, delete that topic if its state is not needed, or reset the application with streams-application-reset.",
+        "that it had there, or reset the application with streams-application-reset." +
+        (unwritten.some(lacksRows) ? " If that state is not needed, delete its topic." : wayOut),
     );
   }
-  for (const { spec, topic } of unwritten) {
-    if (spec.sourceTopic === undefined || !processedTopics.includes(spec.sourceTopic)) continue;
+  for (const { spec, topic } of unwritten.filter(lacksRows)) {
     throw new StreamsError(
       `The store ${spec.name} would lack the rows of ${spec.sourceTopic} up to the committed offsets: its changelog ` +
         `${topic} is empty, as Java leaves it with topology.optimization. Read the table again: with all instances stopped, ` +
@@ -76,7 +82,7 @@ async function unusedChangelogs(
   ]);
   const others = topics.filter(({ name }) => name.endsWith("-changelog") && !own.includes(name));
   if (others.length === 0) return [];
-  // The topics of the application "shop-eu" start like those of "shop".
+  // The topics of the application "shop-eu" start like those of "shop". ACLs may hide its group.
   const longerIds = (await listGroups(client))
     .map(({ groupId }) => groupId)
     .filter((id) => id.length > applicationId.length);
