@@ -291,13 +291,14 @@ export class RegistrySerde<T> implements Serde<T> {
     if (this.#firstSchemas.has(source)) return;
     await this.#subjects.refresh(subject);
     if (this.#subjects.versionsOf(subject).length === 0) {
-      const definition = await this.#subjects.definitionOf(subjectOf(source, true), "latest").catch((cause) => {
-        if (isUnavailable(cause)) throw cause;
-        // The principal may not be allowed to read that subject.
-        return null;
-      });
-      if (definition === null) return;
-      await this.#subjects.registerIfCompatible(subject, definition);
+      try {
+        const definition = await this.#subjects.definitionOf(subjectOf(source, true), "latest");
+        if (definition === null) return;
+        await this.#subjects.registerIfCompatible(subject, definition);
+      } catch (cause) {
+        // The registry may be read-only, or deny either subject. The record matters only while the source is empty.
+        if (isUnavailable(cause) || !(cause instanceof RegistryRequestError)) throw cause;
+      }
       await this.#subjects.refresh(subject);
     }
     const [first] = this.#subjects.versionsOf(subject);

@@ -1,6 +1,7 @@
 /** Applications whose keys and values have registered schemas: shared serdes, new versions, and the test driver. */
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { until } from "../../compat-tests/lib/wait.ts";
+import { RegistryClient } from "../../src/common/schemas/codec/registry-client.ts";
 import { Serdes, StreamsBuilder, TopologyTestDriver } from "../../src/streams/index.ts";
 import { producerOf, schemaOf } from "./encodings/schemas.ts";
 import { application, broker, reaches, useBroker } from "./support.ts";
@@ -174,6 +175,43 @@ test("a stream finds the partitions that a table's producers chose, and stops wh
   expect(app.errors[0].message).toContain(`Read ${app.name("names")} with stream(…).repartition()`);
 });
 
+test.each([
+  [403, 40301],
+  [422, 42205],
+])("a join starts if the registry answers %d to a subject that 0.5 did not need", async (status, error_code) => {
+  using relay = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    async fetch(request) {
+      const { method, headers } = request;
+      const { pathname, search } = new URL(request.url);
+      const body = method === "POST" ? await request.text() : undefined;
+      if (method === "POST" && pathname.includes("-home-key")) return Response.json({ error_code }, { status });
+      const type = { "content-type": headers.get("content-type") ?? "application/json" };
+      return fetch(broker.schemaRegistryUrl + pathname + search, { method, headers: type, body });
+    },
+  });
+  const define = (builder, name) =>
+    builder
+      .stream(name("in"))
+      .selectKey((id) => ({ id: Number(id) }))
+      .join(builder.table(name("names"), { keySerde: serde({ url: relay.url.origin }) }), (_value, text) => text)
+      .selectKey(({ id }) => `${id}`)
+      .to(name("out"));
+  const app = await restartable(define, { in: 1, names: 3, out: 1 });
+  const names = await producerOf(broker, app.name("names"), schemaOf("AVRO", "Key", ["id"]));
+  await names(ids.map((id) => [{ id }, `name ${id}`]));
+  await app.seed(
+    "in",
+    ids.map((id) => ({ key: `${id}`, value: "" })),
+  );
+  await app.start();
+  await reaches(
+    () => app.table("out"),
+    all((id) => `name ${id}`),
+  );
+});
+
 test("a start waits for a registry that fails for a moment, but not for ever", async () => {
   let failures = 2;
   using relay = Bun.serve({
@@ -245,4 +283,23 @@ test("subscriptions to a table that was empty are not lost in silence when its p
   await until(() => app.errors.length > 0);
   await app.start();
   expect(app.log.join()).toContain("has rows whose keys belong to another partition");
+});
+
+test("JSON keys with spaces, as Python's json.dumps writes them, are not reported as moved", async () => {
+  const define = (builder, name) =>
+    toText(builder.stream(name("in"), { keySerde: serde() }).groupByKey().count().mapValues(String), name);
+  const app = await restartable(define, { in: 3, out: 1 });
+  const registry = new RegistryClient({ url: broker.schemaRegistryUrl });
+  const prefix = Buffer.alloc(5);
+  prefix.writeInt32BE(await registry.register(`${app.name("in")}-key`, schemaOf("JSON", "Key", ["id"])), 1);
+  await app.seed(
+    "in",
+    ids.map((id) => ({ key: Buffer.concat([prefix, Buffer.from(`{"id": ${id}}`)]), value: "" })),
+  );
+  await app.start();
+  await reaches(
+    () => app.table("out"),
+    all(() => "1"),
+  );
+  expect(app.log).toEqual([]);
 });

@@ -4,6 +4,7 @@
  */
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
+import { jsonText, parseJson } from "../../common/schemas/codec/json-value.ts";
 import { compareBytes } from "../bytes.ts";
 import { describePosition, StreamsError } from "../errors.ts";
 import { feedsStore, homeOfSource, partitionBytes } from "../topology/key-homes.ts";
@@ -21,6 +22,8 @@ interface Host {
   partitionCount(topic: string): number;
 }
 
+const PREFIX_BYTES = 5;
+
 /** Null if the source needs no check. */
 export function placementCheck(source: SourceSpec, { topic }: { readonly topic: string }, host: Host): KeyCheck | null {
   const { keySerde } = source;
@@ -36,11 +39,28 @@ export function placementCheck(source: SourceSpec, { topic }: { readonly topic: 
     const partition = partitionForKey(expected, count);
     // A producer with a partitioner of its own may well ignore the schema id.
     if (partition === record.partition || partitionForKey(written, count) !== record.partition) return;
+    const isSpelling = differsInSpelling(written, expected);
+    // Only the application's own records would go to another partition, and it sends none.
+    if (isSpelling && !home.isFollowed) return;
+    const difference = isSpelling
+      ? "is JSON with spaces or escapes, which the application's own keys do not have"
+      : `is encoded differently from the first key of ${home.topic}, as with another schema id`;
     const problem =
-      `The key of ${describePosition(record)} is encoded differently from the first key of ${home.topic}, ` +
-      `as with another schema id. Its state and the records that it joins belong in partition ${partition}. ` +
+      `The key of ${describePosition(record)} ${difference}. ` +
+      `Its state and the records that it joins belong in partition ${partition}. ` +
       `Read ${topic} with stream(…).repartition(), and toTable() for a table, and reset the application.`;
     if (home.isFollowed && home.source === source) throw new StreamsError(problem);
     host.failures.warn(`placement ${topic}`, problem);
   };
+}
+
+/** Whether both are the same JSON under the same schema id, as `{"id": 7}` and `{"id":7}` are. */
+function differsInSpelling(written: Uint8Array, expected: Uint8Array): boolean {
+  if (compareBytes(written.subarray(0, PREFIX_BYTES), expected.subarray(0, PREFIX_BYTES)) !== 0) return false;
+  const textOf = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(PREFIX_BYTES)).toString();
+  try {
+    return jsonText(parseJson(textOf(written))) === textOf(expected);
+  } catch {
+    return false;
+  }
 }
