@@ -134,7 +134,6 @@ export async function executeRecovery(ports: RepairPorts, plan: RecoveryPlan): P
   const { directory, stored, survivor, recovered } = plan;
   const path = `${directory}/${METADATA_LOG}`;
   const copy = await copyMetadataLog(ports, directory);
-  await resetRecoveryPoint(disk, directory);
   // The snapshot stands for one more record, of a new epoch. A node that has committed another record at that offset
   // can thus tell that the survivor lacks it, and stops.
   const id = { offset: stored.end.offset + 1, epoch: stored.highestEpoch + SKIPPED_EPOCHS };
@@ -147,6 +146,8 @@ export async function executeRecovery(ports: RepairPorts, plan: RecoveryPlan): P
     nowMs: clock.nowMs(),
   };
   await writeSnapshot(disk, path, id, encodeSnapshot(content));
+  // Not earlier: until the snapshot exists, a repeated recovery needs the recovery point to know what was committed.
+  await resetRecoveryPoint(disk, directory);
   // Older snapshots go first: startup accepts missing records only below the earliest snapshot.
   const outdated = disk.list(path).filter(({ name }) => name !== snapshotFileName(id));
   for (const { name } of outdated) if (parseSnapshotName(name) !== null) removeFile(disk, `${path}/${name}`);
