@@ -42,6 +42,25 @@ export interface StoredMetadata {
   readonly committedOffset: number;
   /** Null in a static quorum. */
   readonly voters: VoterSet | null;
+  /** The end of the records that are certainly committed, also if the checkpoint is outdated. */
+  readonly provenOffset: number;
+  /** The end of the latest snapshot. */
+  readonly snapshotOffset: number;
+  /** The timestamps of the batches after the snapshot, by their end offsets. */
+  readonly batchTimesMs: ReadonlyMap<number, number>;
+}
+
+/**
+ * Whether two logs are of different quorums, as when empty voters have elected each other. Within one quorum, the log
+ * that ends later has every record that the other has committed.
+ */
+export function areOfTwoQuorums(a: StoredMetadata, b: StoredMetadata): boolean {
+  const [earlier, later] = compareSnapshots(a.end, b.end) <= 0 ? [a, b] : [b, a];
+  const { provenOffset } = earlier;
+  if (later.end.offset < provenOffset) return true;
+  const timeMs = earlier.batchTimesMs.get(provenOffset);
+  if (timeMs === undefined || later.snapshotOffset >= provenOffset) return false;
+  return later.batchTimesMs.get(provenOffset) !== timeMs;
 }
 
 /** Replays the latest snapshot and the records after it, up to the first batch that is corrupt or missing. */
@@ -63,6 +82,10 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
   const points = readOffsets(disk, `${directory}/${RECOVERY_POINTS_FILE}`);
   const committedOffset = typeof points === "string" ? 0 : (points?.get(METADATA_LOG) ?? 0);
   let committedImage = loader.image;
+  const snapshotOffset = end.offset;
+  let provenOffset = snapshotOffset;
+  const batchTimesMs = new Map<number, number>();
+  let beganEpoch = false;
   const segments = names.filter((name) => name.endsWith(LOG_SUFFIX)).sort();
   for (const decoded of segments.values().flatMap((name) => validBatches(disk, `${path}/${name}`))) {
     const { baseOffset, lastOffset, epoch, appendTimeMs, records, control } = decoded;
@@ -70,11 +93,16 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
     if (baseOffset !== end.offset || epoch < end.epoch) break;
     loader.load([{ baseOffset, epoch, timestampMs: appendTimeMs, records: records.map(readKnownRecord) }]);
     for (const change of control.map(decodeControl)) if (change?.type === "voters") voters = change.voters;
+    // A leader appends a second batch only when the first of its epoch is committed.
+    if (beganEpoch && epoch === end.epoch) provenOffset = end.offset;
+    beganEpoch = epoch > end.epoch;
     end = { offset: lastOffset + 1, epoch };
-    if (end.offset <= committedOffset) committedImage = loader.image;
+    batchTimesMs.set(end.offset, appendTimeMs);
+    if (end.offset <= committedOffset) [committedImage, provenOffset] = [loader.image, end.offset];
   }
   const highestEpoch = Math.max(end.epoch, readElection(disk, `${path}/quorum-state`)?.epoch ?? 0);
-  return { image: loader.image, committedImage, end, highestEpoch, committedOffset, voters };
+  const history = { provenOffset, snapshotOffset, batchTimesMs };
+  return { image: loader.image, committedImage, end, highestEpoch, committedOffset, voters, ...history };
 }
 
 function* validBatches(disk: Disk, path: string): Generator<DecodedBatch> {

@@ -1,6 +1,10 @@
 /** `controllers recover`: makes a stopped controller the only voter of a quorum that has lost its majority. */
 import { readMetaProperties } from "../../../broker/identity/meta-properties.ts";
-import { readStoredMetadata, type StoredMetadata } from "../../../broker/identity/repair/metadata-files.ts";
+import {
+  areOfTwoQuorums,
+  readStoredMetadata,
+  type StoredMetadata,
+} from "../../../broker/identity/repair/metadata-files.ts";
 import { executeRecovery, planRecovery, type RecoveryPlan } from "../../../broker/identity/repair/quorum-recovery.ts";
 import { compareSnapshots } from "../../../broker/raft/driver/snapshot.ts";
 import { formatAddress } from "../../../client/errors.ts";
@@ -64,6 +68,7 @@ function planLines({ stored, survivor, otherVoters, lostBrokers, endangered, dir
   return [
     `The metadata of node ${id} ends at ${position(stored)}.`,
     "If other controllers have kept their disks, the best one has the highest epoch, and then the highest offset.",
+    "That does not hold for controllers that have started empty since: they may have formed a quorum of their own.",
     "Plan:",
     `- Keep a copy of the metadata log in ${directory}.`,
     `- Make node ${id} the only voter${others}.`,
@@ -90,6 +95,12 @@ function compare(context: ToolContext, plan: RecoveryPlan, directory: string): v
   }
   const stored = readingFiles(() => readStoredMetadata(disk, directory));
   context.print(`The metadata of node ${other.nodeId} ends at ${position(stored)}.`);
+  if (areOfTwoQuorums(stored, plan.stored)) {
+    throw new CommandFailed(
+      `Nodes ${plan.survivor.id} and ${other.nodeId} have the metadata of different quorums, so epochs and offsets ` +
+        "cannot be compared. Run this command on the one that has your topics, and leave the other out of --compare.",
+    );
+  }
   if (compareSnapshots(stored.end, plan.stored.end) <= 0) return;
   throw new CommandFailed(`Node ${other.nodeId} has later metadata. Run this command there.`);
 }
