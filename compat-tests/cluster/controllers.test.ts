@@ -1,7 +1,9 @@
 /** `odradek controllers` on real processes, under a producer whose acknowledged records are all read back. */
 import { afterEach, expect, test } from "bun:test";
 import { readdirSync, rmSync } from "node:fs";
+import { readStoredMetadata } from "../../src/broker/identity/repair/metadata-files.ts";
 import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { BunDisk } from "../../src/common/runtime/disk/bun-disk.ts";
 import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";
 import { until } from "../lib/wait.ts";
@@ -125,10 +127,23 @@ test(
     for (const node of [second, third]) node.wipe();
     await Promise.all([second.start(), third.start()]);
     await Promise.all([second.kill(), third.kill()]);
-    expect((await recover(second, "--compare", first.directory)).stdout).toContain("The metadata of node 1 ends at");
+    for (const [node, other] of [
+      [first, second],
+      [second, first],
+    ] as const) {
+      expect((await recover(node, "--compare", other.directory)).stderr).toContain("metadata of different quorums");
+    }
+    const ofOneQuorum = await recover(second, "--compare", third.directory);
+    expect(ofOneQuorum.stdout).toContain("The metadata of node 3 ends at");
+    expect(ofOneQuorum.stderr).not.toContain("different quorums");
     expect((await recover(first, "--execute")).stdout).toContain("Make the quorum dynamic");
     await first.start();
-    for (const node of [second, third]) await replaceAndStart(node, "--discard-metadata");
+    expect(await replace(second, "--discard-metadata", "--execute")).toMatchObject({ exitCode: 2 });
+    // Without the present voters on its disk, it would go by the static ones, and could elect another empty node.
+    expect(readStoredMetadata(new BunDisk(null), second.directory).voters).toMatchObject([{ id: 1 }]);
+    await second.start();
+    expect(await replace(second, "--discard-metadata", "--execute", "--wait")).toMatchObject({ exitCode: 0 });
+    await replaceAndStart(third, "--discard-metadata");
     const after = new KafkajsProducer(target(), "after");
     after.acknowledged.push(...producer.acknowledged);
     await after.start();

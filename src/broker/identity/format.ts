@@ -43,15 +43,25 @@ export async function formatDirectories(options: FormatOptions): Promise<void> {
     await replaceFile(disk, `${directory.path}/${BOOTSTRAP_FILE}`, bootstrapFile(options.bootstrap, nowMs));
     disk.makePrivate?.(`${directory.path}/${BOOTSTRAP_FILE}`); // it may hold SCRAM keys
     if (directory.path === metadataDirectory && voters !== null) {
-      const path = `${directory.path}/${METADATA_LOG}`;
-      disk.makeDirectory(path);
-      await disk.syncDirectory(directory.path);
-      const content = { epoch: 0, lastContainedLogTimeMs: nowMs, kraftVersion: 1, voters, records: [], nowMs };
-      await writeSnapshot(disk, path, bootstrapSnapshotId, encodeSnapshot(content));
+      await writeInitialVoters(disk, directory.path, voters, nowMs);
     }
     const { clusterId, nodeId } = options;
     await writeMetaProperties(disk, directory.path, { version: 1, clusterId, nodeId, directoryId: directory.id });
   }
+}
+
+/** Starts the metadata log of the directory with a snapshot that has only the voters. */
+export async function writeInitialVoters(
+  disk: Disk,
+  directory: string,
+  voters: VoterSet,
+  nowMs: number,
+): Promise<void> {
+  const path = `${directory}/${METADATA_LOG}`;
+  disk.makeDirectory(path);
+  await disk.syncDirectory(directory);
+  const content = { epoch: 0, lastContainedLogTimeMs: nowMs, kraftVersion: 1, voters, records: [], nowMs };
+  await writeSnapshot(disk, path, bootstrapSnapshotId, encodeSnapshot(content));
 }
 
 /** Makes the directory and those above it that are missing; resolves when all their entries survive power loss. */

@@ -10,7 +10,7 @@ import type { ReplicaState } from "../../../../protocol/generated/describe-quoru
 import { RemoveRaftVoter } from "../../../../protocol/generated/remove-raft-voter.ts";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories, explainUnformatted } from "../../../broker/identity/data-location.ts";
-import { formatDirectories } from "../../../broker/identity/format.ts";
+import { formatDirectories, writeInitialVoters } from "../../../broker/identity/format.ts";
 import { isEmptyDirectory, randomDirectoryId } from "../../../broker/identity/identity.ts";
 import { readMetaProperties } from "../../../broker/identity/meta-properties.ts";
 import { setMetadataLogAside } from "../../../broker/identity/repair/metadata-files.ts";
@@ -58,7 +58,8 @@ export const replace: Tool = tool({
         return `Retrying: ${failure.message}`;
       });
       if (awaited === null) return 0;
-      if (awaited !== said) context.print(options.wait ? awaited : `${awaited} Then run this command again.`);
+      const again = `Then run this command again${options["discard-metadata"] ? ", without --discard-metadata" : ""}.`;
+      if (awaited !== said) context.print(options.wait ? awaited : `${awaited} ${again}`);
       said = awaited;
       await context.io.flush();
       if (!options.wait) return UNFINISHED;
@@ -91,7 +92,6 @@ class Replacement {
     const quorum = await describeQuorum(this.#client);
     const empty = readingFiles(() => this.#emptyDirectories(clusterId));
     const isNew = empty.includes(metadataLogDir);
-    const discards = discardsMetadata && !isNew;
     const swaps = isController && !isStatic(quorum);
     if (!swaps && this.#oldId !== nodeId) throw new ToolError("--old-id needs a controller of a dynamic quorum.");
     if (isController && !swaps && !quorum.currentVoters.some(({ replicaId }) => replicaId === nodeId)) {
@@ -99,7 +99,7 @@ class Replacement {
         `The quorum is static, and has no voter ${nodeId}. Give this node the id that it replaces.`,
       );
     }
-    if (discards) await whileLocked(this.#context, this.#config, async () => {});
+    const discards = discardsMetadata && !isNew && (await this.#hasYetToDiscard(quorum, swaps));
     if (isController && (isNew || discards)) await this.#checkOthers(quorum, !swaps || this.#isVoter(quorum));
     const steps = [
       ...(discards ? [`Set the metadata log in ${metadataLogDir} aside. The node fetches it again.`] : []),
@@ -122,8 +122,31 @@ class Replacement {
     return async () => {
       const stray = discards ? await setMetadataLogAside(ports, metadataLogDir) : null;
       if (stray !== null) this.#context.print(`The former metadata log is kept in ${stray}.`);
-      await this.#format(clusterId, empty, quorum);
+      const voters = this.#initialVoters(quorum);
+      if (discards && voters !== null)
+        await writeInitialVoters(ports.disk, metadataLogDir, voters, ports.clock.nowMs());
+      await this.#format(clusterId, empty, voters);
     };
+  }
+
+  /** False if the command is repeated after the node has started, and has fetched the metadata of this quorum. */
+  async #hasYetToDiscard({ observers }: Quorum, swaps: boolean): Promise<boolean> {
+    try {
+      return await whileLocked(this.#context, this.#config, async () => true);
+    } catch (cause) {
+      if (!(cause instanceof CommandFailed)) throw cause;
+      if (swaps && observers.some((observer) => this.#isOwn(observer))) return false;
+      const advice = "If its metadata log has been set aside already, leave out --discard-metadata.";
+      throw new CommandFailed(`${cause.message} ${advice}`, { cause });
+    }
+  }
+
+  /**
+   * The file may still list the static voters of a quorum that has become dynamic. Two empty nodes that believed that
+   * list could elect each other, so they get the present voters.
+   */
+  #initialVoters(quorum: Quorum): VoterSet | null {
+    return this.#config.quorumVoters.length > 0 && !isStatic(quorum) ? votersOf(quorum) : null;
   }
 
   #emptyDirectories(clusterId: string): string[] {
@@ -140,12 +163,9 @@ class Replacement {
     });
   }
 
-  async #format(clusterId: string, paths: readonly string[], quorum: Quorum): Promise<void> {
+  async #format(clusterId: string, paths: readonly string[], voters: VoterSet | null): Promise<void> {
     const { disk, clock, random } = this.#context.io.ports;
-    const { nodeId, metadataLogDir, quorumVoters } = this.#config;
-    // The file may still list the static voters of a quorum that has become dynamic. Two empty nodes that believed
-    // that list could elect each other.
-    const hasOutdatedList = quorumVoters.length > 0 && !isStatic(quorum);
+    const { nodeId, metadataLogDir } = this.#config;
     await formatDirectories({
       disk,
       nowMs: clock.nowMs(),
@@ -154,7 +174,7 @@ class Replacement {
       directories: paths.map((path) => ({ path, id: randomDirectoryId(random) })),
       metadataDirectory: metadataLogDir,
       bootstrap: bootstrapRecords(),
-      voters: hasOutdatedList ? votersOf(quorum) : null,
+      voters,
     });
     for (const path of paths) this.#context.print(`Formatted ${path}.`);
   }
