@@ -13,6 +13,7 @@ import { localHeader } from "../../../broker/server/ingress/proxy-header.ts";
 import type { SocketClient } from "../../../client/client.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { type Finding, isRequestFailure, problem } from "./finding.ts";
+import { connectableHost } from "./resolve.ts";
 import { peerCertificate } from "./tls.ts";
 
 const SHARED_PORT_CONNECTIONS = 6;
@@ -41,9 +42,11 @@ export async function diagnoseIngress(client: SocketClient, address: Address): P
 }
 
 /** The header is that of a health check, which states no client address. No credentials are sent. */
-function respondsAfterHeader({ host, port }: Address, usesTls: boolean, timeoutMs: number): Promise<boolean> {
+async function respondsAfterHeader({ host, port }: Address, usesTls: boolean, timeoutMs: number): Promise<boolean> {
+  const target = await connectableHost(host);
+  if (target === null) return false;
   return new Promise((resolve) => {
-    const socket = connect({ host, port });
+    const socket = connect({ host: target, port });
     const end = (responds: boolean): void => {
       clearTimeout(timer);
       resolve(responds);

@@ -1,5 +1,4 @@
 /** Connects to one address with the user's settings. If that fails, tries others to find out what listens there. */
-import { lookup } from "node:dns/promises";
 import type { Address } from "../../../../base/ports.ts";
 import { code } from "../../../../protocol/errors.ts";
 import { ApiVersions } from "../../../../protocol/generated/api-versions.ts";
@@ -11,6 +10,7 @@ import { formatAddress } from "../../../client/errors.ts";
 import { ChannelError } from "../../../client/network/channel-error.ts";
 import { type Finding, problem } from "./finding.ts";
 import { diagnoseIngress, HEADER_ADVICE } from "./ingress.ts";
+import { connectableHost } from "./resolve.ts";
 import { diagnoseTls, peerCertificate } from "./tls.ts";
 
 /** The user's client, and clients with the same properties but another security.protocol. These send no credentials. */
@@ -68,7 +68,7 @@ async function diagnoseTransport(probes: Probes, address: Address, failure: Chan
   const { security, ports } = transport;
   const where = formatAddress(address);
   const sasl = security.protocol.startsWith("SASL") ? "SASL_" : "";
-  if (failure.step === "connect" && !(await lookup(address.host).catch(() => null))) {
+  if (failure.step === "connect" && (await connectableHost(address.host)) === null) {
     return unreachable(where, `the host name ${address.host} is not known`);
   }
   if (security.tls === undefined && failure.step === "connect") return unreachable(where, "the connection times out");

@@ -5,18 +5,21 @@ import { connect } from "node:tls";
 import type { Address, TlsClient } from "../../../../base/ports.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { counted, type Finding, problem } from "./finding.ts";
+import { connectableHost } from "./resolve.ts";
 
 /** Null if the listener does not complete a handshake. It trusts any certificate, and therefore sends no data. */
-export function peerCertificate(
+export async function peerCertificate(
   { host, port }: Address,
   tls: TlsClient | undefined,
   timeoutMs: number,
   { sendsName = true } = {},
 ): Promise<X509Certificate | null> {
+  const target = await connectableHost(host);
+  if (target === null) return null;
   return new Promise((resolve) => {
     const identity = tls?.identity ? { key: tls.identity.key, cert: tls.identity.certificates } : {};
     const socket = connect({
-      host,
+      host: target,
       port,
       rejectUnauthorized: false,
       ...identity,
