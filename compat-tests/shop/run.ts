@@ -1,12 +1,15 @@
 /** One history on one shop. After each step it waits until the outputs and the health are right, or stay wrong. */
 import type { Cluster } from "../../src/services/http/api-types.ts";
-import { TIMEOUT_MS } from "../lib/wait.ts";
 import type { Findings, Oracle } from "./oracle.ts";
 import type { Shop } from "./shop.ts";
 import type { Writes } from "./writes.ts";
 
-/** A difference is a fault once it has not changed for this long. A shorter time helps to study a known one. */
-const PATIENCE_MS = Number(process.env.SHOP_PATIENCE_MS ?? TIMEOUT_MS);
+/**
+ * A difference is a fault once it has not changed for this long. A shorter time helps to study a known one. Outputs can
+ * stand still while all is well: billing's last retry comes after a minute, and a join that reads its inputs again
+ * drops every response until it has reached the current version of a row.
+ */
+const PATIENCE_MS = Number(process.env.SHOP_PATIENCE_MS ?? 240_000);
 const KNOWN_PATIENCE_MS = 12_000;
 
 interface TaskStatus {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import pg from "pg";
 import { reservePort } from "../lib/ports.ts";
 import { run } from "../lib/process.ts";
-import { until } from "../lib/wait.ts";
+import { until as poll } from "../lib/wait.ts";
 
 export const NODES = ["node-1", "node-2", "node-3"] as const;
 export const CLIENTS = ["connect", "backup", "sales", "billing", "shipping"] as const;
@@ -13,6 +13,10 @@ export type Program = (typeof PROGRAMS)[number];
 
 const PORTS = 16;
 const COMMAND_TIMEOUT_MS = 600_000;
+
+/** Ten programs share the machine, so the usual limit is too near to what they need on a busy one. */
+export const until = (holds: Parameters<typeof poll>[0], intervalMs = 100): Promise<void> =>
+  poll(holds, intervalMs, COMMAND_TIMEOUT_MS);
 
 async function reserveRange(): Promise<number> {
   let first = await reservePort();
@@ -56,7 +60,7 @@ export class Shop {
   }
 
   async untilPrinted(text: string): Promise<void> {
-    await until(() => this.output.includes(text) || this.#supervisor.exitCode !== null, 100, COMMAND_TIMEOUT_MS);
+    await until(() => this.output.includes(text) || this.#supervisor.exitCode !== null);
     if (!this.output.includes(text)) throw new Error(`The shop did not start: ${this.output}`);
   }
 

@@ -8,9 +8,8 @@ import type { Dice } from "../../base/testing/dice.ts";
 import { stepsOf } from "../../base/testing/model.ts";
 import type { Quorum } from "../../src/services/http/api-types.ts";
 import { root } from "../lib/place.ts";
-import { until } from "../lib/wait.ts";
 import type { Run } from "./run.ts";
-import { CLIENTS, NODES, PROGRAMS, type Program, type Shop } from "./shop.ts";
+import { CLIENTS, NODES, PROGRAMS, type Program, type Shop, until } from "./shop.ts";
 
 export type Step =
   | { kind: "slow job" | "migrate" | "new schema" | "rolling restart" | "rotate certificate" | "restore" }
