@@ -119,7 +119,7 @@ export async function restore() {
   await startCluster();
   // `apply` declares the connectors again, so only their offsets are needed.
   console.log(await run("restore", "--from", backup, "--exclude", "connect-(configs|status)"));
-  // A group's offsets can be older than the restored state, and an aggregate would then count some records twice.
+  // The backup has the offsets of Streams but not its state, so it must read its inputs from the start.
   const inputs = "shop.public.customers,shop.public.orders";
   await run("streams-application-reset", "--application-id", "sales", "--input-topics", inputs);
   // The Iceberg tables have the offsets of the old topics, so the sink fills new ones from the start.

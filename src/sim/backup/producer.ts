@@ -55,6 +55,7 @@ export class ModelProducer {
   readonly name: string;
   readonly transactions: Transaction[] = [];
   readonly #setup: ProducerSetup;
+  readonly #input: { readonly groupId: string; readonly partition: number };
   readonly #site: Site;
   readonly #client: Client;
   readonly #dice: Dice;
@@ -62,8 +63,10 @@ export class ModelProducer {
   readonly #coordinators = new Map<string, ClusterNode>();
   #identity: { producerId: number; producerEpoch: number } | null = null;
 
-  constructor(name: string, setup: ProducerSetup, site: Site, client: Client) {
+  /** `input` is where it commits offsets: a group, and a partition of INPUT. */
+  constructor(name: string, setup: ProducerSetup, site: Site, client: Client, input = { groupId: name, partition: 0 }) {
     this.name = name;
+    this.#input = input;
     this.#setup = setup;
     this.#site = site;
     this.#client = client;
@@ -188,12 +191,12 @@ export class ModelProducer {
 
   async #commitOffset(transaction: Transaction): Promise<void> {
     const client = this.#client;
-    const fields = { ...this.#fields, groupId: this.name };
+    const fields = { ...this.#fields, groupId: this.#input.groupId };
     if (!this.#isV2) {
       await this.#ask("transaction", async (to) => check(await client.send(to, AddOffsetsToTxn, fields)));
     }
     const offset = {
-      partitionIndex: 0,
+      partitionIndex: this.#input.partition,
       committedOffset: 0,
       committedLeaderEpoch: -1,
       committedMetadata: transaction.id,
@@ -223,7 +226,8 @@ export class ModelProducer {
 
   #ask<Result>(type: "transaction" | "group", send: (to: ClusterNode) => Promise<Result>): Promise<Result> {
     return this.#retry(async () => {
-      const coordinator = this.#coordinators.get(type) ?? (await this.#client.coordinator(type, this.name));
+      const key = type === "group" ? this.#input.groupId : this.name;
+      const coordinator = this.#coordinators.get(type) ?? (await this.#client.coordinator(type, key));
       this.#coordinators.delete(type);
       const result = await send(coordinator);
       this.#coordinators.set(type, coordinator);

@@ -72,6 +72,8 @@ export type TopicState = v.InferOutput<typeof topic>;
 const group = v.object({
   groupId: v.string(),
   offsets: v.array(v.object({ topic: v.string(), partition: count, offset: count, metadata: v.string() })),
+  /** Of a Streams application: its transactions in the backup are exactly those that led to these offsets (ADR 47). */
+  matchesChangelogs: v.optional(v.boolean()),
 });
 export type GroupState = v.InferOutput<typeof group>;
 

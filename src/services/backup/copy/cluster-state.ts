@@ -8,6 +8,7 @@ import { committedOffsets, listGroups, nullIfNoGroup } from "../../../client/adm
 import type { Client } from "../../../client/client.ts";
 import { check, nullIfUnsupported } from "../../../client/errors.ts";
 import type { GroupState, Manifest, Quota, TopicState } from "../archive/format.ts";
+import { applicationsAmong } from "../streams-applications.ts";
 import { SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 import { listFromAllCoordinators } from "./coordinators.ts";
 
@@ -59,19 +60,26 @@ export async function readSettings(
   return new Map([...(await readTopicSettings(client, topics))].map(([topic, { settings }]) => [topic, settings]));
 }
 
+export async function readGroup(client: Client, groupId: string, topics: ReadonlySet<string>): Promise<GroupState> {
+  const offsets = ((await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [])
+    .filter(({ topic }) => topics.has(topic))
+    .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
+  return { groupId, offsets };
+}
+
+/** Those with offsets in the topics, and Streams applications, whose first commit may come before the cut. */
 export async function readGroups(
   client: Client,
   topics: ReadonlySet<string>,
   transfer: Transfer,
 ): Promise<GroupState[]> {
   const all = await listFromAllCoordinators(client, "__consumer_offsets", () => listGroups(client));
-  const listed = all.filter(({ protocolType }) => protocolType !== "share");
+  const ids = all.filter(({ protocolType }) => protocolType !== "share").map(({ groupId }) => groupId);
+  const applications = applicationsAmong(ids, topics);
   const groups: GroupState[] = [];
-  await transfer.each(listed, SMALL_REQUESTS, async ({ groupId }) => {
-    const offsets = ((await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [])
-      .filter(({ topic }) => topics.has(topic))
-      .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
-    if (offsets.length > 0) groups.push({ groupId, offsets });
+  await transfer.each(ids, SMALL_REQUESTS, async (groupId) => {
+    const group = await readGroup(client, groupId, topics);
+    if (group.offsets.length > 0 || applications.has(groupId)) groups.push(group);
   });
   return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }

@@ -5,6 +5,9 @@
  * One producer's transactions never overlap, so each producer can have a cut of its own. If its coordinator shows the
  * same transaction in the same state before and after a reading, and no commit is under way, that reading splits none
  * of its transactions. The end offsets are read again for the other producers. No clock is involved (ADR 47).
+ *
+ * A Streams application needs more: one cut for all its producers, and its group's offsets as of that cut. So its
+ * offsets are read with the first reading, which is repeated until none of its producers has committed meanwhile.
  */
 import { assert } from "../../../../base/assert.ts";
 import type { TransactionState } from "../../../../protocol/generated/describe-transactions.ts";
@@ -13,13 +16,17 @@ import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/lead
 import type { ListedTransaction } from "../../../client/admin/transactions.ts";
 import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import type { ProducerCuts, TransactionStart } from "../archive/format.ts";
+import type { GroupState, ProducerCuts, TransactionStart } from "../archive/format.ts";
 import { BackupError } from "../errors.ts";
+import { belongsTo } from "../streams-applications.ts";
 import { listed } from "../wording.ts";
+import { readGroup } from "./cluster-state.ts";
 import { describeTransactions, listAllTransactions } from "./coordinators.ts";
 
 /** A producer that begins a new transaction during each of this many readings is cut at the start of one instead. */
 const READINGS = 20;
+/** A Streams application that commits during each of this many first readings keeps its earlier offsets. */
+const FIRST_READINGS = 30;
 /** The pause while a commit waits for its markers, or a coordinator does not respond. */
 const STALLED_PAUSE_MS = 100;
 
@@ -34,6 +41,8 @@ export interface Cut {
   /** The last reading. A transaction with a marker below an earlier one has all its records below it. */
   readonly copyEnds: Offsets;
   readonly producers: ProducerCuts;
+  /** By id: the Streams applications that committed nothing during the first reading, with their offsets then. */
+  readonly applications: ReadonlyMap<string, GroupState>;
   /** The transactions that a restore may lack, although they were committed before the backup. */
   readonly problems: readonly string[];
 }
@@ -44,6 +53,21 @@ interface Unsettled {
   /** It gets a new producer id when its epoch is exhausted. */
   readonly producerIds: Set<number>;
   readonly starts: TransactionStart[];
+}
+
+interface Reading {
+  readonly ends: Offsets;
+  /** The producers of which it splits no transaction. */
+  readonly producerIds: number[];
+  /** The transactional ids for which no COMMIT marker was written meanwhile, also none for a group's offsets. */
+  readonly quietIds: ReadonlySet<string>;
+  readonly groups: readonly GroupState[];
+  readonly isStalled: boolean;
+}
+
+interface FirstReading extends Reading, Pick<Cut, "applications"> {
+  /** How many applications have committed meanwhile. */
+  readonly busyCount: number;
 }
 
 type Described = TransactionState | "expired" | undefined;
@@ -71,22 +95,35 @@ async function readOffsets(client: Client, partitions: readonly TopicPartition[]
 class CutReader {
   readonly #client: Client;
   readonly #partitions: readonly TopicPartition[];
+  readonly #topics: ReadonlySet<string>;
   readonly #unsettled = new Map<string, Unsettled>();
   readonly #seen = new Set<string>();
 
   constructor(client: Client, partitions: readonly TopicPartition[]) {
     this.#client = client;
     this.#partitions = partitions;
+    this.#topics = new Set(partitions.map(({ topic }) => topic));
   }
 
-  async read(): Promise<Cut> {
-    const client = this.#client;
-    const { clock } = client.ports;
-    const starts = await readOffsets(client, this.#partitions, offsetTimes.earliest);
+  async readFirst(applicationIds: ReadonlySet<string>): Promise<FirstReading> {
     await this.#list(true);
-    const first = await this.#readOnce();
+    const reading = await this.#readOnce([...applicationIds]);
     // An id that appears after this has written nothing below the first reading.
     await this.#list(true);
+    const applications = new Map<string, GroupState>();
+    let busyCount = 0;
+    for (const group of reading.groups) {
+      const ids = [...this.#seen].filter((id) => belongsTo(group.groupId, id));
+      if (ids.some((id) => !reading.quietIds.has(id))) busyCount++;
+      // Without any, the application has no transactions, or this principal cannot see them.
+      else if (ids.length > 0) applications.set(group.groupId, { ...group, matchesChangelogs: true });
+    }
+    return { ...reading, applications, busyCount };
+  }
+
+  async readRest(starts: Offsets, first: FirstReading): Promise<Cut> {
+    const client = this.#client;
+    const { clock } = client.ports;
     const laterCuts: ProducerCuts["laterCuts"] = [];
     const deadlineMs = clock.ticksMs() + client.apiTimeoutMs;
     for (let count = 1; this.#needsReading(count) && clock.ticksMs() < deadlineMs; count++) {
@@ -111,6 +148,7 @@ class CutReader {
         laterCuts,
         transactionStarts: unsettled.flatMap(([, each]) => each.starts),
       },
+      applications: first.applications,
       problems:
         stuck.length === 0
           ? []
@@ -137,14 +175,16 @@ class CutReader {
     }
   }
 
-  /** One reading of the end offsets, with the producers of which it splits no transaction. */
-  async #readOnce(): Promise<{ ends: Offsets; producerIds: number[]; isStalled: boolean }> {
+  /** One reading of the offsets of these groups, and then of the end offsets. */
+  async #readOnce(groupIds: readonly string[] = []): Promise<Reading> {
     const client = this.#client;
     const listings = [...this.#unsettled.values()].map(({ listing }) => listing);
     const before = await describeTransactions(client, listings);
+    const groups = await Promise.all(groupIds.map((id) => readGroup(client, id, this.#topics)));
     const ends = await readOffsets(client, this.#partitions, offsetTimes.latest);
     const after = await describeTransactions(client, listings);
     const producerIds: number[] = [];
+    const quietIds = new Set<string>();
     let isStalled = false;
     for (const [id, unsettled] of this.#unsettled) {
       const state = after.get(id);
@@ -153,6 +193,8 @@ class CutReader {
       if (phase !== null && phase === phaseOf(before.get(id), ends)) {
         producerIds.push(...unsettled.producerIds);
         this.#unsettled.delete(id);
+        // Any commit under way may lack its marker in __consumer_offsets, which few principals are shown.
+        if (typeof state !== "object" || state.transactionState !== "PrepareCommit") quietIds.add(id);
       } else if (typeof state === "object" && state.transactionState === "Ongoing") {
         const { producerId, producerEpoch: epoch, transactionStartTimeMs: timeMs } = state;
         assert(timeMs >= 0, "an ongoing transaction has a start time");
@@ -160,11 +202,28 @@ class CutReader {
       }
       isStalled ||= state === undefined;
     }
-    return { ends, producerIds, isStalled };
+    return { ends, producerIds, quietIds, groups, isStalled };
   }
 }
 
 /** Every transaction that was committed before the call is below its producer's cut. */
-export function readCut(client: Client, partitions: readonly TopicPartition[]): Promise<Cut> {
-  return new CutReader(client, partitions).read();
+export async function readCut(
+  client: Client,
+  partitions: readonly TopicPartition[],
+  applicationIds: ReadonlySet<string>,
+): Promise<Cut> {
+  const { clock } = client.ports;
+  const starts = await readOffsets(client, partitions, offsetTimes.earliest);
+  const attempt = async (): Promise<{ reader: CutReader; first: FirstReading }> => {
+    const reader = new CutReader(client, partitions);
+    return { reader, first: await reader.readFirst(applicationIds) };
+  };
+  const deadlineMs = clock.ticksMs() + client.apiTimeoutMs;
+  let best = await attempt();
+  for (let count = 1; best.first.busyCount > 0 && count < FIRST_READINGS && clock.ticksMs() < deadlineMs; count++) {
+    await client.sleep(count); // so that the readings do not keep step with the commits
+    const next = await attempt();
+    if (next.first.busyCount <= best.first.busyCount) best = next;
+  }
+  return best.reader.readRest(starts, best.first);
 }

@@ -7,6 +7,7 @@ import type { Pattern } from "../../../common/regex/patterns.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Manifest, TopicState } from "../archive/format.ts";
 import { readDynamicSettings } from "../dynamic-settings.ts";
+import { applicationsAmong } from "../streams-applications.ts";
 import { backUpPolicies } from "../topic-policies.ts";
 import type { Transfer } from "../transfer.ts";
 import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
@@ -124,13 +125,16 @@ async function readOnce(
   };
   await awaitAcknowledgedCommits(client);
   // Before the end offsets, so that no group is ahead of the records, or of the output that it committed with them.
-  const groups = await readGroups(client, new Set(names), transfer);
+  const earlier = await readGroups(client, new Set(names), transfer);
   const metadata = new TopicMetadata(client, false);
   await client.retry(() => metadata.refresh(names));
   const partitions = topics.flatMap(({ name, partitionCount }) =>
     Array.from({ length: partitionCount }, (_, partition) => ({ topic: name, partition })),
   );
-  return { ...found, state, topics, groups, metadata, cut: await readCut(client, partitions) };
+  const groupIds = earlier.map(({ groupId }) => groupId);
+  const cut = await readCut(client, partitions, applicationsAmong(groupIds, names));
+  const groups = earlier.map((group) => cut.applications.get(group.groupId) ?? group);
+  return { ...found, state, topics, groups, metadata, cut };
 }
 
 /** A transaction below the cut may have written to a partition that is newer than the list of topics. */

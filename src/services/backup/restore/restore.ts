@@ -10,6 +10,7 @@ import { type DynamicSettings, type GroupState, type Manifest, timeText } from "
 import { lossText } from "../archive/losses.ts";
 import { restoreDynamicSettings, unchangedDefaults } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
+import { applicationsToReset } from "../streams-applications.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 import { wholeBackupText } from "../unfinished.ts";
@@ -183,6 +184,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const { problems, reader } = plan;
   if (lacking.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(lacking)}.`);
   checkTime(point, plan.topics, options, problems);
+  problems.push(...applicationsToReset(point.before?.groups ?? [], plan.topics, point.after === null));
   noteLosses(point, options);
   const extras = await planExtras(client, backup, options, { hasOtherTopics, problems, notice });
   const clusterDefaults = unchangedDefaults(await sharedTopicDefaults(client), extras.dynamicSettings);
