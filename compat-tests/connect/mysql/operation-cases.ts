@@ -246,7 +246,7 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     const db = await database(`CREATE TABLE m (id int) ENGINE = MEMORY;
       CREATE TABLE child (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE);
       INSERT INTO t VALUES (1, ''); INSERT INTO child VALUES (1)`);
-    const warnings = await db.validate();
+    const warnings = await db.validate({ "topic.prefix": "db" });
     const source = db.start();
     await source.streaming();
     expect(source.warning).toBe(warnings.join(". "));
@@ -255,6 +255,7 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     await db.query("DELETE FROM t; INSERT INTO t VALUES (2, '')");
     const isLogged = (await source.through("c t 2")).includes("d child 1");
     expect(warnings[0].includes(`A foreign key of ${db.name}.child has CASCADE`)).toBe(!isLogged);
+    if (!isLogged) expect(warnings[0]).toEndWith(`run: odradek reread db.${db.name}.child`);
   });
 
   test("a captured database that the server does not log is rejected", async () => {

@@ -4,6 +4,7 @@
  */
 
 import { RetriableError } from "../../api/errors.ts";
+import { topicOf } from "../change-capture/names.ts";
 import { qualifiedName, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
 import {
   errorNumber,
@@ -29,12 +30,15 @@ export interface Checked {
 /** Engines whose rows change without the binlog, or whose logged rows are not stored. */
 const UNLOGGED_ENGINES = ["MEMORY", "BLACKHOLE", "FEDERATED", "MRG_MYISAM", "SPIDER", "CONNECT"];
 const NAMES_SHOWN_MAX = 5;
+const TOPICS_LISTED_MAX = 100;
 
 function listed(names: readonly string[]): string {
   const all = [...new Set(names)];
   const more = all.length > NAMES_SHOWN_MAX ? ` and ${all.length - NAMES_SHOWN_MAX} more` : "";
   return all.slice(0, NAMES_SHOWN_MAX).join(", ") + more;
 }
+
+const listedTables = (tables: readonly TableName[]): string => listed(tables.map(qualifiedName));
 
 /** MySQL's channels of replication whose applier runs, without the prefixes that differ between its versions. */
 async function runningChannels(connection: MysqlConnection): Promise<Record<string, string>[]> {
@@ -75,61 +79,63 @@ async function filteredDatabases(
   return `The server's ${option} keeps the changes of the captured database ${listed(missing)} out of the binlog`;
 }
 
-async function tablesIn({ connection, filter }: Checked, sql: string): Promise<string[]> {
+async function tablesIn({ connection, filter }: Checked, sql: string): Promise<TableName[]> {
   const rows = await connection.query<[string, string]>(sql);
   const tables = rows.map(([schema, name]) => ({ schema: String(schema), name: String(name) }));
-  return tables.filter((table) => filter.captures(table)).map(qualifiedName);
+  return tables.filter((table) => filter.captures(table));
 }
 
 /** MariaDB hides REFERENTIAL_CONSTRAINTS from a user who may only read. */
-async function cascadingOnMariaDb({ connection, filter }: Checked): Promise<string[]> {
+async function cascadingOnMariaDb({ connection, filter }: Checked): Promise<TableName[]> {
   const children = await connection.query<[string, string]>(
     "SELECT DISTINCT TABLE_SCHEMA, TABLE_NAME FROM information_schema.KEY_COLUMN_USAGE WHERE REFERENCED_TABLE_NAME IS NOT NULL",
   );
-  const names: string[] = [];
+  const tables: TableName[] = [];
   for (const [schema, name] of children.filter(([schema, name]) => filter.captures({ schema, name }))) {
     const [row] = await connection.query(`SHOW CREATE TABLE ${quoteTable(schema, name)}`).catch((error) => {
       if (UNREADABLE_TABLE.includes(errorNumber(error) ?? 0)) return [];
       throw error;
     });
-    if (/^ +CONSTRAINT .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/m.test(String(row?.[1])))
-      names.push(`${schema}.${name}`);
+    if (/^ +CONSTRAINT .* ON (DELETE|UPDATE) (CASCADE|SET NULL)/m.test(String(row?.[1]))) tables.push({ schema, name });
   }
-  return names;
+  return tables;
 }
 
 async function cascades(checked: Checked): Promise<string | null> {
   // Since MySQL 9.6 the server applies the cascades itself, and logs them.
   if (checked.server.variables.get("innodb_native_foreign_keys") === "OFF") return null;
-  const names = checked.server.isMariaDb
+  const tables = checked.server.isMariaDb
     ? await cascadingOnMariaDb(checked)
     : await tablesIn(
         checked,
         `SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS
           WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL') ORDER BY 1, 2`,
       );
-  if (names.length === 0) return null;
-  return `A foreign key of ${listed(names)} has CASCADE or SET NULL: the server does not log the rows that this changes, so they get no records. To repair a copy, run: ${rereadCommand("TOPIC")}`;
+  if (tables.length === 0) return null;
+  const topics = [...new Set(tables.map((table) => topicOf(table, checked.config)))].slice(0, TOPICS_LISTED_MAX);
+  return `A foreign key of ${listedTables(tables)} has CASCADE or SET NULL: the server does not log the rows that this changes, so they get no records. To repair their copies, run: ${rereadCommand(topics.join(" "))}`;
 }
 
 async function engines(checked: Checked): Promise<string | null> {
-  const names = await tablesIn(
+  const tables = await tablesIn(
     checked,
     `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE UPPER(ENGINE) IN (${UNLOGGED_ENGINES.map(quoteText)}) ORDER BY 1, 2`,
   );
-  return names.length === 0 ? null : `The storage engine of ${listed(names)} can have other rows than the binlog says`;
+  return tables.length === 0
+    ? null
+    : `The storage engine of ${listedTables(tables)} can have other rows than the binlog says`;
 }
 
 async function shortenedLabels(checked: Checked): Promise<string | null> {
   if (checked.server.hasFullMetadata) return null;
-  const names = await tablesIn(
+  const tables = await tablesIn(
     checked,
     `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.COLUMNS WHERE DATA_TYPE IN ('enum', 'set')
       AND COLUMN_TYPE LIKE '%?%'
       AND CHARACTER_SET_NAME IN ('utf8mb4', 'utf16', 'utf16le', 'utf32', 'gb18030') ORDER BY 1, 2`,
   );
-  if (names.length === 0) return null;
-  return `An ENUM or SET of ${listed(names)} has a question mark in the catalog: if it stands for an emoji or another character of four bytes, records need binlog_row_metadata=FULL`;
+  if (tables.length === 0) return null;
+  return `An ENUM or SET of ${listedTables(tables)} has a question mark in the catalog: if it stands for an emoji or another character of four bytes, records need binlog_row_metadata=FULL`;
 }
 
 function settings({ variables }: Server): (string | null)[] {
