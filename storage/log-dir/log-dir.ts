@@ -415,7 +415,8 @@ export class LogDirectory {
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
     this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;
-    this.missingLogs = new Set(checkpoints.logsWithRecords).difference(new Set(current.map(({ name }) => name)));
+    const present = new Set(current.map(({ name }) => name));
+    this.missingLogs = new Set(checkpoints.logsWithRecords.filter((name) => !present.has(name)));
     const progress = new Progress(current.length, this.options.onProgress);
     await inParallelSlices(current, this.concurrency, this.options.clock, async (found) => {
       const { name, topic, partition } = found;

@@ -7,6 +7,7 @@
  * transactions among them. Every abort marker must have its entry. A rebuilt index is not fsynced, because the check
  * is repeated after every startup.
  */
+import { getOrInsert } from "../../base/portable.ts";
 import type { Logger } from "../../base/ports.ts";
 import type { Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
@@ -58,7 +59,7 @@ export class MissingAborts {
    */
   *complete(offset: number, upToOffset: number, isTiered: boolean): Steps {
     const scan = this.scanAt(offset, isTiered);
-    while (scan.next < upToOffset || scan.open.values().some((first) => first < upToOffset)) {
+    while (scan.next < upToOffset || [...scan.open.values()].some((first) => first < upToOffset)) {
       if (scan.next >= this.indexedFrom) return;
       const incomplete = this.advance(scan, upToOffset);
       if (incomplete !== null) yield* this.rebuild(incomplete);
@@ -98,7 +99,7 @@ export class MissingAborts {
       count++;
       if (batch.magic(bytes, at) >= 2 && batch.isTransactional(bytes, at)) {
         const producerId = batch.producerId(bytes, at);
-        if (!batch.isControl(bytes, at)) scan.open.getOrInsert(producerId, batch.baseOffset(bytes, at));
+        if (!batch.isControl(bytes, at)) getOrInsert(scan.open, producerId, () => batch.baseOffset(bytes, at));
         else if (scan.open.has(producerId)) {
           const isBuffered = at + walk.sizeBytes <= bytes.length;
           const marker = isBuffered
@@ -154,13 +155,13 @@ function replay(segment: Segment, position: number, open: Map<number, number>, i
     const producerId = batch.producerId(bytes, at);
     const offset = batch.baseOffset(bytes, at);
     if (!batch.isControl(bytes, at)) {
-      open.getOrInsert(producerId, offset);
+      getOrInsert(open, producerId, () => offset);
       continue;
     }
     const firstOffset = open.get(producerId);
     open.delete(producerId);
     if (firstOffset === undefined || !isAbort(bytes, at)) continue;
-    const lastStableOffset = open.values().reduce((lowest, first) => Math.min(lowest, first), offset + 1);
+    const lastStableOffset = [...open.values()].reduce((lowest, first) => Math.min(lowest, first), offset + 1);
     into.push({ producerId, firstOffset, lastOffset: offset, lastStableOffset });
   }
   return end;
