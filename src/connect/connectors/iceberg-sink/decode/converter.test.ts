@@ -1,8 +1,12 @@
 import { afterAll, expect, test } from "bun:test";
 import { prefixOf } from "../../../../common/schemas/codec/framing.ts";
 import { codecOf } from "../../../../common/schemas/codec/schema-codec.ts";
+import { printProto } from "../../../../common/schemas/protobuf/print.ts";
 import { DataError } from "../../../api/errors.ts";
+import { toProtoFile } from "../../../converters/protobuf/to-proto-file.ts";
+import { toJsonSchemaText } from "../../../converters/registered-json/to-json-schema.ts";
 import { parseSettings } from "../../../settings/parse-settings.ts";
+import { decimalSchema } from "../../../values/decimal.ts";
 import { lakes } from "../testing/lake.ts";
 import { detectingConverter } from "./converter.ts";
 
@@ -138,4 +142,20 @@ test("a small schema that expands to too many columns is rejected", async () => 
   const levels = Array.from({ length: 25 }, (_, at) => `message M${at} { M${at + 1} a = 1; M${at + 1} b = 2; }`);
   const schema = `syntax = "proto3"; ${levels.join("")} message M25 { int32 n = 1; }`;
   await expect(tableOf("PROTOBUF", schema, {})).rejects.toThrow("more than 2000 columns");
+});
+
+test("what Connect's own Protobuf and JSON Schema converters write keeps its types", async () => {
+  const at = { type: "int64", optional: true, name: "io.debezium.time.MicroTimestamp" };
+  const fields = [
+    { name: "price", schema: decimalSchema(2) },
+    { name: "at", schema: at },
+  ];
+  const schema = { type: "struct", optional: false, name: "shop.Value", fields };
+  const proto = printProto(toProtoFile(schema, { nulls: "label", scrubNames: false }).file);
+  const jsonSchema = toJsonSchemaText(schema, { allowsAdditionalProperties: true });
+  const expected = ["price decimal(38, 2), at timestamp", { price: 1250n, at: 5n }];
+  expect(await tableOf("PROTOBUF", proto, { price: 12.5, at: 5 })).toEqual(expected);
+  for (const price of ['"BOI="', "12.50"]) {
+    expect(await tableOf("JSON", jsonSchema, `{"price":${price},"at":5}`)).toEqual(expected);
+  }
 });

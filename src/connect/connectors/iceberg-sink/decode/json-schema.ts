@@ -35,7 +35,10 @@ function scalarOf(at: Located, type: unknown): Mapping {
   const [title = "", own = ""] = [textAt(at, "title"), textAt(at, "connect.type")];
   const scale = Number(textAt(childOf(at, "connect.parameters"), "scale"));
   if (title === LogicalType.DECIMAL && Number.isInteger(scale) && scale >= 0 && scale <= PRECISION_MAX) {
-    return decimalMapping(scale);
+    const { schema, convert } = decimalMapping(scale);
+    // By default the converter writes a decimal as the Base64 of its bytes.
+    const isBase64 = (json: unknown): json is string => own === "bytes" && typeof json === "string";
+    return { schema, convert: (json) => (isBase64(json) ? Buffer.from(json, "base64") : convert(json)) };
   }
   const plain = new Map<unknown, Mapping>([
     ["boolean", SCALARS.boolean],

@@ -10,8 +10,11 @@ import { DataError } from "../../../api/errors.ts";
 import type { Converter } from "../../../api/processing.ts";
 import type { RawConfig } from "../../../api/settings.ts";
 import { type AvroConfig, avroConverter } from "../../../converters/avro/converter.ts";
+import { protobufConverter } from "../../../converters/protobuf/converter.ts";
+import { Meta } from "../../../converters/protobuf/names.ts";
 import { load } from "../../../converters/registry/converter.ts";
 import { registryClientOf } from "../../../converters/registry/settings.ts";
+import { parseSettings } from "../../../settings/parse-settings.ts";
 import { BoundedCache } from "../../../values/bounded-cache.ts";
 import { jsonSchemaMapping } from "./json-schema.ts";
 import { JSON_TEXT, type Mapping } from "./mapping.ts";
@@ -22,6 +25,7 @@ type ReadFramed = (topic: string, bytes: Uint8Array) => ReturnType<Read>;
 
 export class RegisteredReader {
   readonly #avro: Converter;
+  readonly #protobuf: Converter;
   readonly #plainJson: Read;
   readonly #connect: () => Promise<RegistryClient>;
   readonly #readers = new BoundedCache<ReadFramed | Promise<ReadFramed>>();
@@ -29,6 +33,7 @@ export class RegisteredReader {
 
   constructor(config: AvroConfig, role: "key" | "value", raw: RawConfig, plainJson: Read) {
     this.#avro = avroConverter.create(config, role, raw);
+    this.#protobuf = protobufConverter.create(parseSettings(protobufConverter.settings, raw), role, raw);
     this.#plainJson = plainJson;
     this.#connect = () => registryClientOf(config, raw);
   }
@@ -43,6 +48,10 @@ export class RegisteredReader {
     const found = await this.#client.find(key);
     if (found === null) throw new DataError(`The registry has no ${describeKey(key)}`);
     if (found.schemaType === "AVRO") return (topic, bytes) => this.#avro.toConnectData(topic, bytes);
+    // Connect's own converter has written it, and knows the logical types of its fields, such as Debezium's.
+    if (found.schemaType === "PROTOBUF" && found.schema.includes(`"${Meta.NAME}"`)) {
+      return (topic, bytes) => this.#protobuf.toConnectData(topic, bytes);
+    }
     const codec = codecOf(found);
     const mappingAt = mappingsOf(found);
     const frame = new Frame();
