@@ -3,15 +3,14 @@ import { spawnSync } from "node:child_process";
 import * as cluster from "./ops/cluster.mjs";
 import { issueCertificate, writeFiles } from "./ops/files.mjs";
 import { checkInstalled, odradek, programs } from "./ops/programs.mjs";
-import { down, pidOf, supervise, up, waitFor } from "./ops/supervisor.mjs";
+import { down, downForGood, pidOf, supervise, up, waitFor } from "./ops/supervisor.mjs";
 import { httpUrl, nodeIds, passwordOf } from "./settings.mjs";
 
 // Loaded late, so that a missing package is reported with the other things to install.
 const database = () => import("./ops/database.mjs");
 
 async function shutDown(exitCode) {
-  await down("traffic", ...cluster.CLIENTS);
-  await down(...cluster.NODES, "nginx", "postgres");
+  await downForGood(["traffic", ...cluster.CLIENTS], [...cluster.NODES, "nginx", "postgres"]);
   process.exit(exitCode);
 }
 

@@ -1,4 +1,5 @@
 // The shop's processes, and what must be installed for them.
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { data, home, nodeIds, ports } from "../settings.mjs";
@@ -16,11 +17,14 @@ export const streamModule = find("ngx_stream_module.so", ["/usr/lib/nginx/module
 /** PostgreSQL refuses to run as root. */
 export const postgresUser = process.getuid() === 0 ? { uid: 65534, gid: 65534 } : {};
 
+const hasStreamModule = () => streamModule || /--with-stream(\s|$)/.test(spawnSync(nginx, ["-V"]).stderr);
+
 export function checkInstalled() {
   const missing = [
     !existsSync(odradek) && "Odradek: npm install PATH/TO/odradek-VERSION.tgz",
     !initdb && "PostgreSQL: apt install postgresql, or brew install postgresql",
-    !nginx && "nginx with its stream module: apt install nginx libnginx-mod-stream, or brew install nginx",
+    !(nginx && hasStreamModule()) &&
+      "nginx with its stream module: apt install nginx libnginx-mod-stream, or brew install nginx",
     !find("openssl", path) && "OpenSSL: apt install openssl, or brew install openssl",
   ].filter(Boolean);
   if (missing.length > 0) throw new Error(`Install these first:\n  ${missing.join("\n  ")}`);

@@ -32,7 +32,16 @@ export function pidOf(name) {
   }
 }
 
+let isShuttingDown = false;
+
+/** Stops one list of programs after the other. A start that is still under way then starts no more of them. */
+export async function downForGood(...lists) {
+  isShuttingDown = true;
+  for (const names of lists) await down(...names);
+}
+
 export async function up(...names) {
+  if (isShuttingDown) throw new Error("The shop is stopping");
   for (const name of names) writeFileSync(runFile(name, "up"), "");
   await waitFor(`${names} to start`, () => names.every(pidOf));
 }
