@@ -197,6 +197,12 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     ]);
   });
 
+  test("leaves out a table whose name is too long, with a warning", async () => {
+    const { put, rows, seen } = await start();
+    await put(change("n".repeat(65), id(1), {}), change("t", id(1), {}));
+    expect([await rows("t"), seen.warning]).toEqual([["1"], expect.stringContaining("Change table.name.format")]);
+  });
+
   test("creates a key of four texts", async () => {
     const { put, rows } = await start();
     await put(change("t", Object.fromEntries([..."abcd"].map((name) => [name, [TEXT, name + name]])), {}));

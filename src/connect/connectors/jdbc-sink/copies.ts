@@ -48,7 +48,7 @@ export class Copies {
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
   /** By copy: why its reading could not be published, and when to try again. */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
-  /** The copies whose states could not be stored, for lack of a privilege, each with its warning. */
+  /** The copies whose states could not be stored, for lack of a privilege or a valid name, each with its warning. */
   readonly #unstored = new Map<string, string | null>();
   /** The source has ended some reading that is not yet published. */
   isBusy = false;
@@ -68,6 +68,21 @@ export class Copies {
   clear(): void {
     this.#cache = new BoundedCache(CACHED_COPIES_MAX);
     this.#states.clear();
+  }
+
+  /** Null if the database takes the table's name. Otherwise the status names the table, and its records are skipped. */
+  checkName({ table, mark, record }: Destination): Misfit | null {
+    try {
+      this.#tables.nameOf(table);
+      return null;
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      const command = rereadCommand(mark?.topic ?? record.origin.topic);
+      const remedy = `Change table.name.format, or rename the topic with a RegexRouter, and run: ${command}`;
+      this.hasChanged ||= !this.#unstored.has(table);
+      this.#unstored.set(table, `Records of ${shown(table)} are skipped. ${printable(error.message, [])}. ${remedy}`);
+      return new Misfit(error.message);
+    }
   }
 
   /** Notes what the record says about its table's reading. Returns the state under which it is to be written. */

@@ -76,6 +76,11 @@ export class Writer {
     for (const record of records) {
       const destination = destinationOf(record, this.#options);
       if (destination === null) continue;
+      const invalidName = destination.isCaptured ? copies?.checkName(destination) : null;
+      if (invalidName) {
+        plan.skipped.push({ record, error: invalidName });
+        continue;
+      }
       const state = copies && (await copies.track(destination));
       plan.states.set(destination.table, state);
       if (copies?.isSuperseded(destination, state)) continue;
