@@ -20,6 +20,10 @@ const regressions: readonly Regression[] = [
     seed: 936,
     found: "a voter that had not yet read its own addition kept rejecting votes in favour of a dead leader",
   },
+  {
+    seed: 139,
+    found: "an observer tried the two former addresses of a leader that had moved in turn, and asked no other node",
+  },
 ];
 
 test.each(regressions)(

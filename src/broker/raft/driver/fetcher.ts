@@ -98,10 +98,12 @@ export class Fetcher {
           host.diskSpace.update(false);
         } else if (error instanceof AssertionError || error instanceof DiskError) return host.onFatal(error);
         host.logger.debug(`The metadata fetch from ${target.host}:${target.port} failed: ${error}`);
-        const hasOtherAddress = this.isLeader(target) && this.addresses.leaderFailed(host, target);
-        if (error instanceof ConnectionRefusedError && this.isLeader(target) && !hasOtherAddress)
+        // `leaderFailed` may change the leader's address, so the target is compared with it first.
+        const wasLeader = this.isLeader(target);
+        const hasOtherAddress = wasLeader && this.addresses.leaderFailed(host, target);
+        if (error instanceof ConnectionRefusedError && wasLeader && !hasOtherAddress)
           host.handle({ type: "leaderGone", epoch });
-        this.othersLeft = this.othersToTry(target, error);
+        this.othersLeft = this.othersToTry(wasLeader && this.leader !== null, error);
         this.done(false);
       },
     );
@@ -153,8 +155,8 @@ export class Fetcher {
    * failure the first retry goes to the leader, because a refused connection shows that its process is dead. Then
    * attempts alternate.
    */
-  private othersToTry(failed: HostAndPort, error: unknown): number {
-    if (!this.isLeader(failed)) return this.failures === 0 ? 0 : Math.max(0, this.othersLeft - 1);
+  private othersToTry(wasLeader: boolean, error: unknown): number {
+    if (!wasLeader) return this.failures === 0 ? 0 : Math.max(0, this.othersLeft - 1);
     return error instanceof RequestTimeoutError ? this.otherNodes().length : Math.min(1, this.failures);
   }
 
