@@ -4,7 +4,6 @@
  */
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
-import { jsonText, parseJson } from "../../common/schemas/codec/json-value.ts";
 import { compareBytes } from "../bytes.ts";
 import { describePosition, StreamsError } from "../errors.ts";
 import { feedsStore, homeOfSource, partitionBytes } from "../topology/key-homes.ts";
@@ -58,8 +57,10 @@ export function placementCheck(source: SourceSpec, { topic }: { readonly topic: 
 function differsInSpelling(written: Uint8Array, expected: Uint8Array): boolean {
   if (compareBytes(written.subarray(0, PREFIX_BYTES), expected.subarray(0, PREFIX_BYTES)) !== 0) return false;
   const textOf = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(PREFIX_BYTES)).toString();
+  // Only an application with the registry's serde gets here, and the others should not load this module.
+  const json: typeof import("../../common/schemas/codec/json-value.ts") = require("../../common/schemas/codec/json-value");
   try {
-    return jsonText(parseJson(textOf(written))) === textOf(expected);
+    return json.jsonText(json.parseJson(textOf(written))) === textOf(expected);
   } catch {
     return false;
   }
