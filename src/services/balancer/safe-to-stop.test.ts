@@ -13,7 +13,7 @@ async function safeWith(replicas, state) {
     ...memoryAccess(snapshot, { clock: new BunClock(), minIsr: 2 }),
     send: async () => ({ errorCode: 0, topics: [{ partitions: [quorum] }] }),
   };
-  const checks = await Promise.all([1, 2, 3, 4].map((id) => safeToStop(access, id)));
+  const checks = await Promise.all([1, 2, 3, 4].map((id) => safeToStop(access, id, async () => [])));
   return checks.flatMap(({ id, isSafe }) => (isSafe ? id : []));
 }
 
