@@ -138,6 +138,12 @@ test.each([
     2,
     /db.t is paused.*\(field v\).*run: odradek reread t$/,
   ],
+  [
+    "a tombstone with one more key column, without its delete event,",
+    [...OLD_EVENTS, { key: { id: 1, v: 5 }, keySchema: structOf({ id: INT, v: INT }, "t.Key"), value: null }],
+    2,
+    /db.t is paused at offset 2 of t-0.*key has the field v.*run: odradek reread t$/,
+  ],
   ["a truncate event", [...OLD_EVENTS, before("t", { id: 0 })], 2, /truncate.*run: odradek reread t$/],
 ])("%s pauses its own table, and not another", async (_, records, offset, warning) => {
   const lake = lakeWith(BY_TOPIC);

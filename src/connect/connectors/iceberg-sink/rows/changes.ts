@@ -64,8 +64,12 @@ export function changeOf(record: SinkRecord, upserts: boolean): Change | null {
   return { kind, value: hasRow ? row.value : null, schema: row?.schema ?? null, isRaw: false, operation };
 }
 
-/** Whether the record is a Debezium event, or the row that ExtractNewRecordState has taken from one with a schema. */
-export function isChangeEvent({ value, valueSchema: schema = null }: SinkRecord): boolean {
+/**
+ * Whether the record is a Debezium event, or the row or the tombstone that ExtractNewRecordState has made from one with
+ * a schema. Only its key identifies a tombstone.
+ */
+export function isChangeEvent({ value, keySchema, valueSchema: schema = null }: SinkRecord): boolean {
+  if (value === null && keySchema?.name?.endsWith(".Key")) return true;
   const isRow = schema?.name?.endsWith(".Value") ?? false;
   return isRow || operationOf(schema, fieldsOf(schema, value) ?? []) !== null;
 }
