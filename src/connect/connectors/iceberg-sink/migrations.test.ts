@@ -164,6 +164,20 @@ test("readers keep the old table during a reading, which also ends a pause", asy
   expect([await typesOf(lake), seen.warning]).toEqual([["code string", "w string"], null]);
 });
 
+test("an idle task stops warning when another task has seen the end of a reading into an empty table", async () => {
+  const lake = lakeWith(UPSERT);
+  lake.produce([after("r", { code: "a", w: "01" }, ["open", 5])], 0);
+  lake.produce([after("r", { code: "b", w: "02" }, ["last", 5])], 1);
+  const [idle, other] = [await Member.join(lake, [0]), await Member.join(lake, [1])];
+  await idle.read(0);
+  await idle.flush();
+  expect(idle.seen.warning).toContain("is being rebuilt");
+  await other.read(1);
+  await other.flush();
+  await idle.flush();
+  expect([(await lake.rows()).length, idle.seen.warning, other.seen.warning]).toEqual([2, null, null]);
+});
+
 test("a column that has not changed keeps its id, and an unchanged schema is not added again", async () => {
   const lake = lakeWith(UPSERT);
   const { write } = await lake.start();

@@ -141,6 +141,8 @@ export class Rebuilder {
   /** Publishes the hidden version if it is complete. Returns whether it did. */
   async publish(groupOffsets: GroupOffsets | null): Promise<boolean> {
     const table = this.#table;
+    // A version that was published early is still being filled, and another task may see the end of its reading.
+    if (!table.isHidden && table.rebuild?.end === null) await table.refresh();
     if (!table.isHidden) return false;
     let isPublished = false;
     await table.commit(async () => {
