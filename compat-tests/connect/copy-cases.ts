@@ -246,4 +246,50 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     }
     expect(await rows("t")).toEqual(["3 3"]);
   });
+
+  test("a rebuild keeps the owner, policies, column grants and revocations, or waits", async () => {
+    const { db, put, rows, seen } = await start();
+    const row = (type, n, mark?) => change("t", { id: [type, n] }, { tenant: [INT, n], secret: [INT, 7] }, mark);
+    const [limited, revoked, owner] = ["limited", "revoked", "owner"].map((name) => `${name}_${Date.now()}`);
+    await put(row(INT, 1));
+    for (const role of [limited, revoked, owner]) await db.sql(`CREATE USER ${role}`);
+    await db.sql(`GRANT SELECT (id, tenant), UPDATE (tenant) ON t TO ${limited}`);
+    if (!db.isPostgres) {
+      const grants = async () => [
+        await db.sql(`SHOW GRANTS FOR ${limited}`),
+        await db.sql(`SHOW GRANTS FOR ${revoked}`),
+      ];
+      const before = await grants();
+      await put(row(LONG, 2, "last 5"));
+      expect([await rows("t"), await grants()]).toEqual([["2 2 7"], before]);
+      return;
+    }
+    for (const statement of [
+      `ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO ${revoked}`,
+      `ALTER TABLE t OWNER TO ${owner}, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY`,
+      `REVOKE DELETE ON t FROM ${owner}`,
+      `CREATE POLICY "own rows" ON t TO ${limited} USING (tenant = 1) WITH CHECK (tenant < 2)`,
+      "CREATE POLICY nested ON t AS RESTRICTIVE FOR SELECT USING (EXISTS (SELECT WHERE t.secret > 0))",
+    ])
+      await db.sql(statement);
+    const privileges = async () => [
+      await db.sql(
+        "SELECT relowner, relacl, relrowsecurity, relforcerowsecurity FROM pg_class WHERE oid = 't'::regclass",
+      ),
+      await db.sql("SELECT attname, attacl FROM pg_attribute WHERE attrelid = 't'::regclass ORDER BY 1"),
+      await db.sql("SELECT * FROM pg_policies ORDER BY policyname"),
+    ];
+    const before = await privileges();
+    await put(row(LONG, 1, "open 5"));
+    expect(
+      await db.sql(`SELECT has_table_privilege('${revoked}', oid, 'SELECT'), relrowsecurity FROM pg_class
+        WHERE relname LIKE 'odradek_work%' AND relkind = 'r' AND pg_table_is_visible(oid)`),
+    ).toEqual([["f", "t"]]);
+    await put(row(LONG, 2, "last 5"));
+    expect([await rows("t"), await privileges(), seen.warning]).toEqual([["1 1 7", "2 2 7"], before, null]);
+
+    await put(change("t", { id: [TEXT, "x"] }, { secret: [INT, 7] }, "last 6"));
+    expect([await rows("t"), await privileges()]).toEqual([["1 1 7", "2 2 7"], before]);
+    expect(seen.warning).toMatch(/CREATE POLICY "own rows".*column "tenant" does not exist/);
+  });
 }

@@ -161,7 +161,7 @@ export class Copies {
     let isReplaced = false;
     // Different messages can alternate, so the first one stands.
     if (state?.trouble?.startsWith("Records of") && state.reading?.isSpoiled !== false) return true;
-    await this.#change(destination, async (now, save) => {
+    const step = async (now: CopyState, save: SaveState): Promise<void> => {
       // The record was judged by an outdated state, and is planned again.
       if (now.revision !== (state?.revision ?? 0)) return;
       // The reading of an empty table has not always shown its columns.
@@ -176,7 +176,14 @@ export class Copies {
       if (isReplaced) return save(now);
       this.#context.log("warn", trouble);
       await save({ ...now, trouble, reading: now.reading && { ...now.reading, isSpoiled: true } });
-    });
+    };
+    try {
+      await this.#change(destination, step);
+    } catch (error) {
+      // A policy or a view keeps the empty table from being replaced.
+      if (change === null || !(error instanceof Misfit || this.#dialect.failureOf(error).isDependedOn)) throw error;
+      return this.misfit(destination, null, state, new Misfit(`${message}, and ${(error as Error).message}`));
+    }
     return !isReplaced;
   }
 
@@ -333,7 +340,7 @@ export class Copies {
       );
       return ended ?? state;
     } catch (error) {
-      if (/^0?$/.test(this.#dialect.failureOf(error).code)) throw error;
+      if (!(error instanceof Misfit) && /^0?$/.test(this.#dialect.failureOf(error).code)) throw error;
       const problem = printable((error as Error).message, []);
       this.#blocked.set(copy, { problem, retryAtMs: performance.now() + PUBLISH_RETRY_MS });
       return state;

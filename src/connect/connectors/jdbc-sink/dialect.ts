@@ -71,6 +71,8 @@ export interface Target {
   addColumns(table: Table, fields: readonly NamedValue[], fills: boolean): Promise<void>;
   /** Gives the column the type that the field would get. */
   widen(table: Table, column: Column, field: NamedValue, key: readonly NamedValue[]): Promise<void>;
+  /** Keeps the roles that may not read all of `table` from reading its new work table. */
+  makePrivate(work: TargetName, table: Table): Promise<void>;
   /** Gives `next` the name and the privileges of `table`, in one step for readers. `table` may be left as `spare`. */
   replace(table: Table, next: Table, spare: TargetName): Promise<void>;
   /** A value, as `write` takes it. @throws DataError */

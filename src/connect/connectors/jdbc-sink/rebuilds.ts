@@ -36,6 +36,7 @@ export class Rebuilds {
     const isOwn = tables.isOwn(table);
     if (isOwn && !tables.canBecome(table, change)) {
       await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
+      await target.makePrivate(work, table);
       return { mode: "rebuild", obsolete: [] };
     }
     tables.checkKey(table, change);
@@ -44,6 +45,7 @@ export class Rebuilds {
     await target.query(
       `CREATE TABLE ${target.quote(work)} (${columns}, PRIMARY KEY (${key.map(({ quotedName }) => quotedName)}))`,
     );
+    await target.makePrivate(work, table);
     const kept = new Set([...key, ...change.fields.map(({ name }) => target.columnOf(table, name))]);
     const obsolete = isOwn ? [...table.columns.values()].filter((column) => column.isOwn && !kept.has(column)) : [];
     return { mode: "merge", obsolete: obsolete.map(({ name }) => name) };

@@ -178,6 +178,9 @@ export class MysqlTarget implements Target {
     );
   }
 
+  /** Only the grants on the whole database apply to a new table, and those cover the copy too. */
+  async makePrivate(): Promise<void> {}
+
   /** Privileges belong to a table's name. */
   async replace(table: Table, next: Table, spare: TargetName): Promise<void> {
     await this.query(`DROP TABLE IF EXISTS ${this.quote(spare)}`);

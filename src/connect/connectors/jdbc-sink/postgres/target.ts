@@ -10,6 +10,7 @@ import { type Column, OWN_COMMENT, type Table, type Target, type TargetName } fr
 import type { SinkOptions } from "../options.ts";
 import { type Group, unsentValueWarning } from "../rows.ts";
 import { columnText, newColumnType } from "../types.ts";
+import { keepingPrivileges, makePrivate } from "./privileges.ts";
 import { deleteSql, insertAbsentSql, insertSql, parametersOf, updateSql, upsertSql } from "./statements.ts";
 import { begin } from "./transaction.ts";
 
@@ -49,10 +50,6 @@ const FIND_KEYS = `
   WHERE i.indrelid = $1 AND i.indisunique AND i.indpred IS NULL AND i.indexprs IS NULL
     AND k.position <= i.indnkeyatts AND a.attrelid = i.indrelid AND a.attnum = k.attnum
   GROUP BY i.indexrelid`;
-
-const FIND_GRANTS = `
-  SELECT privilege_type, is_grantable, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role
-  FROM pg_class, aclexplode(relacl) WHERE oid = $1 AND grantee <> relowner`;
 
 const KINDS = new Map(
   Object.entries({
@@ -241,14 +238,13 @@ export class PostgresTarget implements Target {
     );
   }
 
-  async replace(table: PostgresTable, next: Table): Promise<void> {
-    for (const { privilege_type, is_grantable, role } of (await this.#client.query(FIND_GRANTS, [table.oid])).rows)
-      await this.query(
-        `GRANT ${privilege_type} ON ${next.quotedName} TO ${role}${is_grantable === "t" ? " WITH GRANT OPTION" : ""}`,
-      );
-    await this.query(
-      `DROP TABLE ${table.quotedName}; ALTER TABLE ${next.quotedName} RENAME TO ${quoteIdentifier(table.name)}`,
-    );
+  makePrivate(work: TargetName, table: Table): Promise<void> {
+    return makePrivate(this, this.quote(work), table);
+  }
+
+  replace(table: Table, next: Table): Promise<void> {
+    const swap = `DROP TABLE ${table.quotedName}; ALTER TABLE ${next.quotedName} RENAME TO ${quoteIdentifier(table.name)}`;
+    return this.transaction(() => keepingPrivileges(this, table, next, () => this.query(swap)));
   }
 
   async write(group: Group): Promise<void> {
