@@ -106,6 +106,15 @@ test.skipIf(!hasPython)("Confluent's serializers read what the converters write,
   }
 });
 
+test("a Base64 decimal is valid under its schema, which may follow one that called it a number", async () => {
+  const schema = structOf({ price: decimal(2), tax: optional(decimal(2)) });
+  const value = { price: hex("04e2"), tax: hex("01") };
+  await json({ "decimal.format": "NUMERIC" }).write(schema, value, "decimals");
+  const { write, read } = json({ "json.fail.invalid.schema": "true" });
+  expect(neutralValue((await read(await write(schema, value, "decimals"))).value)).toEqual(neutralValue(value));
+  expect(JSON.parse(await latestText("decimals")).properties.price.type).toBe("string");
+});
+
 describe("random schemas and values return unchanged", () => {
   /** Protobuf has no array of arrays or maps, and no null in an array or in place of one. */
   function forProtobuf(schema, isItem = false) {
@@ -240,7 +249,7 @@ describe("JSON Schema", () => {
     const bytes = await json().write(schema, { id: 1, price: hex("04e2") }, "form");
     expect(Buffer.from(bytes).toString("utf8", 5)).toBe('{"id":1,"price":"BOI="}');
     const price = {
-      type: "number",
+      type: "string",
       title: "org.apache.kafka.connect.data.Decimal",
       "connect.type": "bytes",
       "connect.version": 1,

@@ -75,6 +75,8 @@ class RuleComparison implements Comparison {
     if (reader.kind === "array" && writer.kind === "array") return compareArrays(this, reader, writer, path);
     if (reader.kind === "string" && writer.kind === "string") return this.#strings(reader, writer, path);
     if (reader.kind === "number" && writer.kind === "number") return this.#numbers(reader, writer, path);
+    // Older converters declared a decimal's Base64 text as a number. Connect reads both forms under either type.
+    if ([reader, writer].every((rule) => "isConnectBytes" in rule && rule.isConnectBytes)) return [];
     if (reader.kind !== writer.kind) return [this.#typeChanged("TYPE_CHANGED", reader, writer, path)];
     if ("values" in reader && "values" in writer) return this.#values(reader, writer, path);
     if (reader.kind !== "not" || writer.kind !== "not") return [];

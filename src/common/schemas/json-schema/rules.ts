@@ -72,10 +72,12 @@ function valueKey(json: Json): string {
   return printJson(json, { sortKeys: true, decimal: plainDecimal });
 }
 
+const isConnectBytes = (at: Located): boolean => childOf(at, "connect.type")?.json === "bytes";
+
 function stringRule(at: Located): StringRule {
   keyword(at, "format", text);
   const pattern = keyword(at, "pattern", (value) => checkPattern(text(value), value));
-  return { kind: "string", bounds: counts(at, "minLength", "maxLength"), pattern };
+  return { kind: "string", isConnectBytes: isConnectBytes(at), bounds: counts(at, "minLength", "maxLength"), pattern };
 }
 
 function numberRule(at: Located, isInteger: boolean): NumberRule {
@@ -92,7 +94,13 @@ function numberRule(at: Located, isInteger: boolean): NumberRule {
     );
     if (strict !== undefined) bounds.set(exclusive, strict);
   }
-  return { kind: "number", isInteger, bounds, multipleOf: keyword(at, "multipleOf", number) };
+  return {
+    kind: "number",
+    isConnectBytes: isConnectBytes(at),
+    isInteger,
+    bounds,
+    multipleOf: keyword(at, "multipleOf", number),
+  };
 }
 
 class RuleLoader {

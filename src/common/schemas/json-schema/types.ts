@@ -23,12 +23,15 @@ export type Additional = boolean | Rule;
 
 export interface StringRule {
   readonly kind: "string";
+  /** It has `"connect.type": "bytes"`. */
+  readonly isConnectBytes: boolean;
   readonly bounds: Bounds;
   readonly pattern: string | undefined;
 }
 
 export interface NumberRule {
   readonly kind: "number";
+  readonly isConnectBytes: boolean;
   readonly isInteger: boolean;
   readonly bounds: Bounds;
   readonly multipleOf: JsonNumber | undefined;

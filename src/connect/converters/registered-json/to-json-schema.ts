@@ -46,7 +46,7 @@ export function toJsonSchemaText(root: Schema, options: JsonSchemaOptions): stri
       case "string":
         return [...typed("string"), ["enum", enumValuesOf(schema) ?? undefined]];
       case "bytes":
-        return typed(schema.name === LogicalType.DECIMAL ? "number" : "string", "bytes");
+        return typed(schema.name === LogicalType.DECIMAL && options.numericDecimals ? "number" : "string", "bytes");
       case "float32":
       case "float64":
         return typed("number", schema.type);
