@@ -187,13 +187,14 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
     });
     await to.query("ALTER TABLE shop_public_a ALTER zip TYPE int USING zip::int, ALTER at TYPE date");
     await from.query("TRUNCATE b; ALTER TABLE c ADD state text DEFAULT 'new', ADD note text");
+    const tables = [{ table: "public.b", state: "incomplete", reason: "it was truncated", remedy: "Read it" }];
     const patches = [];
     const worker = Bun.serve({
       hostname: "127.0.0.1",
       port: 0,
       async fetch(request) {
         if (request.method === "PATCH") patches.push(...Object.keys(await request.json()));
-        return Response.json({ source: { info: { config: from.source } } });
+        return Response.json({ source: { info: { config: from.source }, status: { tasks: [{ tables }] } } });
       },
     });
     const { stdout, exitCode } = await compare(from.source, to.sink, "--repair", "--url", worker.url.origin);
@@ -210,6 +211,7 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
       "EQUAL    shop_public_empty: 0 rows",
       "         The copy has no such table.",
       "Of 4 tables, 3 differ.",
+      "Connector source reports public.b as incomplete: it was truncated. Read it",
       "Asked source to read again: shop.public.a, shop.public.b, shop.public.c",
     ]);
     expect(patches).toEqual(["a", "b", "c"].map((name) => `odradek.reread.request.shop.public.${name}`));
@@ -232,7 +234,7 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
       "         The copy has no such table.",
       "         A row (the table has no key) is missing in the copy",
       "Of 3 tables, 2 differ.",
-      "A reading needs a key. First add a primary key to the source of: shop_public_emptied, shop_public_keyless",
+      "A snapshot needs a key. First add a primary key to the source of: shop_public_emptied, shop_public_keyless",
     ]);
   });
 
@@ -287,4 +289,26 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
       expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining(text)]);
     }
   });
+
+  test.each(["PostgreSQL", "MariaDB", "Iceberg"])(
+    "what the connector loses on the way to %s is never equal",
+    async (to) => {
+      const { query, source } = await databases.PostgreSQL();
+      await query(`CREATE TYPE pair AS (x int, y int);
+      CREATE TABLE t (id int PRIMARY KEY, i interval, n numeric(5, 2), a int[], at timestamp, p pair);
+      INSERT INTO t VALUES (1, '1 month', 'NaN', '{{1}, {2}}', '2020-01-01 0:0:0.0001', '(1, 2)'),
+        (2, '1 hour', 1, '{1}', '2020-01-01 0:0:0.001', '(1, 2)')`);
+      const config = { ...source, "time.precision.mode": "connect" };
+      const sink = await copied(config, to === "Iceberg" ? to : (await databases[to]()).sink);
+      const [{ differences }] = JSON.parse((await compare(config, sink, "--json")).stdout).tables;
+      expect(differences).toEqual([{ key: "(id=1)", kind: "changed", columns: ["i", "n", "a", "at"] }]);
+      if (to !== "PostgreSQL") return;
+      const partial = await compare(config, sink, "--ignore-columns", "i,n,a,at");
+      expect([partial.exitCode, partial.stdout]).toEqual([
+        1,
+        expect.stringMatching(/^PARTIAL .*Column p was not compared/s),
+      ]);
+      expect((await compare(config, sink, "--ignore-columns", "i,n,a,at,p")).exitCode).toBe(0);
+    },
+  );
 });

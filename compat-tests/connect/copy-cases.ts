@@ -19,7 +19,9 @@ const TIMESTAMP = typed("int64", "io.debezium.time.Timestamp");
 const DECIMAL = typed("bytes", LogicalType.DECIMAL, { parameters: { scale: "2" } });
 const AFTERNOON = Date.UTC(2024, 0, 2, 13, 45);
 
-/** `key` and `fields` have a schema and a value for each name. `mark` is such as "open 5". Null fields make a delete. */
+/**
+ * `key` and `fields` have a schema and a value for each name. `mark` is such as "open 5". Null fields make a delete.
+ */
 function change(topic, key, fields, mark?, table = topic) {
   const part = (entries, at) =>
     Object.fromEntries(Object.entries(entries ?? {}).map(([name, each]) => [name, each[at]]));
@@ -114,7 +116,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect([(await rows("t")).map((row) => row[0]), await rows("u"), seen.dropped.length]).toEqual([["2"], ["3"], 1]);
     const restarted = await run();
     await restarted.put();
-    expect(restarted.seen.warning).toMatch(/"t" are skipped. Column .v. of .* cannot hold .*: odradek reread t$/);
+    expect(restarted.seen.warning).toMatch(/rows was skipped. Column .v. of .* cannot hold .*: odradek reread t$/);
   });
 
   test("a tombstone by a part of the key removes nothing, also without its delete event", async () => {
@@ -291,5 +293,44 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     await put(change("t", { id: [TEXT, "x"] }, { secret: [INT, 7] }, "last 6"));
     expect([await rows("t"), await privileges()]).toEqual([["1 1 7", "2 2 7"], before]);
     expect(seen.warning).toMatch(/CREATE POLICY "own rows".*column "tenant" does not exist/);
+  });
+
+  test("a row that the table cannot take holds up nothing else, and its next change repairs the copy", async () => {
+    const { db, put, rows, seen, run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
+    const row = (n, text, mark?) => change("t", id(n), { v: [TEXT, text] }, mark);
+    await put(row(1, db.isPostgres ? "a\0" : "long"), row(2, "long"), row(3, "ok"), change("u", id(1), {}));
+    expect([await rows("t"), await rows("u")]).toEqual([["3 ok"], ["1"]]);
+    expect(seen.tables).toMatchObject([
+      { table: "t", state: "incomplete", reason: expect.stringContaining("2 of its rows") },
+    ]);
+    const next = await run();
+    await next.put(row(1, "a"), row(2, "b"), row(2, "longer"));
+    expect(next.seen.warning).toContain("1 of its rows");
+    await next.put(change("t", id(2), null));
+    expect([await rows("t"), next.seen.warning]).toEqual([["1 a", "3 ok"], null]);
+
+    await next.put(row(1, "long", "open 5"), row(4, "new", "last 5"));
+    expect(await rows("t")).toEqual(["1 a", "3 ok", "4 new"]);
+    await next.put(row(1, "z", "done 5"));
+    expect([await rows("t"), next.seen.tables]).toEqual([["1 z", "4 new"], []]);
+  });
+
+  test("deleting a row whose key the table cannot hold repairs the copy", async () => {
+    const { db, put, seen } = await start("CREATE TABLE t (id varchar(3) PRIMARY KEY)");
+    const key = { id: [TEXT, db.isPostgres ? "\0" : "long"] };
+    await put(change("t", key, {}));
+    expect(seen.tables).toHaveLength(1);
+    await put(change("t", key, null), change("t", key, null));
+    expect(seen.tables).toEqual([]);
+  });
+
+  test("a reading whose table was dropped leaves the copy, and no work table or state", async () => {
+    const { db, put, rows, seen } = await start();
+    const open = change("t", { code: [TEXT, "x"] }, {}, "open 5");
+    await put(change("t", id(0), {}), open);
+    await put({ ...change("t", id(0), null, "dropped 6"), value: null, valueSchema: null }, open);
+    const work = await db.sql(`SELECT table_name FROM information_schema.tables
+      WHERE table_schema = ${db.isPostgres ? "current_schema()" : "database()"} AND table_name LIKE 'odradek_work%'`);
+    expect([await rows("t"), work, seen.tables]).toEqual([["0"], [], []]);
   });
 }

@@ -118,6 +118,15 @@ inBrowser("one node", () => {
       await button(page, "Restart").click();
       await submit(page, "Restart");
       await rows(page, "running").waitFor();
+      const table = {
+        table: "public.t",
+        topic: "t",
+        state: "incomplete",
+        reason: "<b>truncated</b>",
+        remedy: "Read it",
+      };
+      worker.setTask("a/b", { state: "RUNNING", tables: [table] });
+      expect(await rows(page, "public.t").textContent()).toContain("<b>truncated</b>Read it");
     }));
 
   test("a topic's page has its Iceberg table", async () => {

@@ -69,6 +69,8 @@ export interface PostgresOptions {
   readonly settings?: Record<string, string>;
   /** Files for the data directory, such as server.crt or pg_hba.conf. */
   readonly files?: Record<string, string>;
+  /** It starts as a streaming standby of this server. */
+  readonly primary?: Postgres;
 }
 
 function databaseOf(options: Database["options"]): Database {
@@ -94,14 +96,14 @@ function databaseOf(options: Database["options"]): Database {
   };
 }
 
-export async function startPostgres({ settings = {}, files = {} }: PostgresOptions = {}): Promise<Postgres> {
+export async function startPostgres({ settings = {}, files = {}, primary }: PostgresOptions = {}): Promise<Postgres> {
   const bin = findPostgres();
   if (bin === null) throw new Error("PostgreSQL is not installed: run npm run compat:setup");
   // The server's user may not be able to enter root's own TMPDIR.
   const { path, remove } = temporary("postgres", isRoot ? "/tmp" : undefined);
   const dataDirectory = join(path, "data");
   const port = await reservePort();
-  const password = randomBytes(12).toString("hex");
+  const password = primary?.options.password ?? randomBytes(12).toString("hex");
   const options = { host: "127.0.0.1", port, database: "postgres", user: "postgres", password };
   const database = databaseOf(options);
   const asUser = isRoot ? ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"] : [];
@@ -163,7 +165,10 @@ export async function startPostgres({ settings = {}, files = {} }: PostgresOptio
     if (isRoot) chownSync(path, NOBODY, NOBODY);
     write(join(path, "password"), password);
     const flags = ["--no-sync", "--no-locale", "--encoding=UTF8", "--auth=scram-sha-256", "--username=postgres"];
-    await runProgram("initdb", "-D", dataDirectory, `--pwfile=${join(path, "password")}`, ...flags);
+    const upstream = `host=127.0.0.1 port=${primary?.port} user=postgres password=${password}`;
+    if (primary)
+      await runProgram("pg_basebackup", "-D", dataDirectory, "-d", upstream, "-R", "-c", "fast", "--no-sync");
+    else await runProgram("initdb", "-D", dataDirectory, `--pwfile=${join(path, "password")}`, ...flags);
     for (const [name, text] of Object.entries(files)) write(join(dataDirectory, name), text);
     await start();
   } catch (error) {

@@ -5,6 +5,7 @@ import { root } from "./place.ts";
 
 export const RELEASE_0_4 = "33c39866";
 export const RELEASE_0_5 = "204c3083";
+export const RELEASE_0_6 = "31bd0420";
 
 /** The oldest is first. */
 export const RELEASED_COMMITS: readonly string[] = ["56436a6", "54fdb99d", "ba9ae0d3", RELEASE_0_4, RELEASE_0_5];

@@ -265,6 +265,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Connector {{ $labels.connector }} has dropped records; its status has the last cause."
+      - alert: OdradekConnectTablesIncomplete
+        expr: max by (job, connector) (odradek_connect_task_incomplete_tables) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Connector {{ $labels.connector }} has {{ $value }} incomplete tables; its status has the reasons and remedies."
+      - alert: OdradekConnectSnapshotUnfinished
+        expr: max by (job, connector) (odradek_connect_task_snapshotting_tables) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "Connector {{ $labels.connector }} has been snapshotting for 6 hours; its status names the tables."
       - alert: OdradekCertificateExpiring
         expr: min by (job, instance, listener, store) (odradek_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         for: 15m

@@ -64,6 +64,7 @@ test("the list has state, lag and last error, and no config", async () => {
     last_error: "Retrying",
     warning: "Slot is large",
     stalled_since: 7,
+    tables: [{ table: "public.t", topic: "p.public.t", state: "snapshotting", reason: "requested", remedy: null }],
     metrics,
   });
   const { body, text } = await call("GET /connectors");
@@ -74,7 +75,9 @@ test("the list has state, lag and last error, and no config", async () => {
       state: "RUNNING",
       error: "Retrying",
       lagSeconds: 2.5,
-      tasks: [{ warning: "Slot is large", stalledSinceMs: 7, dropped: 0 }],
+      tasks: [
+        { warning: "Slot is large", stalledSinceMs: 7, dropped: 0, tables: [{ table: "public.t", remedy: null }] },
+      ],
     },
   ]);
   expect(body.connectors[0].tables).toMatchObject([

@@ -30,6 +30,12 @@ export interface Sandbox {
   statementsOf(kind: "checksum" | "rotate log" | "switch metadata", table: string): string[];
   /** Statements before and after a transaction that make the server log it in another form. */
   logged(form: "compressed" | "partial"): readonly [before: string[], after: string[]];
+  /** Drops the slot, or purges the binlog, while no source runs. */
+  losePosition(): Promise<void>;
+  /** Promotes a new standby. The old primary takes the writes of `meanwhile`, which are lost, and is then killed. */
+  failOver?(meanwhile: () => Promise<void>): Promise<void>;
+  /** Makes the publication name exactly these tables. */
+  publish?(tables: readonly string[]): Promise<unknown>;
   close(): Promise<void>;
 }
 

@@ -2,6 +2,7 @@
 import { MysqlConnection } from "../../../src/connect/connectors/mysql/connection.ts";
 import { mariadb, mysql } from "../../../src/connect/connectors/mysql-source/connector.ts";
 import { createCaptureUser, type Mysql } from "../../lib/mysql.ts";
+import { until } from "../../lib/wait.ts";
 import type { ColumnKind, Dialect, Sandbox } from "./dialect.ts";
 import type { Setup } from "./history.ts";
 
@@ -97,6 +98,15 @@ async function openSandbox(
     async disconnectCapture() {
       for (const [id] of await sql("SELECT id FROM information_schema.PROCESSLIST WHERE user = 'capture'"))
         await sql(`KILL ${id}`).catch(() => {});
+    },
+    async losePosition() {
+      await sql("FLUSH BINARY LOGS");
+      // The server keeps a file while a connection reads it, or its recovery needs it.
+      await until(async () => {
+        await this.disconnectCapture();
+        await sql(`PURGE BINARY LOGS TO '${(await sql("SHOW BINARY LOGS")).at(-1)?.[0]}'`);
+        return (await sql("SHOW BINARY LOGS")).length === 1;
+      });
     },
     statementsOf(kind, table) {
       if (kind === "rotate log") return ["FLUSH BINARY LOGS"];

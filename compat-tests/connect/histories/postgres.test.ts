@@ -1,5 +1,5 @@
 import { hasPostgres, startPostgres } from "../../lib/postgres.ts";
-import { postgresDialect } from "./postgres.ts";
+import { failingPostgres, postgresDialect } from "./postgres.ts";
 import { historyTest } from "./suite.ts";
 
 historyTest(
@@ -7,4 +7,5 @@ historyTest(
   hasPostgres(),
   () => startPostgres({ settings: { max_prepared_transactions: "2" } }),
   postgresDialect,
+  failingPostgres,
 );

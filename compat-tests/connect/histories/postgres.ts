@@ -1,7 +1,7 @@
 /** Histories on PostgreSQL. Each has a schema and a slot of its own. */
 import { disconnect } from "../../../src/connect/connectors/postgres/connection.ts";
 import connector from "../../../src/connect/connectors/postgres-source/connector.ts";
-import type { Postgres } from "../../lib/postgres.ts";
+import { type Postgres, startPostgres } from "../../lib/postgres.ts";
 import { until } from "../../lib/wait.ts";
 import type { ColumnKind, Dialect, Sandbox } from "./dialect.ts";
 
@@ -30,12 +30,20 @@ const KINDS: readonly ColumnKind[] = [
 async function openSandbox(server: Postgres, schema: string): Promise<Sandbox> {
   const client = await server.connect();
   const sql = async (text: string) => (await client.query({ text, rowMode: "array" })).rows;
-  await sql(`CREATE SCHEMA ${schema}`);
+  await sql(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
   await sql(`SET search_path = ${schema}`);
   const disconnectCapture = async (): Promise<void> =>
     void (await sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'capture'"));
+  const losePosition = async (): Promise<void> => {
+    await until(async () => {
+      await disconnectCapture();
+      const drop = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT temporary";
+      return sql(drop).catch(() => false);
+    });
+  };
   return {
     connector,
+    losePosition,
     settings: {
       ...server.sourceSettings,
       "database.user": "capture",
@@ -63,11 +71,7 @@ async function openSandbox(server: Postgres, schema: string): Promise<Sandbox> {
     logged: () => [[], []],
     async close() {
       await sql("ROLLBACK");
-      await until(async () => {
-        await disconnectCapture();
-        const drop = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT temporary";
-        return sql(drop).catch(() => false);
-      });
+      await losePosition();
       await sql(`DROP SCHEMA ${schema} CASCADE`);
       await disconnect(client);
     },
@@ -80,3 +84,31 @@ export async function postgresDialect(server: Postgres): Promise<Dialect> {
   let count = 0;
   return { name: "postgres", kinds: KINDS, open: () => openSandbox(server, `h${count++}`) };
 }
+
+/** Each history has a server of its own, which can fail over, and a publication that names its tables. */
+export const failingPostgres: Dialect = {
+  name: "postgres",
+  kinds: KINDS,
+  async open(setup) {
+    let server = await startPostgres();
+    let box = await (await postgresDialect(server)).open(setup);
+    await box.sql("DROP PUBLICATION dbz_publication; CREATE PUBLICATION dbz_publication");
+    const { settings } = box;
+    return {
+      ...box,
+      sql: (statement) => box.sql(statement),
+      disconnectCapture: () => box.disconnectCapture(),
+      losePosition: () => box.losePosition(),
+      publish: (tables) => box.sql(`ALTER PUBLICATION dbz_publication SET TABLE ${tables}`),
+      async failOver(meanwhile) {
+        const [primary, standby] = [server, await startPostgres({ primary: server })];
+        server = standby;
+        await standby.query("SELECT pg_promote()");
+        await meanwhile().finally(() => primary.dispose());
+        box = await openSandbox(standby, box.schema);
+        Object.assign(settings, box.settings);
+      },
+      close: () => server.dispose(),
+    };
+  },
+};

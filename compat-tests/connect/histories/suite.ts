@@ -1,10 +1,11 @@
 /** Runs many histories on one server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { eachCase } from "../../../base/testing/long.ts";
 import { checkModel, NO_TEST_TIMEOUT } from "../../../base/testing/model.ts";
-import type { Dialect } from "./dialect.ts";
+import type { Dialect, Sandbox } from "./dialect.ts";
 import { icebergEndState } from "./migrations/iceberg.ts";
 import { type JdbcServer, jdbcEndState } from "./migrations/jdbc.ts";
-import { migrationModel } from "./migrations/model.ts";
+import { type EndState, migrationModel } from "./migrations/model.ts";
 import { captureModel } from "./model.ts";
 
 export function historyTest<Server extends JdbcServer & { dispose(): Promise<void> }>(
@@ -12,6 +13,7 @@ export function historyTest<Server extends JdbcServer & { dispose(): Promise<voi
   isInstalled: boolean,
   start: () => Promise<Server>,
   dialectOf: (server: Server) => Promise<Dialect>,
+  failing?: Dialect,
 ): void {
   describe.skipIf(!isInstalled)(`on ${name}`, () => {
     let server: Server;
@@ -51,6 +53,28 @@ export function historyTest<Server extends JdbcServer & { dispose(): Promise<voi
       async () => {
         const options = { seeds: 2, longSeeds: 30, mustReach: ["a reading ended"] };
         await checkModel(migrationModel(dialect, icebergEndState), options);
+      },
+      NO_TEST_TIMEOUT,
+    );
+
+    // The usual run has two histories, in PostgreSQL.
+    eachCase(test, failing ? { always: ["JDBC"], long: ["Iceberg"] } : { always: [], long: ["JDBC", "Iceberg"] })(
+      "after disruptions, each %s copy is equal or has a state that says why not",
+      async (sink) => {
+        const jdbc = async (box: Sandbox): Promise<EndState> => {
+          if (failing === undefined) return jdbcEndState(box, server, dialect.name);
+          // The copies are on this server, which does not fail.
+          const own = await dialect.open({} as never);
+          const end = await jdbcEndState(own, server, dialect.name);
+          return { ...end, close: () => end.close().then(own.close) };
+        };
+        const model = migrationModel(failing ?? dialect, sink === "JDBC" ? jdbc : icebergEndState, true);
+        const mustReach = [
+          "lose the position",
+          "a reading was abandoned",
+          ...(failing ? ["change the publication", "fail over"] : []),
+        ];
+        await checkModel(model, { seeds: 2, longSeeds: 10, mustReach });
       },
       NO_TEST_TIMEOUT,
     );

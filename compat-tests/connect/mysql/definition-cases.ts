@@ -147,7 +147,7 @@ export function definitionTests(flavor: Flavor, database): void {
     await db.query("RENAME TABLE t TO _t_del, _t_gho TO t; INSERT INTO t VALUES ('x', 1)");
     const source = db.start(settings, offset);
     expect(afters(await source.take(1))).toEqual([{ w: "x", id: 1 }]);
-    expect(source.warning).toMatch(/^Copies may differ from \w+\.t \(column "v" was dropped or renamed\)[^(]*$/);
+    expect(source.warning).toMatch(/^Incomplete tables: \w+\.t \(column "v" was dropped or renamed\)[^(]*$/);
   });
 
   test("columns that cannot be known stop the task, and each way out works", async () => {

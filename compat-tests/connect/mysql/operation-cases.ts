@@ -40,7 +40,7 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
       { n: 0, id: 4, v: "d" },
     ]);
     expect(source.dropped).toEqual([]);
-    expect(source.warning).toMatch(/^Copies may differ from \w+\.t \(column "v" has another definition\)[^(]*$/);
+    expect(source.warning).toMatch(/^Incomplete tables: \w+\.t \(column "v" has another definition\)[^(]*$/);
   });
 
   test("gh-ost's steps are followed while the connector is stopped", async () => {
@@ -65,7 +65,7 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
         { id: 4, v: "d" },
         { n: 0, id: 5 },
       ],
-      expect.stringMatching(/^Copies may differ from \w+\.t \(column "v" was dropped or renamed\)[^(]*$/),
+      expect.stringMatching(/^Incomplete tables: \w+\.t \(column "v" was dropped or renamed\)[^(]*$/),
     ]);
   });
 
@@ -242,6 +242,17 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     expect(await db.start({}, other).failure()).toContain("is not the file that was read before");
   });
 
+  test("the snapshot after a lost position ends with a record that has a column which was added meanwhile", async () => {
+    const db = await database();
+    const lost = { file: "absent.000001", pos: 4, odradek_server: "another" };
+    const source = db.start({ "snapshot.mode": "when_needed", "odradek.reread.mode": "auto" }, lost);
+    await source.take(3);
+    await db.query("UPDATE t SET v = 'x' WHERE id = 2; ALTER TABLE t ADD n int");
+    const before = source.offset.odradek_tables;
+    const records = await source.pollUntil(() => source.offset.odradek_tables !== before && source.tables.length === 0);
+    expect(records.at(-1).value.after).toEqual({ id: 1, v: "a", n: null });
+  });
+
   test("validation and the status warn of what the binlog lacks", async () => {
     const db = await database(`CREATE TABLE m (id int) ENGINE = MEMORY;
       CREATE TABLE child (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE);
@@ -249,13 +260,13 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     const warnings = await db.validate({ "topic.prefix": "db" });
     const source = db.start();
     await source.streaming();
-    expect(source.warning).toBe(warnings.join(". "));
-    expect(warnings.at(-1)).toContain(`The storage engine of ${db.name}.m`);
+    expect(source.tables).toHaveLength(warnings.length);
+    expect(warnings.at(-1)).toContain(`${db.name}.m: its storage engine`);
     // There is a warning exactly if the server does not log the cascade.
     await db.query("DELETE FROM t; INSERT INTO t VALUES (2, '')");
     const isLogged = (await source.through("c t 2")).includes("d child 1");
-    expect(warnings[0].includes(`A foreign key of ${db.name}.child has CASCADE`)).toBe(!isLogged);
-    if (!isLogged) expect(warnings[0]).toEndWith(`run: odradek reread db.${db.name}.child`);
+    expect(warnings[0].includes(`${db.name}.child: a foreign key has CASCADE`)).toBe(!isLogged);
+    if (!isLogged) expect(source.tables[0].remedy).toEndWith(`run: odradek reread db.${db.name}.child`);
   });
 
   test("a captured database that the server does not log is rejected", async () => {
@@ -301,7 +312,8 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
   test("a statement that removes or replaces rows without logging them causes a warning", async () => {
     const db = await database(`ALTER TABLE t PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (9),
       PARTITION q VALUES LESS THAN (99));
-      CREATE TABLE u (id int)`);
+      CREATE TABLE u (id int); CREATE TABLE zero (id int PRIMARY KEY); CREATE TABLE lost (id int);
+      CREATE TABLE broken (id int) ENGINE = MyISAM`);
     const source = db.start();
     await source.streaming();
     const command = (table) => `odradek reread db.${db.name}.${table}`;
@@ -309,12 +321,15 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
       ["ALTER TABLE t DROP PARTITION p", `${db.name}.t (DROP PARTITION changed its rows)`, command("t")],
       ["TRUNCATE u", `${db.name}.u (it was truncated)`],
       ["RENAME TABLE t TO x, u TO t", `${db.name}.x (it has the rows of ${db.name}.t)`],
-      ["DROP TABLE t", `still have their rows: ${db.name}.u, ${db.name}.t`],
-      [`DROP DATABASE ${db.name}`, `still have their rows: ${db.name}.u, ${db.name}.t, ${db.name}.x`],
+      ["ALTER TABLE zero MODIFY id int AUTO_INCREMENT", `${db.name}.zero (column "id" has another definition)`],
+      ["ALTER TABLE lost ENGINE = MEMORY; ALTER TABLE lost ENGINE = InnoDB", "another ENGINE changed its rows"],
+      ["REPAIR TABLE broken", `${db.name}.broken (REPAIR TABLE changed its rows)`],
     ]) {
       await db.query(statement);
       await source.pollUntil(() => parts.every((part) => source.warning?.includes(part)));
     }
-    expect(source.warning).not.toContain("odradek reread");
+    await db.query(`DROP DATABASE ${db.name}`);
+    await source.pollUntil(() => source.warning === null);
+    expect(source.tables).toEqual([]);
   });
 }

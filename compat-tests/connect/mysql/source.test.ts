@@ -60,6 +60,25 @@ for (const flavor of ["mysql", "mariadb"] as const) {
       return records;
     }
 
+    if (flavor === "mariadb") {
+      test("a reading has the row of a commit that was streamed while it waited for a replica", async () => {
+        const db = await database();
+        const source = db.start();
+        await source.streaming();
+        await server.query(`SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC;
+          SET GLOBAL rpl_semi_sync_master_timeout = 4000; SET GLOBAL rpl_semi_sync_master_enabled = ON`);
+        const commit = db
+          .query("INSERT INTO t VALUES (4, 'd')")
+          .finally(() => server.query("SET GLOBAL rpl_semi_sync_master_enabled = OFF"));
+        await source.pollUntil((records) => records.length > 0 && source.offset.odradek_row === undefined);
+        await source.stop();
+        const asked = db.start({ [`odradek.reread.request.db.${db.name}.t`]: "1" }, source.offset);
+        const records = await asked.take(3);
+        await commit;
+        expect(records.map(({ key }) => key.id)).toEqual([1, 2, 3, 4]);
+      });
+    }
+
     if (flavor === "mysql") {
       test.each(Object.entries(SCENARIOS))("writes Debezium's records: %s", async (name, scenario) => {
         const capture = toMysqlCapture((await recordsOf(name, scenario)).map(written));

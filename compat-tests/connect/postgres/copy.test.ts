@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Dice } from "../../../base/testing/dice.ts";
 import sinkConnector from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
 import { disconnect } from "../../../src/connect/connectors/postgres/connection.ts";
 import sourceConnector from "../../../src/connect/connectors/postgres-source/connector.ts";
@@ -11,6 +12,7 @@ import { available, temporary } from "../../lib/place.ts";
 import { reservePort } from "../../lib/ports.ts";
 import { hasPostgres, PGBOUNCER, type Postgres, startPostgres } from "../../lib/postgres.ts";
 import { until } from "../../lib/wait.ts";
+import { SinkGroup } from "../histories/migrations/sink-group.ts";
 import { RunningSource } from "./source-task.ts";
 
 describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
@@ -99,13 +101,38 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
     expect(await server.query(digests)).toEqual([{ ...before, n: "1" }]);
   });
 
+  test.each(["at once", "later"])("follows a rename that only changes the case, and a TRUNCATE %s", async (time) => {
+    const prefix = time.replace(" ", "");
+    const db = await server.createDatabase(prefix);
+    await db.query('CREATE TABLE "Users" (id int PRIMARY KEY); INSERT INTO "Users" VALUES (1), (2)');
+    const source = new RunningSource(db, { "odradek.reread.mode": "auto", "topic.prefix": prefix });
+    const sinks = new SinkGroup(sinkConnector, { ...sinkSettings(server.jdbcUrl), "delete.enabled": "true" }, 2, 2);
+    cleanups.push(
+      () => source.stop(),
+      () => sinks.stop(),
+    );
+    const settlesAt = (ids) =>
+      until(async () => {
+        for (const record of await source.poll()) sinks.append(record);
+        await sinks.deliver(new Dice(1, "deliver"), true);
+        const rows = await server.query(`SELECT id FROM ${prefix}_public_users ORDER BY 1`).catch(() => null);
+        return rows?.map(({ id }) => id).join() === ids && source.tables.length + sinks.tables.length === 0;
+      });
+    await settlesAt("1,2");
+    await db.query('ALTER TABLE "Users" RENAME TO users; INSERT INTO users VALUES (3)');
+    if (time === "later") await settlesAt("1,2,3");
+    await db.query("TRUNCATE users");
+    await settlesAt("");
+    expect([source.warning, sinks.warnings]).toEqual([null, []]);
+  });
+
   test("a table with a deferrable key gets a warning", async () => {
     const { source } = await capture(
       "deferred",
       "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE); CREATE TABLE u (id int PRIMARY KEY)",
     );
-    expect(source.logs.filter((line) => line.includes("deferrable"))).toEqual([expect.stringContaining("public.t ")]);
-    expect(source.warning).toContain("public.t has a deferrable key");
+    expect(source.logs.filter((line) => line.includes("deferrable"))).toEqual([expect.stringContaining("public.t:")]);
+    expect(source.warning).toContain("public.t (it has a deferrable key");
   });
 
   test("a table is described once its commit is visible", async () => {

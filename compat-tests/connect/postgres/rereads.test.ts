@@ -7,6 +7,7 @@ const AUTO = { "odradek.reread.mode": "auto", "incremental.snapshot.chunk.size":
 const ROWS = "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)";
 const phases = (records) => records.map((record) => `${summary(record)} ${readingOf(record)?.phase}`);
 const ended = (source) => source.pollUntil((records) => records.some((each) => readingOf(each)?.phase === "last"));
+const named = (source, text) => source.pollUntil(() => source.warning?.includes(text));
 
 describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => {
   let server: Postgres;
@@ -14,7 +15,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
   const running: RunningSource[] = [];
 
   beforeAll(async () => {
-    server = await startPostgres();
+    server = await startPostgres({ settings: { synchronous_commit: "local", synchronous_standby_names: "absent" } });
   });
   afterEach(async () => {
     await Promise.all(running.splice(0).map((source) => source.stop()));
@@ -65,9 +66,14 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
       e: ["DROP TABLE e; CREATE TABLE e (id int PRIMARY KEY, v int)", "it was replaced by another table"],
     };
     const tables = [...Object.keys(changes), "calm"];
-    const { db, source, resume } = await start(tables.map((name) => ROWS.replaceAll(" t ", ` ${name} `)).join(";"));
+    const { db, source, resume } = await start(
+      tables
+        .map((name) => ROWS.replaceAll(" t ", ` ${name} `))
+        .concat("CREATE TABLE toasted (v text)")
+        .join(";"),
+    );
     await db.query("ALTER TABLE calm ADD n int, ALTER v SET DEFAULT 1, ALTER v SET NOT NULL; CREATE INDEX ON calm (v)");
-    await db.query("VACUUM FULL b");
+    await db.query("VACUUM FULL toasted");
     for (const [sql] of Object.values(changes)) await db.query(sql);
     const isNamed = ([name, [, text]]) => source.warning?.includes(`public.${name} (${text}`);
     expect(await source.pollUntil(() => Object.entries(changes).every(isNamed))).toEqual([]);
@@ -141,7 +147,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(source.warning).toContain("public.p (a partition was detached");
   });
 
-  test("the status names a generated column, a table without a key, and a dropped table", async () => {
+  test("the status names a generated column and a table without a key, but no dropped table", async () => {
     const { db, source } = await start(
       `${ROWS}; CREATE TABLE keyless (a int); CREATE TABLE gone (id int PRIMARY KEY);
       ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * v) STORED`,
@@ -149,8 +155,8 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     );
     await db.query("ALTER TABLE keyless RENAME a TO b; DROP TABLE gone");
     await source.pollUntil(() => source.warning?.includes("it has no primary key"));
-    expect(source.warning).toContain("generated columns of public.t (twice)");
-    expect(source.warning).toContain("still have their rows: public.gone");
+    expect(source.warning).toContain("public.t (PostgreSQL does not send its generated columns");
+    expect(source.warning).not.toContain("public.gone");
   });
 
   test.each(["public.*", "public.t"])("a table that was written under another name is read (%s)", async (tables) => {
@@ -166,5 +172,155 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(phases(await ended(source))).toEqual(["r t 7 last"]);
     await db.query("INSERT INTO t VALUES (8)");
     expect(phases(await source.take(1))).toEqual(["c t 8 done"]);
+  });
+
+  test("a table that a migration takes out of the publication is incomplete, until it is back and read", async () => {
+    const { db, source, resume } = await start(`${ROWS}; CREATE PUBLICATION dbz_publication FOR TABLE t`, AUTO);
+    await db.query(
+      "CREATE TABLE n (id int PRIMARY KEY); INSERT INTO n VALUES (7); DROP TABLE t; ALTER TABLE n RENAME TO t",
+    );
+    expect(await named(source, "public.t (publication dbz_publication does not publish it")).toEqual([]);
+    expect(source.tables).toMatchObject([
+      { topic: "db.public.t", state: "incomplete", remedy: expect.stringContaining("ADD TABLE") },
+    ]);
+    await source.stop();
+    await db.query("ALTER PUBLICATION dbz_publication ADD TABLE t");
+    const resumed = resume(source.offset);
+    expect([phases(await ended(resumed)), resumed.warning, resumed.tables]).toEqual([["r t 7 last"], null, []]);
+  });
+
+  const PARTITIONED = "CREATE TABLE t (id int PRIMARY KEY) PARTITION BY RANGE (id)";
+  const NEW_PARTITION = "CREATE TABLE p PARTITION OF t DEFAULT; INSERT INTO t VALUES (1)";
+  test.each([
+    [
+      "it has joined the publication",
+      `${ROWS}; CREATE PUBLICATION dbz_publication FOR TABLE t`,
+      "ALTER PUBLICATION dbz_publication DROP TABLE t; DELETE FROM t; ALTER PUBLICATION dbz_publication ADD TABLE t",
+    ],
+    ["a new partition was", PARTITIONED, `${NEW_PARTITION}; DROP TABLE p`],
+    ["a new partition was", PARTITIONED, `${NEW_PARTITION}; TRUNCATE p`],
+    [
+      "it was rewritten",
+      `${ROWS}; ALTER TABLE t ADD s text`,
+      "ALTER TABLE t SET UNLOGGED; DELETE FROM t; ALTER TABLE t SET LOGGED",
+    ],
+    [
+      "it may have had rows",
+      `CREATE SCHEMA other; SET search_path = other; ${ROWS}`,
+      "ALTER TABLE other.t SET SCHEMA public",
+    ],
+    [
+      "its replica identity lacks",
+      `${ROWS}; ALTER TABLE t ALTER v SET NOT NULL, ADD UNIQUE (v)`,
+      "ALTER TABLE t REPLICA IDENTITY USING INDEX t_v_key",
+    ],
+  ])("what happened while the source was down is named: %s (%#)", async (reason, before, meanwhile) => {
+    const { db, source, resume } = await start(before, {
+      "publish.via.partition.root": "true",
+      "schema.include.list": "public",
+    });
+    await source.stop();
+    for (const statement of meanwhile.split(";")) await db.query(statement);
+    await db.query(ROWS.replaceAll(" t ", " fresh "));
+    const resumed = resume(source.offset);
+    await named(resumed, `public.t (${reason}`);
+    // The new table is complete, if the publication is for all tables.
+    expect(resumed.tables).toHaveLength(before.includes("FOR TABLE") ? 2 : 1);
+  });
+
+  test("tables and columns that join or leave the lists are incomplete", async () => {
+    const tables = ["joins", "leaves", "stays", "widens"].map((name) => ROWS.replaceAll(" t ", ` ${name} `));
+    const { source, resume } = await start(tables.join(";"), {
+      "table.exclude.list": "public.joins",
+      "column.exclude.list": "public.widens.v",
+    });
+    await source.stop();
+    const lists = { "table.exclude.list": "public.leaves", "column.exclude.list": "" };
+    const changed = resume(source.offset, lists);
+    await named(changed, "no longer capture it");
+    const topics = changed.tables.map(({ topic }) => topic).sort();
+    expect(topics).toEqual(["db.public.joins", "db.public.leaves", "db.public.widens"]);
+    await changed.stop();
+    const asked = resume(changed.offset, {
+      ...lists,
+      ...Object.fromEntries(topics.map((topic) => [`odradek.reread.request.${topic}`, "1"])),
+    });
+    await asked.take(6);
+    expect([asked.warning, asked.tables]).toEqual([null, []]);
+  });
+
+  test.each(["auto", "warn"])(
+    "after a lost slot, the new snapshot is a reading, or the table is named (%s)",
+    async (mode) => {
+      const { db, source, resume } = await start(ROWS, { "odradek.reread.mode": mode, "snapshot.mode": "when_needed" });
+      await source.stop();
+      await db.query(`DELETE FROM t WHERE id = 2; SELECT pg_drop_replication_slot('${db.options.database}')`);
+      const resumed = resume(source.offset);
+      if (mode === "warn") await named(resumed, "public.t (Replication slot");
+      else expect(phases(await ended(resumed))).toEqual(["r t 1 open", "r t 3 open", "r t 1 last"]);
+      expect(resumed.tables).toHaveLength(mode === "warn" ? 1 : 0);
+    },
+  );
+
+  test("a value that records cannot hold makes its table incomplete, until a reading no longer finds one", async () => {
+    const values = {
+      a: "interval '1 month'",
+      b: "'NaN'::numeric",
+      c: "ARRAY[[1], [2]]",
+      d: "ROW(1, 2)::pair",
+      e: "'[5:5]={1}'::int[]",
+      fine: "interval '1 day 2.5 s'",
+    };
+    const tables = Object.entries(values).map(
+      ([name, value]) => `CREATE TABLE ${name} AS SELECT 1 id, ${value} v; ALTER TABLE ${name} ADD PRIMARY KEY (id)`,
+    );
+    const { db, source, resume } = await start(`CREATE TYPE pair AS (x int, y int); ${tables.join(";")}`, AUTO);
+    expect(source.warning).toMatch(/a \(records lack a value of column "v".*reread( db\.public\.[a-e]){5}$/);
+    await source.stop();
+    await db.query("UPDATE b SET v = 1");
+    const asked = resume(source.offset, {
+      "odradek.reread.request.db.public.a": "1",
+      "odradek.reread.request.db.public.b": "1",
+    });
+    await asked.pollUntil(() => asked.metrics.get("RereadTables") === 0);
+    expect(asked.tables.map(({ table }) => table.at(-1))).toEqual([..."acde"]);
+  });
+
+  test("a reading ends when its table is dropped, also after a restart", async () => {
+    const { db, source, resume } = await start(ROWS, AUTO);
+    await db.query("ALTER TABLE t RENAME v TO w");
+    const [first] = await source.take(2);
+    await source.stop();
+    await db.query("DROP TABLE t");
+    const resumed = resume(source.offset);
+    const records = await resumed.take(1);
+    expect([phases(records), records[0].keySchema, resumed.tables]).toEqual([
+      ["tombstone t 0 dropped"],
+      first.keySchema,
+      [],
+    ]);
+  });
+
+  test("a reading has the row of a commit that was streamed while it waited for a standby", async () => {
+    const { db, source, resume } = await start(ROWS);
+    await db.query("INSERT INTO t VALUES (4, 4)");
+    const commit = db.query("SET synchronous_commit = on; INSERT INTO t VALUES (5, 5)");
+    await source.through("c t 5");
+    await source.pollUntil(() => source.offset.messageType === "COMMIT");
+    await source.stop();
+    const asked = resume(source.offset, { "odradek.reread.request.db.public.t": "1" });
+    const records = await asked.pollUntil(() => asked.metrics.has("RereadTables"));
+    for (const _ of [1, 2, 3]) records.push(...(await asked.poll()));
+    await db.query("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+    await commit;
+    records.push(...(await asked.pollUntil(() => asked.metrics.get("RereadTables") === 0)));
+    expect(phases(records).at(-1)).toBe("r t 5 last");
+  });
+
+  test("without a primary key, the replica identity's index is the key", async () => {
+    const { db, source, snapshot } = await start(`CREATE TABLE t (a int NOT NULL UNIQUE, b int NOT NULL UNIQUE);
+      ALTER TABLE t REPLICA IDENTITY USING INDEX t_b_key; INSERT INTO t VALUES (1, 2)`);
+    await db.query("DELETE FROM t");
+    expect([snapshot[0].key, (await source.take(1))[0].key]).toEqual([{ b: 2 }, { b: 2 }]);
   });
 });

@@ -2,6 +2,7 @@
 import type { SourceConnector, SourceTask } from "../../../src/connect/api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../../src/connect/api/records.ts";
 import type { Struct } from "../../../src/connect/api/schema.ts";
+import type { TableState } from "../../../src/connect/api/table-state.ts";
 import postgres from "../../../src/connect/connectors/postgres-source/connector.ts";
 import { parseSettings } from "../../../src/connect/settings/parse-settings.ts";
 import { until } from "../../lib/wait.ts";
@@ -25,6 +26,7 @@ export class RunningSource {
   readonly logs: string[] = [];
   readonly dropped: string[] = [];
   warning: string | null = null;
+  tables: readonly TableState[] = [];
   isStalled = false;
   /** After all that was polled. */
   offset: SourceMap | null;
@@ -51,6 +53,9 @@ export class RunningSource {
       setMetric: (name, value) => this.metrics.set(name, value),
       setWarning: (message, options) => {
         [this.warning, this.isStalled] = [message, options?.isStalled === true];
+      },
+      setTables: (tables) => {
+        this.tables = tables;
       },
       reportDropped: (reason) => void this.dropped.push(reason),
       offset: async () => stored,

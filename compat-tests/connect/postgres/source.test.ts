@@ -56,13 +56,15 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
     const [raw, warnings] = [{ ...db.sourceSettings, "topic.prefix": "db" }, []];
     await postgres.validate({}, raw, (message) => warnings.push(message));
     expect(warnings).toEqual([
-      "Publication dbz_publication does not publish deletes",
-      expect.stringContaining("a row filter for public.t:"),
-      expect.stringContaining("a column list for public.u:"),
+      expect.stringContaining("public.t and 1 more: publication dbz_publication does not publish deletes"),
+      expect.stringContaining("public.t: publication dbz_publication has a row filter"),
+      expect.stringContaining("public.u: publication dbz_publication has a column list"),
     ]);
     const source = start(db);
     await source.streaming();
-    expect(source.warning).toBe(warnings.join(". "));
+    expect(source.warning).toContain("public.u (publication dbz_publication does not publish deletes)");
+    await db.query("ALTER PUBLICATION dbz_publication SET (publish = 'insert, update, delete')");
+    await source.pollUntil(() => /public.t .*a row filter.*public.u .*a column list/.test(source.warning));
   });
 
   test("reads the rows, then the changes, with added columns and tables", async () => {
@@ -267,7 +269,9 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
     await db.query("CREATE PUBLICATION dbz_publication");
     const reader = start(db, { "database.user": "reader", "database.password": "secret" });
     expect(await reader.failure()).toContain("row-level security");
-    expect(reader.warning).toContain("did not publish public.t");
+    const unrestricted = start(db);
+    await unrestricted.streaming();
+    expect(unrestricted.warning).toContain("public.t (publication dbz_publication does not publish it)");
   });
 
   test("a column keeps its values after its type was dropped", async () => {
@@ -285,7 +289,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
       CREATE TABLE "aéb" (id int PRIMARY KEY); INSERT INTO "aéb" VALUES (2)`);
     const source = start(db);
     expect((await source.streaming()).map(summary)).toEqual(["r a_b 1", "r a_b 2"]);
-    expect(source.warning).toBe('Tables "public.a\\nb" and "public.aéb" share the topic db.public.a_b');
+    expect(source.warning).toContain('"public.a\\nb" and "public.aéb" share the topic db.public.a_b');
   });
 
   test("the database's time limits do not apply, and a query that is canceled is retried", async () => {

@@ -1,18 +1,19 @@
-/** A worker continues the PostgreSQL source, the JDBC sink and the Iceberg sink of a killed worker of release 0.5. */
+/** A worker continues the PostgreSQL source, the JDBC sink and the Iceberg sink of a killed worker of a release. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
+import { eachCase } from "../../../base/testing/long.ts";
 import { runCommand } from "../../../src/cli/tools/testing/run.ts";
 import { connect, valuesOf } from "../../../tests/backup/support.ts";
 import { startOdradek } from "../../lib/brokers.ts";
 import { startConnectWorker } from "../../lib/connect-worker.ts";
 import { folder, temporary } from "../../lib/place.ts";
 import { hasPostgres, startPostgres } from "../../lib/postgres.ts";
-import { checkOut, hasCommit, RELEASE_0_5 } from "../../lib/releases.ts";
+import { checkOut, hasCommit, RELEASE_0_5, RELEASE_0_6 } from "../../lib/releases.ts";
 import { until } from "../../lib/wait.ts";
 
-test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5))(
-  "both copies follow the source without a second snapshot, and through a later migration",
-  async () => {
+eachCase(test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5)), { always: [RELEASE_0_6], long: [RELEASE_0_5] })(
+  "both copies follow the source without a second snapshot, and through a later migration and a lost slot (%s)",
+  async (release: string) => {
     await using stack = new AsyncDisposableStack();
     const { path } = stack.adopt(temporary("upgrade"), (each) => each.remove());
     const server = stack.adopt(await startPostgres(), (each) => each.dispose());
@@ -28,6 +29,7 @@ test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5))(
         ...db.sourceSettings,
         "topic.prefix": "shop",
         "odradek.reread.mode": "auto",
+        "snapshot.mode": "when_needed",
       },
       jdbc: {
         "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector",
@@ -57,7 +59,7 @@ test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5))(
       "consumer.metadata.max.age.ms": 1000,
     };
     const options = { kind: "odradek", mode: "distributed", bootstrap, directory: path, settings: ofWorker } as const;
-    const released = await checkOut(RELEASE_0_5, folder(path, "checkout"));
+    const released = await checkOut(release, folder(path, "checkout"));
     let worker = await startConnectWorker({ ...options, command: [process.execPath, released, "connect-distributed"] });
     stack.defer(() => worker.end("SIGKILL"));
     for (const [name, config] of Object.entries(connectors)) {
@@ -103,6 +105,23 @@ test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5))(
     await untilBothAreEqual();
     const copied = await server.query("SELECT max(n) AS largest, count(*) FROM shop_public_t WHERE state = 'new'");
     expect(copied).toEqual([{ largest: String(2 ** 40), count: "100" }]);
+
+    const tasks = async () =>
+      Object.values((await worker.request("GET", "/connectors?expand=status")).body).flatMap(
+        ({ status }) => status.tasks,
+      );
+    await db.query("ALTER TABLE t SET UNLOGGED; DELETE FROM t WHERE id = 50");
+    await until(
+      async () => (await tasks()).some(({ tables }) => tables?.[0].reason.includes("does not publish it")),
+      100,
+    );
+    await worker.request("PUT", "/connectors/source/stop");
+    await until(() => db.query("SELECT pg_drop_replication_slot('debezium')").catch(() => false), 100);
+    await db.query("ALTER TABLE t SET LOGGED, DROP price; DELETE FROM t WHERE id = 60");
+    await worker.request("PUT", "/connectors/source/resume");
+    await untilBothAreEqual();
+    await until(async () => (await tasks()).every(({ tables, warning }) => !tables && !warning), 100);
+    expect(await server.query("SELECT FROM information_schema.columns WHERE column_name = 'price'")).toEqual([]);
   },
   300_000,
 );

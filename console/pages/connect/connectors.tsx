@@ -6,6 +6,7 @@ import type {
   ConnectorList,
   ConnectorSummary,
   ConnectorTask,
+  TaskTable,
 } from "../../../src/services/http/connect-types.ts";
 import { count, seconds, words } from "../../lib/format.ts";
 import { May } from "../../lib/permissions.tsx";
@@ -28,7 +29,10 @@ const tones: Readonly<Record<string, Tone>> = { RUNNING: "good", PAUSED: "warn",
 function State({ state, tasks = [] }: { state: string; tasks?: readonly ConnectorTask[] }): JSX.Element {
   const running = state === "RUNNING" ? tasks : [];
   if (running.some(({ stalledSinceMs }) => stalledSinceMs !== null)) return <Badge tone="bad">Stalled</Badge>;
-  if (running.some(({ dropped }) => dropped > 0)) return <Badge tone="warn">Dropped records</Badge>;
+  if (running.some(({ tables }) => tables.some((table) => table.state === "incomplete")))
+    return <Badge tone="warn">Incomplete tables</Badge>;
+  if (running.some(({ dropped, warning }) => dropped > 0 && warning !== null))
+    return <Badge tone="warn">Dropped records</Badge>;
   const tone = running.some(({ warning }) => warning !== null) ? "warn" : (tones[state] ?? "neutral");
   return <Badge tone={tone}>{words(state.toLowerCase())}</Badge>;
 }
@@ -126,6 +130,16 @@ const taskColumns: Column<ConnectorTask>[] = [
   { title: "Last error", class: "wrap", cell: ({ error }) => firstLine(error) },
 ];
 
+const tableColumns: Column<TaskTable>[] = [
+  { title: "Table", class: "mono wrap", cell: ({ table }) => table },
+  {
+    title: "State",
+    cell: ({ state }) => <Badge tone={state === "incomplete" ? "warn" : "accent"}>{words(state)}</Badge>,
+  },
+  { title: "Reason", class: "wrap", cell: ({ reason }) => reason },
+  { title: "Remedy", class: "wrap optional", cell: ({ remedy }) => remedy },
+];
+
 const configColumns: Column<[name: string, value: string]>[] = [
   { title: "Setting", class: "mono wrap", cell: ([name]) => name },
   { title: "Value", class: "mono wrap", cell: ([, value]) => value },
@@ -152,6 +166,9 @@ function Config({ name }: { name: string }): JSX.Element {
 
 function Details({ connector }: { connector: ConnectorSummary }): JSX.Element {
   const { className, group, lag, lagSeconds, tasks, error } = connector;
+  // The tasks of a sink report the same tables.
+  const keyOf = ({ table, state }: TaskTable): string => `${state} ${table}`;
+  const tables = [...new Map(tasks.flatMap((task) => task.tables).map((each) => [keyOf(each), each])).values()];
   return (
     <>
       {[...new Set(tasks.flatMap(({ warning }) => warning ?? []))].map((warning) => (
@@ -171,6 +188,11 @@ function Details({ connector }: { connector: ConnectorSummary }): JSX.Element {
       <Card>
         <Table rows={tasks} columns={taskColumns} keyOf={({ id }) => id} empty={<Empty title="No tasks" />} />
       </Card>
+      {tables.length > 0 && (
+        <Card title="Tables that are not complete">
+          <Table rows={tables} columns={tableColumns} keyOf={keyOf} />
+        </Card>
+      )}
       {error !== null && <Snippet text={error} />}
       <Config name={connector.name} />
     </>

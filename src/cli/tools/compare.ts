@@ -10,7 +10,7 @@ import { parseConnectorFiles } from "../../connect/launch/connector-files.ts";
 import { surroundingsOf, Variables } from "../../connect/worker/config/variables.ts";
 import type { ToolContext } from "./frame/context.ts";
 import { CommandFailed, jsonOption, type OptionValues, ToolError, tool } from "./frame/tool.ts";
-import { requestReread, urlOption, workerUrl } from "./reread.ts";
+import { type ReportedState, reportedStates, requestReread, urlOption, workerUrl } from "./reread.ts";
 
 const options = {
   source: { value: "file", required: true, help: "The config of the PostgreSQL, MySQL or MariaDB source connector." },
@@ -34,7 +34,7 @@ const options = {
   },
   "max-rows": { value: "count", type: "int", default: 10, help: "How many differing rows of a table are named." },
   repair: { help: "Ask the source to read each table that differs again, as `odradek reread` does." },
-  url: { ...urlOption, onlyWith: ["repair"] },
+  url: { ...urlOption, help: `${urlOption.help} If one is given, the states of its tables are shown too.` },
   "worker-config": { value: "file", help: "The worker's settings, if the configs use its config providers." },
   ...jsonOption(),
 } as const;
@@ -63,10 +63,11 @@ export const command = tool({
       return config;
     };
     let source: RawConfig;
+    let sink: RawConfig;
     let result: Result;
     try {
       source = configIn(given.source);
-      const sink = given.sink === undefined ? icebergSinkOf(given, context) : configIn(given.sink);
+      sink = given.sink === undefined ? icebergSinkOf(given, context) : configIn(given.sink);
       result = await run(source, sink, given, context);
     } catch (cause) {
       if (cause instanceof ToolError) throw cause;
@@ -76,17 +77,35 @@ export const command = tool({
     const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0);
     const topics = differing.flatMap((table) => (table.canBeReread ? table.topics : []));
     const keyless = differing.flatMap((table) => (table.canBeReread ? [] : shown(table.table)));
-    if (given.json) context.printJson({ ...result, tables });
-    else for (const line of reportOf({ ...result, tables })) context.print(line);
+    const states = await statesOf([source.name ?? "", sink.name ?? ""], given, context);
+    if (given.json) context.printJson({ ...result, tables, states });
+    else for (const line of [...reportOf({ ...result, tables }), ...(states ?? []).map(stateLine)]) context.print(line);
     if (given.repair && topics.length > 0) {
       await requestReread({ url: workerUrl(given.url, context), connector: source.name }, topics);
       if (!given.json) context.print(`Asked ${source.name} to read again: ${topics.join(", ")}`);
     } else if (!given.json && topics.length > 0) context.print(`To repair: odradek reread ${topics.join(" ")}`);
     if (!given.json && keyless.length > 0)
-      context.print(`A reading needs a key. First add a primary key to the source of: ${keyless.join(", ")}`);
-    return differing.length > 0 || tables.some(({ error }) => error !== null) ? 1 : 0;
+      context.print(`A snapshot needs a key. First add a primary key to the source of: ${keyless.join(", ")}`);
+    return differing.length > 0 || tables.some(isUncompared) ? 1 : 0;
   },
 });
+
+/** Null if no worker is named, or it does not respond: the comparison holds without it. */
+async function statesOf(
+  connectors: readonly string[],
+  given: Options,
+  context: ToolContext,
+): Promise<ReportedState[] | null> {
+  if (!given.repair && (given.url ?? context.io.env.ODRADEK_CONNECT_URL) === undefined) return null;
+  const wanted = listOf(given.topics);
+  try {
+    const states = await reportedStates(workerUrl(given.url, context), connectors);
+    return states.filter(({ topic }) => wanted.length === 0 || wanted.includes(topic));
+  } catch (error) {
+    context.warn(`The states of the tables are not shown. ${messageOf(error)}`);
+    return null;
+  }
+}
 
 function icebergSinkOf(given: Options, context: ToolContext): RawConfig {
   const { warehouse, "catalog-uri": uri, namespace = "kafka" } = given;
@@ -134,9 +153,17 @@ const counted = (count: number, noun: string): string => `${count} ${noun}${coun
 /** A name from a database may have any character. */
 const shown = (name: string): string => (/^[\w.$-]+$/.test(name) ? name : JSON.stringify(name));
 
+const oneLine = (text: string): string => text.replace(/\p{Cc}+/gu, " ");
+
+const isUncompared = ({ error, differingCount, lossyColumns }: TableResult): boolean =>
+  error !== null || (differingCount === 0 && lossyColumns.some(({ isCompared }) => !isCompared));
+
+const stateLine = ({ connector, table, state, reason, remedy }: ReportedState): string =>
+  oneLine(`Connector ${connector} reports ${shown(table)} as ${state}: ${reason}${remedy ? `. ${remedy}` : ""}`);
+
 function reportOf({ tables, notCopied }: Result): string[] {
   const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0).length;
-  const failed = tables.filter(({ error }) => error !== null).length;
+  const failed = tables.filter(isUncompared).length;
   const verdict = `Of ${counted(tables.length, "table")}, ${differing || "none"} ${differing > 1 ? "differ" : "differs"}`;
   return [
     ...tables.flatMap(linesOf),
@@ -149,7 +176,7 @@ function reportOf({ tables, notCopied }: Result): string[] {
 
 function linesOf(result: TableResult): string[] {
   const { table, sourceRows, differingCount, differences, missingColumns, busyCount, error } = result;
-  if (error !== null) return [`FAILED   ${shown(table)}: ${error.replace(/\p{Cc}+/gu, " ")}`];
+  if (error !== null) return [`FAILED   ${shown(table)}: ${oneLine(error)}`];
   const details = differences.map(({ key, kind, columns }) => {
     const what = {
       missing: "is missing in the copy",
@@ -165,9 +192,13 @@ function linesOf(result: TableResult): string[] {
   if (busyCount > 0) {
     details.push(`In ${counted(busyCount, "row")}, columns that kept changing on both sides could not be compared.`);
   }
+  for (const { name, reason, isCompared } of result.lossyColumns)
+    details.push(
+      oneLine(`Column ${shown(name)} ${isCompared ? "loses information in records" : "was not compared"}. ${reason}.`),
+    );
   const head =
     differingCount === 0
-      ? `EQUAL    ${shown(table)}: ${counted(sourceRows, "row")}`
+      ? `${busyCount > 0 || isUncompared(result) ? "PARTIAL" : "EQUAL  "}  ${shown(table)}: ${counted(sourceRows, "row")}`
       : `DIFFERS  ${shown(table)}: ${counted(differingCount, "row")}; the source has ${sourceRows}`;
   return [head, ...details.map((line) => `         ${line}`)];
 }

@@ -1,6 +1,7 @@
 /** `odradek reread`: asks a change capture source to read tables again, through a Connect worker's REST API. */
 import { randomUUID } from "node:crypto";
 import { messageOf } from "../../../base/message-of.ts";
+import type { TableState } from "../../connect/api/table-state.ts";
 import { REREAD_REQUEST } from "../../connect/connectors/sink-support/readings.ts";
 import type { ToolContext } from "./frame/context.ts";
 import { CommandFailed, ToolError, tool } from "./frame/tool.ts";
@@ -18,10 +19,20 @@ export interface WorkerAddress {
 
 type Connectors = Record<string, { readonly info?: { readonly config?: Readonly<Record<string, string>> } }>;
 
+function userInfoOf({ username, password }: URL): string {
+  try {
+    return decodeURIComponent(`${username}:${password}`);
+  } catch {
+    throw new ToolError(
+      "The user or password in the worker's URL has a % that starts no valid escape. Write it as %25.",
+    );
+  }
+}
+
 async function call(address: string, method: string, path: string, body?: unknown): Promise<unknown> {
   const url = /^https?:\/\//i.test(address) ? URL.parse(address.replace(/\/*$/, path)) : null;
   if (url === null) throw new ToolError("The worker's URL must have the form http://HOST:PORT or https://HOST:PORT.");
-  const userInfo = url.username && decodeURIComponent(`${url.username}:${url.password}`);
+  const userInfo = url.username && userInfoOf(url);
   [url.username, url.password] = ["", ""];
   const headers = {
     "content-type": "application/json",
@@ -68,6 +79,18 @@ export async function requestReread(worker: WorkerAddress, topics: readonly stri
   return bySource;
 }
 
+export type ReportedState = TableState & { readonly connector: string };
+
+/** The tables that the tasks of these connectors do not report as complete. */
+export async function reportedStates(url: string, connectors: readonly string[]): Promise<ReportedState[]> {
+  type Statuses = Record<string, { status?: { tasks: readonly { tables?: readonly TableState[] }[] } }>;
+  const statuses = (await call(url, "GET", "/connectors?expand=status")) as Statuses;
+  return connectors.flatMap((connector) => {
+    const tables = statuses[connector]?.status?.tasks.flatMap((task) => task.tables ?? []) ?? [];
+    return [...new Map(tables.map((each) => [`${each.state} ${each.table}`, { connector, ...each }])).values()];
+  });
+}
+
 export const urlOption = {
   value: "url",
   help: `A Connect worker, with USER:PASSWORD@ if it needs them. Default: $ODRADEK_CONNECT_URL, or ${DEFAULT_URL}.`,
@@ -88,8 +111,6 @@ export const command = tool({
     const url = workerUrl(options.url, context);
     for (const [name, topics] of await requestReread({ url, connector: options.connector }, context.operands))
       context.print(`Asked ${name} to read again: ${topics.join(", ")}`);
-    context.print(
-      "The task's status has the tables that are left as RereadTables, and a warning if one cannot be read.",
-    );
+    context.print("The task's status lists each table until its snapshot has ended.");
   },
 });

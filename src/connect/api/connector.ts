@@ -1,6 +1,7 @@
 /** The interface of connectors. The worker calls one method of a task at a time, unless a method says otherwise. */
 import type { RecordPosition, SinkRecord, SourceMap, SourceRecord, TopicPartition } from "./records.ts";
 import type { ConfigOf, Configurable, RawConfig, Settings } from "./settings.ts";
+import type { TableState } from "./table-state.ts";
 
 /** What the worker offers to every task. */
 export interface TaskContext {
@@ -21,6 +22,8 @@ export interface TaskContext {
    * sets `isStalled`. One that throws a `RetriableError` need not: the worker reports that.
    */
   setWarning(message: string | null, options?: { readonly isStalled?: boolean }): void;
+  /** Publishes the tables that are not complete. They stand until the next call. @internal */
+  setTables?(tables: readonly TableState[]): void;
   /** Counts records that the task has left out for good, other than by a sink's `reject`. */
   reportDropped(reason: string, count?: number): void;
 }
@@ -78,6 +81,8 @@ export interface SinkTaskContext extends TaskContext {
 
 /** Gets the records of its assigned partitions, and writes them to another system. */
 export interface SinkTask {
+  /** It gets the tombstone that ends the snapshot of a dropped table, whose key is invented. @internal */
+  readonly followsSnapshots?: boolean;
   /** Called when partitions are assigned. A task that stores its own offsets returns where to read from. */
   open?(partitions: readonly TopicPartition[]): Promise<readonly RecordPosition[] | undefined>;
   /** Takes the next records. It is also called without records, about once a second, so that a task can act on time. */

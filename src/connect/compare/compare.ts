@@ -3,11 +3,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "../../../base/message-of.ts";
 import { DataError } from "../api/errors.ts";
 import type { SourceRecord } from "../api/records.ts";
-import type { Field, Value } from "../api/schema.ts";
+import type { Field } from "../api/schema.ts";
 import { fieldsOf, type NamedValue, plainText } from "../connectors/sink-support/values.ts";
 import type { Pipeline } from "./connectors.ts";
 import { type ComparedRow, Ledger, type RowDifference } from "./ledger.ts";
 import type { CopiedTable, Copy, SourceTable } from "./sides.ts";
+import { type StoredRow, storedRowOf } from "./stored-values.ts";
 
 export interface Comparison {
   readonly tables: readonly SourceTable[];
@@ -19,6 +20,12 @@ export interface Comparison {
   /** For each table. */
   readonly differencesMax: number;
   progress(status: string): void;
+}
+
+export interface LossyColumn {
+  readonly name: string;
+  readonly reason: string;
+  readonly isCompared: boolean;
 }
 
 export interface TableResult {
@@ -34,6 +41,8 @@ export interface TableResult {
   readonly differingCount: number;
   readonly differences: readonly (Omit<RowDifference, "columns"> & { readonly columns: readonly string[] })[];
   readonly busyCount: number;
+  /** The columns of which records lack information. If they are not compared, the table is not known to be equal. */
+  readonly lossyColumns: readonly LossyColumn[];
   /** Why the table could not be compared. */
   readonly error: string | null;
 }
@@ -126,7 +135,14 @@ class TableCheck {
 
   constructor(table: string, comparison: Comparison) {
     this.#comparison = comparison;
-    const empty = { sourceRows: 0, missingColumns: [], differingCount: 0, differences: [], busyCount: 0 };
+    const empty = {
+      sourceRows: 0,
+      missingColumns: [],
+      lossyColumns: [],
+      differingCount: 0,
+      differences: [],
+      busyCount: 0,
+    };
     this.result = { table, topics: [], exists: true, canBeReread: true, ...empty, error: null };
   }
 
@@ -167,7 +183,8 @@ class TableCheck {
     this.#columnsText = columnsText;
     this.#ledger ??= new Ledger();
     const ledger = this.#ledger;
-    const sourceRows = await this.#readSources(layout, described, ledger);
+    const lossy = new Map<string, LossyColumn>();
+    const sourceRows = await this.#readSources(layout, described, ledger, lossy);
     const copied = described && (await copy.open(table, fields));
     try {
       if (copied?.columnTypes.join() !== described?.columnTypes.join()) throw new Error("Its columns have changed.");
@@ -184,6 +201,7 @@ class TableCheck {
     const nameAt = (index: number): string => (fields[index] as NamedValue).name;
     return {
       sourceRows,
+      lossyColumns: [...lossy.values()],
       canBeReread: layout.canBeReread,
       exists: described !== null,
       missingColumns: fields.filter((_, at) => described?.columnTypes[at] === null).map(({ name }) => name),
@@ -193,10 +211,26 @@ class TableCheck {
     };
   }
 
-  async #readSources(layout: Layout, copied: CopiedTable | null, ledger: Ledger): Promise<number> {
-    const { pipeline, copy } = this.#comparison;
-    const expected = ({ name, schema }: NamedValue, at: number, row: readonly NamedValue[]): string | null => {
-      const value: Value = (row[at]?.name === name ? row[at] : row.find((each) => each.name === name))?.value ?? null;
+  async #readSources(
+    layout: Layout,
+    copied: CopiedTable | null,
+    ledger: Ledger,
+    lossy: Map<string, LossyColumn>,
+  ): Promise<number> {
+    const { pipeline, copy, ignoredColumns } = this.#comparison;
+    const expected = (
+      { name, schema }: NamedValue,
+      at: number,
+      row: readonly NamedValue[],
+      storedRow: StoredRow,
+    ): string | null => {
+      const field = row[at]?.name === name ? row[at] : row.find((each) => each.name === name);
+      const [value, stored] = [field?.value ?? null, field && storedRow.behind(field)];
+      const direct = stored && copied?.columnTypes[at] ? copied.expectedOfStored?.(at, stored) : null;
+      const isLost = storedRow.losses.has(name);
+      // The spelling of a double would round the stored digits as the conversion has.
+      if (direct && !(isLost && schema?.type === "float64")) return direct;
+      if (stored && isLost) return `${stored.text} (which a record cannot hold)`;
       if (value === null) return null;
       if (!copied?.columnTypes[at]) return plainText(schema, value);
       try {
@@ -210,19 +244,25 @@ class TableCheck {
     for (const source of this.sources) {
       for await (const records of source.records()) {
         const rows: ComparedRow[] = [];
-        for (const record of records.map(pipeline.apply)) {
+        for (const given of records) {
+          const [record, stored] = [pipeline.apply(given), storedRowOf(given)];
           const targets = record === null ? [] : copy.rowsOf(record);
           const row = targets.find(({ table }) => table === layout.table);
           if (row === undefined && targets.length > 0) {
             throw new Error(`The rows of ${source.name} go to different tables, which cannot be compared.`);
           }
-          if (row !== undefined)
-            rows.push(
-              comparedRow(
-                layout,
-                layout.fields.map((field, at) => expected(field, at, row.fields)),
-              ),
-            );
+          if (row === undefined) continue;
+          rows.push(
+            comparedRow(
+              layout,
+              layout.fields.map((field, at) => expected(field, at, row.fields, stored)),
+            ),
+          );
+          for (const [name, reason] of stored.losses) {
+            const isCompared = row.fields.some((field) => field.name === name && stored.behind(field) !== null);
+            if (!ignoredColumns.has(name) && lossy.get(name)?.isCompared !== false)
+              lossy.set(name, { name, reason, isCompared });
+          }
         }
         ledger.add("source", rows);
         count += rows.length;

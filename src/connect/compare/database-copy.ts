@@ -21,7 +21,7 @@ import { CopyReader } from "../connectors/postgres-source/copy-reader.ts";
 import { decodeCopyRow } from "../connectors/postgres-source/snapshot.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
 import type { CopiedTable, Copy } from "./sides.ts";
-import { spellingOf } from "./value-texts.ts";
+import { printsAlike, spellingOf } from "./value-texts.ts";
 
 const LIMITS = { batchSize: 2_000, queueSize: 8_000, queueBytes: 16 << 20 };
 
@@ -67,6 +67,10 @@ function copiedTable(
   return {
     columnTypes: columns.map((column) => column?.type ?? null),
     expected: (field, value) => (columns[field] as ColumnReading).expected(value),
+    expectedOfStored(field, { text, type }) {
+      const column = columns[field] as ColumnReading;
+      return printsAlike(type, column.type) ? column.actual(text) : null;
+    },
     async *rows() {
       const reader = select(columns.map((column) => column?.expression ?? "NULL").join(", "));
       for (let rows = await reader.next(1_000); rows !== null; rows = await reader.next(1_000)) {

@@ -12,6 +12,7 @@ import { currentSettings, validateSettings } from "../connectors/mysql-source/se
 import { loadTable, readSnapshot } from "../connectors/mysql-source/snapshot.ts";
 import { OUTSIDE_TRANSACTION } from "../connectors/mysql-source/source-block.ts";
 import type { Source, SourceTable } from "./sides.ts";
+import { keepingRows } from "./stored-values.ts";
 
 const POSITION = { ...OUTSIDE_TRANSACTION, offset: {}, file: "", pos: 0, timeMicros: 0, snapshot: "true" } as const;
 
@@ -31,8 +32,9 @@ export async function openMysqlSource(
   const point = { file: "", pos: 0, gtids: null, server: null, fileCreated: null, definitions: null, hasDebeziumTypes };
   try {
     const withoutBinlog = { ...config, "snapshot.mode": "initial_only" };
-    const session = await openSession(connector, withoutBinlog, context, closing.signal, hasDebeziumTypes);
-    const history = new SchemaHistory(session, { warn: () => {} }, null);
+    const plain = await openSession(connector, withoutBinlog, context, closing.signal, hasDebeziumTypes);
+    const session: typeof plain = { ...plain, tableEvents: (table) => keepingRows(plain.tableEvents(table), config) };
+    const history = new SchemaHistory(session, null, null);
     const tableOf = (name: TableName): SourceTable => ({
       name: qualifiedName(name),
       topic: topicOf(name, config),

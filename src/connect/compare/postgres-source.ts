@@ -17,6 +17,7 @@ import {
 } from "../connectors/postgres-source/settings.ts";
 import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
 import type { Source, SourceTable } from "./sides.ts";
+import { keepingRows } from "./stored-values.ts";
 
 const POSITION = { offset: {}, lsn: 0, lastCommitLsn: null, txId: null, timeMicros: 0, snapshot: "true" } as const;
 
@@ -26,7 +27,8 @@ export async function openPostgresSource(written: RawConfig, warn: (message: str
   const closing = new AbortController();
   const options = { ...connectionOptions(config), signal: closing.signal };
   const database = new Database(options, config["database.query.timeout.ms"]);
-  const events = createEvents(config, raw, { database: config["database.dbname"], sourcePartition: {}, warn });
+  const plain = createEvents(config, raw, { database: config["database.dbname"], sourcePartition: {}, warn });
+  const events: typeof plain = { ...plain, table: (table, types) => keepingRows(plain.table(table, types), config) };
 
   const tableOf = (captured: CapturedTable): SourceTable => ({
     name: qualifiedName(captured),

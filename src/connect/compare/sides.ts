@@ -2,6 +2,7 @@
 import type { SinkRecord, SourceRecord } from "../api/records.ts";
 import type { Value } from "../api/schema.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
+import type { StoredValue } from "./stored-values.ts";
 
 export interface SourceTable {
   /** As SCHEMA.TABLE. */
@@ -41,6 +42,10 @@ export interface CopiedTable {
   readonly columnTypes: readonly (string | null)[];
   /** The text that the column of this field should have for a value other than null. @throws DataError */
   expected(field: number, value: Value): string;
+  /**
+   * The same from the source database's own text. Null if the column's type does not print values like the source's.
+   */
+  expectedOfStored?(field: number, stored: StoredValue): string | null;
   /** A text or null for each field. */
   rows(): AsyncGenerator<readonly (readonly (string | null)[])[]>;
   close(): void;

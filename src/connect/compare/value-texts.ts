@@ -32,6 +32,17 @@ export function spellingOf(schema: Schema | null, column: string): Spelling {
   return column === "bpchar" || column === "char" ? (text) => text.replace(/ +$/, "") : (text) => text;
 }
 
+const FAMILIES = [
+  /^((tiny|small|medium|big)?(int|serial)\d?|numeric|decimal|float\d?|double)( unsigned)?$/,
+  /^(date|timestamp|timestamptz|datetime)$/,
+  /^time$/,
+  /^interval$/,
+];
+
+/** Whether a spelling of the copy's column also takes the texts of the source's. */
+export const printsAlike = (source: string, copy: string): boolean =>
+  FAMILIES.some((family) => family.test(source) && family.test(copy));
+
 const withoutTrailingZeros = (text: string): string => text.replace(/(\.\d*?)0+\b/, "$1").replace(/\.(?!\d)/, "");
 
 function number(text: string): string {
@@ -44,7 +55,7 @@ function time(text: string): string {
   return withoutTrailingZeros(inUtc).replace(/ 00:00:00( BC)?$/, "$1");
 }
 
-/** As months, days and microseconds, from `P1Y2M3DT4H5M6.7S` or from `100:05:06.7`. */
+/** As months and microseconds, from `P1Y2M3DT4H5M6.7S` or from `100:05:06.7`. As in SQL, a day equals 24 hours. */
 function interval(text: string): string {
   const clock = /^(-?)(\d+):(\d+):([\d.]+)$/.exec(text);
   const iso =
@@ -52,9 +63,9 @@ function interval(text: string): string {
   if (!iso.startsWith("P")) return text;
   const [date = "", rest = ""] = iso.split("T");
   const amount = (part: string, unit: string): number => Number(new RegExp(`(-?[\\d.]+)${unit}`).exec(part)?.[1] ?? 0);
-  const minutes = BigInt(amount(rest, "H") * 60 + amount(rest, "M"));
+  const minutes = BigInt((amount(date, "D") * 24 + amount(rest, "H")) * 60 + amount(rest, "M"));
   const micros = minutes * 60_000_000n + BigInt(Math.round(amount(rest, "S") * 1e6));
-  return `${amount(date, "Y") * 12 + amount(date, "M")} months ${amount(date, "D")} days ${micros} us`;
+  return `${amount(date, "Y") * 12 + amount(date, "M")} months ${micros} us`;
 }
 
 function json(text: string): string {

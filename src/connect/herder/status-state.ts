@@ -52,7 +52,7 @@ export class StatusState {
 }
 
 function statusOf(stored: StoredValue): Status {
-  const { state, worker_id, version, trace, warning, stalled_since, last_error, lag, metrics } = stored;
+  const { state, worker_id, version, trace, warning, stalled_since, tables, last_error, lag, metrics } = stored;
   return {
     state: state as Status["state"],
     worker_id: worker_id as string,
@@ -60,6 +60,7 @@ function statusOf(stored: StoredValue): Status {
     ...(typeof trace === "string" && trace !== "" && { trace }),
     ...(typeof warning === "string" && { warning }),
     ...(typeof stalled_since === "number" && { stalled_since }),
+    ...(Array.isArray(tables) && { tables }),
     ...(typeof last_error === "string" && { last_error }),
     ...(typeof lag === "number" && { lag }),
     ...(isObject(metrics) && { metrics: metrics as Record<string, number> }),

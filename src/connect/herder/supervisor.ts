@@ -242,7 +242,7 @@ export class Supervisor implements TaskListener {
 }
 
 function statusOf({ status: { state, trace }, version, progress }: LocalTask): LocalStatus {
-  const { warning, stalledSinceMs, lastError, lag = null, metrics = {} } = progress ?? {};
+  const { warning, stalledSinceMs, tables, lastError, lag = null, metrics = {} } = progress ?? {};
   // JSON has no NaN, and a status that does not read back equal would be written again and again.
   const finite = Object.entries(metrics).flatMap(([name, value]) =>
     Number.isFinite(value) ? [[name, value + 0]] : [],
@@ -253,6 +253,7 @@ function statusOf({ status: { state, trace }, version, progress }: LocalTask): L
     ...(trace && { trace: trace.slice(0, TEXT_LENGTH_MAX) }),
     ...(warning && { warning: warning.slice(0, TEXT_LENGTH_MAX) }),
     ...(state === "RUNNING" && stalledSinceMs !== undefined && { stalled_since: stalledSinceMs }),
+    ...(tables && { tables }),
     ...(lastError && { last_error: lastError.slice(0, TEXT_LENGTH_MAX) }),
     ...(lag !== null && Number.isFinite(lag) && { lag }),
     ...(finite.length > 0 && { metrics: Object.fromEntries(finite) }),

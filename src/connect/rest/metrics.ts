@@ -23,6 +23,18 @@ export function taskMetrics(tasks: readonly TaskHealth[], nowMs: number): Family
       "The records that the task has skipped or dropped since it started, dead letters included.",
       ({ progress }) => progress.metrics["total-records-skipped"] ?? 0,
     ),
+    family(
+      "incomplete_tables",
+      "gauge",
+      "The tables whose topic or copy may lack rows or values.",
+      ({ progress }) => progress.metrics.IncompleteTables ?? 0,
+    ),
+    family(
+      "snapshotting_tables",
+      "gauge",
+      "The tables whose new snapshot is being read or written.",
+      ({ progress }) => progress.metrics.SnapshottingTables ?? 0,
+    ),
     family("warning", "gauge", "1 if the task's status has a warning.", ({ progress }) =>
       Number(progress.warning !== null),
     ),

@@ -5,7 +5,7 @@ import type { Transform } from "../api/processing.ts";
 import type { ConnectRecord, Header } from "../api/records.ts";
 import { type Field, type Schema, type Struct, type StructSchema, setField, type Value } from "../api/schema.ts";
 import type { ConfigOf, RawConfig, Settings } from "../api/settings.ts";
-import { endsReading } from "../values/reading-header.ts";
+import { abandonsReading, endsReading } from "../values/reading-header.ts";
 import { fieldOf, isStruct, OPTIONAL_STRING, perSchema, STRING } from "../values/schemas.ts";
 import {
   copyFields,
@@ -172,6 +172,7 @@ function create(config: Config, raw: RawConfig): Transform {
 
   return (record) => {
     if (record.value === null) {
+      if (abandonsReading(record)) return record;
       if (!keepsTombstones) return null;
       const shared =
         lastDelete !== null && lastDelete.key === record.key && !("origin" in record) ? lastDelete.headers : [];

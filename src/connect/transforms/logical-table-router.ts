@@ -5,7 +5,7 @@ import type { TransformPlugin } from "../api/processing.ts";
 import type { Schema, StructSchema } from "../api/schema.ts";
 import { adjustName } from "../values/avro-names.ts";
 import { BoundedCache } from "../values/bounded-cache.ts";
-import { withoutReading } from "../values/reading-header.ts";
+import { abandonsReading, withoutReading } from "../values/reading-header.ts";
 import { perSchema, STRING } from "../values/schemas.ts";
 import { defineTransform, requireStruct, requireStructSchema, structLike } from "./common.ts";
 import { renamer } from "./routing.ts";
@@ -64,6 +64,7 @@ function router(keyFieldName: string): TransformPlugin {
     return (record) => {
       const topic = route(record.topic);
       if (!topic) return record;
+      if (abandonsReading(record)) return null;
       const { key = null, keySchema = null, valueSchema = null } = record;
       const struct = key === null ? null : requireStruct(key, PURPOSE);
       return {

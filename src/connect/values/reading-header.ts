@@ -7,8 +7,13 @@ export const READING_HEADER = "__odradek.reading";
 export const withoutReading = (headers: readonly Header[]): Header[] =>
   headers.filter(({ key }) => key !== READING_HEADER);
 
+const hasPhase = ({ headers }: ConnectRecord, phase: string): boolean =>
+  headers?.some(({ key, value }) => key === READING_HEADER && typeof value === "string" && value.startsWith(phase)) ===
+  true;
+
 /** A delete with this phase ends the reading of an empty table, and its row never existed. */
-export const endsReading = ({ headers }: ConnectRecord): boolean =>
-  headers?.some(
-    ({ key, value }) => key === READING_HEADER && typeof value === "string" && value.startsWith("last "),
-  ) === true;
+export const endsReading = (record: ConnectRecord): boolean => hasPhase(record, "last ");
+
+/** This tombstone says that a table was dropped during its reading. Its key is invented, so it must delete no row. */
+export const abandonsReading = (record: ConnectRecord): boolean =>
+  record.value === null && hasPhase(record, "dropped ");

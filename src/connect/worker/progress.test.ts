@@ -103,3 +103,18 @@ test("rejected and dropped records are counted, and stay in the warning", async 
   await connector.reaches("FAILED");
   expect(metricsAt(0)).toContain('task_failed{connector="drops",task="0"} 1\n');
 });
+
+test("the states of tables are in the progress and the metrics, and their repair ends the warning", async () => {
+  const tables = [{ table: "t", topic: "in", state: "incomplete", reason: "a NUL", remedy: "Repair it" }];
+  script.put = async (records, context) => {
+    if (records.length > 0) context.reportDropped("a NUL");
+    context.setTables(tables);
+  };
+  const connector = await worker.run("tables", { "connector.class": "Sink", topics: "in" });
+  await connector.until(() => connector.progress().warning);
+  expect(connector.progress().tables).toEqual(tables);
+  expect(metricsAt(0)).toContain('incomplete_tables{connector="tables",task="0"} 1\n');
+  script.put = async (_, context) => context.setTables([]);
+  await connector.until(() => connector.progress().tables === undefined);
+  expect(connector.progress().warning).toBeNull();
+});

@@ -4,6 +4,7 @@ import type { Client } from "../../client/client.ts";
 import type { ClientProperties } from "../../client/properties.ts";
 import type { TaskContext } from "../api/connector.ts";
 import type { RawConfig } from "../api/settings.ts";
+import type { TableState } from "../api/table-state.ts";
 import type { Redact } from "./config/config-reader.ts";
 import { Stalls } from "./stalls.ts";
 import type { Log, TaskId, TaskListener, TaskProgress, TaskStatus } from "./types.ts";
@@ -21,6 +22,9 @@ export class Stopped extends Error {}
 
 const WARNING_INTERVAL_MS = 10_000;
 const TEXT_CHARACTERS_MAX = 8_000;
+/** A status must fit into one record. */
+const TABLES_MAX = 300;
+const TABLE_TEXT_CHARACTERS_MAX = 600;
 const METRICS_MAX = 100;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const DROPPED = "total-records-skipped";
@@ -54,6 +58,8 @@ export class TaskRun {
   readonly #clients: Client[] = [];
   readonly #sleepers = new Set<() => void>();
   readonly #metrics = new Map<string, number>();
+  #tables: readonly TableState[] = [];
+  #pluginDropReason: string | null = null;
   #dropReason: string | null = null;
   #warning: string | null = null;
   #lastError: string | null = null;
@@ -94,6 +100,7 @@ export class TaskRun {
       metrics,
       warning: this.#shown(warning || null),
       ...(stall !== null && { stalledSinceMs: stall.sinceMs }),
+      ...(this.#tables.length > 0 && { tables: this.#tables }),
       lastError: this.#shown(this.#lastError),
       lag: this.lag,
     };
@@ -114,7 +121,11 @@ export class TaskRun {
         if (message !== null && options?.isStalled === true) this.stalls.retrying(PLUGIN, message);
         else this.stalls.succeeded(PLUGIN);
       },
-      reportDropped: (reason, count) => this.dropped(reason, count),
+      setTables: (tables) => this.#setTables(tables),
+      reportDropped: (reason, count) => {
+        this.dropped(reason, count);
+        this.#pluginDropReason = reason;
+      },
     };
   }
 
@@ -237,6 +248,18 @@ export class TaskRun {
     this.#isClosed = true;
     this.requestStop();
     for (const client of this.#clients) client.close();
+  }
+
+  #setTables(all: readonly TableState[]): void {
+    const { incomplete = [], snapshotting = [] } = Object.groupBy(all, ({ state }) => state);
+    this.#metrics.set("IncompleteTables", incomplete.length).set("SnapshottingTables", snapshotting.length);
+    // All tables are complete, so what the plugin skipped has been replaced. The counter stays.
+    if (all.length === 0 && this.#dropReason === this.#pluginDropReason) this.#dropReason = null;
+    const shown = (text: string): string => this.redact(text).slice(0, TABLE_TEXT_CHARACTERS_MAX);
+    const tables = [...incomplete, ...snapshotting]
+      .slice(0, TABLES_MAX)
+      .map((each) => ({ ...each, reason: shown(each.reason), remedy: each.remedy && shown(each.remedy) }));
+    if (!Bun.deepEquals(tables, this.#tables)) this.#tables = tables;
   }
 
   #changed(): void {

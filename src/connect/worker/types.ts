@@ -1,6 +1,7 @@
 /** What the herder and the REST API see of the worker, which runs tasks. */
 import type { SourceMap } from "../api/records.ts";
 import type { RawConfig, Setting } from "../api/settings.ts";
+import type { TableState } from "../api/table-state.ts";
 
 export type Log = (level: "debug" | "info" | "warn" | "error", message: string) => void;
 
@@ -29,6 +30,8 @@ export interface TaskProgress {
   readonly warning: string | null;
   /** Since when it has been retrying or waiting without progress. The warning says why. */
   readonly stalledSinceMs?: number;
+  /** The first of the tables that are not complete. Absent if there are none. */
+  readonly tables?: readonly TableState[];
   /** The last error that was retried or tolerated. */
   readonly lastError: string | null;
   /** The records that a sink has not read yet. Null for a source, and while it is unknown. */

@@ -1,5 +1,15 @@
 /** The routes of Kafka Connect, which the gateway serves by calling the workers of `odradek.connect.urls`. */
 
+/** A table of change capture whose topic or copy is not known to be complete. */
+export interface TaskTable {
+  readonly table: string;
+  readonly topic: string;
+  /** `snapshotting` or `incomplete`. */
+  readonly state: string;
+  readonly reason: string;
+  readonly remedy: string | null;
+}
+
 export interface ConnectorTask {
   readonly id: number;
   readonly state: string;
@@ -11,6 +21,7 @@ export interface ConnectorTask {
   readonly stalledSinceMs: number | null;
   /** The records that it has skipped or dropped since it started. */
   readonly dropped: number;
+  readonly tables: readonly TaskTable[];
 }
 
 /** A table that an Iceberg sink writes a topic to. The lag is that in this topic. */

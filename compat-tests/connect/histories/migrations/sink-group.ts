@@ -4,6 +4,7 @@ import type { SinkConnector, SinkTask } from "../../../../src/connect/api/connec
 import { RetriableError } from "../../../../src/connect/api/errors.ts";
 import type { ConnectRecord, SinkRecord, TopicPartition } from "../../../../src/connect/api/records.ts";
 import type { SchemaAndValue } from "../../../../src/connect/api/schema.ts";
+import type { TableState } from "../../../../src/connect/api/table-state.ts";
 import { sinkContext } from "../../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { jsonConverter } from "../../../../src/connect/converters/json.ts";
 import { parseSettings } from "../../../../src/connect/settings/parse-settings.ts";
@@ -41,6 +42,10 @@ export class SinkGroup {
     return this.#members.flatMap((member) => member?.sink.seen.warning ?? []);
   }
 
+  get tables(): TableState[] {
+    return this.#members.flatMap((member) => member?.sink.seen.tables ?? []);
+  }
+
   get isCaughtUp(): boolean {
     return [...this.#topics.values()].flat().every(({ records, committed }) => (committed ?? 0) === records.length);
   }
@@ -73,7 +78,9 @@ export class SinkGroup {
     records.push({ topic, partition, ...data, headers, timestamp: Date.now(), origin });
   }
 
-  /** One task takes some records of some of its partitions, and may commit. With `isEager`, each takes all and commits. */
+  /**
+   * One task takes some records of some of its partitions, and may commit. With `isEager`, each takes all and commits.
+   */
   async deliver(dice: Dice, isEager: boolean): Promise<void> {
     for (const id of isEager ? this.#members.keys() : [dice.below(this.#members.length)]) {
       const { task, sink } = await this.#member(id);

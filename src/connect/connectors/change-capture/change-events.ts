@@ -2,7 +2,7 @@
 
 import type { ConnectRecord, Header, SourceMap, SourceRecord } from "../../api/records.ts";
 import type { RawConfig } from "../../api/settings.ts";
-import type { ReadingMarks } from "./reading-marks.ts";
+import type { TableHooks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { RowFormats } from "./row-format.ts";
 import type { SourceBlock } from "./source-block.ts";
@@ -22,7 +22,7 @@ function contextHeaders(prefix: string, connectorName: string): Header[] {
 
 export class ChangeEvents<P extends Position> {
   readonly transactions: Transactions<P> | null;
-  readonly marks: ReadingMarks = new Map();
+  readonly hooks: TableHooks = { marks: new Map(), onLoss() {} };
   readonly #shared: Shared<P>;
 
   /** `raw` has the settings whose names hold values, such as `column.mask.with.8.chars`. @throws ConfigError */
@@ -40,7 +40,7 @@ export class ChangeEvents<P extends Position> {
       source,
       sourcePartition: context.sourcePartition,
       headers: config["extended.headers.enabled"] ? contextHeaders(name, source.connector) : [],
-      marks: this.marks,
+      hooks: this.hooks,
       transactions: this.transactions,
       keepsNulls:
         raw["value.converter"] !== undefined &&

@@ -41,8 +41,8 @@ export interface ChunkRequest extends TableName {
 
 /** What an incremental snapshot needs of a database. */
 export interface ChunkSource<P extends Position> {
-  /** The captured ones. */
-  tables(): Promise<readonly TableName[]>;
+  /** The captured ones, or those that other include and exclude lists would capture. */
+  tables(lists?: Readonly<Record<string, string>>): Promise<readonly TableName[]>;
   describe(table: TableName): Promise<TableEvents<P> | null>;
   /** In the order of the key, with the texts that the stream has. Null if the table has changed since `describe`. */
   read(table: TableEvents<P>, request: ChunkRequest): Promise<readonly Row[] | null>;

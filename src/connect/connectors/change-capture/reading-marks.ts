@@ -1,10 +1,16 @@
 /** The header that says to which reading of its table a record belongs. */
 import type { Header, SourceRecord } from "../../api/records.ts";
-import type { Struct } from "../../api/schema.ts";
+import type { Schema, Struct, Value } from "../../api/schema.ts";
 import { READING_HEADER, readingHeader, readingOf } from "../sink-support/readings.ts";
+import type { TableName } from "./table-filter.ts";
 
-/** By topic. The builder of records adds the header, and `Rereads` sets it. */
-export type ReadingMarks = Map<string, Header>;
+/** What connects the builder of records with `TableStates`. */
+export interface TableHooks {
+  /** By topic: the headers that the builder adds. */
+  readonly marks: Map<string, readonly Header[]>;
+  /** The builder calls it for a row whose record lacks information. */
+  onLoss(table: TableName, loss: string): void;
+}
 
 /**
  * Marks the last record with a row that the batch has for this reading as the reading's `last`. Returns false if there
@@ -21,3 +27,25 @@ export function markLast(records: SourceRecord[], topic: string, id: number, isE
   records[at] = { ...record, headers, awaitsEarlier: true };
   return true;
 }
+
+/** For an invented key. A consumer may store a UUID or an enum in a column that rejects the empty text. */
+export function emptyValue(schema: Schema): Value {
+  const { type, name, parameters } = schema;
+  if (type === "struct") return Object.fromEntries(schema.fields.map((each) => [each.name, emptyValue(each.schema)]));
+  if (name === "io.debezium.data.Uuid") return "00000000-0000-0000-0000-000000000000";
+  if (name === "io.debezium.data.Enum") return parameters?.allowed?.split(",")[0] ?? "";
+  const values: Record<string, Value> = {
+    string: "",
+    boolean: false,
+    bytes: new Uint8Array(1),
+    array: [],
+    map: new Map(),
+  };
+  return values[type] ?? 0;
+}
+
+/** Leaves out the default values that JSON cannot hold. */
+export const schemaJson = (schema: Schema): string =>
+  JSON.stringify(schema, (name, value) =>
+    name === "defaultValue" && /object|bigint/.test(typeof value) ? undefined : value,
+  );

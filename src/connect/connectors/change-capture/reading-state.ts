@@ -1,10 +1,13 @@
-/** What a source remembers, in its offset, about the tables that it reads again or should read again. No I/O. */
+/** What a source remembers, in its offset, about the state of its tables. No I/O. */
+
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as v from "valibot";
 import type { SourceMap } from "../../api/records.ts";
-import { rereadCommand } from "../sink-support/readings.ts";
-import { qualifiedName } from "./table-filter.ts";
 
 export const READINGS = "odradek_readings";
+
+const PLAIN_CHARACTERS_MAX = 100_000;
+const INFLATED_BYTES_MAX = 256 << 20;
 
 const tableSchema = v.object({
   schema: v.string(),
@@ -22,17 +25,31 @@ const tableSchema = v.object({
   keys: v.optional(v.array(v.array(v.string()))),
   /** Why the reading that is under way began. */
   cause: v.optional(v.string()),
-  /** The migration that the topic lacks, while no reading is under way. */
+  /** The change that the topic lacks, while no reading is under way. */
   missed: v.optional(v.string()),
   /** Why the table cannot be read, as far as that was tried. */
   obstacle: v.optional(v.string()),
   isDropped: v.optional(v.boolean()),
+  /** The table still exists, but the include and exclude lists no longer capture it. */
+  isExcluded: v.optional(v.boolean()),
+  /** What the conversion has lost of a value since the latest reading began. */
+  loss: v.optional(v.string()),
+  /** What keeps some of the table's changes out of the stream, for as long as it lasts. */
+  blindSpot: v.optional(v.object({ reason: v.string(), remedy: v.string(), isTotal: v.optional(v.boolean()) })),
+  /** While sinks wait for the end of a reading: the JSON of its records' key schema, in case the table is dropped. */
+  openKeySchema: v.optional(v.string()),
+  /** See `FORMER_TOPIC_HEADER`. */
+  formerTopic: v.optional(v.string()),
 });
 
 const stateSchema = v.object({
   tables: v.array(tableSchema),
   /** By topic: the value of the last request that was accepted. */
   requests: v.array(v.tuple([v.string(), v.string()])),
+  /** The include and exclude lists that are not empty. Release 0.6 did not store them. */
+  lists: v.optional(v.record(v.string(), v.string())),
+  /** Why the stream's position was lost, until the snapshot that follows has ended. */
+  lostPosition: v.optional(v.string()),
 });
 
 export type TableReading = v.InferOutput<typeof tableSchema>;
@@ -42,27 +59,23 @@ export function parseReadings(offset: SourceMap): ReadingState {
   const text = offset[READINGS];
   if (text === undefined) return { tables: [], requests: [] };
   try {
-    return v.parse(stateSchema, JSON.parse(String(text)));
+    return v.parse(stateSchema, JSON.parse(String(text).startsWith("{") ? String(text) : inflated(String(text))));
   } catch (cause) {
     throw new Error(`The offset's ${READINGS} is corrupt, or of a later release. Remove it from the offset`, { cause });
   }
 }
 
-const TABLES_EXPLAINED_MAX = 5;
-const TABLES_LISTED_MAX = 100;
-
-/** The status's warning about the tables whose topics lack a migration, or null if there are none. */
-export function missedWarning(
-  tables: readonly TableReading[],
-  topicOf: (table: TableReading) => string,
-): string | null {
-  const missed = tables.filter((table) => table.missed !== undefined);
-  if (missed.length === 0) return null;
-  const explained = missed.slice(0, TABLES_EXPLAINED_MAX).map((table) => {
-    const obstacle = table.obstacle === undefined ? "" : `; it cannot be read again while ${table.obstacle}`;
-    return `${qualifiedName(table)} (${table.missed}${obstacle})`;
-  });
-  const more = missed.length > explained.length ? ` and ${missed.length - explained.length} more tables` : "";
-  const command = rereadCommand(missed.slice(0, TABLES_LISTED_MAX).map(topicOf).join(" "));
-  return `Copies may differ from ${explained.join(", ")}${more}, because the log does not carry that change of existing rows. To repair them, run: ${command}`;
+/** An offset must fit into one record, also when thousands of tables have a state. */
+export function encodeReadings(state: ReadingState): string {
+  const json = JSON.stringify(state);
+  return json.length <= PLAIN_CHARACTERS_MAX ? json : deflated(json);
 }
+
+/** The part of an offset that outlives its position in the log. */
+export function afterLostPosition(offset: SourceMap, lostPosition: string): SourceMap {
+  return { [READINGS]: encodeReadings({ ...parseReadings(offset), lostPosition }) };
+}
+
+export const deflated = (json: string): string => deflateRawSync(json).toString("base64");
+export const inflated = (text: string): string =>
+  inflateRawSync(Buffer.from(text, "base64"), { maxOutputLength: INFLATED_BYTES_MAX }).toString();

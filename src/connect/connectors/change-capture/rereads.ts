@@ -6,16 +6,17 @@ import { assert } from "../../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import type { TaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
-import { REREAD_MODE, REREAD_REQUEST, readingHeader } from "../sink-support/readings.ts";
+import { REREAD_REQUEST } from "../sink-support/readings.ts";
 import type { CaptureConfig } from "./capture-settings.ts";
 import { ChunkWindow, hasChunkKey, valuesOf } from "./chunk-window.ts";
 import type { ChunkSource } from "./incremental-snapshots.ts";
-import { topicOf } from "./names.ts";
-import { markLast, type ReadingMarks } from "./reading-marks.ts";
-import { missedWarning, parseReadings, READINGS, type TableReading } from "./reading-state.ts";
+import { followLists } from "./list-changes.ts";
+import { markLast } from "./reading-marks.ts";
+import type { TableReading } from "./reading-state.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { qualifiedName, type TableName } from "./table-filter.ts";
+import type { TableStates } from "./table-states.ts";
 import type { Batch, Position, Row, TableDescription, TableEvents } from "./tables.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -23,17 +24,23 @@ const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 30_000;
 const FAILURES_TO_WARN = 4;
 const SINGLE_ROWS_MAX = 1000;
-/** Dropped tables are remembered, because a new table of the same name does not have the rows of the old one. */
-const DROPPED_TABLES_MAX = 1000;
+const WRITERS_WARN_MS = 60_000;
+const LISTS_CHECK_MS = 10_000;
 
 export interface RereadParts<P extends Position> {
   readonly config: CaptureConfig & RecordConfig;
   readonly context: TaskContext;
   readonly warnings: Warnings;
-  readonly marks: ReadingMarks;
+  readonly states: TableStates;
   readonly chunks: ChunkSource<P>;
   /** Notes where the log ends now. The result tells whether the stream has passed that place. */
   watermark(): Promise<() => boolean>;
+  /**
+   * Notes the transactions that have written the table, and whose rows a query does not see yet. The result tells
+   * whether they have ended. The stream may have had such a commit before the reading began, while it waited for a
+   * standby.
+   */
+  writers(table: TableName): Promise<() => Promise<boolean>>;
 }
 
 interface OpenChunk<P extends Position> {
@@ -50,45 +57,36 @@ interface OpenChunk<P extends Position> {
 
 /** What is known of unfinished work, beside its part of the offset. */
 interface Attempts {
+  readonly id: number | undefined;
+  readonly startMs: number;
+  /** See `RereadParts.writers`. Undefined before the first attempt, and null once they have ended. */
+  haveWritersEnded?: (() => Promise<boolean>) | null;
   readonly recent: RecentChanges;
+  /** A chunk was closed after the table's last change of state, so the stream's next record has its present columns. */
+  isChunkCurrent?: boolean;
   failures: number;
   retryAtMs: number;
 }
 
-const idOf = ({ schema, name }: TableName): string => `${schema}\0${name}`;
-
 export class Rereads<P extends Position> {
   readonly #parts: RereadParts<P>;
-  readonly #tables: Map<string, TableReading>;
-  readonly #requests: Map<string, string>;
+  readonly #states: TableStates;
   /** The tables with work, in the order in which they get their next chunk. */
   readonly #queue = new Map<TableReading, Attempts>();
-  /** Without inserts, updates or deletes, a reading's records are not the whole table, so sinks must not rebuild. */
-  readonly #isComplete: boolean;
   #chunk: OpenChunk<P> | null = null;
-  #hasReadRequests = false;
-  #lastId = 0;
-  /** The tables that this stream has seen dropped, for the status. */
-  readonly #dropped = new Set<string>();
-  /** For the offset. Undefined if the state has changed since it was encoded. */
-  #text: string | null | undefined;
+  #listsCheckedMs = performance.now();
 
-  constructor(parts: RereadParts<P>, offset: SourceMap) {
-    const { tables, requests } = parseReadings(offset);
+  constructor(parts: RereadParts<P>) {
     this.#parts = parts;
-    this.#tables = new Map(tables.map((table) => [idOf(table), table]));
-    this.#requests = new Map(requests);
-    this.#isComplete = parts.config["skipped.operations"].every((operation) => !/^[cud]$/.test(operation));
-    parts.marks.clear();
-    for (const reading of tables) {
-      if (this.mode === "ignore") reading.missed = undefined;
-      if (this.mode === "auto" && reading.missed !== undefined) this.#begin(reading, reading.missed);
-      else this.#update(reading);
-    }
+    this.#states = parts.states;
+    parts.states.onChange = (reading) => this.#schedule(reading);
+    for (const reading of parts.states.entries) this.#schedule(reading);
   }
 
-  get mode(): string {
-    return this.#parts.config[REREAD_MODE];
+  /** Call it before the stream's first record. It acts on what has changed in the connector's settings. */
+  async start(): Promise<void> {
+    await followLists(this.#states, this.#parts.chunks, this.#parts.config);
+    await this.#readRequests();
   }
 
   /** How long the stream may wait for changes before `follow` has work. */
@@ -97,58 +95,11 @@ export class Rereads<P extends Position> {
     return this.#queue.size > 0 ? RETRY_MS_MIN : Infinity;
   }
 
-  wasDropped(table: TableName): boolean {
-    return this.#tables.get(idOf(table))?.isDropped === true;
-  }
-
-  /** The stream has passed a change of the table's rows that the log lacks. Call it before the table's next record. */
-  changed(table: TableName, change: string): void {
-    const known = this.#tables.get(idOf(table));
-    if (this.#dropped.delete(qualifiedName(table))) this.#warnOfDropped();
-    // A reading that is under way starts again in every mode: its earlier rows are outdated.
-    if (this.mode === "auto" || known?.work === "rows" || known?.work === "end") this.#begin(table, change);
-    else if (this.mode === "warn") {
-      const reading = this.#entry(table);
-      if (reading.missed === undefined) this.#parts.context.log("warn", `Table ${qualifiedName(table)}: ${change}`);
-      Object.assign(reading, { missed: reading.missed ?? change, obstacle: undefined, isDropped: undefined });
-      this.#update(reading);
-    }
-  }
-
-  /** A truncate record is in one partition only, so a sink cannot order it among the records of the others. */
-  truncated(table: TableName): void {
-    const hasRecord = !this.#parts.config["skipped.operations"].includes("t");
-    if (this.mode === "auto" || !hasRecord || this.#tables.get(idOf(table))?.work !== undefined)
-      this.changed(table, "it was truncated");
-  }
-
-  /** The table has a new column, which is null in all rows. */
-  extended(table: TableName): void {
-    if (this.#chunk !== null && idOf(this.#chunk.reading) === idOf(table)) this.#chunk = null;
-    if (this.mode !== "auto") return;
-    const reading = this.#entry(table);
-    reading.work ??= "sample";
-    this.#update(reading);
-  }
-
-  /** The table was dropped, or has another name. */
-  dropped(table: TableName): void {
-    const reading = this.#entry(table);
-    if (this.mode !== "ignore") this.#dropped.add(qualifiedName(table));
-    this.#warnOfDropped();
-    Object.assign(reading, { id: undefined, work: undefined, after: undefined, keys: undefined, missed: undefined });
-    reading.isDropped = this.mode === "ignore" ? undefined : true;
-    this.#update(reading);
-    const dropped = [...this.#tables.values()].filter(({ isDropped }) => isDropped);
-    for (const oldest of dropped.slice(0, -DROPPED_TABLES_MAX)) this.#tables.delete(idOf(oldest));
-  }
-
   /** The stream must build its records with the result. */
   watch(events: TableEvents<P>): TableEvents<P> {
     const { description, usedColumns } = events;
-    const id = idOf(description);
     const note = (before: Row | null, after: Row | null): void => {
-      const reading = this.#queue.size === 0 ? undefined : this.#tables.get(id);
+      const reading = this.#queue.size === 0 ? undefined : this.#states.get(description);
       const recent = reading && this.#queue.get(reading)?.recent;
       if (recent === undefined) return;
       const row = after?.map((text, index) => (text === undefined ? (before?.[index] ?? undefined) : text));
@@ -180,31 +131,36 @@ export class Rereads<P extends Position> {
       },
       truncate: (out, position) => {
         events.truncate(out, position);
-        this.truncated(description);
+        this.#truncated(description);
       },
     };
   }
 
   /** Takes each batch of the stream. Yields it with the state in its offset, and then a chunk if one is due. */
   async *follow(batch: Batch): AsyncGenerator<Batch> {
-    if (!this.#hasReadRequests) await this.#readRequests();
+    if (performance.now() - this.#listsCheckedMs >= LISTS_CHECK_MS) {
+      await followLists(this.#states, this.#parts.chunks, this.#parts.config);
+      this.#listsCheckedMs = performance.now();
+    }
     let { records } = batch;
-    for (const reading of this.#queue.keys()) {
-      if (reading.work !== "end") continue;
+    for (const [reading, { isChunkCurrent }] of this.#queue) {
+      if (reading.work !== "end" || !isChunkCurrent) continue;
       const marked = [...records];
       if (this.#end(reading, marked, false)) records = marked;
     }
-    yield { records, offset: this.stamped(batch.offset) };
+    const stamped = this.#states.stamped({ records, offset: batch.offset });
+    yield stamped;
     const next = this.#chunk === null ? this.#next() : undefined;
     if (next !== undefined) await this.#attempt(next);
-    if (this.#chunk?.hasPassed()) yield this.#close(this.#chunk, batch.offset);
+    if (this.#chunk?.hasPassed()) yield this.#close(this.#chunk, stamped.offset);
   }
 
-  stamped(offset: SourceMap): SourceMap {
-    if (this.#text === undefined) this.#publish();
-    const { [READINGS]: stored = null, ...rest } = offset;
-    if (stored === this.#text) return offset;
-    return this.#text ? { ...rest, [READINGS]: this.#text } : rest;
+  /** A truncate record is in one partition only, so a sink cannot order it among the records of the others. */
+  #truncated(table: TableName): void {
+    const states = this.#states;
+    const hasRecord = !this.#parts.config["skipped.operations"].includes("t");
+    if (states.mode === "auto" || !hasRecord || states.get(table)?.work !== undefined)
+      states.changed(table, "it was truncated");
   }
 
   /** A row with a new key is a new row to the sinks, so they have no value to keep for one that the change lacks. */
@@ -213,93 +169,56 @@ export class Rereads<P extends Position> {
     const key = valuesOf(table, table.keyColumns, row);
     if (!row.includes(undefined) || !hasChunkKey(table) || key.includes(undefined)) return;
     if (Bun.deepEquals(key, valuesOf(table, table.keyColumns, before))) return;
-    if (this.mode !== "auto" && this.#tables.get(idOf(table))?.work === undefined) return;
-    const reading = this.#entry(table);
-    reading.keys = [...(reading.keys ?? []), key as string[]];
-    reading.work ??= "sample";
-    if (reading.keys.length > SINGLE_ROWS_MAX) this.#begin(table, "many rows with large values got new keys");
-    else this.#update(reading);
-  }
-
-  /** Encodes the state, and shows it in the task's status. */
-  #publish(): void {
-    const { context, warnings } = this.#parts;
-    const [tables, requests] = [[...this.#tables.values()], [...this.#requests]];
-    this.#text = tables.length + requests.length === 0 ? null : JSON.stringify({ tables, requests });
-    warnings.warn(
-      "missed",
-      missedWarning(tables, (table) => this.#topicOf(table)),
-    );
-    context.setMetric("RereadTables", this.#queue.size);
-  }
-
-  #warnOfDropped(): void {
-    const names = [...this.#dropped];
-    const listed = `${names.slice(-5).join(", ")}${names.length > 5 ? ` and ${names.length - 5} more` : ""}`;
-    const warning = `The topics and copies of dropped or renamed tables still have their rows: ${listed}`;
-    this.#parts.warnings.warn("dropped", names.length === 0 ? null : warning);
-  }
-
-  #topicOf(table: TableName): string {
-    return topicOf(table, this.#parts.config);
-  }
-
-  #entry({ schema, name }: TableName): TableReading {
-    return this.#tables.getOrInsertComputed(idOf({ schema, name }), () => ({ schema, name }));
-  }
-
-  #begin(table: TableName, cause: string): void {
-    const reading = this.#entry(table);
-    const id = Math.max(Date.now(), this.#lastId + 1, (reading.id ?? 0) + 1);
-    this.#lastId = id;
-    const cleared = { after: undefined, keys: undefined, missed: undefined, obstacle: undefined, isDropped: undefined };
-    Object.assign(reading, { id, work: "rows", ...cleared, cause });
-    this.#forgetAttempts(reading);
-    this.#update(reading);
-    this.#parts.context.log("info", `Reading ${qualifiedName(table)} again: ${cause}`);
-  }
-
-  /** Call it after each change of an entry. */
-  #update(reading: TableReading): void {
-    const { id, work, missed, isDropped } = reading;
-    const topic = this.#topicOf(reading);
-    this.#text = undefined;
-    if (id === undefined || !this.#isComplete) this.#parts.marks.delete(topic);
+    const states = this.#states;
+    const { work, keys = [] } = states.get(table) ?? {};
+    if ((states.mode !== "auto" && work === undefined) || keys.length >= SINGLE_ROWS_MAX)
+      states.changed(table, "rows got new keys, and the log lacks their large values");
     else {
-      const phase = work === "rows" || work === "end" ? "open" : "done";
-      this.#parts.marks.set(topic, readingHeader({ phase, id, topic }));
+      // The open chunk stays valid, and a table with many such updates must still make progress.
+      const chunk = this.#chunk;
+      states.update(table, { keys: [...keys, key as string[]], work: work ?? "sample" });
+      this.#chunk = chunk;
     }
-    if (work === undefined) this.#forgetAttempts(reading);
-    else this.#queue.getOrInsertComputed(reading, () => ({ recent: new RecentChanges(), failures: 0, retryAtMs: 0 }));
-    if ((id ?? work ?? missed ?? isDropped) === undefined) this.#tables.delete(idOf(reading));
   }
 
-  #forgetAttempts(reading: TableReading): void {
-    this.#queue.delete(reading);
+  /** The table's state has changed, as by a new column, so its open chunk is read again. */
+  #schedule(reading: TableReading): void {
+    const { id, work } = reading;
     if (this.#chunk?.reading === reading) this.#chunk = null;
-    this.#parts.warnings.warn(`reading ${idOf(reading)}`, null);
+    const attempts = this.#queue.get(reading);
+    if (attempts !== undefined) attempts.isChunkCurrent = false;
+    if (work === undefined || attempts?.id !== id) this.#queue.delete(reading);
+    if (work !== undefined && !this.#queue.has(reading))
+      this.#queue.set(reading, {
+        id,
+        startMs: performance.now(),
+        recent: new RecentChanges(),
+        failures: 0,
+        retryAtMs: 0,
+      });
   }
 
   async #readRequests(): Promise<void> {
-    const { context, chunks, warnings } = this.#parts;
+    const { context, chunks, warnings, states } = this.#parts;
+    const accepted = new Map(states.common.requests);
     const wanted = Object.entries(context.rawConfig)
       .filter(([name]) => name.startsWith(REREAD_REQUEST))
-      .map(([name, value]) => [name.slice(REREAD_REQUEST.length), value] as const);
-    const fresh = wanted.filter(([topic, value]) => this.#requests.get(topic) !== value);
+      .map(([name, value]): [string, string] => [name.slice(REREAD_REQUEST.length), value]);
+    const fresh = wanted.filter(([topic, value]) => accepted.get(topic) !== value);
     const tables = fresh.length === 0 ? [] : await chunks.tables();
     const unknown: string[] = [];
     for (const [topic] of fresh) {
-      const table = tables.find((each) => this.#topicOf(each) === topic);
-      if (table === undefined) unknown.push(JSON.stringify(topic));
-      else this.#begin(table, "it was requested");
+      const table = tables.find((each) => states.topicOf(each) === topic);
+      const excluded = states.entries.find((each) => each.isExcluded && states.topicOf(each) === topic);
+      if (table !== undefined) states.begin(table, "it was requested");
+      else if (excluded !== undefined) states.dropped(excluded);
+      else unknown.push(JSON.stringify(topic));
     }
     warnings.warn(
       "request",
       unknown.length === 0 ? null : `Cannot read ${unknown.join(", ")} again: no captured table has that topic`,
     );
-    this.#requests.clear();
-    for (const [topic, value] of wanted) this.#requests.set(topic, value);
-    [this.#hasReadRequests, this.#text] = [true, undefined];
+    states.remember({ requests: wanted });
   }
 
   #next(): TableReading | undefined {
@@ -309,23 +228,27 @@ export class Rereads<P extends Position> {
 
   /** Sinks wait for the end of a reading, so it is tried until it succeeds. The stream and the other tables go on. */
   async #attempt(reading: TableReading): Promise<void> {
-    const { chunks, context, warnings } = this.#parts;
+    const { chunks, context, writers } = this.#parts;
     const attempts = this.#queue.get(reading) as Attempts;
     // Tables take turns, so that a large one does not hold up the others.
     this.#queue.delete(reading);
     this.#queue.set(reading, attempts);
-    let problem: string | null = null;
+    let problem: string | undefined;
     try {
-      if (await this.#open(reading, attempts.recent)) attempts.failures = 0;
+      if (attempts.haveWritersEnded === undefined) attempts.haveWritersEnded = await writers(reading);
+      if (await attempts.haveWritersEnded?.()) attempts.haveWritersEnded = null;
+      const isWaiting = attempts.haveWritersEnded !== null;
+      if (isWaiting && performance.now() - attempts.startMs > WRITERS_WARN_MS)
+        problem = "a transaction that wrote the table earlier is still open, or waits for a standby";
+      if (!isWaiting && (await this.#open(reading, attempts.recent))) attempts.failures = 0;
       else attempts.retryAtMs = performance.now() + RETRY_MS_MIN;
     } catch (error) {
       if (context.signal.aborted || (chunks.isTransient(error) && !chunks.isLockTimeout?.(error))) throw error;
       attempts.retryAtMs = performance.now() + exponentialBackoffMs(RETRY_MS_MIN, attempts.failures++, RETRY_MS_MAX);
       // The first failures are usual while the stream is behind a migration.
-      if (attempts.failures >= FAILURES_TO_WARN)
-        problem = `Reading ${qualifiedName(reading)} again failed, and is retried: ${(error as Error).message}`;
+      if (attempts.failures >= FAILURES_TO_WARN) problem = (error as Error).message;
     }
-    warnings.warn(`reading ${idOf(reading)}`, problem);
+    this.#states.setDelay(reading, problem);
   }
 
   /** False if the table is not as the stream knows it, so that the stream has a migration to pass first. */
@@ -358,21 +281,20 @@ export class Rereads<P extends Position> {
   async #obstacleOf(reading: TableReading, { description }: TableEvents<P>): Promise<string | null> {
     if (!hasChunkKey(description)) return "it has no primary key, and no unique index of NOT NULL columns";
     if (reading.work !== "rows" || reading.after !== undefined) return null;
-    const topic = this.#topicOf(reading);
-    const sharing = (await this.#parts.chunks.tables()).filter((table) => this.#topicOf(table) === topic);
+    const topic = this.#states.topicOf(reading);
+    const sharing = (await this.#parts.chunks.tables()).filter((table) => this.#states.topicOf(table) === topic);
     return sharing.length > 1 ? "another table has the same topic" : null;
   }
 
   #giveUp(reading: TableReading, obstacle: string): void {
     if (reading.work !== "sample") Object.assign(reading, { id: undefined, missed: reading.cause, obstacle });
-    Object.assign(reading, { work: undefined, after: undefined, keys: undefined, cause: undefined });
-    this.#update(reading);
+    this.#states.update(reading, { work: undefined, after: undefined, keys: undefined, cause: undefined });
   }
 
   #close({ reading, table, window, isLast, isSingle, isEmpty }: OpenChunk<P>, streamOffset: SourceMap): Batch {
     assert(this.#queue.has(reading), "A chunk belongs to unfinished work");
     this.#chunk = null;
-    const position = this.#parts.chunks.positionAt(this.stamped(streamOffset));
+    const position = this.#parts.chunks.positionAt(streamOffset);
     const records: SourceRecord[] = [];
     for (const row of window.rows) table.read(records, row, position);
     if (isSingle) reading.keys = reading.keys?.length === 1 ? undefined : reading.keys?.slice(1);
@@ -380,20 +302,22 @@ export class Rereads<P extends Position> {
       if ((records.length > 0 || isEmpty) && reading.keys === undefined) reading.work = undefined;
     } else if (reading.work === "rows" && !isLast) reading.after = [...window.lastKey];
     else {
-      if (isEmpty && this.#isComplete) table.empty(records, position);
+      if (isEmpty && this.#states.marksRecords) table.empty(records, position);
       Object.assign(reading, { work: "end", after: undefined });
       this.#end(reading, records, isEmpty);
     }
-    this.#update(reading);
-    return { records, offset: this.stamped(streamOffset) };
+    this.#states.update(reading, {});
+    const attempts = this.#queue.get(reading);
+    if (attempts !== undefined) attempts.isChunkCurrent = true;
+    return this.#states.stamped({ records, offset: streamOffset });
   }
 
   /** Ends the reading if one of the records can say so. Otherwise the next row that is read or written does. */
   #end(reading: TableReading, records: SourceRecord[], isEmpty: boolean): boolean {
     if (reading.keys !== undefined && !isEmpty) return false;
-    if (this.#isComplete && !markLast(records, this.#topicOf(reading), reading.id as number, isEmpty)) return false;
-    Object.assign(reading, { work: undefined, keys: undefined, cause: undefined });
-    this.#update(reading);
+    if (this.#states.marksRecords && !markLast(records, this.#states.topicOf(reading), reading.id as number, isEmpty))
+      return false;
+    this.#states.update(reading, { work: undefined, keys: undefined, cause: undefined, openKeySchema: undefined });
     this.#parts.context.log("info", `Finished reading ${qualifiedName(reading)} again`);
     return true;
   }

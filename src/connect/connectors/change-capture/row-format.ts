@@ -7,13 +7,14 @@ import { type ColumnChange, type ColumnRule, columnRules } from "./column-rules.
 import { keyPatterns, type NameTest, nameFilter } from "./patterns.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import type { ColumnDescription, Row, TableDescription } from "./tables.ts";
-import { asText } from "./types/field-type.ts";
+import { asText, type FieldType } from "./types/field-type.ts";
 
 interface ColumnField extends Field {
   readonly index: number;
   readonly column: string;
   /** Null if the value is the text. */
   readonly parse: ((text: string) => Value) | null;
+  readonly loss: FieldType["loss"];
   readonly ifNull: Value;
   readonly ifUnavailable: Value | undefined;
   readonly map: ((value: Value) => Value) | null;
@@ -24,18 +25,29 @@ type OnFailure = (field: ColumnField, reason: string) => Value;
 
 const hasOptionalDefault = ({ schema }: Field): boolean => schema.optional && (schema.defaultValue ?? null) !== null;
 
+const columnLoss = (column: string, reason: string): string =>
+  `records lack a value of column ${JSON.stringify(column)}, or a part of it: ${reason}`;
+
+export const unsupportedType = ({ typeName }: ColumnDescription): string =>
+  `The type ${typeName} is not supported; see include.unknown.datatypes`;
+
 /** The fields of a key, or of `before` and `after`. */
 export class RowFormat {
   readonly fields: readonly Field[];
   readonly indexes: readonly number[];
   /** The names of the optional fields that have a default. */
   readonly defaulted: readonly string[];
+  /** What the result of the last `build` lacks of its row, or null. */
+  loss: string | null = null;
+  /** What every result lacks. */
+  private readonly omission: string | null;
   private readonly columns: readonly ColumnField[];
   private readonly onFailure: OnFailure;
   /** Copies share its shape. Its own properties also make assignments to `__proto__` plain ones. */
   private readonly template: Record<string, Value>;
 
-  constructor(columns: readonly ColumnField[], onFailure: OnFailure) {
+  constructor(columns: readonly ColumnField[], onFailure: OnFailure, omission: string | null = null) {
+    this.omission = omission;
     this.columns = columns;
     this.onFailure = onFailure;
     this.fields = columns.map(({ name, schema }) => ({ name, schema }));
@@ -60,6 +72,7 @@ export class RowFormat {
 
   build(row: Row): Struct {
     const struct = { ...this.template };
+    this.loss = this.omission;
     for (const field of this.columns) {
       const text = row[field.index];
       const value =
@@ -77,16 +90,23 @@ export class RowFormat {
   private convert(field: ColumnField, text: string | undefined): Value {
     if (text === undefined) {
       return (
-        field.ifUnavailable ??
-        this.onFailure(field, "An unchanged TOAST value of this type needs REPLICA IDENTITY FULL")
+        field.ifUnavailable ?? this.fail(field, "An unchanged TOAST value of this type needs REPLICA IDENTITY FULL")
       );
     }
     try {
-      return field.parse?.(text) ?? null;
+      const value = field.parse?.(text) ?? null;
+      const loss = field.loss?.(text);
+      if (loss) this.loss = columnLoss(field.column, loss);
+      return value;
     } catch (error) {
-      if (error instanceof DataError) return this.onFailure(field, error.message);
+      if (error instanceof DataError) return this.fail(field, error.message);
       throw error;
     }
+  }
+
+  private fail(field: ColumnField, reason: string): Value {
+    this.loss = columnLoss(field.column, reason);
+    return this.onFailure(field, reason);
   }
 }
 
@@ -116,7 +136,9 @@ export class RowFormats {
       else if (column.warning !== undefined) warn(column.warning);
       return field ?? [];
     });
-    return this.format(table, fields, this.config["event.converting.failure.handling.mode"]);
+    const omitted = columns.find(({ type }) => type === null);
+    const omission = omitted && columnLoss(omitted.name, unsupportedType(omitted));
+    return this.format(table, fields, this.config["event.converting.failure.handling.mode"], omission);
   }
 
   /** Null for a table without a key. Filters and masks do not apply to keys. */
@@ -145,20 +167,26 @@ export class RowFormats {
     return this.format(table, fields, "fail");
   }
 
-  private format(table: TableDescription, fields: readonly ColumnField[], failureMode: string): RowFormat {
+  private format(
+    table: TableDescription,
+    fields: readonly ColumnField[],
+    failureMode: string,
+    omission?: string,
+  ): RowFormat {
     const names = new Set<string>();
     for (const { name } of fields) {
       if (names.has(name))
         throw new Error(`field.name.adjustment.mode gives two columns the name ${fullName(table, name)}`);
       names.add(name);
     }
-    return new RowFormat(fields, ({ column, schema }, reason) => {
+    const onFailure: OnFailure = ({ column, schema }, reason) => {
       const name = fullName(table, column);
       if (failureMode === "fail" || !schema.optional)
         throw new DataError(`Cannot convert a value of ${name}: ${reason}`);
       if (failureMode === "warn") this.warn(`Writing null for values of ${name}: ${reason}`);
       return null;
-    });
+    };
+    return new RowFormat(fields, onFailure, omission);
   }
 
   private field(table: TableDescription, column: ColumnDescription, change: ColumnChange = {}): ColumnField | null {
@@ -176,6 +204,7 @@ export class RowFormats {
       index: table.columns.indexOf(column),
       column: column.name,
       parse: type.parse === asText ? null : type.parse,
+      loss: type.loss,
       ifNull: isNullable ? null : (defaultValue ?? type.empty),
       ifUnavailable: column.ifUnavailable,
       map: change.map ?? null,

@@ -5,7 +5,7 @@ import type { Schema, Struct } from "../../api/schema.ts";
 import { adjustName } from "../../values/avro-names.ts";
 import { hasChunkKey } from "./chunk-window.ts";
 import { topicOf } from "./names.ts";
-import type { ReadingMarks } from "./reading-marks.ts";
+import { emptyValue, type TableHooks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import type { RowFormat, RowFormats } from "./row-format.ts";
 import { nanosFrom, type SourceBlock } from "./source-block.ts";
@@ -20,7 +20,7 @@ export interface Shared<P extends Position> {
   readonly source: SourceBlock<P>;
   readonly formats: RowFormats;
   readonly headers: readonly Header[];
-  readonly marks: ReadingMarks;
+  readonly hooks: TableHooks;
   readonly transactions: Transactions<P> | null;
   /** The user has told the value converter to write null as null. */
   readonly keepsNulls: boolean;
@@ -34,12 +34,6 @@ function envelopeSchema(name: string, row: Schema, source: Schema): Schema {
   const time = optional(plain("int64"));
   const rest = { transaction: TRANSACTION_BLOCK, op: plain("string"), ts_ms: time, ts_us: time, ts_ns: time };
   return struct(name, { before: row, after: row, source, ...rest }, { version: 2 });
-}
-
-/** A consumer may store a UUID or an enum in a column that rejects the empty text. */
-function emptyText({ name, parameters }: Schema): string {
-  if (name === "io.debezium.data.Uuid") return "00000000-0000-0000-0000-000000000000";
-  return name === "io.debezium.data.Enum" ? (parameters?.allowed?.split(",")[0] ?? "") : "";
 }
 
 export class TableRecords<P extends Position> implements TableEvents<P> {
@@ -112,7 +106,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   empty(out: SourceRecord[], position: P): void {
     const row = this.description.columns.map(() => null);
     const key = { ...this.keyOf(row) };
-    for (const { name, schema } of this.keys?.fields ?? []) if (key[name] === "") key[name] = emptyText(schema);
+    for (const { name, schema } of this.keys?.fields ?? []) if (key[name] === "") key[name] = emptyValue(schema);
     out.push(this.record(key, this.envelope("d", row, null, position), position.offset));
   }
 
@@ -233,6 +227,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     const now = Date.now();
     const { rows } = this;
     const [old, current] = [before && rows.build(before), after && rows.build(after)];
+    if (after !== null && rows.loss !== null) this.shared.hooks.onLoss(this.description, rows.loss);
     if (this.nullValueSchema !== null && (rows.hasNullWithDefault(old) || rows.hasNullWithDefault(current)))
       this.dropDefaults();
     return {
@@ -253,7 +248,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     sourceOffset: SourceMap,
     headers = this.shared.headers,
   ): SourceRecord {
-    const mark = this.isMarked ? this.shared.marks.get(this.topic) : undefined;
+    const mark = this.isMarked ? this.shared.hooks.marks.get(this.topic) : undefined;
     return {
       sourcePartition: this.shared.sourcePartition,
       sourceOffset,
@@ -262,7 +257,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
       key,
       valueSchema: value && this.valueSchema,
       value,
-      headers: mark === undefined ? headers : [...headers, mark],
+      headers: mark === undefined ? headers : [...headers, ...mark],
     };
   }
 }

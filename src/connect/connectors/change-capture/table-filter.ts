@@ -11,6 +11,8 @@ export interface TableName {
 
 export const qualifiedName = (table: TableName): string => `${table.schema}.${table.name}`;
 
+export const idOf = ({ schema, name }: TableName): string => `${schema}\0${name}`;
+
 export class TableFilter {
   private readonly schemas: NameTest;
   private readonly tables: NameTest;

@@ -68,3 +68,12 @@ export interface Batch {
   readonly records: readonly SourceRecord[];
   readonly offset: SourceMap;
 }
+
+/** Something in the database's setup that keeps changes of these tables from their topics, for as long as it lasts. */
+export interface BlindSpot {
+  readonly tables: readonly TableName[];
+  readonly reason: string;
+  readonly remedy: string;
+  /** The topic cannot follow the table at all, so the source starts no reading by itself. */
+  readonly isTotal?: boolean;
+}

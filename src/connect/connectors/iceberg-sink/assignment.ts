@@ -2,6 +2,7 @@
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
 import type { EndOffsets } from "./table/key-log-files.ts";
 
 export interface Pause {
@@ -11,7 +12,9 @@ export interface Pause {
   readonly tables: readonly string[];
   /** A reading with a greater id replaces those tables. Infinity if they cannot be rebuilt. */
   readonly readingId: number;
-  readonly warning: string;
+  readonly state: TableState;
+  /** The record's key as text. Null if no later record can take its place. */
+  readonly key: string | null;
 }
 
 export interface Assigned extends TopicPartition {

@@ -53,7 +53,7 @@ export class Dispatcher {
     this.#tables = tables;
     this.#routeOrder = routeOrder;
     this.#upserts = config["iceberg.tables.upsert-mode-enabled"];
-    this.pauses = new Pauses(context, assignment, tables, this.#upserts);
+    this.pauses = new Pauses(context, assignment, tables, this.#upserts, config["unavailable.value.placeholder"]);
   }
 
   /** For the task's status. */
@@ -103,7 +103,8 @@ export class Dispatcher {
         continue;
       }
       const mark = readingOf(record);
-      if (this.pauses.skips(assigned, mark)) {
+      if (mark?.phase === "dropped") await this.#abandon(assigned, record, mark);
+      if (this.pauses.skips(assigned, record, mark) || mark?.phase === "dropped") {
         assigned.next = offset + 1;
         continue;
       }
@@ -134,6 +135,18 @@ export class Dispatcher {
         }
       }
       assigned.next = offset + 1;
+    }
+  }
+
+  /** The table is created if need be, because the reading's records in other partitions may still be to come. */
+  async #abandon(assigned: Assigned, record: SinkRecord, mark: ReadingMark): Promise<void> {
+    for (const name of this.#upserts ? this.#unroutedTablesOf(record) : []) {
+      const writer =
+        (await this.#tables.claimed(name)) ?? (await this.#tables.createEmpty(name, record, DELETION, () => null));
+      if (writer === null || record.origin.offset < (writer.claims.get(assigned.name)?.next ?? 0)) continue;
+      if (!(await writer.rebuilder.abandon(record, mark, await readingEnds(this.#context, assigned.topic)))) continue;
+      writer.rows.batch = null;
+      writer.skip(assigned.name, record.origin.offset);
     }
   }
 

@@ -3,6 +3,7 @@ import { rmSync } from "node:fs";
 import { decimalFromText, decimalSchema } from "../../values/decimal.ts";
 import { readingHeader } from "../sink-support/readings.ts";
 import { structOf, typed } from "../sink-support/testing/sink.ts";
+import { readAvroFile } from "./format/avro-file.ts";
 import { Cleaner } from "./table/cleaner.ts";
 import { Table } from "./table/table.ts";
 import { lakes, TOLERANT, UPSERT } from "./testing/lake.ts";
@@ -115,7 +116,7 @@ test("a table without a key gets the inserts, beside a table with one, and also 
   const { seen, offsets } = await writeTwoTopics(lake, [...events, { value: null }], OLD_EVENTS);
   expect([await lake.rows(), await lake.rows("db.u"), offsets]).toEqual([[{ v: 1 }, { v: 1 }], OLD_ROWS, [5, 2]]);
   expect(seen.dropped).toEqual(Array(3).fill("table db.t has no key"));
-  expect((await writeTwoTopics(lake, [], [])).seen.warning).toContain("The source of table db.t has no key");
+  expect((await writeTwoTopics(lake, [], [])).seen.warning).toContain("db.t (its source has no key");
 });
 
 test.each([
@@ -123,26 +124,26 @@ test.each([
     "plain rows without a key",
     [{ value: { v: 1 } }],
     0,
-    /db.t is paused at offset 0.*Give the source table a primary key/,
+    /db.t .it is paused at offset 0.*Give the source table a primary key/,
   ],
   [
     "a key with one more column",
     [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["id", "v"])("c", { id: 1, v: 5 })],
     2,
-    /db.t is paused at offset 2 of t-0.*has the key id, v, but the table's key is id.*run: odradek reread t$/,
+    /db.t .it is paused at offset 2 of t-0.*has the key id, v, but the table's key is id.*run: odradek reread t$/,
   ],
   ["another key", [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["v"])("c", { id: 1, v: 5 })], 2, /has the key v, but/],
   [
     "another type",
     [...OLD_EVENTS, eventsOf({ id: INT, v: typed("bytes") })("c", { id: 3, v: Uint8Array.of(1) }), OLD_EVENTS[0]],
     2,
-    /db.t is paused.*\(field v\).*run: odradek reread t$/,
+    /db.t .it is paused.*\(field v\).*run: odradek reread t$/,
   ],
   [
     "a tombstone with one more key column, without its delete event,",
     [...OLD_EVENTS, { key: { id: 1, v: 5 }, keySchema: structOf({ id: INT, v: INT }, "t.Key"), value: null }],
     2,
-    /db.t is paused at offset 2 of t-0.*key has the field v.*run: odradek reread t$/,
+    /db.t .it is paused at offset 2 of t-0.*key has the field v.*run: odradek reread t$/,
   ],
   ["a truncate event", [...OLD_EVENTS, before("t", { id: 0 })], 2, /truncate.*run: odradek reread t$/],
 ])("%s pauses its own table, and not another", async (_, records, offset, warning) => {
@@ -158,7 +159,7 @@ test("readers keep the old table during a reading, which also ends a pause", asy
   await write([...OLD_EVENTS, after("c", { code: "x", w: "gone" })]);
   expect(seen.warning).toContain("is paused");
   await write([after("r", { code: "a", w: "01" }, ["open", 5])]);
-  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringMatching(/^Table db.t is being rebuilt/)]);
+  expect([await lake.rows(), seen.tables]).toMatchObject([OLD_ROWS, [{ table: "db.t", state: "snapshotting" }]]);
   await write([after("r", { code: "b", w: "02" }, ["last", 5])]);
   expect((await lake.rows()).map(({ code, w }) => code + w).sort()).toEqual(["a01", "b02"]);
   expect([await typesOf(lake), seen.warning]).toEqual([["code string", "w string"], null]);
@@ -171,11 +172,11 @@ test("an idle task stops warning when another task has seen the end of a reading
   const [idle, other] = [await Member.join(lake, [0]), await Member.join(lake, [1])];
   await idle.read(0);
   await idle.flush();
-  expect(idle.seen.warning).toContain("is being rebuilt");
+  expect(idle.seen.tables).toMatchObject([{ state: "snapshotting" }]);
   await other.read(1);
   await other.flush();
   await idle.flush();
-  expect([(await lake.rows()).length, idle.seen.warning, other.seen.warning]).toEqual([2, null, null]);
+  expect([(await lake.rows()).length, idle.seen.tables, other.seen.tables]).toEqual([2, [], []]);
 });
 
 test("a column that has not changed keeps its id, and an unchanged schema is not added again", async () => {
@@ -212,7 +213,7 @@ test("a table that the user created keeps its rows and columns, until the user a
   const { write, seen } = await lake.start();
   await write();
   expect(seen.warning).toMatch(
-    /db.t may have rows.*has not created it.*odradek.copy-of to t, and run: odradek reread shop.t$/,
+    /db.t .it may have rows.*has not created it.*odradek.copy-of to t, and run: odradek reread shop.t$/,
   );
   const asText = eventsOf({ id: INT, v: STRING })("u", { id: 1, v: "01" }, ["done", 5]);
   await expect(write([asText])).rejects.toThrow("does not fit the column's type long (field v)");
@@ -290,7 +291,7 @@ test("a sink that has missed the reading removes nothing, and names the command"
   const { write, seen } = await lake.start();
   await write(OLD_EVENTS);
   await write([before("u", { id: 1, v: 9 }, ["done", 5])]);
-  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringMatching(/Run: odradek reread shop.t$/)]);
+  expect([await lake.rows(), seen.warning]).toEqual([OLD_ROWS, expect.stringMatching(/run: odradek reread shop.t$/)]);
 });
 
 test("a source whose offsets were reset is followed, also by a sink that is behind", async () => {
@@ -351,3 +352,47 @@ async function afterDays(days, action) {
   setSystemTime(Date.now() + days * 86_400_000);
   await action().finally(() => setSystemTime());
 }
+
+test("a rebuild's snapshot has a DELETED entry for each file of the old version", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write } = await lake.start();
+  await write(OLD_EVENTS);
+  const old = (await (await lake.table()).liveFiles()).map(({ path }) => path);
+  await write([after("r", { code: "a", w: "01" }, ["last", 5])]);
+  const table = await lake.table();
+  const deleted = [];
+  for (const { manifest_path } of await table.manifestsOf(table.snapshot))
+    deleted.push(...readAvroFile(await table.files.read(manifest_path)).records.filter(({ status }) => status === 2));
+  expect(deleted.map((entry) => [entry.data_file.file_path, entry.snapshot_id])).toEqual(
+    old.map((path) => [path, table.snapshot["snapshot-id"]]),
+  );
+  expect(table.snapshot.summary).toMatchObject({ "deleted-records": "2", "added-records": "1", "total-records": "1" });
+});
+
+test("a table that is dropped during its reading keeps its rows, and can be read again later", async () => {
+  const lake = lakeWith(UPSERT);
+  const { write, seen } = await lake.start();
+  await write(OLD_EVENTS);
+  await write([after("r", { code: "a", w: "01" }, ["open", 5])]);
+  await write([
+    { ...before("d", { id: 1 }, ["dropped", 6]), value: null, valueSchema: null },
+    after("r", { code: "late", w: "" }, ["open", 5]),
+  ]);
+  expect([await lake.rows(), seen.warning, seen.tables]).toEqual([OLD_ROWS, null, []]);
+  await write([after("r", { code: "b", w: "02" }, ["last", 7])]);
+  expect(await lake.rows()).toEqual([{ code: "b", w: "02" }]);
+});
+
+test("repairing the rows that do not fit ends a pause", async () => {
+  const lake = lakeWith(UPSERT);
+  const event = eventsOf({ id: INT, v: decimalSchema(0) });
+  const row = (id, text) => event("u", { id, v: decimalFromText(text, 0) });
+  const member = await Member.join(lake, [0]);
+  lake.produce([row(1, "1"), row(2, "9".repeat(50)), row(3, "3"), row(4, "9".repeat(50))]);
+  await member.read(0);
+  await member.flush();
+  expect(member.seen.warning).toContain("is paused at offset 1");
+  lake.produce([row(2, "2"), event("d", { id: 4 })]);
+  await drain(lake, [member]);
+  expect([(await lake.rows()).map(({ v }) => v).sort(), member.seen.warning]).toEqual([[1n, 2n, 3n], null]);
+});

@@ -62,7 +62,8 @@ export class OpenTables {
   get warnings(): string[] {
     // With transforms, a table has the claims of all topics, and it may be meant to get several.
     const isByTopic = this.#config["odradek.iceberg.namespace"] !== "" && !this.#context.rawConfig.transforms?.trim();
-    return this.writers.flatMap(({ warnings, claimedTopics, table }) => {
+    return this.writers.flatMap(({ upkeep, claimedTopics, table }) => {
+      const warnings = upkeep.warning === null ? [] : [upkeep.warning];
       if (!isByTopic || claimedTopics.size <= 1) return warnings;
       const shared =
         `The topics ${[...claimedTopics].join(", ")} share the table ${table.name}, because its name has _ for . and -. ` +

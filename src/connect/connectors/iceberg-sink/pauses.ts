@@ -4,31 +4,54 @@
  * When a change event does not fit its table, the task pauses that partition instead of failing: it skips the
  * partition's records, commits no offset past the one that did not fit, and says so in its status. Nothing is lost,
  * because a restarted task begins at that record again. The pause ends without a restart when the source reads the
- * table again, since that reading replaces everything that was skipped.
+ * table again, since that reading replaces everything that was skipped. It also ends when the row is repaired: the task
+ * then reads the partition again, and leaves out the records that do not fit if their keys have later ones.
  */
 import type { SinkTaskContext } from "../../api/connector.ts";
-import type { DataError } from "../../api/errors.ts";
+import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
+import { Placeholder } from "../postgres/placeholder.ts";
 import { type ReadingMark, rereadCommand } from "../sink-support/readings.ts";
+import { plainText } from "../sink-support/values.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
 import type { OpenTables } from "./open-tables.ts";
-import { isChangeEvent } from "./rows/changes.ts";
+import { changeOf, isChangeEvent } from "./rows/changes.ts";
+import { hasUnavailableValue } from "./writer/unavailable.ts";
+
+const LATER_KEYS_MAX = 10_000;
+/** A row can change often, and never fit. */
+const RETRY_PAUSE_MS = 30_000;
+
+const keyOf = ({ key = null, keySchema = null }: SinkRecord): string | null =>
+  key === null ? null : plainText(keySchema, key);
 
 export class Pauses {
   readonly #context: SinkTaskContext;
   readonly #assignment: Assignment;
   readonly #tables: OpenTables;
   readonly #upserts: boolean;
+  readonly #placeholder: Placeholder;
+  /** By partition and key: the offset of the last whole row or deletion that a pause has skipped. */
+  readonly #laterOffsets = new Map<string, Map<string | null, number>>();
+  #retryAtMs = 0;
 
-  constructor(context: SinkTaskContext, assignment: Assignment, tables: OpenTables, upserts: boolean) {
+  constructor(
+    context: SinkTaskContext,
+    assignment: Assignment,
+    tables: OpenTables,
+    upserts: boolean,
+    placeholder: string,
+  ) {
+    this.#placeholder = new Placeholder(placeholder);
     this.#context = context;
     this.#assignment = assignment;
     this.#tables = tables;
     this.#upserts = upserts;
   }
 
-  get warnings(): string[] {
-    return this.#assignment.partitions.flatMap(({ pause }) => pause?.warning ?? []);
+  get states(): TableState[] {
+    return this.#assignment.partitions.flatMap(({ pause }) => pause?.state ?? []);
   }
 
   /** False if the record is to be rejected instead. `tables` is empty if a route field chooses them. */
@@ -43,26 +66,41 @@ export class Pauses {
     const canRebuild = isCaptured && this.#upserts && tables.length > 0 && obstacles.length === 0;
     if (!canRebuild && !(hasOtherTopics && (isCaptured || lacksKey))) return false;
 
-    const command = rereadCommand(mark?.topic ?? assigned.topic);
-    let advice = "Change the table or the connector so that the record fits, and restart the task.";
-    if (lacksKey) advice = "Give the source table a primary key, or leave its topic out.";
+    const key = this.#upserts ? keyOf(record) : null;
+    if (record.origin.offset < (this.#laterOf(assigned).get(key) ?? 0)) return true;
+    this.#laterOf(assigned).clear();
+
+    const topic = mark?.topic ?? assigned.topic;
+    const command = rereadCommand(topic);
+    let advice = "Change the table or the connector so that the record fits, and restart the task";
+    if (lacksKey) advice = "Give the source table a primary key, or leave its topic out";
     // If the reading's own row does not fit the new version, another reading would end the same way.
-    else if (canRebuild && (mark === null || mark.phase === "done")) advice = `To rebuild it, run: ${command}`;
-    else if (obstacles[0]?.remedy) advice += ` Or ${obstacles[0].remedy}, restart the task, and run: ${command}`;
-    const subject = tables.length > 0 ? `Table ${tables.join(", ")}` : `The table of topic ${assigned.topic}`;
+    else if (canRebuild && (mark === null || mark.phase === "done"))
+      advice = `Repair that row in the source. Or, to rebuild the table, run: ${command}`;
+    else if (obstacles[0]?.remedy) advice += `. Or ${obstacles[0].remedy}, restart the task, and run: ${command}`;
+    const table = tables.join(", ") || assigned.topic;
     const { offset } = record.origin;
-    const warning = `${subject} is paused at offset ${offset} of ${assigned.name}. ${error.message}. ${advice}`;
+    const reason = `it is paused at offset ${offset} of ${assigned.name}. ${error.message}`;
     const readingIds = tables.map((name) => this.#tables.get(name)?.table.readingId ?? 0);
     const readingId = canRebuild ? Math.max(mark?.id ?? 0, ...readingIds) : Infinity;
-    assigned.pause = { offset, tables, readingId, warning };
-    this.#context.log("warn", warning);
+    assigned.pause = {
+      key,
+      offset,
+      tables,
+      readingId,
+      state: { table, topic, state: "incomplete", reason, remedy: advice },
+    };
+    this.#context.log("warn", `Table ${table}: ${reason}. ${advice}`);
     return true;
   }
 
   /** The hot path. Whether the partition's record is skipped. The first record of a later reading ends the pause. */
-  skips(assigned: Assigned, mark: ReadingMark | null): boolean {
+  skips(assigned: Assigned, record: SinkRecord, mark: ReadingMark | null): boolean {
     const { pause, topic } = assigned;
     if (pause === null) return false;
+    const [later, key] = [this.#laterOf(assigned), pause.key && mark?.phase !== "dropped" ? keyOf(record) : null];
+    if (key !== null && (key === pause.key || later.size < LATER_KEYS_MAX) && this.#isWhole(record))
+      later.set(key, record.origin.offset);
     if ((mark?.id ?? 0) <= pause.readingId) return true;
     if (pause.tables.some((name) => this.#tables.get(name)?.obstacleTo(topic))) return true;
     assigned.pause = null;
@@ -81,6 +119,30 @@ export class Pauses {
         isObsolete &&= writer !== null && writer.table.readingId > pause.readingId;
       }
       if (isObsolete) assigned.pause = null;
+    }
+  }
+
+  /** Whether the task should read its partitions again now, because a row that caused a pause has changed since. */
+  takeRetry(): boolean {
+    const isRepaired = this.#assignment.partitions.some(
+      (each) => each.pause && this.#laterOf(each).has(each.pause.key),
+    );
+    if (!isRepaired || performance.now() < this.#retryAtMs) return false;
+    this.#retryAtMs = performance.now() + RETRY_PAUSE_MS;
+    return true;
+  }
+
+  #laterOf({ name, topic }: Assigned): Map<string | null, number> {
+    return this.#laterOffsets.getOrInsertComputed(`${name} ${this.#context.topicId(topic)}`, () => new Map());
+  }
+
+  #isWhole(record: SinkRecord): boolean {
+    try {
+      const change = changeOf(record, true);
+      return change !== null && (change.kind === "delete" || !hasUnavailableValue(change, this.#placeholder));
+    } catch (error) {
+      if (error instanceof DataError) return false;
+      throw error;
     }
   }
 }

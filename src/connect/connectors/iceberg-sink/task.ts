@@ -3,6 +3,7 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import { incompleteWarning } from "../sink-support/table-states.ts";
 import { type Assigned, Assignment } from "./assignment.ts";
 import type { Catalog } from "./catalog/catalog.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -29,6 +30,7 @@ const POLL_INTERVAL_MS = 2_000;
 const WARNINGS_MAX = 10;
 
 export class IcebergSinkTask implements SinkTask {
+  readonly followsSnapshots = true;
   readonly #config: IcebergConfig;
   readonly #context: SinkTaskContext;
   readonly #routing: Routing;
@@ -177,7 +179,7 @@ export class IcebergSinkTask implements SinkTask {
     if (this.#isWaiting) this.#pollAtMs = Math.min(this.#pollAtMs, nowMs + POLL_INTERVAL_MS);
     if (nowMs >= Math.min(this.#commitAtMs, this.#hasBatch ? Infinity : this.#pollAtMs)) this.#context.requestCommit();
     // A pause is reported at once, and not only at the next commit.
-    if (this.#dispatcher.pauses.warnings.length > 0) this.#reportWarnings();
+    if (this.#dispatcher.pauses.states.length > 0) this.#reportWarnings();
   }
 
   get #hasBatch(): boolean {
@@ -239,6 +241,7 @@ export class IcebergSinkTask implements SinkTask {
       if (assigned.deferred === null) this.#firstOffsets.delete(assigned.name);
       else this.#setFirstOffset(assigned, each.offset);
     }
+    if (this.#dispatcher.pauses.takeRetry()) this.#discard(0);
     return safe;
   }
 
@@ -301,7 +304,10 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   #reportWarnings(): void {
-    const all = [...this.#dispatcher.pauses.warnings, ...this.#tables.warnings, ...this.#dispatcher.warnings];
+    const found = [...this.#tables.writers.flatMap(({ state }) => state ?? []), ...this.#dispatcher.pauses.states];
+    const states = [...new Map(found.map((state) => [state.table, state])).values()];
+    this.#context.setTables?.(states);
+    const all = [incompleteWarning(states) ?? [], this.#tables.warnings, this.#dispatcher.warnings].flat();
     const more = all.length > WARNINGS_MAX ? [`There are ${all.length - WARNINGS_MAX} more warnings.`] : [];
     this.#context.setWarning(all.length === 0 ? null : [...all.slice(0, WARNINGS_MAX), ...more].join("\n"));
   }

@@ -32,6 +32,9 @@ export interface Change extends Destination {
 /** The table's definition is in the way of a record. For change capture, that holds up only this table. */
 export class Misfit extends DataError {}
 
+/** A column cannot hold a value of this one row, so a later change of the row can repair the copy. */
+export class BadValue extends Misfit {}
+
 const COORDINATES = ["__connect_topic", "__connect_partition", "__connect_offset"] as const;
 const STRING: Schema = { type: "string", optional: false };
 const INT32: Schema = { type: "int32", optional: false };

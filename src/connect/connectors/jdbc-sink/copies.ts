@@ -6,33 +6,41 @@
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { DataError } from "../../api/errors.ts";
+import type { SinkRecord } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
 import { BoundedCache } from "../../values/bounded-cache.ts";
-import { hasCommitted, readingEnds, rereadCommand } from "../sink-support/readings.ts";
-import { type Change, type Destination, Misfit, shapeOf, shown } from "./changes.ts";
-import { type CopyReading, type CopyState, CopyStates } from "./copy-states.ts";
+import {
+  FORMER_TOPIC_HEADER,
+  foldedTopic,
+  hasCommitted,
+  headerText,
+  type ReadingMark,
+  readingEnds,
+} from "../sink-support/readings.ts";
+import { rereadRemedy } from "../sink-support/table-states.ts";
+import { type Change, type Destination, destinationOf, Misfit, shapeOf, shown } from "./changes.ts";
+import { type CopyReading, type CopyState, CopyStates, keyDigest, tableStateOf } from "./copy-states.ts";
 import { type Dialect, OWN_COMMENT, type Table, type Target, type TargetName } from "./dialect.ts";
+import { differ, firstFeedOf, isOnlyFeed, topicOfFeed } from "./feeds.ts";
 import type { SinkOptions } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
 import type { Tables } from "./tables.ts";
 
 const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
-const WARNINGS_MAX = 5;
+/** With more rows that it could not take, a copy needs a new reading. */
+const REJECTED_ROWS_MAX = 1000;
 
 const NEW_READING = { obsolete: [], hasRows: false, isSpoiled: false, isPublishing: false };
 const UNTRACKED = "The sink's user may not create its table of states, so a reading removes no rows";
 const SHARED = "several topics or tables feed it, so a reading of one has removed no rows and changed no key";
+const SIMILAR = "two topics with similar names feed it, as after a rename that only changed the case";
 const ROUTED = `may keep rows that its source no longer has. Other topics may feed it too, so a reading removes rows only if its comment starts with "${OWN_COMMENT}"`;
 
 /** Where a change goes: to `table`, and its key also to `keys`. */
 export interface Route {
   readonly table: TargetName;
   readonly keys: Table | null;
-}
-
-/** Whether two feeds are of different topics, or of different source tables as far as both name one. */
-function differ(a: string, b: string): boolean {
-  return a !== b && !a.startsWith(`${b} `) && !b.startsWith(`${a} `);
 }
 
 export class Copies {
@@ -48,8 +56,10 @@ export class Copies {
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
   /** By copy: why its reading could not be published, and when to try again. */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
-  /** The copies whose states could not be stored, for lack of a privilege or a valid name, each with its warning. */
-  readonly #unstored = new Map<string, string | null>();
+  /**
+   * The copies whose states could not be stored, for lack of a privilege or a valid name, each as the status has it.
+   */
+  readonly #unstored = new Map<string, TableState | null>();
   /** The source has ended some reading that is not yet published. */
   isBusy = false;
   /** This task has changed a state since the last upkeep. */
@@ -71,16 +81,14 @@ export class Copies {
   }
 
   /** Null if the database takes the table's name. Otherwise the status names the table, and its records are skipped. */
-  checkName({ table, mark, record }: Destination): Misfit | null {
+  checkName(destination: Destination): Misfit | null {
     try {
-      this.#tables.nameOf(table);
+      this.#tables.nameOf(destination.table);
       return null;
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
-      const command = rereadCommand(mark?.topic ?? record.origin.topic);
-      const remedy = `Change table.name.format, or rename the topic with a RegexRouter, and run: ${command}`;
-      this.hasChanged ||= !this.#unstored.has(table);
-      this.#unstored.set(table, `Records of ${shown(table)} are skipped. ${printable(error.message, [])}. ${remedy}`);
+      const step = "Change table.name.format, or rename the topic with a RegexRouter";
+      this.#noteUnstored(destination, `its records are skipped. ${printable(error.message, [])}`, step);
       return new Misfit(error.message);
     }
   }
@@ -90,9 +98,9 @@ export class Copies {
     const { table: copy, mark, record } = destination;
     let state = this.#cache.get(copy);
     if (state === undefined) state = this.#cache.set(copy, (await this.#states.read([copy])).get(copy) ?? null);
-    if (mark !== null && this.#unstored.get(copy) === null)
-      this.#unstored.set(copy, `${shown(copy)} may differ from its source. ${UNTRACKED}`);
+    if (mark !== null && this.#unstored.get(copy) === null) this.#noteUnstored(destination, UNTRACKED);
     if (!destination.isCaptured || this.#unstored.has(copy)) return state;
+    if (mark !== null && mark.id > (state?.id ?? 0)) state = await this.#followRename(destination, state);
     if (!state?.isShared && (await this.#hasOtherFeed(destination, state))) state = await this.#share(destination);
     if (mark === null) return state;
     if (state?.isShared) return mark.phase === "last" ? this.#note(destination, SHARED) : state;
@@ -155,7 +163,7 @@ export class Copies {
     const { mark } = destination;
     const trouble = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
     if (this.#unstored.has(destination.table)) {
-      this.#unstored.set(destination.table, `${trouble}. ${UNTRACKED}`);
+      this.#noteUnstored(destination, `${trouble}. ${UNTRACKED}`);
       return true;
     }
     let isReplaced = false;
@@ -188,6 +196,58 @@ export class Copies {
   }
 
   /**
+   * Notes a row that the table cannot take, until a later change of it is written. False if the copy's state cannot be
+   * stored, so that the row would be forgotten.
+   */
+  async reject(destination: Destination, { message }: Error): Promise<boolean> {
+    const { table: copy, record } = destination;
+    const [key, known] = [keyDigest(record), this.#cache.get(copy)];
+    if (known?.rejected?.keys.includes(key) || (known?.trouble && known.reading?.isSpoiled !== false)) return true;
+    const { topic, partition, offset } = record.origin;
+    const reason = `${printable(message, [])}, at offset ${offset} of ${topic}-${partition}`;
+    this.#context.log("warn", `A row of ${shown(copy)} is skipped. ${reason}`);
+    const state = await this.#change(destination, async (now, save) => {
+      if (this.isSuperseded(destination, now)) return;
+      const keys = [...new Set(now.rejected?.keys).add(key)];
+      if (keys.length <= REJECTED_ROWS_MAX) return save({ ...now, rejected: { keys, reason } });
+      const trouble = `Records of ${shown(copy)} are skipped. ${reason}`;
+      await save({ ...now, rejected: undefined, trouble, reading: now.reading && { ...now.reading, isSpoiled: true } });
+    });
+    return state !== null;
+  }
+
+  /** Call it when a whole later version of a rejected row, or its deletion, is committed. */
+  async repaired(destination: Destination): Promise<void> {
+    const key = keyDigest(destination.record);
+    await this.#change(destination, async (now, save) => {
+      if (now.rejected === undefined) return;
+      const keys = now.rejected.keys.filter((each) => each !== key);
+      await save({ ...now, rejected: keys.length === 0 ? undefined : { ...now.rejected, keys } });
+    });
+  }
+
+  /**
+   * The source table is gone, so its reading never ends. The copy stays, and the reading's late records are skipped.
+   */
+  async abandon(record: SinkRecord, mark: ReadingMark): Promise<void> {
+    const { topic } = record.origin;
+    // A tombstone names no table if the name comes from the envelope.
+    const table =
+      destinationOf(record, this.#options)?.table ??
+      [...(await this.#states.readAll())].find(([, state]) => state.sourceTopic === mark.topic)?.[0];
+    if (table === undefined) return;
+    const destination = { table, record, mark, isCaptured: true, feed: topic };
+    if (this.checkName(destination) !== null) return void this.#unstored.delete(table);
+    const end = { offsets: await readingEnds(this.#context, topic), timestamp: record.timestamp ?? null };
+    await this.#change(destination, async (now, save) => {
+      if (now.id >= mark.id || now.isShared || now.sourceTopic !== mark.topic) return;
+      const supersedes = now.id === 0 ? this.#options.deletes : now.supersedes;
+      await save({ ...now, id: mark.id, reading: null, supersedes, end, trouble: null, rejected: undefined });
+      await this.#rebuilds.dropWork(table);
+    });
+  }
+
+  /**
    * In the transaction, before its writes: whether the states that exist are still those of the plan. They then
    * stay so.
    * After its writes: whether the other copies still have none. A reading that has written one of these rows has one.
@@ -198,38 +258,60 @@ export class Copies {
     return copies.every((copy) => states.get(copy)?.revision === planned.get(copy)?.revision);
   }
 
-  /** Publishes the readings that all tasks have written. Returns the warning for the task's status. */
-  async upkeep(): Promise<string | null> {
+  /** Publishes the readings that all tasks have written. Returns the copies that are not complete. */
+  async upkeep(): Promise<TableState[]> {
     const states = await this.#states.readAll();
     for (const [copy, state] of states) {
-      if (state.reading === null || state.end === null) continue;
+      // A reading that lacks a rejected row would remove that row from the copy.
+      if (state.reading === null || state.end === null || state.rejected !== undefined) continue;
       // The task that publishes sees the progress of the others only in their committed offsets.
       this.#context.requestCommit();
       if (performance.now() < (this.#blocked.get(copy)?.retryAtMs ?? 0)) continue;
-      if (await hasCommitted(this.#context, state.topic, state.end.offsets))
+      if (
+        (await hasCommitted(this.#context, state.topic, state.end.offsets)) &&
+        (await this.#hasDrained(state.formerTopic))
+      )
         states.set(copy, await this.#tryToEnd(copy, state));
     }
     const reading = [...states].filter(([, state]) => state.reading !== null);
     for (const copy of this.#blocked.keys()) if (!states.get(copy)?.reading) this.#blocked.delete(copy);
-    [this.isBusy, this.hasChanged] = [reading.some(([, { end }]) => end !== null), false];
+    [this.isBusy, this.hasChanged] = [reading.some(([, { end, rejected }]) => end !== null && !rejected), false];
     this.#context.setMetric("RebuildingTables", reading.length);
-    const warnings = [...states].flatMap(([copy, state]) => this.#warningOf(copy, state) ?? []);
-    warnings.push(...[...this.#unstored.values()].filter((warning) => warning !== null));
-    const more = warnings.length > WARNINGS_MAX ? [`${warnings.length - WARNINGS_MAX} more tables have a warning`] : [];
-    return [...warnings.slice(0, WARNINGS_MAX), ...more].join(". ") || null;
+    const stored = [...states].map(([copy, state]) => tableStateOf(copy, state, this.#blocked.get(copy)?.problem));
+    return [...stored, ...this.#unstored.values()].filter((each) => each !== null);
   }
 
-  #warningOf(copy: string, { trouble, reading, end, sourceTopic, isShared }: CopyState): string | null {
-    const command = rereadCommand(sourceTopic);
-    const blocked = this.#blocked.get(copy);
-    if (blocked !== undefined)
-      return `The new version of ${shown(copy)} is complete, but cannot be published yet: ${blocked.problem}`;
-    if (trouble !== null && reading?.isSpoiled !== false)
-      return isShared
-        ? `${shown(copy)}: ${trouble}`
-        : `${trouble}. To repair the copy, remove the cause if it remains, and run: ${command}`;
-    if (reading === null || end !== null) return null;
-    return `${shown(copy)} waits for the end of a reading. If the source still has the table, but is not reading it, run: ${command}`;
+  #noteUnstored(
+    { table, mark, record }: Destination,
+    reason: string,
+    step = "Grant the sink's user CREATE, restart the task",
+  ): void {
+    const topic = mark?.topic ?? record.origin.topic;
+    this.hasChanged ||= !this.#unstored.get(table);
+    this.#unstored.set(table, { table, topic, state: "incomplete", reason, remedy: rereadRemedy(topic, step) });
+  }
+
+  async #hasDrained(topic: string | undefined): Promise<boolean> {
+    return topic === undefined || hasCommitted(this.#context, topic, await readingEnds(this.#context, topic));
+  }
+
+  /** At a new reading: if the source says that the table's first feed is gone, this topic takes the table over. */
+  async #followRename(destination: Destination, state: CopyState | null): Promise<CopyState | null> {
+    const { table: copy, record } = destination;
+    const formerTopic = headerText(record.headers, FORMER_TOPIC_HEADER);
+    if (formerTopic === null || formerTopic === state?.formerTopic) return state;
+    const table = await this.#tables.find(this.#tables.nameOf(copy));
+    if (topicOfFeed(firstFeedOf(table)) !== formerTopic) return state;
+    return this.#change(destination, (now, save) => {
+      const isShared = now.isShared && now.trouble !== SIMILAR;
+      return save({
+        ...now,
+        formerTopic,
+        isShared,
+        topic: record.origin.topic,
+        sourceTopic: destination.mark?.topic ?? now.sourceTopic,
+      });
+    });
   }
 
   async #hasOtherFeed({ table: copy, feed, mark, record }: Destination, state: CopyState | null): Promise<boolean> {
@@ -240,20 +322,17 @@ export class Copies {
     )
       return true;
     let first = this.#feeds.get(copy);
-    if (first === undefined) {
-      const comment = (await this.#tables.find(this.#tables.nameOf(copy)))?.comment ?? "";
-      // A comment may have lost characters that are not ASCII.
-      first = this.#feeds.set(
-        copy,
-        new RegExp(`^${OWN_COMMENT}: a copy of ([ ->@-~]{1,900})$`).exec(comment)?.[1] ?? feed,
-      );
-    }
-    return differ(first, feed);
+    // Another task may have replaced the table since.
+    if (first === undefined || differ(first, feed))
+      first = this.#feeds.set(copy, firstFeedOf(await this.#tables.find(this.#tables.nameOf(copy))) ?? first ?? feed);
+    return differ(first, feed) && topicOfFeed(first) !== state?.formerTopic;
   }
 
   #share(destination: Destination): Promise<CopyState | null> {
     return this.#change(destination, async (now, save) => {
-      const trouble = now.reading === null ? now.trouble : SHARED;
+      const [topic, first = topic] = [destination.record.origin.topic, topicOfFeed(this.#feeds.get(destination.table))];
+      const isAccident = first !== topic && foldedTopic(first) === foldedTopic(topic);
+      const trouble = isAccident ? SIMILAR : now.reading === null ? now.trouble : SHARED;
       await save({ ...now, isShared: true, reading: null, supersedes: false, trouble });
       await this.#rebuilds.dropWork(destination.table);
     });
@@ -264,26 +343,25 @@ export class Copies {
     return state?.trouble ? state : this.#change(destination, (now, save) => save({ ...now, trouble }));
   }
 
-  /**
-   * Whether this topic is surely the table's only one. The sink's own tables note their first, but for another table
-   * only the settings can show it: a transform may have given several topics one name.
-   */
-  #isOnlyFeed({ record, mark }: Destination, table: Table | null): boolean {
-    if (table === null || table.comment.startsWith(OWN_COMMENT)) return true;
-    const isNamedByTopic = record.topic === record.origin.topic && this.#options.tableFormat.includes(`\${topic}`);
-    const isOnlyTopic = this.#context.rawConfig.topics?.trim() === record.origin.topic;
-    return mark?.topic === record.origin.topic && (isNamedByTopic || isOnlyTopic);
-  }
-
   #begin(destination: Destination, id: number): Promise<CopyState | null> {
     const { table: copy, record, mark } = destination;
     return this.#change(destination, async (now, save) => {
       if (now.id >= id || now.isShared) return;
       const table = await this.#target.describe(this.#tables.nameOf(copy));
-      const supersedes = this.#options.deletes && this.#isOnlyFeed(destination, table);
+      const supersedes =
+        this.#options.deletes && isOnlyFeed(destination, table, this.#options.tableFormat, this.#context.rawConfig);
       const reading: CopyReading = { ...NEW_READING, mode: supersedes ? "undecided" : "upsert" };
       const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
-      await save({ ...now, ...topics, id, reading, supersedes, end: null, slot: now.slot === 0 ? 1 : 0 });
+      await save({
+        ...now,
+        ...topics,
+        id,
+        reading,
+        supersedes,
+        end: null,
+        rejected: undefined,
+        slot: now.slot === 0 ? 1 : 0,
+      });
       await this.#rebuilds.dropWork(copy);
       this.#context.log("info", `Reading ${id} of ${shown(copy)} has begun`);
     });
@@ -293,7 +371,7 @@ export class Copies {
     await this.#change(change, async (now, save) => {
       if (now.id !== id || now.reading?.mode !== "undecided") return;
       // A reading that stays undecided is that of an empty table, so its first row cannot just be a bad record.
-      const decision = await this.#rebuilds.decide(change, now.slot).catch((error: Error) => {
+      const decision = await this.#rebuilds.decide(change, now).catch((error: Error) => {
         throw error instanceof DataError || this.#dialect.failureOf(error).isBadRecord
           ? new Misfit(error.message)
           : error;
@@ -335,7 +413,7 @@ export class Copies {
     try {
       const ended = await this.#transition(copy, state, (now, save) =>
         this.#target.impatiently(async () => {
-          if (now.id === state.id && now.reading !== null) await this.#end(copy, now, save);
+          if (now.id === state.id && now.reading !== null && !now.rejected) await this.#end(copy, now, save);
         }),
       );
       return ended ?? state;
@@ -349,7 +427,12 @@ export class Copies {
 
   async #end(copy: string, state: CopyState, save: SaveState): Promise<void> {
     const { mode, hasRows, isSpoiled } = state.reading as CopyReading;
-    const ended = { ...state, reading: null, trouble: null };
+    const ended = {
+      ...state,
+      reading: null,
+      trouble: null,
+      ...(mode === "rebuild" && !isSpoiled && { formerTopic: undefined }),
+    };
     if (isSpoiled) await save({ ...ended, trouble: state.trouble });
     else if (!hasRows && mode !== "fresh")
       await save({ ...ended, trouble: `The sink has missed a reading of ${shown(copy)}` });

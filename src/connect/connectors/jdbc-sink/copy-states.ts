@@ -3,6 +3,11 @@
  */
 import { createHash } from "node:crypto";
 import * as v from "valibot";
+import type { SinkRecord } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
+import { rereadCommand } from "../sink-support/readings.ts";
+import { rereadRemedy } from "../sink-support/table-states.ts";
+import { plainText } from "../sink-support/values.ts";
 import type { Target, TargetName } from "./dialect.ts";
 
 const readingSchema = v.object({
@@ -42,6 +47,10 @@ const stateSchema = v.object({
   isShared: v.boolean(),
   /** Why the copy may differ from its source. */
   trouble: v.nullable(v.string()),
+  /** The rows whose latest change the table could not take: a digest of each key, and why the last one failed. */
+  rejected: v.optional(v.object({ keys: v.array(v.string()), reason: v.string() })),
+  /** The topic that fed the table before its source table was renamed, such as from "Users" to users. */
+  formerTopic: v.optional(v.string()),
   /** Counts the changes, so that a task notices that its table was replaced. */
   revision: v.number(),
 });
@@ -50,6 +59,37 @@ export type CopyReading = v.InferOutput<typeof readingSchema>;
 export type CopyState = v.InferOutput<typeof stateSchema>;
 
 const digest = (...parts: string[]): string => createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 16);
+
+export const keyDigest = ({ key = null, keySchema = null }: SinkRecord): string =>
+  digest(key === null ? "" : plainText(keySchema, key));
+
+const SKIPPED_REMEDY = "Repair those rows in the source. If you change the copy's table instead";
+
+/** For the task's status. Null if the copy is complete. `blocked` says why its new version cannot be published. */
+export function tableStateOf(table: string, state: CopyState, blocked: string | undefined): TableState | null {
+  const { trouble, rejected, reading, end, sourceTopic: topic, isShared } = state;
+  const incomplete = (reason: string, remedy: string): TableState => ({
+    table,
+    topic,
+    state: "incomplete",
+    reason,
+    remedy,
+  });
+  if (blocked !== undefined)
+    return incomplete(`its new version cannot be published yet: ${blocked}`, "Remove the cause. The sink keeps trying");
+  if (trouble !== null && reading?.isSpoiled !== false)
+    return incomplete(
+      trouble,
+      rereadRemedy(topic, isShared ? "Give each source table a copy of its own" : "Remove the cause if it remains"),
+    );
+  if (rejected !== undefined) {
+    const reason = `the last change of ${rejected.keys.length} of its rows was skipped. ${rejected.reason}`;
+    return incomplete(reason, `${SKIPPED_REMEDY}, run: ${rereadCommand(topic)}`);
+  }
+  if (reading === null) return null;
+  const reason = end === null ? "the source has not ended its snapshot" : "not all tasks have written its snapshot";
+  return { table, topic, state: "snapshotting", reason, remedy: null };
+}
 
 /** A copy is identified by the table's name as its records give it. */
 export class CopyStates {

@@ -84,6 +84,10 @@ export interface Target {
 export interface Failure {
   readonly code: string;
   readonly isBadRecord: boolean;
+  /** The record is bad for its values, and not for the names of its table or its columns. */
+  readonly isBadRow: boolean;
+  /** A value is not one of its column's type. */
+  readonly isBadValue: boolean;
   readonly isStaleTable: boolean;
   readonly isRetriable: boolean;
   /** The user lacks a privilege. */

@@ -5,6 +5,7 @@
 import type { Change } from "./changes.ts";
 import type { CopyReading, CopyState, CopyStates } from "./copy-states.ts";
 import type { Column, Table, Target, TargetName } from "./dialect.ts";
+import { firstFeedOf, topicOfFeed } from "./feeds.ts";
 import { commentFor, hasType, type Tables } from "./tables.ts";
 
 /** Stores the state. */
@@ -27,14 +28,16 @@ export class Rebuilds {
   }
 
   /** Chooses the mode from the reading's first row, and creates the work table. @throws Misfit */
-  async decide(change: Change, slot: number): Promise<Pick<CopyReading, "mode" | "obsolete">> {
+  async decide(change: Change, { slot, formerTopic }: CopyState): Promise<Pick<CopyReading, "mode" | "obsolete">> {
     const [target, tables] = [this.#target, this.#tables];
     const table = await target.describe(tables.nameOf(change.table));
     if (table === null) return { mode: "fresh", obsolete: [] };
     const work = this.workName(change.table, table, slot);
     await this.#drop(work);
     const isOwn = tables.isOwn(table);
-    if (isOwn && !tables.canBecome(table, change)) {
+    // Late records of the former topic must not reach the new version.
+    const isTakenOver = formerTopic !== undefined && topicOfFeed(firstFeedOf(table)) === formerTopic;
+    if (isOwn && (isTakenOver || !tables.canBecome(table, change))) {
       await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
       await target.makePrivate(work, table);
       return { mode: "rebuild", obsolete: [] };

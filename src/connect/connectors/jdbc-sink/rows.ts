@@ -4,7 +4,7 @@ import { DataError } from "../../api/errors.ts";
 import type { Schema, Value } from "../../api/schema.ts";
 import type { Placeholder } from "../postgres/placeholder.ts";
 import type { NamedValue } from "../sink-support/values.ts";
-import { type Change, shown } from "./changes.ts";
+import { BadValue, type Change, shown } from "./changes.ts";
 import type { Column, Table } from "./dialect.ts";
 import type { ColumnType } from "./types.ts";
 
@@ -86,7 +86,7 @@ function textOf({ name, schema, value }: NamedValue, column: Column, format: For
   try {
     return format(schema, value, column.type);
   } catch (error) {
-    throw error instanceof DataError ? new DataError(`Field ${shown(name)}: ${error.message}`) : error;
+    throw error instanceof DataError ? new BadValue(`Field ${shown(name)}: ${error.message}`) : error;
   }
 }
 

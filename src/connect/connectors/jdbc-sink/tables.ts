@@ -4,7 +4,7 @@ import { DataError } from "../../api/errors.ts";
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
 import type { NamedValue } from "../sink-support/values.ts";
-import { type Change, Misfit, shown } from "./changes.ts";
+import { BadValue, type Change, Misfit, shown } from "./changes.ts";
 import { type Column, type Dialect, OWN_COMMENT, type Table, type Target, type TargetName } from "./dialect.ts";
 import { cuts, holds } from "./fit.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
@@ -212,7 +212,7 @@ export class Tables {
     // The user may have given one of the sink's columns a type that the sink never creates, such as an enum.
     else if ((isOwn && column.isOwn && !isWider && CREATED_KIND.test(column.kind)) || cuts(column.kind, kind, field)) {
       const adoption = isOwn ? "" : `; the sink changes it only in a table whose comment starts with "${OWN_COMMENT}"`;
-      throw new Misfit(
+      throw new (isOwn && column.isOwn ? Misfit : BadValue)(
         `Column ${column.quotedName} of ${table.quotedName} is ${column.declaration}, and cannot hold the source's ${kind}${adoption}`,
       );
     }

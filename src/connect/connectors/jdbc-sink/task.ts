@@ -4,6 +4,7 @@ import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { readingOf } from "../sink-support/readings.ts";
+import { incompleteWarning } from "../sink-support/table-states.ts";
 import type { Dialect } from "./dialect.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
@@ -35,6 +36,7 @@ function* batchesOf(records: readonly SinkRecord[], size: number): Generator<Sin
 }
 
 export class JdbcSinkTask implements SinkTask {
+  readonly followsSnapshots = true;
   private readonly options: SinkOptions;
   private readonly context: SinkTaskContext;
   private writer: Writer | null = null;
@@ -93,7 +95,9 @@ export class JdbcSinkTask implements SinkTask {
     const isDue = this.writer?.copies?.hasChanged || performance.now() - this.#upkeepMs >= pauseMs;
     if (!followsKeys(this.options) || !isDue) return;
     try {
-      const warning = (await (await this.#opened()).copies?.upkeep()) ?? null;
+      const tables = (await (await this.#opened()).copies?.upkeep()) ?? [];
+      const warning = incompleteWarning(tables);
+      this.context.setTables?.(tables);
       if (warning !== this.#warning) this.context.setWarning(warning);
       this.#warning = warning;
     } catch (error) {
@@ -135,7 +139,10 @@ export class JdbcSinkTask implements SinkTask {
       }
       const reason = printable((error as Error).message, []);
       const message = `${this.#dialect.name} rejected the record (${failure.code}): ${reason}`;
-      await this.context.reject(records[0]!, error instanceof DataError ? error : new DataError(message));
+      const [record, rejection] = [records[0]!, error instanceof DataError ? error : new DataError(message)];
+      if (failure.isBadRow && (await writer.skips(record, rejection, failure.isBadValue)))
+        misfits = [{ record, error: rejection }];
+      else await this.context.reject(record, rejection);
     }
     for (const { record, error } of misfits) {
       if (this.context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all")

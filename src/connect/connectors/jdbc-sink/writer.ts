@@ -2,9 +2,10 @@
 import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
-import { type Change, changeOf, destinationOf, Misfit } from "./changes.ts";
+import { readingOf } from "../sink-support/readings.ts";
+import { BadValue, type Change, changeOf, type Destination, destinationOf, Misfit } from "./changes.ts";
 import { Copies } from "./copies.ts";
-import type { CopyState } from "./copy-states.ts";
+import { type CopyState, keyDigest } from "./copy-states.ts";
 import type { Dialect, Table, Target } from "./dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
 import { groupsOf, type Row, rowOf } from "./rows.ts";
@@ -19,6 +20,8 @@ export interface SkippedRecord {
 interface Plan {
   readonly rows: Row[];
   readonly skipped: SkippedRecord[];
+  /** By copy and key: the rejected rows whose last record in the batch repairs them. */
+  readonly repairs: Map<string, Destination>;
   /** The state of each copy, on which the plan relies. */
   readonly states: Map<string, CopyState | null>;
 }
@@ -45,19 +48,39 @@ export class Writer {
   }
 
   /** All of the records but those that it returns, or none. */
-  async write(records: readonly SinkRecord[]): Promise<readonly SkippedRecord[]> {
+  async write(all: readonly SinkRecord[]): Promise<readonly SkippedRecord[]> {
+    const records: SinkRecord[] = [];
+    for (const record of all) {
+      const mark = record.value === null ? readingOf(record) : null;
+      if (mark?.phase === "dropped") await this.copies?.abandon(record, mark);
+      else records.push(record);
+    }
     for (;;) {
       try {
         const { version } = this.#tables;
         const plan = await this.#plan(records);
         // Otherwise planning has changed a table or a state, which the earlier rows do not reflect.
-        if (this.#tables.version === version) return await this.#execute(plan);
+        if (this.#tables.version === version) {
+          const skipped = await this.#execute(plan);
+          for (const destination of plan.repairs.values()) await this.copies?.repaired(destination);
+          return skipped;
+        }
       } catch (error) {
         if (!(error instanceof OutdatedPlan)) throw error;
         this.clear();
       }
       this.#signal.throwIfAborted();
     }
+  }
+
+  /** For a record that the database has rejected. Whether its copy's state notes that, so that the task may go on. */
+  async skips(record: SinkRecord, error: Error, isInvalidValue: boolean): Promise<boolean> {
+    const destination = destinationOf(record, this.#options);
+    if (this.copies === null || !destination?.isCaptured) return false;
+    const kind = changeOf(destination, this.#options)?.kind;
+    if (kind !== "delete" || !isInvalidValue) return this.copies.reject(destination, error);
+    await this.copies.repaired(destination);
+    return true;
   }
 
   /** Forgets what it knows of the database. */
@@ -72,7 +95,7 @@ export class Writer {
 
   async #plan(records: readonly SinkRecord[]): Promise<Plan> {
     const [tables, copies] = [this.#tables, this.copies];
-    const plan: Plan = { rows: [], skipped: [], states: new Map() };
+    const plan: Plan = { rows: [], skipped: [], repairs: new Map(), states: new Map() };
     for (const record of records) {
       const destination = destinationOf(record, this.#options);
       if (destination === null) continue;
@@ -84,6 +107,8 @@ export class Writer {
       const state = copies && (await copies.track(destination));
       plan.states.set(destination.table, state);
       if (copies?.isSuperseded(destination, state)) continue;
+      const key = state?.rejected && keyDigest(record);
+      const rejectedId = key && state?.rejected?.keys.includes(key) ? `${key} ${destination.table}` : null;
       let change: Change | null = null;
       try {
         change = changeOf(destination, this.#options);
@@ -93,12 +118,23 @@ export class Writer {
         if (route === null) continue;
         const check = (): Promise<void> => this.#check(new Map([[destination.table, state]]), state !== null);
         const table = tables.cached(route.table, change) ?? (await tables.prepare(route.table, change, check));
-        if (table !== null) plan.rows.push(this.#rowOf(change, table));
+        const row = table && this.#rowOf(change, table);
+        if (row !== null) plan.rows.push(row);
+        // The skipped record may have had a large value that this one leaves out.
+        if (rejectedId !== null && !row?.unchanged.length) plan.repairs.set(rejectedId, destination);
         if (route.keys !== null && change.kind === "write")
           plan.rows.push(this.#rowOf({ ...change, fields: [] }, route.keys));
       } catch (error) {
         if (!(error instanceof Misfit) || copies === null || !destination.isCaptured) throw error;
-        if (await copies.misfit(destination, change, state, error)) plan.skipped.push({ record, error });
+        if (error instanceof BadValue && change?.kind === "delete") {
+          // The table has no row with a key that it cannot hold.
+          if (rejectedId !== null) plan.repairs.set(rejectedId, destination);
+          continue;
+        }
+        if (rejectedId !== null) plan.repairs.delete(rejectedId);
+        if (error instanceof BadValue && !(await copies.reject(destination, error))) throw error;
+        if (error instanceof BadValue || (await copies.misfit(destination, change, state, error)))
+          plan.skipped.push({ record, error });
       }
     }
     return plan;

@@ -5,10 +5,12 @@ import type { SourceTaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
-import { sharedTopicWarning } from "../change-capture/names.ts";
-import { READINGS } from "../change-capture/reading-state.ts";
+import { followLists } from "../change-capture/list-changes.ts";
+import { sharedTopics } from "../change-capture/names.ts";
+import { afterLostPosition } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
 import { Rereads } from "../change-capture/rereads.ts";
+import { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import { Warnings } from "../change-capture/warnings.ts";
 import { errorNumber, isReadOnly, isTransient } from "../mysql/connection.ts";
@@ -16,7 +18,7 @@ import { isValidGtids } from "./binlog/gtids.ts";
 import { BinlogStream } from "./binlog/stream.ts";
 import { binlogFiles, binlogStatus, capturedTables } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
-import { chunkSource } from "./chunks.ts";
+import { chunkSource, waitingCommits } from "./chunks.ts";
 import { offsetAt, PositionLostError, parseOffset, type StoredPoint } from "./offset.ts";
 import { gtidsAt } from "./scan.ts";
 import { SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
@@ -42,6 +44,8 @@ export class Capture {
   readonly #replicaId: number;
   /** The offset after the last batch. */
   #offset: SourceMap | null = null;
+  /** What is left of an offset whose position was lost, until the next batch. */
+  #carried: SourceMap = {};
   #isSnapshotDue = false;
 
   /** `connector` is mysql or mariadb. */
@@ -93,20 +97,19 @@ export class Capture {
   #recover(error: Error): void {
     const isLost = error instanceof PositionLostError || error instanceof UnknownDefinitionError;
     if (isLost && ["when_needed", "always"].includes(this.#config["snapshot.mode"])) {
-      const message = `${error instanceof PositionLostError ? error.summary : error.message}. A new snapshot follows, which has no records for the rows that are gone`;
-      this.#context.log("warn", message);
-      this.warnings.warn("lost", message);
+      const reason = error instanceof PositionLostError ? error.summary : error.message;
+      this.#context.log("warn", `${reason}. A new snapshot follows`);
+      this.#carried = afterLostPosition(this.#offset ?? this.#carried, reason);
       [this.#offset, this.#isSnapshotDue] = [null, true];
     } else if (error instanceof UnknownDefinitionError) {
       throw new Error(
-        `${error.message}. To take a new snapshot of this table, set inconsistent.schema.handling.mode=warn, which skips such changes, and signal an incremental snapshot. To take one of all tables, set snapshot.mode=when_needed.`,
+        `${error.message}. To take a new snapshot of this table, set inconsistent.schema.handling.mode=warn, which skips such changes, and run odradek reread. To take one of all tables, set snapshot.mode=when_needed.`,
       );
     } else if (this.#context.signal.aborted || !isTransient(error)) throw error;
   }
 
   async *#snapshotAndStream(session: Session): AsyncGenerator<Batch> {
     const streams = this.#config["snapshot.mode"] !== "initial_only";
-    await this.#check(session, streams);
     try {
       if (this.#isSnapshotDue) yield* this.#snapshot(session, streams);
       if (streams) yield* this.#changes(session, this.#offset ?? (await this.#firstOffset(session)));
@@ -116,17 +119,21 @@ export class Capture {
     }
   }
 
-  async #check(session: Session, streams: boolean): Promise<void> {
-    const tables = await capturedTables(session.connection, session.filter);
-    this.warnings.warn("topics", sharedTopicWarning(tables, this.#config));
-    if (streams) this.warnings.warn("server", (await checkBlindSpots(session)).join(". ") || null);
+  #statesAt({ config, context, events }: Session, offset: SourceMap): TableStates {
+    return new TableStates({ config, context, warnings: this.warnings, hooks: events.hooks }, offset);
+  }
+
+  async #check(session: Session, states: TableStates): Promise<void> {
+    const { tables, spots, warnings } = await checkBlindSpots(session);
+    states.setBlindSpots(tables, spots);
+    this.warnings.warn("server", warnings.join(". ") || null);
   }
 
   async #firstOffset(session: Session): Promise<SourceMap> {
     let point = await currentPoint(session.connection, session);
     if (this.#config["snapshot.mode"] === "never")
       point = { ...point, file: (await binlogFiles(session.connection))[0]?.file ?? "", pos: 4, gtids: null };
-    const history = new SchemaHistory(session, this.warnings, null);
+    const history = new SchemaHistory(session, null, null);
     await history.prepare(point);
     return offsetAt({ ...point, definitions: history.text }, Date.now() * 1000);
   }
@@ -135,6 +142,8 @@ export class Capture {
    * A row that an earlier snapshot or stream wrote may since have been deleted. So the stream starts at their offset.
    */
   async *#snapshot(session: Session, streams: boolean): AsyncGenerator<Batch> {
+    const states = this.#statesAt(session, this.#offset ?? this.#carried);
+    if (streams) await this.#check(session, states);
     const reader = await session.connect();
     const { point, tables } = await beginSnapshot(session, reader);
     const earlier = this.#offset && parseOffset(this.#offset);
@@ -142,17 +151,21 @@ export class Capture {
       earlier?.server === point.server &&
       earlier.file !== "" &&
       (await binlogFiles(session.connection)).some(({ file }) => file === earlier.file);
-    if (earlier !== null && !isKept)
-      this.#context.log("warn", "Rows that were deleted since the stored offset get no delete events");
+    if (earlier !== null && !isKept) {
+      const lostPosition = "Rows that were deleted since the stored offset get no delete events";
+      this.#context.log("warn", lostPosition);
+      if (streams) states.remember({ lostPosition });
+    }
     const start = isKept ? earlier : point;
-    const history = new SchemaHistory(session, this.warnings, start.definitions);
+    const history = new SchemaHistory(session, states, start.definitions);
     if (streams) await history.prepare(start);
     this.#context.log("info", `Taking a snapshot of ${tables.length} tables at ${point.file}:${point.pos}`);
     const { hasDebeziumTypes } = session;
-    const readings = this.#offset?.[READINGS];
     const from = { ...start, definitions: history.text, hasDebeziumTypes };
-    for await (const batch of readSnapshot(session, reader, tables, from, history))
-      yield readings ? { ...batch, offset: { ...batch.offset, [READINGS]: readings } } : batch;
+    const captured = await capturedTables(session.connection, session.filter);
+    if (!streams) states.setBlindSpots(captured, sharedTopics(captured, this.#config));
+    await followLists(states, chunkSource(session, history), this.#config, tables);
+    yield* states.snapshot(readSnapshot(session, reader, tables, from, history), captured, tables);
     this.#isSnapshotDue = false;
   }
 
@@ -181,6 +194,8 @@ export class Capture {
 
   async *#changes(session: Session, offset: SourceMap): AsyncGenerator<Batch> {
     const [config, context, warnings] = [this.#config, this.#context, this.warnings];
+    const states = this.#statesAt(session, offset);
+    await this.#check(session, states);
     const from = await this.#resumePoint(session, offset);
     const stream = await BinlogStream.start(
       await session.connect(),
@@ -189,7 +204,7 @@ export class Capture {
       session.server.isMariaDb,
       queueLimits(config),
     );
-    const history = new SchemaHistory(session, warnings, from.definitions);
+    const history = new SchemaHistory(session, states, from.definitions);
     const start = from.gtids === null || from.gtids === offset.gtids ? offset : { ...offset, gtids: from.gtids };
     const offsets = new StreamOffsets(from, start, session.server, (message) => context.log("warn", message));
     const chunks = chunkSource(session, history);
@@ -198,15 +213,24 @@ export class Capture {
       const end = await binlogStatus(session.connection, session.server);
       return () => reader.hasPassed(end);
     };
-    const rereads = new Rereads({ config, context, warnings, marks: session.events.marks, chunks, watermark }, offset);
-    const reader: ChangeReader = new ChangeReader({ session, history, offsets, snapshots, rereads, warnings });
+    const rereads = new Rereads({
+      config,
+      context,
+      warnings,
+      states,
+      chunks,
+      watermark,
+      writers: () => waitingCommits(session),
+    });
+    await rereads.start();
+    const reader: ChangeReader = new ChangeReader({ session, history, offsets, snapshots, rereads, states, warnings });
     context.log("info", `Streaming changes from ${from.gtids || `${from.file}:${from.pos}`}`);
     const heartbeatMs = config["heartbeat.interval.ms"] || Infinity;
     for (let [heartbeatAt, checkAt, checkedChanges] = [Date.now(), Date.now(), 0]; ; ) {
       for await (const batch of reader.read(await stream.next(Math.min(heartbeatMs, 1000, rereads.waitMs))))
         for await (const followed of snapshots.follow(batch)) yield* rereads.follow(followed);
       if (reader.schemaChanges > checkedChanges && Date.now() >= checkAt) {
-        await this.#check(session, true);
+        await this.#check(session, states);
         [checkAt, checkedChanges] = [Date.now() + CHECK_INTERVAL_MS, reader.schemaChanges];
       }
       if (heartbeatMs === Infinity || Date.now() < heartbeatAt) continue;

@@ -5,6 +5,7 @@ import type { SourceRecord } from "../../api/records.ts";
 import type { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import type { Rereads } from "../change-capture/rereads.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
+import type { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import type { Warnings } from "../change-capture/warnings.ts";
 import {
@@ -58,6 +59,7 @@ export interface ReaderParts {
   readonly offsets: StreamOffsets;
   readonly snapshots: IncrementalSnapshots<BinlogPosition>;
   readonly rereads: Rereads<BinlogPosition>;
+  readonly states: TableStates;
   readonly warnings: Warnings;
 }
 
@@ -83,14 +85,14 @@ export class ChangeReader {
   #timeMicros = 0;
   #transaction: Transaction | null = null;
 
-  constructor({ session, history, offsets, snapshots, rereads, warnings }: ReaderParts) {
+  constructor({ session, history, offsets, snapshots, rereads, states, warnings }: ReaderParts) {
     this.#session = session;
     this.#history = history;
     this.#offsets = offsets;
     this.#tables = new StreamedTables(session, history, snapshots, rereads);
-    this.#migrations = new Migrations(session.filter, history, rereads);
+    this.#migrations = new Migrations(session.filter, history, states);
     this.#passed = offsets.knownStart;
-    this.#gaps = new Gaps(session, history, warnings);
+    this.#gaps = new Gaps(session, history, warnings, states);
     this.#prepared = new PreparedTransactions(session);
   }
 
@@ -244,11 +246,12 @@ export class ChangeReader {
     else if (statement?.kind === "write") await this.#gaps.statement(statement.targets, this.#event);
     else if (statement?.kind === "partialRollback") {
       const place = placeText(this.#event);
-      this.#gaps.warn(
-        "rollback",
-        `Changes before ${place} were rolled back after they were logged, and may have been captured`,
+      const tables = [...this.#mapped.values()].flatMap((each) =>
+        each && "events" in each ? each.events.description : [],
       );
-    }
+      this.#gaps.outdate(`Changes before ${place} were rolled back after they were logged`, tables);
+    } else if (statement?.kind === "unrecognized")
+      this.#gaps.outdate(`The statement at ${placeText(this.#event)} is not known to leave the rows alone`);
     if (!transaction.hasBegun) this.#commit();
   }
 
@@ -310,7 +313,7 @@ export class ChangeReader {
     if (table === null) return;
     if (table === undefined || this.#transaction === null) throw this.#insideTransaction();
     if (table instanceof UnknownDefinitionError) {
-      this.#gaps.drop(table.message);
+      this.#gaps.drop(table.message, [table.table]);
       return;
     }
     const { layout, events } = table;
@@ -318,6 +321,7 @@ export class ChangeReader {
     if (rows === null) {
       this.#gaps.lose(
         `The change of ${qualifiedName(events.description)} at ${placeText(this.#event)} lacks values: every session needs binlog_row_image=FULL`,
+        [events.description],
       );
       return;
     }

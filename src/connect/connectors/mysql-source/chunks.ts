@@ -7,6 +7,7 @@ import { capturedTables } from "./catalog.ts";
 import { parseOffset } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import type { Session } from "./session.ts";
+import { tableFilterOf } from "./settings.ts";
 import { loadTable, rowDecoder, selectSql } from "./snapshot.ts";
 import { type BinlogPosition, OUTSIDE_TRANSACTION } from "./source-block.ts";
 import type { Column, Table } from "./table.ts";
@@ -68,7 +69,7 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
     isTransient,
     isReadOnly,
     isLockTimeout: (error) => errorNumber(error) === LOCK_WAIT_TIMEOUT,
-    tables: () => capturedTables(connection, filter),
+    tables: (lists) => capturedTables(connection, lists ? tableFilterOf({ ...config, ...lists }) : filter),
     async describe(name) {
       const table = filter.captures(name) ? await loadTable(session, connection, history, name) : null;
       if (table === null) return null;
@@ -100,5 +101,20 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
       const { file, pos } = parseOffset(offset);
       return { ...OUTSIDE_TRANSACTION, file, pos, offset, timeMicros: Date.now() * 1000, snapshot: "incremental" };
     },
+  };
+}
+
+/**
+ * See `RereadParts.writers`. With semi-synchronous replication, a commit is in the binlog while it waits for a replica.
+ * Commits wait in groups, and the next group may be logged already. So they have ended when no session waits, or when
+ * the count of finished waits has changed twice.
+ */
+export async function waitingCommits({ connection }: Session): Promise<() => Promise<boolean>> {
+  const counts = new Set<number>();
+  return async () => {
+    const rows = await connection.query("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%'");
+    const sum = (pattern: RegExp): number =>
+      rows.reduce((total, [name, value]) => total + (pattern.test(String(name)) ? Number(value) : 0), 0);
+    return sum(/_wait_sessions$/) === 0 || counts.add(sum(/_(yes|no)_tx$/)).size > 2;
   };
 }

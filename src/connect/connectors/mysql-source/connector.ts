@@ -2,6 +2,7 @@
 import { defineSource, type SourceConnector } from "../../api/connector.ts";
 import { warnOfIgnored } from "../../settings/foreign-settings.ts";
 import { BatchTask } from "../change-capture/batch-task.ts";
+import { blindSpotWarnings } from "../change-capture/names.ts";
 import { UNDECLARED_SETTING } from "../change-capture/record-settings.ts";
 import { MysqlConnection } from "../mysql/connection.ts";
 import { Capture } from "./capture.ts";
@@ -27,7 +28,8 @@ function checkServer(config: Config, warn?: (message: string) => void): Promise<
     // They need the privileges REPLICATION CLIENT and REPLICATION SLAVE.
     await connection.query("SHOW BINARY LOGS");
     if (!server.isMariaDb) await connection.query("SHOW BINLOG EVENTS LIMIT 1");
-    const warnings = await checkBlindSpots({ connection, server, filter: tableFilterOf(config), config });
+    const found = await checkBlindSpots({ connection, server, filter: tableFilterOf(config), config });
+    const warnings = [...blindSpotWarnings(found.spots), ...found.warnings];
     for (const warning of warnings) warn?.(warning);
   });
 }

@@ -1,5 +1,8 @@
-/** What follows when the binlog shows that rows have changed, but not how: the task fails, or its status warns. */
+/**
+ * What follows when the binlog shows that rows have changed, but not how: the task fails, or the tables are outdated.
+ */
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
+import type { TableStates } from "../change-capture/table-states.ts";
 import type { Warnings } from "../change-capture/warnings.ts";
 import { type Place, placeText } from "./binlog/events.ts";
 import { loadDefinition } from "./catalog.ts";
@@ -10,31 +13,32 @@ export class Gaps {
   readonly #session: Session;
   readonly #history: SchemaHistory;
   readonly #warnings: Warnings;
+  readonly #states: TableStates;
   readonly #checksumTables = new Map<string, boolean>();
 
-  constructor(session: Session, history: SchemaHistory, warnings: Warnings) {
+  constructor(session: Session, history: SchemaHistory, warnings: Warnings, states: TableStates) {
+    this.#states = states;
     this.#session = session;
     this.#history = history;
     this.#warnings = warnings;
   }
 
   /** Changes of a captured table are missing. Throws unless the user has chosen to go on without them. */
-  lose(problem: string): void {
+  lose(problem: string, tables?: readonly TableName[]): void {
     const setting = "event.processing.failure.handling.mode";
     if (this.#session.config[setting] === "fail")
-      throw new Error(`${problem}. To go on without it, set ${setting}=warn, and take an incremental snapshot`);
-    this.drop(problem);
+      throw new Error(`${problem}. To go on without it, set ${setting}=warn, and run odradek reread`);
+    this.drop(problem, tables);
   }
 
-  drop(problem: string): void {
-    this.#session.context.log("warn", problem);
+  drop(problem: string, tables?: readonly TableName[]): void {
     this.#session.context.reportDropped(problem);
+    this.outdate(problem, tables);
   }
 
-  /** The status keeps the last message of each subject. */
-  warn(subject: string, message: string): void {
-    this.#session.context.log("warn", message);
-    this.#warnings.warn(subject, message);
+  outdate(problem: string, tables: readonly TableName[] = this.#history.capturedTables): void {
+    this.#session.context.log("warn", problem);
+    for (const table of tables) this.#states.changed(table, problem);
   }
 
   /** A change of rows was logged as a statement. */
@@ -47,6 +51,7 @@ export class Gaps {
     if (captured !== undefined) {
       this.lose(
         `A change of ${qualifiedName(captured)} was logged as a statement at ${placeText(place)}, and cannot be captured: every session needs binlog_format=ROW`,
+        targets.filter((table) => this.#isCaptured(table)),
       );
     } else {
       // Not logged, because a session can do this at any rate.

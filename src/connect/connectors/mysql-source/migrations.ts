@@ -1,8 +1,8 @@
 /** Says what a schema statement of the binlog does to the existing rows of the captured tables. */
-import type { Rereads } from "../change-capture/rereads.ts";
+
 import { qualifiedName, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
+import type { TableStates } from "../change-capture/table-states.ts";
 import type { SchemaHistory } from "./schema/history.ts";
-import type { BinlogPosition } from "./source-block.ts";
 import type { Clause } from "./sql/clauses.ts";
 import type { ColumnClause } from "./sql/columns.ts";
 import type { SchemaStatement } from "./sql/statements.ts";
@@ -48,7 +48,7 @@ function changeOfClause(clause: Clause, before: Definition | null, after: Defini
       const [old, column] = [before, after].map((each) => each?.columns.find((one) => isSameName(one.name, name)));
       if (name !== clause.name || (old && old.name !== name))
         return `${named(clause.name)} was renamed to ${JSON.stringify(name)}`;
-      const isKept = old && column && clause.to.fill !== "expression" && keepsValues(old, column);
+      const isKept = old && column && (clause.to.fill ?? "default") === "default" && keepsValues(old, column);
       return isKept ? null : `${named(name)} has another definition`;
     }
     case "charset":
@@ -98,12 +98,12 @@ function changeOfCopy(before: Definition | null, after: Definition | null): stri
 export class Migrations {
   readonly #filter: TableFilter;
   readonly #history: SchemaHistory;
-  readonly #rereads: Rereads<BinlogPosition>;
+  readonly #states: TableStates;
 
-  constructor(filter: TableFilter, history: SchemaHistory, rereads: Rereads<BinlogPosition>) {
+  constructor(filter: TableFilter, history: SchemaHistory, states: TableStates) {
     this.#filter = filter;
     this.#history = history;
-    this.#rereads = rereads;
+    this.#states = states;
   }
 
   /** `follow` applies the statement to the history, and returns the captured tables that it concerns. */
@@ -124,18 +124,20 @@ export class Migrations {
       ...(statement.unlogged?.tables ?? []).filter((table) => this.#filter.captures(table)),
     ];
     for (const [id, table] of new Map(concerned.map((each) => [history.idOf(each), each]))) {
-      if (!MIGRATION_TABLE.test(table.name)) this.#report(statement, table, earlier.has(id) ? earlier.get(id) : null);
+      // A lost position or a blind spot gives a state also to the table of a migration tool.
+      if (!MIGRATION_TABLE.test(table.name) || this.#states.get(table))
+        this.#report(statement, table, earlier.has(id) ? earlier.get(id) : null);
     }
     return tables;
   }
 
   /** A definition is undefined if the table does not exist. */
   #report({ changes, unlogged }: SchemaStatement, table: TableName, before: Definition | null | undefined): void {
-    const [history, rereads] = [this.#history, this.#rereads];
+    const [history, states] = [this.#history, this.#states];
     const isTable = (other: TableName): boolean => history.idOf(other) === history.idOf(table);
     const after = history.get(table);
     if (after === undefined) {
-      if (before !== undefined) rereads.dropped(table);
+      if (before !== undefined) states.dropped(table);
       return;
     }
     const reasons = changes.map((change) => {
@@ -146,7 +148,7 @@ export class Migrations {
       }
       if (!("table" in change) || !isTable(change.table)) return null;
       if (change.kind === "alter") return changeOfAlter(change.clauses, before ?? null, after);
-      const isRepeated = change.kind === "drop" || (change.kind === "create" && rereads.wasDropped(table));
+      const isRepeated = change.kind === "drop" || (change.kind === "create" && states.wasDropped(table));
       return isRepeated ? "it was created again" : null;
     });
     const reason = unlogged?.tables.some(isTable)
@@ -156,7 +158,7 @@ export class Migrations {
       (change) =>
         change.kind === "alter" && isTable(change.table) && change.clauses?.some(({ kind }) => kind === "add"),
     );
-    if (reason !== null) rereads.changed(table, reason);
-    else if (adds) rereads.extended(table);
+    if (reason !== null) states.changed(table, reason);
+    else if (adds) states.extended(table);
   }
 }

@@ -4,8 +4,9 @@
  */
 
 import { RetriableError } from "../../api/errors.ts";
-import { topicOf } from "../change-capture/names.ts";
+import { sharedTopics } from "../change-capture/names.ts";
 import { qualifiedName, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
+import type { BlindSpot } from "../change-capture/tables.ts";
 import {
   errorNumber,
   type MysqlConnection,
@@ -14,7 +15,6 @@ import {
   SYNTAX_ERROR,
   UNREADABLE_TABLE,
 } from "../mysql/connection.ts";
-import { rereadCommand } from "../sink-support/readings.ts";
 import { MariaDbGtids } from "./binlog/gtids.ts";
 import { binlogStatus, capturedTables, type Server } from "./catalog.ts";
 import { PositionLostError } from "./offset.ts";
@@ -30,7 +30,6 @@ export interface Checked {
 /** Engines whose rows change without the binlog, or whose logged rows are not stored. */
 const UNLOGGED_ENGINES = ["MEMORY", "BLACKHOLE", "FEDERATED", "MRG_MYISAM", "SPIDER", "CONNECT"];
 const NAMES_SHOWN_MAX = 5;
-const TOPICS_LISTED_MAX = 100;
 
 function listed(names: readonly string[]): string {
   const all = [...new Set(names)];
@@ -69,14 +68,15 @@ async function unloggedReplication(checked: Checked): Promise<string | null> {
 async function filteredDatabases(
   { connection, server }: Checked,
   tables: readonly TableName[],
-): Promise<string | null> {
+): Promise<BlindSpot | null> {
   const { loggedDatabases, ignoredDatabases } = await binlogStatus(connection, server);
   const isLogged = (database: string): boolean =>
     loggedDatabases.length > 0 ? loggedDatabases.includes(database) : !ignoredDatabases.includes(database);
-  const missing = tables.map(({ schema }) => schema).filter((database) => !isLogged(database));
+  const missing = tables.filter(({ schema }) => !isLogged(schema));
   if (missing.length === 0) return null;
   const option = loggedDatabases.length > 0 ? "binlog-do-db" : "binlog-ignore-db";
-  return `The server's ${option} keeps the changes of the captured database ${listed(missing)} out of the binlog`;
+  const reason = `The server's ${option} keeps the changes of the captured database ${listed(missing.map(({ schema }) => schema))} out of the binlog`;
+  return { tables: missing, reason, remedy: "Change that option, or exclude the database", isTotal: true };
 }
 
 async function tablesIn({ connection, filter }: Checked, sql: string): Promise<TableName[]> {
@@ -101,7 +101,7 @@ async function cascadingOnMariaDb({ connection, filter }: Checked): Promise<Tabl
   return tables;
 }
 
-async function cascades(checked: Checked): Promise<string | null> {
+async function cascades(checked: Checked): Promise<BlindSpot | null> {
   // Since MySQL 9.6 the server applies the cascades itself, and logs them.
   if (checked.server.variables.get("innodb_native_foreign_keys") === "OFF") return null;
   const tables = checked.server.isMariaDb
@@ -111,19 +111,20 @@ async function cascades(checked: Checked): Promise<string | null> {
         `SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS
           WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL') ORDER BY 1, 2`,
       );
-  if (tables.length === 0) return null;
-  const topics = [...new Set(tables.map((table) => topicOf(table, checked.config)))].slice(0, TOPICS_LISTED_MAX);
-  return `A foreign key of ${listedTables(tables)} has CASCADE or SET NULL: the server does not log the rows that this changes, so they get no records. To repair their copies, run: ${rereadCommand(topics.join(" "))}`;
+  const reason = "a foreign key has CASCADE or SET NULL, and the server does not log the rows that this changes";
+  return { tables, reason, remedy: "Let the application or a trigger change those rows" };
 }
 
-async function engines(checked: Checked): Promise<string | null> {
+async function engines(checked: Checked): Promise<BlindSpot> {
   const tables = await tablesIn(
     checked,
     `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE UPPER(ENGINE) IN (${UNLOGGED_ENGINES.map(quoteText)}) ORDER BY 1, 2`,
   );
-  return tables.length === 0
-    ? null
-    : `The storage engine of ${listedTables(tables)} can have other rows than the binlog says`;
+  return {
+    tables,
+    reason: "its storage engine can have other rows than the binlog says",
+    remedy: "Change it to InnoDB",
+  };
 }
 
 async function shortenedLabels(checked: Checked): Promise<string | null> {
@@ -149,17 +150,32 @@ function settings({ variables }: Server): (string | null)[] {
   ];
 }
 
-/** Returns warnings. Throws if changes that the user has asked for are certain to be missing. */
-export async function checkBlindSpots(checked: Checked): Promise<string[]> {
+export interface ServerFindings {
+  readonly tables: readonly TableName[];
+  readonly spots: readonly BlindSpot[];
+  /** About risks that are not known to affect a table. */
+  readonly warnings: readonly string[];
+}
+
+/** Throws if changes that the user has asked for are certain to be missing. */
+export async function checkBlindSpots(checked: Checked): Promise<ServerFindings> {
   const { connection, filter, config } = checked;
   const tables = await capturedTables(connection, filter);
   const [replication, filtered] = [await unloggedReplication(checked), await filteredDatabases(checked, tables)];
   const hasList = config["database.include.list"] !== "" || config["table.include.list"] !== "";
-  const fatal = replication ?? (hasList ? filtered : null);
+  const fatal = replication ?? (hasList && filtered ? filtered.reason : null);
   if (fatal !== null && config["event.processing.failure.handling.mode"] === "fail")
     throw new Error(`${fatal}. To go on without those changes, set event.processing.failure.handling.mode=warn`);
-  const others = [await cascades(checked), await engines(checked), await shortenedLabels(checked)];
-  return [replication, filtered, ...others, ...settings(checked.server)].filter((warning) => warning !== null);
+  const replicated = replication === null ? null : { tables, reason: replication, remedy: "Change that setting" };
+  const spots = [
+    filtered,
+    ...sharedTopics(tables, config),
+    replicated,
+    await cascades(checked),
+    await engines(checked),
+  ];
+  const warnings = [await shortenedLabels(checked), ...settings(checked.server)];
+  return { tables, spots: spots.filter((spot) => spot !== null), warnings: warnings.filter((each) => each !== null) };
 }
 
 async function missingOnMysql({ connection, server }: Checked, gtids: string): Promise<[string, isComing: boolean]> {

@@ -58,10 +58,12 @@ function checkedDate(text: string): string {
 
 /** A zero month or day makes no date. As in Debezium, it is null, or 1970 in a NOT NULL column. */
 function withZeroDates(type: FieldType, isNullable: boolean): FieldType {
+  const isZero = (text: string): boolean => text.startsWith("00", 5) || text.startsWith("00", 8);
   const ifZero = isNullable ? null : type.empty;
   return {
     ...type,
-    parse: (text) => (text.startsWith("00", 5) || text.startsWith("00", 8) ? ifZero : type.parse(checkedDate(text))),
+    parse: (text) => (isZero(text) ? ifZero : type.parse(checkedDate(text))),
+    loss: (text) => (isZero(text) ? "A date with a zero month or day cannot be written" : (type.loss?.(text) ?? null)),
   };
 }
 
@@ -102,7 +104,15 @@ const VECTOR: FieldType = {
 
 /** MariaDB's UUID, and a BOOLEAN that a statement of the binlog has declared. */
 const DECLARED_TYPES = new Map<string | undefined, FieldType>([
-  ["boolean", { schema: plain("boolean"), parse: (text) => Number(text) !== 0, empty: false }],
+  [
+    "boolean",
+    {
+      schema: plain("boolean"),
+      parse: (text) => Number(text) !== 0,
+      loss: (text) => (Number(text) >>> 1 === 0 ? null : "A BOOLEAN other than 0 or 1 is written as true"),
+      empty: false,
+    },
+  ],
   [
     "uuid",
     {

@@ -8,31 +8,25 @@ import { RetriableError } from "../../api/errors.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
-import { sharedTopicWarning } from "../change-capture/names.ts";
-import { READINGS } from "../change-capture/reading-state.ts";
+import { followLists } from "../change-capture/list-changes.ts";
+import { afterLostPosition } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
 import { Rereads } from "../change-capture/rereads.ts";
 import type { TableFilter } from "../change-capture/table-filter.ts";
+import { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";
 import { destroy, disconnect, isTransient, sqlState } from "../postgres/connection.ts";
 import { ChangeReader, type Describe } from "./change-reader.ts";
-import { chunkSource, isReadOnly } from "./chunks.ts";
+import { chunkSource, isReadOnly, writersOf } from "./chunks.ts";
 import { Database, queryOn } from "./database.ts";
 import { describeRelation, isCommitPending, loadTypes } from "./events/catalog.ts";
 import type { Events, TableEvents } from "./events/changes.ts";
 import { newLabelTest } from "./events/description.ts";
 import { createEvents } from "./events/events.ts";
 import { formatLsn, type Lsn, parseLsn } from "./lsn.ts";
-import { encodedShapes, MigrationWatch, SHAPES, walEnd } from "./migration-watch.ts";
+import { MigrationWatch, SHAPES, walEnd } from "./migration-watch.ts";
 import { offsetAt, parseOffset } from "./offset.ts";
-import {
-  capturedTables,
-  deferrableKeyWarnings,
-  preparePublication,
-  publicationLimits,
-  publicationWarning,
-  publishedTables,
-} from "./publication.ts";
+import { capturedTables, preparePublication, publishedTables } from "./publication.ts";
 import { MissingPublicationError, ReplicationStream } from "./replication-stream.ts";
 import { checkWalLevel } from "./server-check.ts";
 import { type Config, connectionOptions, tableFilterOf, takesSnapshot } from "./settings.ts";
@@ -69,6 +63,8 @@ export class Capture {
   private readonly filter: TableFilter;
   /** The offset after the last batch. */
   private offset: SourceMap | null = null;
+  /** What is left of an offset whose position was lost, until the next batch. */
+  private carried: SourceMap = {};
   /** Of the server that the capture is connected to. */
   private timeline: string | null = null;
   private isSnapshotDue = false;
@@ -145,6 +141,8 @@ export class Capture {
     if (error instanceof PositionLostError && this.recoversWithSnapshot && this.offset !== null) {
       this.context.log("warn", `${error.reason}; taking a new snapshot`);
       this.confirmedLsn = 0;
+      const shapes = this.offset[SHAPES];
+      this.carried = { ...afterLostPosition(this.offset, error.reason), ...(shapes && { [SHAPES]: shapes }) };
       this.startAt(null);
       return;
     }
@@ -194,15 +192,8 @@ export class Capture {
     const slot = await this.withReplication((replication) => this.checkPosition(replication));
     // A slot cannot decode changes that are older than the publication, so the publication comes first.
     await preparePublication(query, config, filter);
-    const tables = await capturedTables(query, config, filter);
-    this.status.warn("publication", publicationWarning(tables, config["publication.name"]));
-    this.status.warn("limits", (await publicationLimits(query, config, filter)).join(". ") || null);
-    this.status.warn("topics", sharedTopicWarning(tables, config));
-    const keyWarnings = await deferrableKeyWarnings(query, tables);
-    for (const warning of keyWarnings) this.context.log("warn", warning);
-    this.status.warn("keys", keyWarnings[0] ?? null);
     if (slot !== null && slot.confirmedLsn === null) throw new RetriableError("The slot is still being created");
-    const slotOffset = slot?.confirmedLsn ? { lsn: slot.confirmedLsn } : null;
+    const slotOffset = slot?.confirmedLsn ? { ...this.carried, lsn: slot.confirmedLsn } : null;
     if (this.isSnapshotDue) yield* this.snapshot(this.offset ?? slotOffset);
     const offset = this.offset ??
       slotOffset ?? {
@@ -280,19 +271,20 @@ export class Capture {
         this.context.log("warn", "Skipping the changes before the snapshot: the publication did not exist then");
       }
       this.logInfo(`Taking a snapshot of ${tables.length} tables at ${formatLsn(lsn)}`);
-      // The topics may have the rows of an interrupted snapshot, from before a migration. So earlier shapes are kept.
-      const shapes = this.offset?.[SHAPES] ?? (await encodedShapes(queryOn(client), this.filter));
-      const readings = this.offset?.[READINGS];
-      const kept = { ...(shapes && { [SHAPES]: shapes }), ...(readings && { [READINGS]: readings }) };
-      for await (const { records, offset } of readSnapshot(
-        client,
+      const { config, context, filter, status: warnings } = this;
+      const [events, query, earlier] = [this.createEvents(), queryOn(client), this.offset ?? this.carried];
+      const states = new TableStates({ config, context, warnings, hooks: events.hooks }, earlier);
+      const watch = new MigrationWatch({ query, config, filter, warnings, states }, earlier);
+      await followLists(
+        states,
+        chunkSource(this.database, config, filter, events, async () => true),
+        config,
         tables,
-        lsn,
-        this.config,
-        this.createEvents(),
-        this.logInfo,
-      ))
-        yield { records, offset: { ...offset, ...kept } };
+      );
+      await watch.startAtSnapshot();
+      const batches = readSnapshot(client, tables, lsn, config, events, this.logInfo);
+      for await (const batch of states.snapshot(batches, await capturedTables(query, config, filter), tables))
+        yield watch.stamped(batch);
       this.isSnapshotDue = false;
     } finally {
       destroy(client);
@@ -322,10 +314,23 @@ export class Capture {
         const end = await walEnd(query);
         return () => reader.completeLsn >= end;
       };
-      const rereads = new Rereads({ config, context, warnings, marks: events.marks, chunks, watermark }, offset);
-      const watch: MigrationWatch = new MigrationWatch({ query, config, filter, warnings, rereads }, offset);
+      const states = new TableStates({ config, context, warnings, hooks: events.hooks }, offset);
+      const rereads = new Rereads({
+        config,
+        context,
+        warnings,
+        states,
+        chunks,
+        watermark,
+        writers: (table) => writersOf(query, table),
+      });
+      const watch: MigrationWatch = new MigrationWatch({ query, config, filter, warnings, states }, offset);
+      const start = await this.checkSlot(offset);
+      if (start !== offset)
+        for (const table of await chunks.tables()) states.changed(table, "the slot was past the offset");
+      if (snapshotLsn === null) await rereads.start();
       const describe = this.describer(events, (table) => rereads.watch(snapshots.watch(table)), watch);
-      const reader: ChangeReader = new ChangeReader(events, describe, await this.checkSlot(offset), snapshotLsn);
+      const reader: ChangeReader = new ChangeReader(events, describe, start, snapshotLsn);
       stream.confirm(this.confirmedLsn);
       this.logInfo(`Streaming changes from ${formatLsn(from)}`);
       const heartbeatMs = (snapshotLsn === null && config["heartbeat.interval.ms"]) || Infinity;
@@ -335,11 +340,11 @@ export class Capture {
         context.setMetric("MilliSecondsBehindSource", reader.lagMs());
         if (snapshotLsn === null) {
           for await (const followed of snapshots.follow(batch))
-            for await (const each of rereads.follow(followed)) yield { ...each, offset: watch.stamped(each.offset) };
+            for await (const each of rereads.follow(followed)) yield watch.stamped(each);
           await watch.follow(reader.completeLsn);
         } else {
           // The snapshot that follows has the rows that a signal would ask for.
-          yield { ...batch, offset: watch.stamped(rereads.stamped(batch.offset)) };
+          yield watch.stamped(states.stamped(batch));
         }
         if (heartbeatMs === Infinity || Date.now() < heartbeatAt) continue;
         heartbeatAt = Date.now() + heartbeatMs;
@@ -377,7 +382,7 @@ export class Capture {
   private describer(events: Events, watched: (table: TableEvents) => TableEvents, watch: MigrationWatch): Describe {
     const { query } = this.database;
     let visibleTxId: number | null = null;
-    return async (relation, txId) => {
+    return async (relation, txId, partitions) => {
       watch.named(relation);
       if (!this.filter.captures(relation)) return null;
       while (txId !== null && txId !== visibleTxId && (await isCommitPending(query, txId))) {
@@ -386,8 +391,13 @@ export class Capture {
       visibleTxId = txId;
       const types = await loadTypes(query, relation);
       const table = await describeRelation(query, relation, watch.earlierKey(relation));
-      watch.described(table);
-      return { events: watched(events.table(table, types)), isOutdatedBy: newLabelTest(table, types) };
+      watch.described(table, partitions);
+      const streamed = watched(events.table(table, types));
+      const truncate: TableEvents["truncate"] = (out, position) => {
+        watch.truncated(table);
+        streamed.truncate(out, position);
+      };
+      return { events: { ...streamed, truncate }, isOutdatedBy: newLabelTest(table, types) };
     };
   }
 

@@ -12,8 +12,12 @@ export interface StreamedTable {
   isOutdatedBy(row: Row): boolean;
 }
 
-/** Returns null for a table that is not captured. */
-export type Describe = (relation: Relation, txId: number | null) => Promise<StreamedTable | null>;
+/** Returns null for a table that is not captured. `partitions`: the oids of those that its next change is of. */
+export type Describe = (
+  relation: Relation,
+  txId: number | null,
+  partitions: readonly number[],
+) => Promise<StreamedTable | null>;
 
 interface DescribedTable {
   readonly relation: Relation;
@@ -27,6 +31,8 @@ export class ChangeReader {
   private readonly describe: Describe;
   private readonly snapshotLsn: Lsn | null;
   private readonly tables = new Map<number, DescribedTable>();
+  /** The Relation messages since the last change, by oid. */
+  private readonly announced = new Map<number, Relation>();
   private offset: SourceMap;
   /** Every transaction that committed before it was read. */
   completeLsn: Lsn;
@@ -60,11 +66,10 @@ export class ChangeReader {
     this.committedMicros = null;
     for (const message of messages) {
       const relation = message.type === "RELATION" ? message.relation : this.outdatedRelation(message);
-      if (relation !== null) {
-        const captured = await this.describe(relation, this.transaction?.txId ?? null);
-        this.tables.set(relation.oid, { relation, captured, transaction: this.transaction });
-      }
+      if (relation !== null) this.announced.set(relation.oid, relation);
       if (message.type === "RELATION") continue;
+      if (this.announced.size > 0 && ("oid" in message || "oids" in message))
+        await this.describeAnnounced("oid" in message ? [message.oid] : message.oids);
       if (this.followsSnapshot(message)) this.hasReachedSnapshot = true;
       else this.apply(message);
       if (this.hasReachedSnapshot) break;
@@ -78,11 +83,23 @@ export class ChangeReader {
     return timeMicros === null ? 0 : Math.max(0, Math.round(Date.now() - timeMicros / 1000));
   }
 
+  /**
+   * Before a change that is published under the name of a partitioned table, the server also describes the partition.
+   */
+  private async describeAnnounced(changed: readonly number[]): Promise<void> {
+    const partitions = [...this.announced.keys()].filter((oid) => !changed.includes(oid));
+    for (const relation of changed.flatMap((oid) => this.announced.get(oid) ?? [])) {
+      const captured = await this.describe(relation, this.transaction?.txId ?? null, partitions);
+      this.tables.set(relation.oid, { relation, captured, transaction: this.transaction });
+    }
+    this.announced.clear();
+  }
+
   /** A label that was since renamed stays unknown, so a table is described at most once in a transaction. */
   private outdatedRelation(message: Message): Relation | null {
     if (message.type !== "INSERT" && message.type !== "UPDATE") return null;
     const table = this.tables.get(message.oid);
-    if (table === undefined || table.transaction === this.transaction) return null;
+    if (table === undefined || this.announced.has(message.oid) || table.transaction === this.transaction) return null;
     return table.captured?.isOutdatedBy(message.after as Row) ? table.relation : null;
   }
 

@@ -1,14 +1,14 @@
 /** The queries of an incremental snapshot. */
 import { type ChunkSource, chunkColumns } from "../change-capture/incremental-snapshots.ts";
-import type { TableFilter } from "../change-capture/table-filter.ts";
+import type { TableFilter, TableName } from "../change-capture/table-filter.ts";
 import { isTransient, sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Database } from "./database.ts";
-import { loadTable, loadTypes, type Table } from "./events/catalog.ts";
+import { loadTable, loadTypes, type Query, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
 import { type CapturedTable, capturedTables, preparePublication } from "./publication.ts";
-import type { Config } from "./settings.ts";
+import { type Config, tableFilterOf } from "./settings.ts";
 import { fromClause } from "./snapshot.ts";
 
 const READ_ONLY_TRANSACTION = "25006";
@@ -28,7 +28,8 @@ export function chunkSource(
   const { query } = database;
   const described = new WeakMap<TableEvents, CapturedTable>();
   let listed: readonly CapturedTable[] = [];
-  const tables = async (): Promise<readonly CapturedTable[]> => {
+  const tables = async (lists?: Readonly<Record<string, string>>): Promise<readonly CapturedTable[]> => {
+    if (lists !== undefined) return capturedTables(query, config, tableFilterOf({ ...config, ...lists }));
     listed = await capturedTables(query, config, filter);
     return listed;
   };
@@ -52,8 +53,6 @@ export function chunkSource(
       }
       if (found === null) return null;
       const [captured, table] = found;
-      if (!captured.isPublished)
-        throw new Error(`publication ${config["publication.name"]} does not publish the table`);
       const result = events.table(table, await loadTypes(query, table));
       described.set(result, captured);
       return result;
@@ -68,6 +67,9 @@ export function chunkSource(
       const range = values === null ? "true" : `(${key}) ${operator} (${values.map(quoteLiteral).join(", ")})`;
       const captured = described.get(table) as CapturedTable;
       const sql = `SELECT ${columns.join(", ")} ${fromClause(captured)} WHERE ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
+      // A reading goes on, because sinks wait for its end. The table's state says that it is not published.
+      if (!isReading && !captured.isPublished)
+        throw new Error(`publication ${config["publication.name"]} does not publish the table`);
       if (!isReading) return database.select(sql);
       const rows = await database.select(sql, READING_LOCK_MS);
       // A migration between the description and the query also fails this check.
@@ -82,4 +84,18 @@ export function chunkSource(
       return { offset, lsn, lastCommitLsn, txId: null, timeMicros: Date.now() * 1000, snapshot: "incremental" };
     },
   };
+}
+
+/** See `RereadParts.writers`. A transaction keeps its locks until other sessions see its rows. */
+export async function writersOf(query: Query, { schema, name }: TableName): Promise<() => Promise<boolean>> {
+  const isOwnId = "locktype = 'transactionid' AND mode = 'ExclusiveLock' AND granted";
+  const ids = await query(`WITH locks AS (SELECT * FROM pg_catalog.pg_locks)
+    SELECT transactionid FROM locks WHERE ${isOwnId} AND virtualtransaction IN (
+      SELECT virtualtransaction FROM locks l JOIN pg_catalog.pg_database d ON d.oid = l.database,
+        pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+      WHERE datname = current_database() AND mode = 'RowExclusiveLock'
+        AND nspname = ${quoteLiteral(schema)} AND relname = ${quoteLiteral(name)}
+        AND (c.oid = l.relation OR c.oid IN (SELECT pg_catalog.pg_partition_ancestors(l.relation))))`);
+  const open = `SELECT FROM pg_catalog.pg_locks WHERE ${isOwnId} AND transactionid = ANY ('{${ids.map(Number)}}')`;
+  return async () => ids.length === 0 || (await query(open)).length === 0;
 }

@@ -1,6 +1,6 @@
 /** The publication, and the tables that the connector captures through it. */
 
-import { qualifiedName, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
+import type { TableFilter, TableName } from "../change-capture/table-filter.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Query } from "./events/catalog.ts";
 import type { Config } from "./settings.ts";
@@ -26,7 +26,7 @@ const tablesSql = (publication: string): string => `
   WHERE c.relkind IN ('r', 'p')
   ORDER BY n.nspname, c.relname`;
 
-async function matchingTables(query: Query, config: Config, filter: TableFilter): Promise<CapturedTable[]> {
+export async function matchingTables(query: Query, config: Config, filter: TableFilter): Promise<CapturedTable[]> {
   const rows = await query(tablesSql(config["publication.name"]));
   const tables = rows.map(([oid, schema, name, kind, persistence, published, ancestors]) => ({
     oid: Number(oid),
@@ -45,7 +45,10 @@ async function matchingTables(query: Query, config: Config, filter: TableFilter)
  * kept: the one under whose names the changes are sent.
  */
 export async function capturedTables(query: Query, config: Config, filter: TableFilter): Promise<CapturedTable[]> {
-  const matching = await matchingTables(query, config, filter);
+  return withOneLevel(await matchingTables(query, config, filter), config);
+}
+
+export function withOneLevel(matching: readonly CapturedTable[], config: Config): CapturedTable[] {
   const prefersRoot = config["publish.via.partition.root"];
   const rank = (table: CapturedTable): number =>
     table.isPublished ? Infinity : table.ancestors.length * (prefersRoot ? -1 : 1);
@@ -93,65 +96,31 @@ export async function preparePublication(query: Query, config: Config, filter: T
   else await query(`ALTER PUBLICATION ${name} SET TABLE ${list}`);
 }
 
-/** Says why changes that the user expects will not arrive, or returns null. */
-export function publicationWarning(tables: readonly CapturedTable[], publication: string): string | null {
-  if (tables.length === 0) return "No table matched the include and exclude lists when the task connected";
-  const missing = tables.filter((table) => !table.isPublished);
-  if (missing.length === 0) return null;
-  const names = missing.slice(0, 5).map(qualifiedName).join(", ");
-  const more = missing.length > 5 ? ` and ${missing.length - 5} more` : "";
-  const hint = missing.some((table) => table.isPartitioned) ? " (see publish.via.partition.root)" : "";
-  return `Publication ${publication} did not publish ${names}${more} when the task connected${hint}`;
-}
-
-/** With a deferrable key, a row can take another's key before that row gives it up. The delete then comes last. */
-export async function deferrableKeyWarnings(query: Query, tables: readonly CapturedTable[]): Promise<string[]> {
+/**
+ * For each table: the catalog rows through which the publication has it. A table that leaves and joins again gets
+ * another row, and a change of the publication's options another `xmin`. So if a table has the same membership at two
+ * times, it was published all the time between them. An example is "table 16401 735 t", where `t` says that truncates
+ * are published. Unlike pg_publication_tables, the query waits for no lock.
+ */
+export async function loadMemberships(
+  query: Query,
+  publication: string,
+  oids: readonly number[],
+): Promise<Map<number, string[]>> {
+  const [[hasSchemas] = []] = await query("SELECT to_regclass('pg_catalog.pg_publication_namespace')");
+  const bySchema = `UNION ALL SELECT 'schema ' || s.oid FROM pg_catalog.pg_publication_namespace s
+    WHERE pnpubid = p.oid AND pnnspid = c.relnamespace`;
   const rows = await query(`
-    SELECT conrelid FROM pg_catalog.pg_constraint c WHERE condeferrable AND (contype = 'p' OR contype = 'u'
-      AND NOT EXISTS (SELECT FROM pg_catalog.pg_constraint p WHERE p.conrelid = c.conrelid AND p.contype = 'p'))`);
-  const oids = new Set(rows.map(([oid]) => Number(oid)));
-  return tables
-    .filter(({ oid }) => oids.has(oid))
-    .map(
-      (table) =>
-        `Table ${qualifiedName(table)} has a deferrable key: if a transaction gives one row the key of another, a copy or a compacted topic loses rows`,
-    );
-}
-
-const OPERATIONS = [
-  ["c", "pubinsert", "inserts"],
-  ["u", "pubupdate", "updates"],
-  ["d", "pubdelete", "deletes"],
-  ["t", "pubtruncate", "truncates"],
-] as const;
-
-/** What the publication leaves out of its tables. `to_jsonb` reads columns that older servers lack. */
-export async function publicationLimits(query: Query, config: Config, filter: TableFilter): Promise<string[]> {
-  const name = config["publication.name"];
-  const [flags] = await query(`SELECT ${OPERATIONS.map(([, column]) => column)}
-    FROM pg_catalog.pg_publication WHERE pubname = ${quoteLiteral(name)}`);
-  const missing = OPERATIONS.filter(([op], at) => flags?.[at] === "f" && !config["skipped.operations"].includes(op));
-  const rows = await query(`
-    SELECT n.nspname, c.relname, j->>'prqual' IS NOT NULL, j->>'prattrs' IS NOT NULL
-    FROM pg_catalog.pg_publication p JOIN pg_catalog.pg_publication_rel r ON r.prpubid = p.oid
-      JOIN pg_catalog.pg_class c ON c.oid = r.prrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace,
-      to_jsonb(r) j
-    WHERE p.pubname = ${quoteLiteral(name)} ORDER BY 1, 2`);
-  const limited = (column: number, limit: string, effect: string): string[] => {
-    const tables = rows
-      .filter((row) => row[column] === "t")
-      .map(([schema, name]) => ({ schema: schema ?? "", name: name ?? "" }))
-      .filter((table) => filter.captures(table));
-    const more = tables.length > 1 ? ` and ${tables.length - 1} more` : "";
-    return tables
-      .slice(0, 1)
-      .map((table) => `Publication ${name} has ${limit} for ${qualifiedName(table)}${more}: ${effect}`);
-  };
-  return [
-    ...(missing.length > 0
-      ? [`Publication ${name} does not publish ${missing.map(([, , what]) => what).join(" or ")}`]
-      : []),
-    ...limited(2, "a row filter", "a snapshot has all rows, but the changes of the others get no records"),
-    ...limited(3, "a column list", "a snapshot has all columns, but changes have only those of the list"),
-  ];
+    SELECT t.oid, concat_ws(' ', way, p.xmin, pubtruncate) FROM pg_catalog.pg_publication p, pg_catalog.pg_class t,
+      LATERAL (SELECT t.oid
+        UNION ALL SELECT a::oid FROM pg_catalog.pg_partition_ancestors(t.oid) a WHERE a <> t.oid) above
+      JOIN pg_catalog.pg_class c ON c.oid = above.oid,
+      LATERAL (SELECT 'all' WHERE puballtables AND c.oid = t.oid
+        UNION ALL SELECT CASE c.oid WHEN t.oid THEN 'table ' ELSE 'parent ' END || r.oid
+          FROM pg_catalog.pg_publication_rel r WHERE prpubid = p.oid AND prrelid = c.oid
+        ${hasSchemas ? bySchema : ""}) ways (way)
+    WHERE pubname = ${quoteLiteral(publication)} AND t.relpersistence = 'p' AND t.oid = ANY ('{${oids}}') ORDER BY 2`);
+  const memberships = new Map<number, string[]>();
+  for (const [oid, way] of rows) memberships.getOrInsert(Number(oid), []).push(way as string);
+  return memberships;
 }

@@ -1,10 +1,12 @@
 /** What `validate` asks the server: whether it can be reached, decodes its log, and grants what the task needs. */
 
+import { blindSpotWarnings } from "../change-capture/names.ts";
 import { qualifiedName } from "../change-capture/table-filter.ts";
 import { tryConnection } from "../postgres/connection.ts";
+import { findBlindSpots } from "./blind-spots.ts";
 import { queryOn } from "./database.ts";
 import type { Query } from "./events/catalog.ts";
-import { capturedTables, publicationLimits, publishedTables } from "./publication.ts";
+import { capturedTables, publishedTables } from "./publication.ts";
 import { type Config, connectionOptions, tableFilterOf, takesSnapshot } from "./settings.ts";
 
 export async function checkWalLevel(query: Query): Promise<void> {
@@ -20,7 +22,12 @@ export async function checkServer(config: Config, warn?: (message: string) => vo
     const query = queryOn(client);
     if (streams) await checkWalLevel(query);
     if (streams) await checkPublication(query, config);
-    if (streams && warn) for (const limit of await publicationLimits(query, config, tableFilterOf(config))) warn(limit);
+    if (streams && warn) {
+      const tables = (await capturedTables(query, config, tableFilterOf(config))).filter(
+        ({ isPublished }) => isPublished,
+      );
+      for (const warning of blindSpotWarnings(await findBlindSpots(query, config, tables))) warn(warning);
+    }
     if (takesSnapshot(config)) await checkTables(query, config);
   });
   // Managed servers grant replication through roles of their own, so only an attempt shows it.

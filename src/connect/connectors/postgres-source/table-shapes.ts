@@ -11,6 +11,12 @@ export interface TableShape extends TableName {
   readonly oid: number;
   /** Changes when the table is rewritten. 0 for a partitioned table. */
   readonly file: number;
+  /** The oid of its TOAST table, or 0. Release 0.6 did not store this and the next two. */
+  readonly toast?: number;
+  /** It was renamed, moved or given another owner after the transaction that created it. */
+  readonly wasAltered?: boolean;
+  /** Changes with the replica identity's index, and with the deferrable indexes. */
+  readonly indexes?: string | null | undefined;
   /** The columns that the table has ever had. */
   readonly columnCount: number;
   readonly columns: readonly ShapeColumn[];
@@ -55,14 +61,19 @@ const shapesSql = (condition: string): string => `
         UNION ALL
         SELECT i.inhrelid, i.xmin::text FROM pg_catalog.pg_inherits i JOIN below ON i.inhparent = below.inhrelid)
       SELECT json_agg(json_build_array(p.oid::int8, p.relfilenode::int8, t.xmin::text <> version) ORDER BY p.oid)
-      FROM below JOIN pg_catalog.pg_class p ON p.oid = inhrelid JOIN pg_catalog.pg_type t ON t.oid = p.reltype) END
+      FROM below JOIN pg_catalog.pg_class p ON p.oid = inhrelid JOIN pg_catalog.pg_type t ON t.oid = p.reltype) END,
+    c.reltoastrelid,
+    (SELECT NOT t.xmin = a.xmin FROM pg_catalog.pg_type t, pg_catalog.pg_attribute a
+      WHERE t.oid = c.reltype AND a.attrelid = c.oid AND a.attnum = -1),
+    (SELECT sum(indexrelid::int8) FROM pg_catalog.pg_index
+      WHERE indrelid = c.oid AND (indisreplident OR NOT indimmediate))
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE ${condition}`;
 
 export async function loadShapes(query: Query, captures: (table: TableName) => boolean): Promise<TableShape[]> {
   const all = await query(`SELECT c.oid, n.nspname, c.relname
     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-    WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND c.oid >= 16384`);
+    WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND c.oid >= 16384`);
   const oids = all.filter(([, schema, name]) => captures({ schema: schema ?? "", name: name ?? "" }));
   return (
     await loadShapesOf(
@@ -74,11 +85,14 @@ export async function loadShapes(query: Query, captures: (table: TableName) => b
 
 export async function loadShapesOf(query: Query, oids: readonly number[]): Promise<TableShape[]> {
   const rows = await query(shapesSql(`c.oid = ANY ('{${oids.map(Math.trunc).join()}}'::oid[])`));
-  return rows.map(([oid, schema, name, file, count, columns, key, labels, partitions]) => ({
+  return rows.map(([oid, schema, name, file, count, columns, key, labels, partitions, toast, altered, indexes]) => ({
     oid: Number(oid),
     schema: schema ?? "",
     name: name ?? "",
     file: Number(file),
+    toast: Number(toast),
+    wasAltered: altered === "t",
+    indexes,
     columnCount: Number(count),
     columns: (JSON.parse(columns ?? "[]") as [number, string, number, number, string, string][]).map(
       ([number, column, type, modifier, version, flags]) => [number, column, typeText(type, modifier), version, flags],
@@ -88,9 +102,6 @@ export async function loadShapesOf(query: Query, oids: readonly number[]): Promi
     partitions: JSON.parse(partitions ?? "[]"),
   }));
 }
-
-export const generatedColumns = ({ columns }: TableShape): string[] =>
-  columns.filter(([, , , , flags]) => flags.includes("g")).map(([, name]) => name);
 
 /** Generated columns are left out, because only some publications have them. */
 export function streamShapeOf(table: Table): StreamShape {

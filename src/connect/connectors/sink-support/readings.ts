@@ -19,8 +19,9 @@ export const REREAD_MODE = "odradek.reread.mode";
  * - `open`: the source is still reading the table.
  * - `last`: the first record after that. Kafka had acknowledged all earlier records before this one was sent.
  * - `done`: any later record.
+ * - `dropped`: a tombstone with an invented key. The table is gone, so its unfinished reading is abandoned.
  */
-export type ReadingPhase = "open" | "last" | "done";
+export type ReadingPhase = "open" | "last" | "done" | "dropped";
 
 export interface ReadingMark {
   readonly phase: ReadingPhase;
@@ -34,12 +35,26 @@ export function readingHeader({ phase, id, topic }: ReadingMark): Header {
   return { key: READING_HEADER, schema: STRING, value: `${phase} ${id} ${topic}` };
 }
 
-/** Null for a record of a table that was never read again. The header may have been converted to text or to bytes. */
-export function readingOf({ headers }: Pick<ConnectRecord, "headers">): ReadingMark | null {
-  const value = headers?.findLast(({ key }) => key === READING_HEADER)?.value;
+/**
+ * The topic of a dropped or renamed table whose name a sink may not tell from this one's, such as "Users" for users.
+ */
+export const FORMER_TOPIC_HEADER = "__odradek.former.topic";
+
+/** What is left of a topic's name in the name of a table that has no capitals, dots or hyphens. */
+export const foldedTopic = (topic: string): string => topic.toLowerCase().replace(/[.-]/g, "_");
+
+/** The header may have been converted to text or to bytes. */
+export function headerText(headers: ConnectRecord["headers"], name: string): string | null {
+  const value = headers?.findLast(({ key }) => key === name)?.value;
   if (value === undefined) return null;
-  const text = value instanceof Uint8Array ? bufferOf(value).toString() : String(value);
-  const [, phase, id, topic = ""] = /^(open|last|done) (\d{1,15}) ([\w.-]+)$/.exec(text) ?? [];
+  return value instanceof Uint8Array ? bufferOf(value).toString() : String(value);
+}
+
+/** Null for a record of a table that was never read again. */
+export function readingOf({ headers }: Pick<ConnectRecord, "headers">): ReadingMark | null {
+  const text = headerText(headers, READING_HEADER);
+  if (text === null) return null;
+  const [, phase, id, topic = ""] = /^(open|last|done|dropped) (\d{1,15}) ([\w.-]+)$/.exec(text) ?? [];
   return phase === undefined ? null : { phase: phase as ReadingPhase, id: Number(id), topic };
 }
 

@@ -10,6 +10,7 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import { abandonsReading } from "../../values/reading-header.ts";
 import type { SinkPlan } from "../config/connector-config.ts";
 import { RecordErrors } from "../record-errors.ts";
 import type { TaskLoop } from "../running-task.ts";
@@ -131,7 +132,7 @@ export class SinkLoop implements TaskLoop {
       this.#unprocessed = fetched;
       const records = await this.#reader.read(fetched);
       this.#errors.batchConverted();
-      await this.#put(records);
+      await this.#put(this.#task?.followsSnapshots ? records : records.filter((each) => !abandonsReading(each)));
     } else if (!run.isPaused && !run.isStopping && performance.now() >= putAtMs) {
       await this.#put(retry?.records ?? []);
     }

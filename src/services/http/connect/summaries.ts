@@ -3,7 +3,7 @@
 import { compareText } from "../../../../base/compare-text.ts";
 import { hideInline, inlineSecretsIn, isSecretName, redactorOf } from "../../../common/config/redaction.ts";
 import { orElse } from "../../../common/http/errors.ts";
-import type { ConnectorSummary, ConnectorTable } from "../connect-types.ts";
+import type { ConnectorSummary, ConnectorTable, TaskTable } from "../connect-types.ts";
 import { coordinatorOf, type StoredOffset, storedOffsets } from "../kafka/groups.ts";
 import { measureLag, type TimestampCache, totalLag } from "../kafka/lag.ts";
 import type { Session } from "../kafka/session.ts";
@@ -17,6 +17,7 @@ interface Status {
   readonly last_error?: string;
   readonly warning?: string;
   readonly stalled_since?: number;
+  readonly tables?: readonly TaskTable[];
   readonly metrics?: Readonly<Record<string, number>>;
 }
 
@@ -85,7 +86,7 @@ function summaryOf(name: string, { info: { config, type }, status: { connector, 
     type,
     state: (failed ?? connector).state,
     error: shown(failed?.trace ?? tasks.find((task) => task.last_error)?.last_error),
-    tasks: tasks.map(({ id, state, worker_id, trace, last_error, warning, stalled_since, metrics }) => ({
+    tasks: tasks.map(({ id, state, worker_id, trace, last_error, warning, stalled_since, metrics, tables = [] }) => ({
       id,
       state,
       worker: worker_id,
@@ -93,6 +94,11 @@ function summaryOf(name: string, { info: { config, type }, status: { connector, 
       warning: shown(warning),
       stalledSinceMs: stalled_since ?? null,
       dropped: metrics?.["total-records-skipped"] ?? 0,
+      tables: tables.map((each) => ({
+        ...each,
+        reason: shown(each.reason) ?? "",
+        remedy: shown(each.remedy ?? undefined),
+      })),
     })),
     group: type === "sink" ? (config["consumer.override.group.id"] ?? `connect-${name}`) : null,
     lag: null,

@@ -10,6 +10,9 @@ const task = object<Connect.ConnectorTask>({
   warning: nullable(text),
   stalledSinceMs: nullable(number),
   dropped: number,
+  tables: list(
+    object<Connect.TaskTable>({ table: text, topic: text, state: text, reason: text, remedy: nullable(text) }),
+  ),
 });
 
 const table = object<Connect.ConnectorTable>({

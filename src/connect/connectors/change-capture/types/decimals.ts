@@ -76,8 +76,16 @@ function fixedScale(text: string, scale: number): string {
   return scaleOf(text) === scale ? text : withScale(text, scale);
 }
 
+const significantDigits = (text: string): string => text.replace(/e.*|\D/g, "").replace(/^0+|0+$/g, "");
+
+/** A double keeps any 15 digits. */
+function doubleLoss(text: string): string | null {
+  if (text.length <= 15 || significantDigits(text) === significantDigits(String(Number(text)))) return null;
+  return "A number with so many digits needs decimal.handling.mode=precise or string";
+}
+
 export function numericType(mode: string, modifier: number): FieldType {
-  if (mode === "double") return { schema: plain("float64"), parse: Number, empty: 0 };
+  if (mode === "double") return { schema: plain("float64"), parse: Number, loss: doubleLoss, empty: 0 };
   const [precision, scale] = precisionAndScale(modifier);
   if (mode === "string") {
     const parse = (text: string): string => SPECIAL_VALUES.get(text) ?? (modifier < 0 ? text : fixedScale(text, scale));
@@ -105,11 +113,21 @@ function moneyText(text: string, digits: number): string {
 
 export function moneyType(mode: string, digits: number): FieldType {
   const asDecimal = (text: string): string => moneyText(text, digits);
-  if (mode === "double") return { schema: plain("float64"), parse: (text) => Number(asDecimal(text)), empty: 0 };
+  if (mode === "double")
+    return {
+      schema: plain("float64"),
+      parse: (text) => Number(asDecimal(text)),
+      loss: (text) => doubleLoss(asDecimal(text)),
+      empty: 0,
+    };
   if (mode === "string") return { schema: plain("string"), parse: asDecimal, empty: withScale("0", digits) };
   return {
     schema: decimalSchema(digits),
     parse: (text) => unscaledBytes(fixedScale(asDecimal(text), digits)),
+    loss: (text) =>
+      /[1-9]/.test(asDecimal(text).split(".")[1]?.slice(digits) ?? "")
+        ? "The amount needs more money.fraction.digits"
+        : null,
     empty: unscaledBytes("0"),
   };
 }

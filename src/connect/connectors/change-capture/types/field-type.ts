@@ -6,6 +6,8 @@ export interface FieldType {
   readonly schema: Schema;
   /** Takes PostgreSQL's text of a value. @throws DataError, without the value, if the schema cannot hold it */
   readonly parse: (text: string) => Value;
+  /** Says what `parse` loses of this value, without quoting it, or returns null. Absent if it never loses anything. */
+  readonly loss?: ((text: string) => string | null) | undefined;
   /** Stands for a NOT NULL column that the old row lacks. */
   readonly empty: Value;
   /** Stands for an unchanged TOAST value, if the usual one for the schema's type does not. */

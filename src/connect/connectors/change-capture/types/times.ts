@@ -29,6 +29,9 @@ export function precisionOf(modifier: number): number {
   return modifier < 0 || (modifier & 0xffff) === 0xffff ? 6 : modifier & 0xffff;
 }
 
+const millisecondLoss = (text: string): string | null =>
+  /\.\d{3}0*[1-9]/.test(text) ? "Microseconds need another time.precision.mode than connect" : null;
+
 export function dateType(mode: string): FieldType {
   if (mode === "isostring") {
     const parse = withInfinities("+5877611-06-21Z", "-5877611-06-22Z", (text) => `${isoDate(text)}Z`);
@@ -41,7 +44,9 @@ export function dateType(mode: string): FieldType {
 export function timeType(mode: string, modifier: number): FieldType {
   if (mode === "isostring") {
     const parse = (text: string): string => (text.startsWith("24") ? "00:00:00Z" : `${text}Z`);
-    return { schema: semantic("string", "time.IsoTime"), parse, empty: "00:00:00Z" };
+    const loss = (text: string): string | null =>
+      text.startsWith("24") ? "The end of a day needs another time.precision.mode than isostring" : null;
+    return { schema: semantic("string", "time.IsoTime"), parse, loss, empty: "00:00:00Z" };
   }
   const micros = (text: string): number => secondOfDay(text, 0) * 1e6 + microOfSecond(text, 0);
   if (mode === "nanoseconds") {
@@ -49,7 +54,7 @@ export function timeType(mode: string, modifier: number): FieldType {
   }
   if (mode === "connect" || (mode === "adaptive" && precisionOf(modifier) <= 3)) {
     const schema = mode === "connect" ? TIME : semantic("int32", "time.Time");
-    return { schema, parse: (text) => Math.floor(micros(text) / 1000), empty: 0 };
+    return { schema, parse: (text) => Math.floor(micros(text) / 1000), loss: millisecondLoss, empty: 0 };
   }
   return { schema: semantic("int64", "time.MicroTime"), parse: micros, empty: 0 };
 }
@@ -66,7 +71,7 @@ function countedTimestamp(schema: Schema, perSecond: number, positive: bigint, n
       throw new DataError(`The timestamp is beyond the range of ${schema.name}`);
     return int64(exact);
   });
-  return { schema, parse, empty: 0 };
+  return { schema, parse, loss: schema === TIMESTAMP ? millisecondLoss : undefined, empty: 0 };
 }
 
 function isoTimestamp(text: string): string {
@@ -126,8 +131,17 @@ function intervalMicros(text: string): number | bigint {
   return Number.isSafeInteger(micros) ? micros : BigInt(micros);
 }
 
+/** A day counts as 24 hours, as in PostgreSQL's comparisons. A month has no fixed length. */
+function intervalLoss(text: string): string | null {
+  const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = intervalParts(text).map(Number);
+  const exact = BigInt((days * 24 + hours) * 60 + minutes) * 60_000_000n + BigInt(Math.round(seconds * 1e6));
+  if (years === 0 && months === 0 && exact === BigInt(intervalMicros(text))) return null;
+  return "Months, and some fractions of a second, need interval.handling.mode=string";
+}
+
 export function intervalType(mode: string): FieldType {
-  if (mode === "numeric") return { schema: semantic("int64", "time.MicroDuration"), parse: intervalMicros, empty: 0 };
+  if (mode === "numeric")
+    return { schema: semantic("int64", "time.MicroDuration"), parse: intervalMicros, loss: intervalLoss, empty: 0 };
   const parse = (text: string): string => {
     const [years, months, days, hours, minutes, seconds] = intervalParts(text);
     return `P${years}Y${months}M${days}DT${hours}H${minutes}M${seconds}S`;

@@ -36,6 +36,8 @@ export interface RebuildState {
   readonly end: ReadingEnd | null;
   /** The schema of the new version. Null once that version is published. */
   readonly hiddenSchema: TableSchema | null;
+  /** The source table was dropped during its reading, so there is no new version. */
+  readonly isAbandoned?: boolean;
 }
 
 export const rebuildIn = (state: Properties): RebuildState | null => JSON.parse(state[REBUILD] ?? "null");
@@ -68,7 +70,7 @@ export function withHiddenSchema(metadata: TableMetadata, schema: TableSchema | 
 export function rebuildAfterRollback(latest: Properties, restored: Properties, schema: TableSchema): Properties {
   const [now, then] = [rebuildIn(latest) as RebuildState, rebuildIn(restored)];
   const hadStarted = then?.readingId === now.readingId && then.knowsColumns === now.knowsColumns;
-  const wasPublished = hadStarted && then.hiddenSchema === null;
+  const wasPublished = now.isAbandoned || (hadStarted && then.hiddenSchema === null);
   return {
     [REBUILD]: JSON.stringify({ ...now, hiddenSchema: wasPublished ? null : (now.hiddenSchema ?? schema) }),
     [HIDDEN_LIST]: (hadStarted ? hiddenListIn(restored) : null) ?? NO_HIDDEN_LIST,

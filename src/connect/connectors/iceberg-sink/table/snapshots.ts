@@ -60,16 +60,8 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
     added.every(({ rows }) => rows > 0),
     "a snapshot adds no empty file",
   );
-  const id = randomInt(1, 2 ** 48);
-  const sequence = metadata["last-sequence-number"] + 1;
-  const snapshot: Snapshot = {
-    "snapshot-id": id,
-    ...(parent && { "parent-snapshot-id": parent["snapshot-id"] }),
-    "sequence-number": sequence,
-    "timestamp-ms": Math.max(Date.now(), metadata["last-updated-ms"]),
-    "manifest-list": table.newLocation("metadata", "-snap.avro"),
-    "schema-id": (hiddenSchema === null ? metadata : table.publishedMetadata)["current-schema-id"],
-  };
+  const snapshot = newSnapshot(table, hiddenSchema === null ? metadata : table.publishedMetadata);
+  const [id, sequence] = [snapshot["snapshot-id"], metadata["last-sequence-number"] + 1];
 
   const rewritten = manifestsToRewrite(before, removed);
   const entries: Entry[] = [
@@ -83,11 +75,16 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
       ),
   ];
   const written = await writeManifests(table, metadata, snapshot, entries);
+  // The files of the version that a rebuild replaces have the partition types of the old schema.
+  const replaced = startsEmpty && hiddenSchema === null ? await publishedEntriesOf(table) : [];
+  const deletions = replaced.map((entry) => ({ ...entry, status: Status.DELETED, snapshotId: id }));
+  written.push(...(await writeManifests(table, table.publishedMetadata, snapshot, deletions)));
   const kept = before.filter((each) => !rewritten.has(each)).map(({ manifest }) => manifest);
   const manifests = [...written, ...kept];
   const files = [snapshot["manifest-list"], ...written.map((manifest) => manifest.manifest_path)];
   if (hiddenSchema === null) {
-    const summary = { operation: changes.operation, ...countsOf(live, added, gone) };
+    const old = replaced.map(({ file }) => file);
+    const summary = { operation: changes.operation, ...countsOf([...live, ...old], added, [...gone, ...old]) };
     const updates = await writeSnapshot(table, { ...snapshot, summary }, manifests, changes.state);
     return { updates: [...schemaUpdates, ...updates], files };
   }
@@ -102,6 +99,29 @@ export async function nextSnapshot(table: Table, changes: SnapshotChanges): Prom
   const summary = { operation: "append", ...totalsOf(parent) };
   const updates = await writeSnapshot(table, { ...snapshot, summary }, await liveManifestsOf(table, parent), state);
   return { updates, files: hiddenList === null ? files : [...files, hiddenList] };
+}
+
+/** Ends a rebuild without publishing it. The hidden files are removed when the snapshots that name them expire. */
+export async function withoutHiddenVersion(table: Table, state: Properties): Promise<Attempt> {
+  const snapshot = {
+    ...newSnapshot(table, table.publishedMetadata),
+    summary: { operation: "append", ...totalsOf(table.snapshot) },
+  };
+  const manifests = await liveManifestsOf(table, table.snapshot);
+  const updates = await writeSnapshot(table, snapshot, manifests, { ...state, [HIDDEN_LIST]: NO_HIDDEN_LIST });
+  return { updates, files: [snapshot["manifest-list"]] };
+}
+
+function newSnapshot(table: Table, metadata: TableMetadata): Snapshot {
+  const parent = table.snapshot;
+  return {
+    "snapshot-id": randomInt(1, 2 ** 48),
+    ...(parent && { "parent-snapshot-id": parent["snapshot-id"] }),
+    "sequence-number": metadata["last-sequence-number"] + 1,
+    "timestamp-ms": Math.max(Date.now(), metadata["last-updated-ms"]),
+    "manifest-list": table.newLocation("metadata", "-snap.avro"),
+    "schema-id": metadata["current-schema-id"],
+  };
 }
 
 async function writeManifests(
@@ -150,6 +170,13 @@ async function writeSnapshot(
 async function liveManifestsOf(table: Table, snapshot: Snapshot | undefined): Promise<Manifest[]> {
   const manifests = snapshot === undefined ? [] : await table.manifestsOf(snapshot);
   return manifests.filter((each) => each.added_files_count !== 0 || each.existing_files_count !== 0);
+}
+
+async function publishedEntriesOf(table: Table): Promise<Entry[]> {
+  const entries: (readonly Entry[])[] = [];
+  for (const manifest of await liveManifestsOf(table, table.snapshot))
+    entries.push(await table.entriesOf(manifest, table.publishedMetadata));
+  return entries.flat();
 }
 
 function totalsOf(snapshot: Snapshot | undefined): Properties {

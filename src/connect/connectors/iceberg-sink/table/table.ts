@@ -1,8 +1,9 @@
 /**
  * One table: its metadata, the files of its current snapshot, and commits to it.
  *
- * While a table is being rebuilt it has two versions. `Table.load` shows the one that readers see. `Table.loadForWriting`
- * shows the schema and the files of the hidden one, so the code that writes and merges rows need not know of rebuilds.
+ * While a table is being rebuilt it has two versions. `Table.load` shows the one that readers see.
+ * `Table.loadForWriting` shows the schema and the files of the hidden one, so the code that writes and merges rows need
+ * not know of rebuilds.
  */
 import { RetriableError } from "../../../api/errors.ts";
 import type { Catalog, LoadedTable } from "../catalog/catalog.ts";
@@ -174,9 +175,9 @@ export class Table {
     return await naming(path, () => readManifestList(bytes));
   }
 
-  async entriesOf(manifest: Manifest): Promise<readonly Entry[]> {
+  async entriesOf(manifest: Manifest, metadata = this.metadata): Promise<readonly Entry[]> {
     const path = manifest.manifest_path;
-    const read = async (): Promise<Entry[]> => readManifest(this.metadata, manifest, await this.files.read(path));
+    const read = async (): Promise<Entry[]> => readManifest(metadata, manifest, await this.files.read(path));
     return this.#entries.get(path) ?? (await naming(path, read));
   }
 

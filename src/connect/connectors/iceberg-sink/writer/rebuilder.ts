@@ -9,7 +9,9 @@
  * 3. When the table's offsets have reached those in every partition, a task publishes the hidden version.
  */
 import type { SinkRecord } from "../../../api/records.ts";
-import { type ReadingMark, rereadCommand } from "../../sink-support/readings.ts";
+import type { TableState } from "../../../api/table-state.ts";
+import type { ReadingMark } from "../../sink-support/readings.ts";
+import { rereadRemedy } from "../../sink-support/table-states.ts";
 import { nameOf } from "../catalog/files.ts";
 import { nextSchemaIdOf, type Properties, schemaUpdatesOf, type Update } from "../format/metadata.ts";
 import type { TableSchema } from "../format/types.ts";
@@ -21,7 +23,7 @@ import { emptiedKeyLog } from "../table/key-log-files.ts";
 import { type Progress, progressIn } from "../table/progress.ts";
 import { NOT_REBUILT } from "../table/properties.ts";
 import { HIDDEN_LIST, NO_HIDDEN_LIST, REBUILD, type RebuildState } from "../table/rebuild-state.ts";
-import { nextSnapshot } from "../table/snapshots.ts";
+import { nextSnapshot, withoutHiddenVersion } from "../table/snapshots.ts";
 import type { Attempt, Table } from "../table/table.ts";
 import { newSchemaFor } from "./new-table.ts";
 import { isSameSchema, rebuiltSchemaOf } from "./rebuilt-schema.ts";
@@ -71,24 +73,25 @@ export class Rebuilder {
   }
 
   /** For the task's status. Null if the table is not known to differ from its source. */
-  get warning(): string | null {
-    const { name, rebuild, readingId, isHidden } = this.#table;
+  get state(): TableState | null {
+    const { name: table, rebuild, readingId, isHidden } = this.#table;
     const notRebuilt = this.#notRebuilt;
     if (notRebuilt.readingId > readingId) {
-      const { reason = "it could not then", remedy = "" } = this.#owner.obstacleTo(notRebuilt.topic) ?? {};
-      const repair = [remedy, `run: ${rereadCommand(notRebuilt.sourceTopic)}`].filter(Boolean).join(", and ");
-      return (
-        `Table ${name} may have rows and columns that its source no longer has. The source table was read again, but ` +
-        `the sink did not rebuild the table, because ${reason}. To accept that, remove the table property ${NOT_REBUILT}.` +
-        (remedy === null ? "" : ` To rebuild it, ${repair}`)
-      );
+      const { reason: obstacle = "it could not then", remedy: step = "" } =
+        this.#owner.obstacleTo(notRebuilt.topic) ?? {};
+      const topic = notRebuilt.sourceTopic;
+      const reason = `it may have rows and columns that its source no longer has: the sink did not rebuild it from a snapshot, because ${obstacle}`;
+      const acceptance = `To accept that, remove the table property ${NOT_REBUILT}`;
+      const remedy = step === null ? acceptance : `${acceptance}. ${rereadRemedy(topic, step && `Or ${step}`)}`;
+      return { table, topic, state: "incomplete", reason, remedy };
     }
     if (rebuild === null || (!isHidden && rebuild.end !== null)) return null;
-    if (this.#failure?.readingId === readingId) {
-      return `Table ${name} no longer follows its source: ${this.#failure.reason}. Run: ${rereadCommand(rebuild.sourceTopic)}`;
-    }
-    const waitsFor = rebuild.end === null ? "the source has read its whole table" : "all partitions have been written";
-    return `Table ${name} is being rebuilt, and is not current until ${waitsFor}.`;
+    const topic = rebuild.sourceTopic;
+    if (this.#failure?.readingId === readingId)
+      return { table, topic, state: "incomplete", reason: this.#failure.reason, remedy: rereadRemedy(topic) };
+    const reason =
+      rebuild.end === null ? "the source has not ended its snapshot" : "not all tasks have written its snapshot";
+    return { table, topic, state: "snapshotting", reason, remedy: null };
   }
 
   /** Whether only the other partitions keep the hidden version from being published. */
@@ -136,6 +139,35 @@ export class Rebuilder {
       hasBegun ||= news === "new reading" && table.readingId === mark?.id;
     }
     return hasBegun;
+  }
+
+  /**
+   * The source table is gone, so its reading never ends. Readers keep the table as it is, and the reading's late
+   * records are outdated. Returns whether this call has abandoned it.
+   */
+  async abandon(
+    { origin, timestamp = null }: SinkRecord,
+    mark: ReadingMark,
+    offsets: readonly number[],
+  ): Promise<boolean> {
+    const table = this.#table;
+    let isAbandoned = false;
+    await table.commit(async () => {
+      const state = await this.#owner.readState();
+      isAbandoned = mark.id > table.readingId && this.#owner.obstacleTo(origin.topic) === null;
+      if (!isAbandoned) return null;
+      const reading = { topic: origin.topic, sourceTopic: mark.topic, readingId: mark.id, end: { offsets, timestamp } };
+      const rebuild: RebuildState = {
+        ...reading,
+        hasSeenReading: true,
+        knowsColumns: true,
+        hiddenSchema: null,
+        isAbandoned,
+      };
+      const keyLog = emptiedKeyLog(state, this.#options.connector);
+      return await withoutHiddenVersion(table, { ...state, ...keyLog, [REBUILD]: JSON.stringify(rebuild) });
+    });
+    return isAbandoned;
   }
 
   /** Publishes the hidden version if it is complete. Returns whether it did. */

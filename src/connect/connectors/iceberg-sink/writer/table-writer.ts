@@ -1,5 +1,6 @@
 /** Commits a task's records to one table, exactly once: the rows, and their offsets, in one snapshot. */
 import { assert } from "../../../../../base/assert.ts";
+import type { TableState } from "../../../api/table-state.ts";
 import type { Properties } from "../format/metadata.ts";
 import type { TableOptions } from "../settings.ts";
 import { ORPHAN_AGE_MS } from "../table/cleaner.ts";
@@ -57,14 +58,19 @@ export class TableWriter {
     this.rebuilder = new Rebuilder(table, options, this);
   }
 
-  /** For the task's status. */
-  get warnings(): string[] {
-    const keyless =
-      `The source of table ${this.table.name} has no key, so its inserts are appended, and its updates and deletes ` +
-      "are left out. Give the source table a primary key.";
-    return [this.rebuilder.warning, this.rows.isKeyless ? keyless : null, this.upkeep.warning].filter(
-      (each) => each !== null,
-    );
+  /** For the task's status. Null if the table is not known to differ from its source. */
+  get state(): TableState | null {
+    const { state } = this.rebuilder;
+    if (state !== null || !this.rows.isKeyless) return state;
+    const [topic = ""] = [...this.#writingTopics, ...this.#claimedTopics];
+    const reason = "its source has no key, so inserts are appended, and updates and deletes are left out";
+    return {
+      table: this.table.name,
+      topic,
+      state: "incomplete",
+      reason,
+      remedy: "Give the source table a primary key",
+    };
   }
 
   get batch(): Batch | null {

@@ -17,6 +17,7 @@ const SSL_MODES = {
 const BAD_RECORD_STATE = /^(22|23|45)/;
 /** Those with other states: truncated or wrong values, a missing default, a CHECK, and the limits of new tables. */
 const BAD_RECORD = new Set([1071, 1117, 1118, 1170, 1265, 1364, 1366, 1416, 3819]);
+const BAD_DEFINITION = new Set([1071, 1117, 1170]);
 /** A table or a column is gone, or another task has just made it. */
 const STALE_TABLE = new Set([1050, 1054, 1060, 1146]);
 /** A primary that became a replica. */
@@ -56,6 +57,8 @@ export const mysqlDialect: Dialect = {
     return {
       code: String(number),
       isBadRecord,
+      isBadRow: isBadRecord && !BAD_DEFINITION.has(number),
+      isBadValue: (error as { sqlState?: string }).sqlState?.startsWith("22") === true,
       isStaleTable: STALE_TABLE.has(number),
       isRetriable: isTransient(error) || READ_ONLY.has(number),
       isDenied: number === 1142 || number === 1044,

@@ -26,6 +26,8 @@ export const postgresDialect: Dialect = {
     return {
       code,
       isBadRecord: BAD_RECORD_STATE.test(code),
+      isBadRow: /^(2[123]|44|54000|P0001|42601)/.test(code),
+      isBadValue: code.startsWith("22"),
       isStaleTable: STALE_TABLE_STATE.test(code),
       isRetriable: isTransient(error) || RETRIABLE_STATE.test(code),
       isDenied: code === "42501",

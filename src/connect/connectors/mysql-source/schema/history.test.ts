@@ -33,13 +33,13 @@ function historyOf({ followed, statements, present = ["id", "price", "tax", "dis
   );
   const server = { isMariaDb: false, hasFullMetadata: false, foldsNames: false, charsets: new Map() };
   const session = { server, filter: rules, connection: { query: async () => [] } };
-  const warn = mock();
-  const history = new SchemaHistory(session, { warn }, followed && definitionsWith(followed).encode());
+  const changed = mock();
+  const history = new SchemaHistory(session, { changed }, followed && definitionsWith(followed).encode());
   const namesAt = async (pos, count) => {
     const tableMap = Array(count).fill({ type: Type.LONG, size: 0, scale: 0, isNullable: true });
     return (await history.nameColumns(ORDERS, tableMap, at(pos))).columns.map(({ name }) => name);
   };
-  return { history, namesAt, warn };
+  return { history, namesAt, changed };
 }
 
 test("the later statements confirm the followed definition", async () => {
@@ -59,12 +59,12 @@ test("a DROP COLUMN cannot be undone", async () => {
 });
 
 test("after a rename that the binlog lacks, only rows after the catalog's place are named", async () => {
-  const { history, namesAt, warn } = historyOf({ followed: ["id", "net", "tax"], statements: { 400: ADD } });
+  const { history, namesAt, changed } = historyOf({ followed: ["id", "net", "tax"], statements: { 400: ADD } });
   const error = await namesAt(200, 3).catch((failure) => failure);
   expect([error.message, error.until]).toEqual([expect.stringContaining("sql_log_bin=0"), at(500)]);
   await history.follow(changesOf(ADD), "utf8mb4", at(400));
   await expect(namesAt(450, 4)).rejects.toThrow("sql_log_bin=0");
   spyOn(catalog, "binlogStatus").mockResolvedValue(at(700));
   expect(await namesAt(600, 4)).toEqual(["id", "price", "tax", "discount"]);
-  expect(warn).toHaveBeenCalledTimes(1);
+  expect(changed).toHaveBeenCalledTimes(1);
 });

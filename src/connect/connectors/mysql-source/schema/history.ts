@@ -36,7 +36,7 @@
 import { createHash } from "node:crypto";
 import { assert } from "../../../../../base/assert.ts";
 import { qualifiedName, type TableName } from "../../change-capture/table-filter.ts";
-import type { Warnings } from "../../change-capture/warnings.ts";
+import type { TableStates } from "../../change-capture/table-states.ts";
 import { comparePlaces, type Place, placeText } from "../binlog/events.ts";
 import type { MappedColumn } from "../binlog/table-map.ts";
 import { capturedTables, databaseCharsets, loadDefinition } from "../catalog.ts";
@@ -58,10 +58,12 @@ const UUID_TABLES_MAX = 500;
 export class UnknownDefinitionError extends Error {
   /** The table's rows up to this place cannot be named. For later ones, it is worth trying again. */
   readonly until: Place;
+  readonly table: TableName;
 
   constructor(table: TableName, place: Place, cause: string, until: Place) {
     super(`The columns of ${qualifiedName(table)} at ${placeText(place)} cannot be known: ${cause}`);
     this.until = until;
+    this.table = table;
   }
 }
 
@@ -110,7 +112,7 @@ function declaredColumns(changes: readonly SchemaChange[]): Column[] {
 
 export class SchemaHistory {
   readonly #session: Session;
-  readonly #warnings: Pick<Warnings, "warn">;
+  readonly #states: Pick<TableStates, "changed"> | null;
   readonly #lookahead: Lookahead;
   /**
    * By table id, for the tables that have changed without a statement in the binlog: the end of the binlog when that
@@ -127,9 +129,9 @@ export class SchemaHistory {
    */
   #needsDefinitions: boolean;
 
-  constructor(session: Session, warnings: Pick<Warnings, "warn">, stored: string | null) {
+  constructor(session: Session, states: Pick<TableStates, "changed"> | null, stored: string | null) {
     this.#session = session;
-    this.#warnings = warnings;
+    this.#states = states;
     this.#definitions = this.#decode(stored);
     this.#text = stored;
     // The server may log full table maps by now, while the stream is still at a place from before that. A stored
@@ -162,6 +164,10 @@ export class SchemaHistory {
    */
   get(table: TableName): Definition | null | undefined {
     return this.#definitions.get(table);
+  }
+
+  get capturedTables(): TableName[] {
+    return this.#definitions.names.filter((table) => this.#session.filter.captures(table));
   }
 
   tablesOf(database: string): TableName[] {
@@ -276,10 +282,7 @@ export class SchemaHistory {
     if (namedByRewound === null || isAmbiguous)
       throw unknown("the table was changed without a statement in the binlog, as with sql_log_bin=0", changedBy);
     this.#unloggedChanges.delete(this.idOf(table));
-    this.#warnings.warn(
-      "unlogged",
-      `Table ${qualifiedName(table)} was changed without a statement in the binlog; its columns are now those of the catalog`,
-    );
+    this.#states?.changed(table, "it was changed without a statement in the binlog");
     return this.#useDefinition(table, namedByRewound);
   }
 

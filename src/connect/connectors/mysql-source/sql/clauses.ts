@@ -33,6 +33,14 @@ export interface Alteration {
 }
 
 const INDEX = "INDEX|KEY|PRIMARY|UNIQUE|FULLTEXT|SPATIAL|FOREIGN|CHECK";
+const STORING_ENGINE = /^(InnoDB|MyISAM|Aria|RocksDB)$/i;
+/** The first words of the table options that are known to leave the rows alone. */
+const HARMLESS_OPTION = new RegExp(
+  "^(ALGORITHM|AUTO.+|AVG_ROW_LENGTH|CHAR.*|CHECKSUM|COLLATE|COMMENT|COMPRESSION|DEFAULT|DELAY_KEY_WRITE|DISABLE|" +
+    "ENABLE|ENCRYPT.+|ENGINE.*|FORCE|KEY_BLOCK_SIZE|LOCK|MAX_ROWS|MIN_ROWS|PACK_KEYS|PAGE_.+|REMOVE|ROW_FORMAT|" +
+    "SECONDARY_.+|STATS_.+|TABLESPACE|TRANSACTIONAL|WITH|WITHOUT)$",
+  "i",
+);
 
 export function parseTableName(tokens: Tokens): TableName {
   const fold = (name: string): string => (tokens.context.foldsNames ? name.toLowerCase() : name);
@@ -79,7 +87,7 @@ export function parseElement(tokens: Tokens, isOptional = false): Clause[] {
 }
 
 /** Reads options up to a comma, or a SELECT. Only the charset and system versioning matter. */
-export function parseOptions(tokens: Tokens): Clause[] {
+export function parseOptions(tokens: Tokens, alteration?: Alteration): Clause[] {
   const clauses: Clause[] = [];
   while (!tokens.isAtItemEnd && !tokens.is("SELECT")) {
     if (tokens.accept("WITH SYSTEM VERSIONING")) clauses.push({ kind: "versioning", isVersioned: true });
@@ -88,6 +96,9 @@ export function parseOptions(tokens: Tokens): Clause[] {
       const charset = acceptCharset(tokens);
       if (charset !== undefined && !(isCollation && charset === "default"))
         clauses.push({ kind: "charset", charset, converts: false });
+    } else if (alteration && tokens.accept("ENGINE")) {
+      tokens.accept("=");
+      if (!STORING_ENGINE.test(tokens.next().text)) alteration.unlogged = { operation: "another ENGINE" };
     } else tokens.skip();
   }
   return clauses;
@@ -146,7 +157,7 @@ function parseColumnDefault(tokens: Tokens): Clause[] {
 function parseFinalClause(tokens: Tokens, alteration: Alteration): boolean {
   const isAboutStorage = tokens.peek(1).keyword === "PARTITION" || tokens.is("DISCARD|IMPORT TABLESPACE");
   if (!isAboutStorage && !tokens.is("CONVERT TABLE") && !tokens.is("ORDER|PARTITION BY")) return false;
-  if (tokens.is("DROP|TRUNCATE|EXCHANGE|CONVERT|DISCARD|IMPORT")) {
+  if (!tokens.is("ORDER|PARTITION|ADD|COALESCE|REORGANIZE|REBUILD|OPTIMIZE|ANALYZE|CHECK")) {
     const operation = `${tokens.next().keyword} ${tokens.peek().keyword}`;
     while (tokens.peek().kind !== "end" && !tokens.is("TABLE")) tokens.skip();
     alteration.unlogged = { operation, ...(tokens.accept("TABLE") && { other: parseTableName(tokens) }) };
@@ -160,7 +171,11 @@ function parseClause(tokens: Tokens, alteration: Alteration): Clause[] {
   if (tokens.is("MODIFY|CHANGE")) return parseChange(tokens, tokens.next().keyword === "CHANGE");
   if (tokens.accept("RENAME")) return parseRename(tokens, alteration);
   if (tokens.accept("ALTER")) return parseColumnDefault(tokens);
-  if (!tokens.accept("CONVERT TO")) return parseOptions(tokens);
+  if (!tokens.accept("CONVERT TO")) {
+    if (!tokens.isAtItemEnd && !HARMLESS_OPTION.test(tokens.peek().text))
+      alteration.unlogged = { operation: "a table option" };
+    return parseOptions(tokens, alteration);
+  }
   return [{ kind: "charset", charset: acceptCharset(tokens) ?? tokens.reject(), converts: true }];
 }
 

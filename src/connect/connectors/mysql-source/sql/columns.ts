@@ -180,11 +180,13 @@ export function parseColumn(tokens: Tokens): ColumnClause {
   let fill: ColumnClause["fill"];
   if (tokens.accept("SERIAL")) {
     Object.assign(column, { type: "bigint", isUnsigned: true, isNullable: false });
-    key = "unique";
+    [key, fill] = ["unique", "expression"];
   } else parseType(tokens, column);
   // An ALTER TABLE can end with a clause about partitions, which no comma precedes.
   while (!tokens.isAtItemEnd && !tokens.is("PARTITION BY") && !tokens.is("REMOVE PARTITIONING")) {
     if (tokens.is("AS (")) fill = "expression";
+    // The server numbers the rows that have 0 or NULL there.
+    else if (tokens.is("AUTO_INCREMENT|SERIAL")) fill = "expression";
     else if (tokens.is("DEFAULT") && !tokens.is("DEFAULT NULL")) fill ??= "default";
     if (tokens.accept("FIRST")) after = null;
     else if (tokens.accept("AFTER")) after = tokens.name();

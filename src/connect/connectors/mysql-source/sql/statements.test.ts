@@ -14,6 +14,7 @@ test.each([
   ["TRUNCATE d.1e", { kind: "truncate", table: table("1e", "d") }],
   ["TRUNCATE d1.2x", { kind: "truncate", table: table("2x", "d1") }],
   ["ROLLBACK TO `s`", { kind: "partialRollback" }],
+  ["IMPORT TABLE FROM 't.sdi'", { kind: "unrecognized" }],
   ["SAVEPOINT s", { kind: "other" }],
   ["DROP /*!40005 TEMPORARY */ TABLE IF EXISTS t", { kind: "other" }],
   ["CREATE DEFINER=`a`@`%` TRIGGER x AFTER DELETE ON t FOR EACH ROW DELETE FROM u", { kind: "other" }],

@@ -46,8 +46,11 @@ export type Statement =
   | { readonly kind: "truncate"; readonly table: TableName }
   /** Rows were changed by a statement. `targets` has each table that it may write, but none that it only reads. */
   | { readonly kind: "write"; readonly targets: readonly TableName[] }
-  | { readonly kind: "partialRollback" | "other" };
+  /** `other` is known to change no row. `unrecognized` may have changed any. */
+  | { readonly kind: "partialRollback" | "other" | "unrecognized" };
 
+const HARMLESS =
+  "ANALYZE|BEGIN|COMMIT|FLUSH|GRANT|INSTALL|OPTIMIZE|RELEASE|RENAME|REPAIR|REVOKE|ROLLBACK|SAVEPOINT|SET|START|UNINSTALL|XA";
 const OTHER: Statement = { kind: "other" };
 const schema = (...changes: SchemaChange[]): SchemaStatement => ({ kind: "schema", changes });
 
@@ -204,7 +207,13 @@ export function parseStatement(sql: string, context: SqlContext): Statement {
       return { kind: "truncate", table: parseTableName(tokens) };
     if (tokens.is("INSERT|REPLACE|UPDATE|DELETE|LOAD|WITH|SELECT|DO"))
       return { kind: "write", targets: orNull(() => parseWrite(tokens)) ?? [] };
-    return tokens.is("ROLLBACK TO") ? { kind: "partialRollback" } : OTHER;
+    if (tokens.accept("REPAIR TABLE|TABLES"))
+      return {
+        ...schema(),
+        unlogged: { operation: "REPAIR TABLE", tables: separated(tokens, () => parseTableName(tokens)) },
+      };
+    if (tokens.is("ROLLBACK TO")) return { kind: "partialRollback" };
+    return tokens.is(HARMLESS) || tokens.peek().kind === "end" ? OTHER : { kind: "unrecognized" };
   });
   return statement ?? schema({ kind: "unknown" });
 }

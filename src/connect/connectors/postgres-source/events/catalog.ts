@@ -54,7 +54,7 @@ export interface Column extends RelationColumn {
 
 export interface Table extends Relation {
   readonly columns: readonly Column[];
-  /** The columns of the primary key or, without one, of the first unique index. */
+  /** The columns of the primary key or, without one, of the replica identity or the first unique index. */
   readonly keyColumns: readonly string[];
 }
 
@@ -101,12 +101,15 @@ export async function isCommitPending(query: Query, txId: number): Promise<boole
   return rows.length > 0;
 }
 
-/** The index that gives the key of the table `c`. A partial or invalid one does not keep all rows apart. */
+/**
+ * The index that gives the key of the table `c`. A partial or invalid one does not keep all rows apart, and a delete
+ * has only the columns of the replica identity.
+ */
 export const KEY_INDEX_SQL = `
   SELECT i.* FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class x ON x.oid = i.indexrelid
   WHERE i.indrelid = c.oid AND i.indisunique AND i.indexprs IS NULL AND i.indpred IS NULL
     AND (i.indisvalid OR i.indisprimary)
-  ORDER BY i.indisprimary DESC, i.indisclustered DESC, x.relname LIMIT 1`;
+  ORDER BY i.indisprimary DESC, i.indisreplident DESC, i.indisclustered DESC, x.relname LIMIT 1`;
 
 const tableSql = (oid: number): string => `
   SELECT n.nspname, c.relname, c.relreplident, a.attname, a.atttypid, a.atttypmod,

@@ -1,7 +1,7 @@
 /** The interface between the PostgreSQL source and the code that builds its records. */
 
 import type { SourceMap, SourceRecord } from "../../../api/records.ts";
-import type { ReadingMarks } from "../../change-capture/reading-marks.ts";
+import type { TableHooks } from "../../change-capture/reading-marks.ts";
 import type { Position, Row, TableEvents as SharedTableEvents } from "../../change-capture/tables.ts";
 import type { Table, TypeCatalog } from "./catalog.ts";
 
@@ -25,7 +25,7 @@ export interface EventContext {
 }
 
 export interface Events {
-  readonly marks: ReadingMarks;
+  readonly hooks: TableHooks;
   /** Compiles a table's schemas and converters. Keep the result until the table is described again. */
   table(table: Table, types: TypeCatalog): TableEvents;
   /** Call these for every transaction. They append a record only with `provide.transaction.metadata`. */

@@ -42,7 +42,7 @@ export function createEvents(config: EventConfig, raw: RawConfig, context: Event
   const messageSource = sourceBuilder(name, context.database, "", "");
   const valueSchema = messageSchema(binaryMode);
   return {
-    marks: events.marks,
+    hooks: events.hooks,
     table: (table, types) => events.table(describeTable(table, types, config)),
     begin: (out, position) => events.begin(out, position),
     commit: (out, position) => events.commit(out, position),

@@ -3,6 +3,7 @@ import type { SinkConnector, SinkTaskContext } from "../../../api/connector.ts";
 import { RetriableError } from "../../../api/errors.ts";
 import type { SinkRecord } from "../../../api/records.ts";
 import type { Schema } from "../../../api/schema.ts";
+import type { TableState } from "../../../api/table-state.ts";
 import { parseSettings } from "../../../settings/parse-settings.ts";
 
 export function sinkContext(rawConfig: Record<string, string>) {
@@ -12,6 +13,7 @@ export function sinkContext(rawConfig: Record<string, string>) {
     logs: [] as string[],
     dropped: [] as string[],
     warning: null as string | null,
+    tables: [] as readonly TableState[],
     commitRequests: 0,
     rewinds: 0,
   };
@@ -26,6 +28,9 @@ export function sinkContext(rawConfig: Record<string, string>) {
     offsetRanges: async (_topic: string): ReturnType<SinkTaskContext["offsetRanges"]> => [null],
     setWarning(message: string | null) {
       seen.warning = message;
+    },
+    setTables(tables: readonly TableState[]) {
+      seen.tables = tables;
     },
     reportDropped: (reason: string) => void seen.dropped.push(reason),
     async reject(record: SinkRecord, error: Error) {

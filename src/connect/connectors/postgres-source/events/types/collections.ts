@@ -18,7 +18,7 @@ function readQuoted(text: string, start: number): [value: string, end: number] {
   return [value + text.slice(from, at), at + 1];
 }
 
-function parseArray(text: string, delimiter: string, element: FieldType, allowsNull: boolean): Value[] {
+function parseArray(text: string, delimiter: string, element: Pick<FieldType, "parse">, allowsNull: boolean): Value[] {
   const values: Value[] = [];
   // Bounds may precede the brace: [5:6]={1,2}
   let at = text.indexOf("{") + 1;
@@ -40,10 +40,14 @@ function parseArray(text: string, delimiter: string, element: FieldType, allowsN
 }
 
 export function arrayType(element: FieldType, delimiter: string, allowsNull: boolean): FieldType {
-  const { placeholder } = element;
+  const { placeholder, loss } = element;
   return {
     schema: { type: "array", optional: false, valueSchema: { ...element.schema, optional: allowsNull } },
     parse: (text) => parseArray(text, delimiter, element, allowsNull),
+    loss(text) {
+      if (text.startsWith("[")) return "An array's lower bound cannot be written";
+      return (loss && (parseArray(text, delimiter, { parse: loss }, true).find(Boolean) as string | undefined)) ?? null;
+    },
     empty: [],
     ...(placeholder && { placeholder: (bytes: Buffer) => [placeholder(bytes)] }),
   };

@@ -1,0 +1,45 @@
+import { expect, test } from "bun:test";
+import { parseSettings } from "../../settings/parse-settings.ts";
+import { CAPTURE_SETTINGS } from "./capture-settings.ts";
+import { RECORD_SETTINGS } from "./record-settings.ts";
+import { TableStates } from "./table-states.ts";
+import { Warnings } from "./warnings.ts";
+
+const table = (name) => ({ schema: "s", name });
+
+function open(offset = {}, mode = "warn") {
+  const rawConfig = { "topic.prefix": "p", "odradek.reread.mode": mode };
+  const config = parseSettings({ ...CAPTURE_SETTINGS, ...RECORD_SETTINGS }, rawConfig);
+  let reported = [];
+  const setTables = (tables) => {
+    reported = tables.map((each) => `${each.table} ${each.state}`);
+  };
+  const context = { rawConfig, log() {}, setMetric() {}, setWarning() {}, setTables };
+  const states = new TableStates(
+    { config, context, warnings: new Warnings(context), hooks: { marks: new Map() } },
+    offset,
+  );
+  return { states, stamp: () => ({ ...states.stamped({ records: [], offset: {} }), reported }) };
+}
+
+test("the states in an offset of 0.6 continue", () => {
+  const tables = [
+    { ...table("a"), missed: "it was truncated" },
+    { ...table("b"), id: 5, work: "rows", after: ["2"], cause: "it was requested" },
+    { ...table("c"), isDropped: true },
+    { ...table("d"), id: 4 },
+  ];
+  const offset = { odradek_readings: JSON.stringify({ tables, requests: [["p.s.b", "1"]] }) };
+  const { reported, offset: next } = open(offset).stamp();
+  expect(reported).toEqual(["s.a incomplete", "s.b snapshotting"]);
+  expect(JSON.parse(next.odradek_readings)).toMatchObject(JSON.parse(offset.odradek_readings));
+  expect(open(offset, "auto").stamp().reported).toEqual(["s.a snapshotting", "s.b snapshotting"]);
+});
+
+test("the states of 10,000 tables fit into an offset", () => {
+  const { states, stamp } = open();
+  for (let n = 0; n < 10_000; n++) states.changed(table(`t${n}`), "Replication slot debezium no longer exists");
+  const { offset } = stamp();
+  expect(offset.odradek_readings.length).toBeLessThan(100_000);
+  expect(open(offset).stamp().reported).toHaveLength(10_000);
+});

@@ -1,0 +1,310 @@
+/**
+ * The state of each captured table (ADR 66). Whatever can make a topic miss rows or values is reported here, and only a
+ * finished reading or the table's drop clears it. The states are part of every offset. No I/O: `Rereads` does the work.
+ */
+import type { TaskContext } from "../../api/connector.ts";
+import type { SourceMap, SourceRecord } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
+import { STRING } from "../../values/schemas.ts";
+import {
+  FORMER_TOPIC_HEADER,
+  foldedTopic,
+  REREAD_MODE,
+  readingHeader,
+  readingOf,
+  rereadCommand,
+} from "../sink-support/readings.ts";
+import { incompleteWarning, rereadRemedy } from "../sink-support/table-states.ts";
+import type { CaptureConfig } from "./capture-settings.ts";
+import { topicOf } from "./names.ts";
+import { emptyValue, schemaJson, type TableHooks } from "./reading-marks.ts";
+import { encodeReadings, parseReadings, READINGS, type ReadingState, type TableReading } from "./reading-state.ts";
+import type { RecordConfig } from "./record-settings.ts";
+import { idOf, qualifiedName, type TableName } from "./table-filter.ts";
+import type { Batch, BlindSpot } from "./tables.ts";
+import type { Warnings } from "./warnings.ts";
+
+/** Dropped tables are remembered, because a new table of the same name does not have the rows of the old one. */
+const DROPPED_TABLES_MAX = 1000;
+
+export interface StateParts {
+  readonly config: CaptureConfig & RecordConfig;
+  readonly context: TaskContext;
+  readonly warnings: Warnings;
+  readonly hooks: TableHooks;
+}
+
+/** The include and exclude lists that are not empty. */
+export function listsOf(config: object): Record<string, string> {
+  const isList = (name: string): boolean => /^(database|schema|table|column)\.(in|ex)clude\.list$/.test(name);
+  return Object.fromEntries(Object.entries(config).filter(([name, value]) => isList(name) && value !== ""));
+}
+
+const isBeingRead = (entry: TableReading | undefined): boolean => entry?.work === "rows" || entry?.work === "end";
+
+/** Removes all that is known about the table but its name and `kept`. */
+function reset(entry: TableReading, ...kept: (keyof TableReading)[]): void {
+  for (const name of Object.keys(entry) as (keyof TableReading)[])
+    if (name !== "schema" && name !== "name" && !kept.includes(name)) delete entry[name];
+}
+
+export class TableStates {
+  /** Called after each change of an entry. */
+  onChange: (entry: TableReading) => void = () => {};
+  /** Without inserts, updates or deletes, a reading's records are not the whole table, so sinks must not rebuild. */
+  readonly marksRecords: boolean;
+  readonly #parts: StateParts;
+  readonly #tables: Map<string, TableReading>;
+  /** By topic: the readings that have had no record yet. */
+  readonly #unannounced = new Map<string, TableReading>();
+  readonly #dropped = new Set<TableReading>();
+  /** Why a reading makes no progress. */
+  readonly #delays = new WeakMap<TableReading, string>();
+  #common: Omit<ReadingState, "tables">;
+  #lastId = 0;
+  /** For the offset. Null if a state has changed since it was encoded. */
+  #text: string | null = null;
+
+  constructor(parts: StateParts, offset: SourceMap) {
+    const { tables, ...common } = parseReadings(offset);
+    this.#parts = parts;
+    this.#tables = new Map(tables.map((table) => [idOf(table), table]));
+    this.#common = { lists: listsOf(parts.config), ...common };
+    this.marksRecords = parts.config["skipped.operations"].every((operation) => !/^[cud]$/.test(operation));
+    parts.hooks.marks.clear();
+    parts.hooks.onLoss = (table, loss) => {
+      if (this.mode !== "ignore" && this.get(table)?.loss === undefined) this.update(table, { loss });
+    };
+    const ignored = this.mode === "ignore" ? { missed: undefined, loss: undefined, isExcluded: undefined } : {};
+    for (const entry of tables) this.update(entry, ignored);
+    for (const entry of tables)
+      if (this.mode === "auto" && entry.missed !== undefined) this.changed(entry, entry.missed);
+  }
+
+  get mode(): string {
+    return this.#parts.config[REREAD_MODE];
+  }
+
+  get entries(): TableReading[] {
+    return [...this.#tables.values()];
+  }
+
+  /** What is stored beside the tables' entries. */
+  get common(): Omit<ReadingState, "tables"> {
+    return this.#common;
+  }
+
+  remember(changes: Partial<Omit<ReadingState, "tables">>): void {
+    [this.#common, this.#text] = [{ ...this.#common, ...changes }, null];
+  }
+
+  get(table: TableName): TableReading | undefined {
+    return this.#tables.get(idOf(table));
+  }
+
+  topicOf(table: TableName): string {
+    return topicOf(table, this.#parts.config);
+  }
+
+  wasDropped(table: TableName): boolean {
+    return this.get(table)?.isDropped === true;
+  }
+
+  /** The stream has passed a change of the table's rows that the log lacks. Call it before the table's next record. */
+  changed(table: TableName, change: string): void {
+    const known = this.get(table);
+    // A reading that is under way starts again in every mode: its earlier rows are outdated, and sinks await it.
+    const isAwaited = isBeingRead(known) || known?.openKeySchema !== undefined;
+    if (isAwaited || (this.mode === "auto" && !known?.blindSpot?.isTotal)) this.begin(table, change);
+    else if (this.mode !== "ignore") {
+      if (known?.missed === undefined) this.#parts.context.log("warn", `Table ${qualifiedName(table)}: ${change}`);
+      this.update(table, {
+        missed: known?.missed ?? change,
+        obstacle: undefined,
+        isDropped: undefined,
+        isExcluded: undefined,
+      });
+    }
+  }
+
+  /** The table has a new column, which is null in all rows. */
+  extended(table: TableName): void {
+    const { work, blindSpot } = this.get(table) ?? {};
+    this.update(table, { work: work ?? (this.mode === "auto" && !blindSpot?.isTotal ? "sample" : undefined) });
+  }
+
+  /** The table was dropped, or has another name. */
+  dropped(table: TableName): void {
+    const { context, warnings } = this.#parts;
+    const entry = this.#entry(table);
+    if (entry.isDropped && entry.blindSpot === undefined) return;
+    reset(entry, "id", "openKeySchema");
+    this.update(entry, { isDropped: true });
+    const message = `Table ${qualifiedName(table)} was dropped, renamed or excluded. Its topic and its copies keep their rows`;
+    context.log("info", message);
+    // Its rows are then among those of tables that still exist, and no reading removes them.
+    const isMerged = Object.values(context.rawConfig).some((value) => value.endsWith("ByLogicalTableRouter"));
+    if (isMerged && this.mode !== "ignore") warnings.warn("dropped", message);
+  }
+
+  /** The lists no longer capture the table. That is the remedy for one whose changes never reached its topic. */
+  excluded(table: TableName): void {
+    const entry = this.#entry(table);
+    const isReported = this.mode !== "ignore" && !entry.blindSpot?.isTotal;
+    reset(entry, "id", "openKeySchema");
+    this.update(entry, isReported ? { isExcluded: true } : { isDropped: true });
+  }
+
+  /** `spots` are all that the catalog shows for `tables`. A table keeps its first, and is outdated when that ends. */
+  setBlindSpots(tables: readonly TableName[], spots: readonly BlindSpot[]): void {
+    const found = new Map(
+      spots.toReversed().flatMap(({ tables, ...spot }) => tables.map((each) => [idOf(each), spot])),
+    );
+    for (const table of tables) {
+      const [earlier, blindSpot] = [this.get(table)?.blindSpot, found.get(idOf(table))];
+      if (earlier?.reason === blindSpot?.reason) continue;
+      this.update(table, { blindSpot });
+      if (blindSpot) this.#parts.context.log("warn", `Table ${qualifiedName(table)}: ${blindSpot.reason}`);
+      if (earlier) this.changed(table, `changes may be missing from the time of this problem: ${earlier.reason}`);
+    }
+  }
+
+  begin(table: TableName, cause: string): void {
+    const entry = this.#entry(table);
+    const [id, topic] = [this.#nextId(entry), this.topicOf(entry)];
+    const formerTopic = Array.from(this.#dropped, (each) => this.topicOf(each)).findLast(
+      (other) => other !== topic && foldedTopic(other) === foldedTopic(topic),
+    );
+    if (entry.cause !== cause) this.#parts.context.log("info", `Reading ${qualifiedName(table)} again: ${cause}`);
+    reset(entry, "blindSpot", "openKeySchema");
+    this.#delays.delete(entry);
+    this.update(entry, { id, work: "rows", cause, formerTopic });
+  }
+
+  setDelay(entry: TableReading, problem: string | undefined): void {
+    if (this.#delays.get(entry) !== problem) this.#text = null;
+    if (problem === undefined) this.#delays.delete(entry);
+    else this.#delays.set(entry, problem);
+  }
+
+  update(table: TableName, changes: Partial<TableReading>): void {
+    const entry = Object.assign(this.#entry(table), changes);
+    const { schema: _, name: __, ...known } = entry;
+    const [{ id, formerTopic }, { marks }, topic] = [entry, this.#parts.hooks, this.topicOf(entry)];
+    this.#text = null;
+    if (id === undefined || entry.isDropped || !this.marksRecords) marks.delete(topic);
+    else {
+      const mark = readingHeader({ phase: isBeingRead(entry) ? "open" : "done", id, topic });
+      marks.set(topic, formerTopic ? [{ key: FORMER_TOPIC_HEADER, schema: STRING, value: formerTopic }, mark] : [mark]);
+    }
+    if (isBeingRead(entry) && entry.openKeySchema === undefined) this.#unannounced.set(topic, entry);
+    else if (!entry.isDropped) this.#unannounced.delete(topic);
+    if (entry.isDropped) this.#dropped.add(entry);
+    else this.#dropped.delete(entry);
+    if (Object.values(known).every((value) => value === undefined)) this.#tables.delete(idOf(entry));
+    this.onChange(entry);
+  }
+
+  /**
+   * Takes the batches of a snapshot of `read`. After a lost position, all `captured` tables are outdated, and in `auto`
+   * the snapshot is their reading. `Rereads` then only has to send the record that ends each.
+   */
+  async *snapshot(
+    batches: AsyncIterable<Batch>,
+    captured: readonly TableName[],
+    read: readonly TableName[],
+  ): AsyncGenerator<Batch> {
+    const { lostPosition } = this.#common;
+    if (lostPosition !== undefined) {
+      const present = new Set(captured.map(idOf));
+      for (const entry of this.entries) if (!present.has(idOf(entry)) && !entry.isExcluded) this.dropped(entry);
+      for (const table of captured) this.changed(table, lostPosition);
+    }
+    for await (const batch of batches) {
+      if (lostPosition !== undefined && batch.offset.snapshot_completed === true) {
+        for (const table of read) if (isBeingRead(this.get(table))) this.update(table, { work: "end" });
+        this.remember({ lostPosition: undefined });
+      }
+      yield this.stamped(batch);
+    }
+  }
+
+  /** Every batch must pass through here. It gets the states in its offset, and the ends of abandoned readings. */
+  stamped({ records, offset }: Batch): Batch {
+    for (const record of this.#unannounced.size === 0 ? [] : records) {
+      const entry = this.#unannounced.get(record.topic);
+      if (entry !== undefined && record.keySchema && readingOf(record)?.phase === "open")
+        this.update(entry, { openKeySchema: schemaJson(record.keySchema) });
+    }
+    const ends = this.#text === null ? this.#abandonReadings(offset) : [];
+    this.#text ??= this.#publish();
+    return {
+      records: ends.length === 0 ? records : [...records, ...ends],
+      offset: offset[READINGS] === this.#text ? offset : { ...offset, [READINGS]: this.#text },
+    };
+  }
+
+  #abandonReadings(sourceOffset: SourceMap): SourceRecord[] {
+    const sourcePartition = { server: this.#parts.config["topic.prefix"] };
+    const records: SourceRecord[] = [];
+    for (const entry of this.#dropped) {
+      const topic = this.topicOf(entry);
+      if (entry.openKeySchema !== undefined) {
+        const keySchema = JSON.parse(entry.openKeySchema);
+        const headers = [readingHeader({ phase: "dropped", id: this.#nextId(entry), topic })];
+        const tombstone = { topic, keySchema, key: emptyValue(keySchema), valueSchema: null, value: null, headers };
+        records.push({ ...tombstone, sourcePartition, sourceOffset, awaitsEarlier: true });
+      }
+      reset(entry, "isDropped", "blindSpot");
+      if (this.#unannounced.get(topic) === entry) this.#unannounced.delete(topic);
+      if (this.#dropped.size > DROPPED_TABLES_MAX || this.mode === "ignore")
+        this.update(entry, { isDropped: undefined });
+    }
+    return records;
+  }
+
+  /** Shows the states in the task's status, and returns them encoded. */
+  #publish(): string {
+    const [{ context, warnings }, tables] = [this.#parts, this.entries];
+    const states = tables.flatMap((entry) => this.#stateOf(entry) ?? []);
+    context.setTables?.(states);
+    context.setMetric("RereadTables", tables.filter(({ work }) => work !== undefined).length);
+    warnings.warn("tables", incompleteWarning(states));
+    return encodeReadings({ tables, ...this.#common });
+  }
+
+  /** Null for a complete table. */
+  #stateOf(entry: TableReading): TableState | null {
+    const { blindSpot, missed, obstacle, loss, work, cause = "single rows are being read" } = entry;
+    const [table, topic, delay] = [qualifiedName(entry), this.topicOf(entry), this.#delays.get(entry)];
+    const incomplete = (reason: string, remedy: string): TableState => ({
+      table,
+      topic,
+      state: "incomplete",
+      reason,
+      remedy,
+    });
+    if (entry.isExcluded) {
+      const remedy = `Capture it again. If its copies are no longer needed, run: ${rereadCommand(topic)}`;
+      return incomplete("the include and exclude lists no longer capture it", remedy);
+    }
+    if (work !== undefined && delay !== undefined)
+      return incomplete(`its snapshot is delayed: ${delay}`, "Remove the cause. The snapshot then continues by itself");
+    const obstructed = obstacle && `it cannot be read again while ${obstacle}`;
+    const reason = [blindSpot?.reason, missed, obstructed, loss].filter(Boolean).join("; ");
+    if (reason === "")
+      return work === undefined ? null : { table, topic, state: "snapshotting", reason: cause, remedy: null };
+    if (blindSpot?.isTotal && this.mode === "auto") return incomplete(reason, blindSpot.remedy);
+    const step = obstacle ? "Remove that obstacle" : loss && "Change the setting or the values, or exclude the column";
+    return incomplete(reason, rereadRemedy(topic, blindSpot?.remedy ?? step));
+  }
+
+  #entry({ schema, name }: TableName): TableReading {
+    return this.#tables.getOrInsertComputed(idOf({ schema, name }), () => ({ schema, name }));
+  }
+
+  #nextId({ id = 0 }: TableReading): number {
+    this.#lastId = Math.max(Date.now(), this.#lastId + 1, id + 1);
+    return this.#lastId;
+  }
+}
