@@ -31,6 +31,12 @@ const reasons = new Map(Object.entries(known as Record<string, string>));
  */
 const OWN_REJOIN = { title: "A static member of a streams group keeps its tasks over a restart", step: 9 };
 
+/** Where `by_duration` finds no record, Apache returns an error. We store the end of the log as the start offset. */
+const STORED_START = {
+  title: "Share groups that begin at the end, and some time ago",
+  otherwise: ["24 ShareFetch v2 | ShareFetch responses[0].partitions[0].errorCode: Apache 78, Odradek 0"],
+};
+
 const recording = new RecordedResponses("raw");
 
 /** The keys of the APIs that a listener serves, in the shape of a case's responses. */
@@ -63,11 +69,12 @@ describe.skipIf(!have)("raw requests", () => {
   for (const one of cases) {
     test(one.title, async () => {
       const isKnown = reasons.has(one.title);
+      const { otherwise } = one.title === STORED_START.title ? STORED_START : one;
       const answers: Answered[] = [];
       // Our node shows what it has acknowledged: only Apache is asked again, or waited for where it is to differ.
       const hasRejoin = one.title === OWN_REJOIN.title;
       const steps = hasRejoin ? one.steps.with(OWN_REJOIN.step, one.steps[OWN_REJOIN.step - 1]) : one.steps;
-      const expected = isKnown || hasRejoin || one.otherwise !== undefined ? undefined : answers;
+      const expected = isKnown || hasRejoin || otherwise !== undefined ? undefined : answers;
       const [theirs, ours] = await Promise.all([
         ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => allHaveLearned(to, [to]), expected })),
         runCase(odradek, { ...one, steps }, sorts, [], { answers }),
@@ -76,7 +83,7 @@ describe.skipIf(!have)("raw requests", () => {
         (line) => !(hasRejoin && line.startsWith(`${OWN_REJOIN.step} `) && line.includes(" errorMessage: ")),
       );
       if (isKnown) expect(found, "no longer differs: take it from the list").not.toEqual([]);
-      else expect(found.sort()).toEqual([...(one.otherwise ?? [])].sort());
+      else expect(found.sort()).toEqual([...(otherwise ?? [])].sort());
       expect(noticesMutation(theirs), "a mutation is noticed").toBe(true);
     });
   }

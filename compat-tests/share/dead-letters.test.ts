@@ -9,6 +9,8 @@ import { run } from "../lib/process.ts";
 const have = available(`Java with Apache Kafka ${RELEASE}`, jars(RELEASE) !== null);
 
 const settings = {
+  // The records have timestamps of 1970. On a slow machine, the first retention check would delete them unread.
+  "log.retention.ms": "-1",
   "errors.deadletterqueue.auto.create.topics.enable": "true",
   "group.share.min.record.lock.duration.ms": "1000",
   "group.share.min.heartbeat.interval.ms": "200",
@@ -24,7 +26,7 @@ async function deadLettersOf(start: typeof startApache): Promise<string[]> {
       [...java(join(import.meta.dir, "DeadLetters.java")), broker.bootstrap],
       { timeoutMs: 240_000 },
     );
-    expect(exitCode, stderr).toBe(0);
+    expect(exitCode, `${start.name}: ${stdout}${stderr}`).toBe(0);
     return stdout.trim().split("\n");
   } finally {
     await broker.dispose();

@@ -49,6 +49,9 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A group that moves from an Apache 4.0 coordinator is assigned once more, because 4.0 stores no topic hash.",
   ],
   "Share groups": [
+    "A partition's start offset is stored at the group's first fetch. Apache stores it with the first acknowledgement, so a restart before that skips records.",
+    "With by_duration, a partition without so recent a record starts at its end. Apache returns OFFSET_NOT_AVAILABLE.",
+    "The acknowledge type 100, which odradek/client sends, releases a record without counting its delivery. Apache returns INVALID_REQUEST.",
     "An unknown topic id fails only its partitions, not the whole fetch.",
     "A fetch takes at most 1 MiB, or one batch, from each partition.",
     "With read_committed, acknowledging aborted records, which no member receives, succeeds. Apache returns INVALID_RECORD_STATE.",

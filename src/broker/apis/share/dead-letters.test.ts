@@ -94,7 +94,8 @@ test("below share.version 2 records are only archived", async () => {
   await shares.get("a", 0);
   await shares.acknowledge("a", 1, [ack(0, 0, REJECT)]);
   await world.pass();
-  expect([world.letters(), world.stored(0), shares.persister.writes]).toEqual([[], ARCHIVED, 1]);
+  // One write for the start offset, and one for the rejection.
+  expect([world.letters(), world.stored(0), shares.persister.writes]).toEqual([[], ARCHIVED, 2]);
 });
 
 test("copies are split into batches that the topic takes; one that never fits has headers only", async () => {

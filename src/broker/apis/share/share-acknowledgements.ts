@@ -4,8 +4,10 @@
  * TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, then those of the leader: UNKNOWN_TOPIC_OR_PARTITION if no
  * member has fetched, INVALID_RECORD_STATE, INVALID_REQUEST, and those of the share coordinator.
  */
+
 import { NameMap } from "../../../../base/name-map.ts";
 import { type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
+import { acknowledgeTypes } from "../../../../protocol/share-acknowledge-types.ts";
 import { SHARE_VERSION } from "../../metadata/features.ts";
 import { featureLevel, partitionOf } from "../../metadata/image.ts";
 import type { Acknowledgement } from "../../share/partition/acknowledge.ts";
@@ -134,6 +136,10 @@ function areValid(batches: readonly Acknowledgement[], mayRenew: boolean, isRene
     previousLast = lastOffset;
     const isCounted = types.length === 1 || (types.length > 1 && lastOffset - firstOffset === types.length - 1);
     const typeMax = mayRenew && isRenewAck ? RENEW : RENEW - 1;
-    return isInOrder && isCounted && types.every((type) => type >= 0 && type <= typeMax);
+    return (
+      isInOrder &&
+      isCounted &&
+      types.every((type) => (type >= 0 && type <= typeMax) || type === acknowledgeTypes.giveBack)
+    );
   });
 }

@@ -4,6 +4,7 @@
  * batch, INVALID_RECORD_STATE for records that this member does not hold.
  */
 import { KafkaError } from "../../../../protocol/errors.ts";
+import { acknowledgeTypes } from "../../../../protocol/share-acknowledge-types.ts";
 import {
   type Change,
   type Flight,
@@ -16,12 +17,14 @@ import {
 } from "./flights.ts";
 import type { ShareRules } from "./rules.ts";
 
-/** Offsets without a record, such as compacted ones and transaction markers. They are archived, never dead letters. */
-const GAP = 0;
-const ACCEPT = 1;
-const RELEASE = 2;
-const REJECT = 3;
-const RENEW = 4;
+const {
+  gap: GAP,
+  accept: ACCEPT,
+  release: RELEASE,
+  reject: REJECT,
+  renew: RENEW,
+  giveBack: GIVE_BACK,
+} = acknowledgeTypes;
 
 export interface Acknowledgement {
   readonly firstOffset: number;
@@ -78,7 +81,7 @@ export class Acknowledging {
     start: number,
     previousLast: number,
   ) {
-    if (acknowledgeTypes.some((type) => type < GAP || type > RENEW)) {
+    if (acknowledgeTypes.some((type) => type < GAP || (type > RENEW && type !== GIVE_BACK))) {
       return new KafkaError("INVALID_REQUEST", `Invalid acknowledge type: [${acknowledgeTypes.join(", ")}]`);
     }
     if (lastOffset < start) return null;
@@ -123,6 +126,7 @@ export class Acknowledging {
   }
 
   private applyType(span: Span, type: number): void {
+    if (type === GIVE_BACK) span.deliveryCount = Math.max(0, span.deliveryCount - 1);
     if (type !== RENEW) {
       beginTransition(span, type === REJECT ? this.change.givenUp : stateAfter(type), this.change);
       return;
@@ -134,11 +138,15 @@ export class Acknowledging {
 }
 
 const stateAfter = (type: number): RecordState =>
-  type === ACCEPT ? "acknowledged" : type === RELEASE ? "available" : "archived";
+  type === ACCEPT ? "acknowledged" : type === RELEASE || type === GIVE_BACK ? "available" : "archived";
 
 /** Starts the span's transition out of the acquired state. It becomes final when the change is written. */
 export function beginTransition(span: Span, state: RecordState, change: Change): void {
   span.state = state === "available" && span.deliveryCount >= change.deliveryCountMax ? change.givenUp : state;
+  if (span.state !== state) {
+    change.exhausted ??= [];
+    change.exhausted.push({ first: span.first, last: span.last });
+  }
   span.isRejected = state === "archiving";
   span.memberId = NO_MEMBER;
   span.change = change;

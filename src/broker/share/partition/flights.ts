@@ -19,6 +19,8 @@ export interface Change {
   readonly givenUp: "archiving" | "archived";
   /** The state batches to persist. */
   readonly batches: StateBatch[];
+  /** The records among them that have reached the delivery limit. */
+  exhausted?: Range[];
 }
 
 export interface StateBatch {

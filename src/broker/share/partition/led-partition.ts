@@ -105,15 +105,14 @@ export class LedPartition {
   }
 
   private async load(predecessor: LedPartition | undefined): Promise<void> {
+    const endAtFirstFetch = this.replica.logEndOffset;
     try {
       if (predecessor !== undefined) {
         predecessor.stopDeadLetters();
         await predecessor.deadLettersDrained();
       }
       const { startOffset, batches } = await this.writer.read();
-      // "latest" must be after all acknowledged records
-      if (startOffset < 0) await whenAcknowledgedVisible(this.options.clock, [this.replica]);
-      const first = startOffset >= 0 ? startOffset : await this.firstOffset();
+      const first = startOffset >= 0 ? startOffset : await this.chooseStart(endAtFirstFetch);
       this.state = new SharePartition(first, batches, this.options.rules());
       this.queueDeadLetters();
     } catch (cause) {
@@ -128,20 +127,32 @@ export class LedPartition {
     return new KafkaError(cause instanceof DiskError ? "KAFKA_STORAGE_ERROR" : "UNKNOWN_SERVER_ERROR");
   }
 
+  /**
+   * Stores the start offset before any record is delivered. Apache Kafka stores it with the first acknowledgement, and
+   * until then chooses a later one at each load, which skips the records in between.
+   */
+  private async chooseStart(endAtFirstFetch: number): Promise<number> {
+    // "latest" must be after all acknowledged records
+    await whenAcknowledgedVisible(this.options.clock, [this.replica]);
+    const offset = await this.firstOffset(endAtFirstFetch);
+    await this.writer.writeStart(offset);
+    return offset;
+  }
+
   /** @throws OFFSET_NOT_AVAILABLE */
-  private async firstOffset(): Promise<number> {
+  private async firstOffset(endAtFirstFetch: number): Promise<number> {
     const { replica } = this;
     const { offsetReset } = this.options.rules();
     if (offsetReset === "earliest") return replica.log.logStartOffset;
-    if (offsetReset === "latest") {
-      replica.checkHighWatermarkKnown();
-      return replica.highWatermark;
+    if (offsetReset !== "latest") {
+      const timestamp = this.options.clock.nowMs() - offsetReset;
+      const found = await (replica.tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
+        replica.log.offsetForTimestamp(timestamp));
+      // A record above the high watermark may yet be truncated.
+      if (found !== null && found.offset <= replica.highWatermark) return found.offset;
     }
-    const timestamp = this.options.clock.nowMs() - offsetReset;
-    const found = await (replica.tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
-      replica.log.offsetForTimestamp(timestamp));
-    if (found !== null) return found.offset;
-    throw new KafkaError("OFFSET_NOT_AVAILABLE", `Offset for timestamp ${timestamp} not found for ${replica.name}`);
+    replica.checkHighWatermarkKnown();
+    return Math.min(replica.highWatermark, endAtFirstFetch);
   }
 
   /** Called when leadership moves or the group's last session on this broker ends. */
@@ -253,6 +264,8 @@ export class LedPartition {
    */
   async release(memberId: string): Promise<void> {
     try {
+      // A successor must find the start offset that is being written, or it would store a later one.
+      if (this.state === null) await this.loaded;
       await this.write(this.state?.release(memberId, this.options.rules()) ?? null);
     } finally {
       await this.writer.idle;
@@ -273,9 +286,19 @@ export class LedPartition {
   private settled(change: Change, error: KafkaError | null): void {
     this.state?.settle(change, error === null, this.options.clock.ticksMs());
     this.armTimer();
+    if (error === null) this.logExhausted(change);
     if (error !== null && fencing.has(error.error)) this.options.onFenced(this);
     else this.queueDeadLetters();
     this.waiters.progressed();
+  }
+
+  /** Without a dead-letter topic, this line is all that tells of such records. */
+  private logExhausted({ exhausted, deliveryCountMax, givenUp }: Change): void {
+    if (exhausted === undefined || givenUp === "archiving") return;
+    const offsets = exhausted.map(({ first, last }) => (first === last ? first : `${first}-${last}`)).join(", ");
+    this.options.logger.warn(
+      `Share group ${this.groupId} gave up on offsets ${offsets} of ${this.replica.name} after ${deliveryCountMax} deliveries; it has no dead-letter topic`,
+    );
   }
 
   private queueDeadLetters(): void {

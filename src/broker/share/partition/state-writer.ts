@@ -65,6 +65,12 @@ export class StateWriter {
     return { ...found, batches: found.stateBatches.map(fromStored) };
   }
 
+  /** Stores where the group starts, before any other write. @throws KafkaError */
+  async writeStart(startOffset: number): Promise<void> {
+    const error = await this.writeNow([], { startOffset, finishedCount: 0 });
+    if (error !== null) throw error;
+  }
+
   /** `settled` receives the result of the write. */
   write(change: Change, settled: Waiting["settled"]): void {
     this.queue.push({ change, settled });
@@ -76,15 +82,20 @@ export class StateWriter {
     while (this.queue.length > 0) {
       const writing = this.queue;
       this.queue = [];
-      const error = await this.writeNow(writing.flatMap(({ change }) => change.batches));
+      const error = await this.writeNow(
+        writing.flatMap(({ change }) => change.batches),
+        this.progress(),
+      );
       for (const { settled } of writing) settled(error);
     }
     this.isWriting = false;
   }
 
-  private async writeNow(batches: readonly StateBatch[]): Promise<KafkaError | null> {
+  private async writeNow(
+    batches: readonly StateBatch[],
+    { startOffset, finishedCount }: Progress,
+  ): Promise<KafkaError | null> {
     const { groupId, topicId, partition, leaderEpoch } = this.key;
-    const { startOffset, finishedCount } = this.progress();
     const stateBatches = batches.map(toStored);
     const state = { partition, stateEpoch: this.stateEpoch, leaderEpoch, startOffset, stateBatches };
     const topics = [{ topicId, partitions: [{ ...state, deliveryCompleteCount: finishedCount }] }];
