@@ -40,6 +40,7 @@ test.each([
 test.each([
   [{ "linger.m": "1" }, "the nearest known name is linger.ms"],
   [{ "sasl.mechanism": "PLAIN", listeners: "a" }, "Ignoring unknown setting listeners"],
+  [{ "connections.max.idle.ms": "1" }, "connections.max.idle.ms has no effect"],
   [{ "interceptor.classes": "Mine" }, "has no effect"],
   [{ ...ssl, "consumer.security.protocol": "SSL" }, "Ignoring unknown setting"],
   [{ ...ssl, "ssl.truststore.location": "a", "ssl.ca.location": "a" }, "Ignoring unknown setting ssl.ca.location"],

@@ -11,25 +11,7 @@ import { bare, similar } from "../common/config/spelling.ts";
 import { parseSupportedValue } from "../common/config/value.ts";
 import { ConfigError } from "../common/files/config-error.ts";
 import { shownKey } from "../common/files/shown-key.ts";
-
-/** The settings of Java's producer, consumers and admin client that a broker does not have too. */
-const clientOnlyKeys: readonly string[] = `
-  acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.size bootstrap.controllers
-  bootstrap.resolve.timeout.ms bootstrap.servers buffer.memory buffer.memory.allocation.strategy check.crcs
-  client.dns.lookup client.id client.rack default.api.timeout.ms delivery.timeout.ms enable.auto.commit
-  enable.idempotence enable.metrics.push exclude.internal.topics fetch.max.wait.ms fetch.min.bytes group.id
-  group.instance.id group.protocol group.remote.assignor heartbeat.interval.ms interceptor.classes
-  internal.throw.on.fetch.stable.offset.unsupported isolation.level key.deserializer key.serializer linger.ms
-  max.block.ms max.in.flight.requests.per.connection max.partition.fetch.bytes max.poll.interval.ms max.poll.records
-  max.request.size metadata.cluster.check.enable metadata.max.age.ms metadata.max.idle.ms
-  metadata.recovery.rebootstrap.trigger.ms metadata.recovery.strategy partition.assignment.strategy
-  partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms partitioner.class
-  partitioner.ignore.keys partitioner.rack.aware receive.buffer.bytes reconnect.backoff.max.ms reconnect.backoff.ms
-  retries retry.backoff.max.ms retry.backoff.ms sasl.mechanism sasl.oauthbearer.header.urlencode security.protocol
-  send.buffer.bytes session.timeout.ms share.acknowledgement.mode share.acquire.mode transaction.timeout.ms
-  transactional.id value.deserializer value.serializer`
-  .trim()
-  .split(/\s+/);
+import { clientSettings, settingsWithoutEffect } from "./setting-table.ts";
 
 /** Keys of another program that the same file may configure. They are accepted in silence. */
 export interface OtherKeys {
@@ -38,7 +20,7 @@ export interface OtherKeys {
 }
 
 const known: ReadonlySet<string> = new Set([
-  ...clientOnlyKeys,
+  ...clientSettings,
   ...securityConfigs.keys(),
   "security.providers",
   "security.inter.broker.protocol",
@@ -69,6 +51,7 @@ export function prepareClientSettings(
   for (const name of settings.keys()) {
     const isKnown = known.has(name) || name.startsWith("config.providers.") || others.has(name);
     if (!isKnown) checkUnknownKey(name, settings, others, warnings);
+    else if (settingsWithoutEffect.has(name)) warnings.push(`${name} has no effect in this client.`);
   }
   if (settings.has("config.providers")) resolvePlaceholders(settings, sources, warnings);
   const protocol = settings.get("security.protocol")?.trim().toUpperCase();

@@ -36,6 +36,7 @@ test("the defaults are those of Java's Kafka Streams", () => {
 
 test.each([
   [{ "group.protocol": "classic" }, { groupProtocol: "classic" }],
+  [{ "cache.max.bytes.buffering": 0, acks: -1 }, { cacheBytes: 0 }],
   [{ "state.dir": "state" }, { stateDirectory: resolve("state") }],
   [{ "state.cleanup.dir.max.age.ms": 0 }, { stateAgeMsMax: 0 }],
   [{ "max.poll.interval.ms": 2 ** 31 - 1 }, { pollIntervalMsMax: 2 ** 31 - 1 }],
@@ -75,6 +76,10 @@ test.each([
   [{ "application.id": "" }, "application.id is missing"],
   [{ "my.ssl.key": "x" }, "my.ssl.key is unknown"],
   [{ "state.producer.dir": "x" }, "state.producer.dir is unknown"],
+  [{ "partitioner.class": "Mine" }, "Java classes cannot be loaded"],
+  [{ "admin.security.protocol": "SSL" }, "must equal consumer.security.protocol"],
+  [{ "security.protocol": "SSL", "producer.ssl.engine.factory.class": "Mine" }, "ssl.engine.factory.class"],
+  [{ "security.protocol": "SSL", "ssl.ca.location": "a" }, "did you mean ssl.truststore.location"],
   [{ constructor: "x" }, "constructor is unknown"],
   [{ "default.timestamp.extractor": "Mine" }, "is not supported: pass a timestampExtractor"],
   [{ "application.server": "one:80,two:80" }, "must be one host:port"],
@@ -85,4 +90,21 @@ test.each([
   [{ [DEAD_LETTERS]: "a/b" }, 'dead-letter topic "a/b" is invalid'],
 ])("%j is rejected", (config, message) => {
   expect(() => of(config)).toThrow(message);
+});
+
+test.each([
+  "max.poll.records",
+  "client.dns.lookup",
+  "connections.max.idle.ms",
+  "socket.connection.setup.timeout.max.ms",
+  "producer.send.buffer.bytes",
+  "receive.buffer.bytes",
+  "restore.consumer.fetch.max.bytes",
+  "num.stream.threads",
+  "transactional.id",
+])("%s gives a warning, and reaches no client", (name) => {
+  const warnings = [];
+  const { consumer, producer } = settingsOf({ "application.id": "app", [name]: 4 }, warnings);
+  expect(warnings).toEqual([expect.stringContaining(`${name} has no effect`)]);
+  expect([...consumer.texts.values(), ...producer.texts.values()]).not.toContain("4");
 });

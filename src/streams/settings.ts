@@ -1,4 +1,5 @@
 /** The settings of an application, with the names and defaults of Java's Kafka Streams. */
+import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { messageOf } from "../../base/message-of.ts";
@@ -7,6 +8,7 @@ import { ClientProperties } from "../client/properties.ts";
 import { serdeOfSetting } from "./default-serdes.ts";
 import { StreamsError } from "./errors.ts";
 import type { Serde, SerdePair } from "./serdes.ts";
+import { effectiveSettings, SECURITY_SETTING } from "./setting-names.ts";
 import type { FailureSettings } from "./task/failures.ts";
 import { requireLegalName } from "./topology/plan.ts";
 
@@ -29,7 +31,7 @@ export interface StreamsConfig {
   readonly "default.value.serde"?: Serde<unknown> | string;
   /**
    * Another setting of Streams, a property of Java's clients (also after `producer.` or `consumer.`), or a setting of
-   * the internal topics after `topic.`. Any other name is rejected.
+   * the internal topics after `topic.`. One without effect gives a warning, and an unknown name is rejected.
    */
   readonly [name: string]: Value | Serde<unknown> | undefined;
 }
@@ -73,35 +75,11 @@ export interface Settings {
   readonly producer: ClientProperties;
 }
 
-const known = new Set(
-  `application.id bootstrap.servers state.dir processing.guarantee commit.interval.ms statestore.cache.max.bytes
-  max.task.idle.ms replication.factor windowstore.changelog.additional.retention.ms repartition.purge.interval.ms
-  group.protocol session.timeout.ms heartbeat.interval.ms num.standby.replicas application.server
-  state.cleanup.dir.max.age.ms
-  state.cleanup.delay.ms errors.dead.letter.queue.topic.name deserialization.exception.handler
-  processing.exception.handler client.id client.rack security.protocol request.timeout.ms default.api.timeout.ms
-  retry.backoff.ms retry.backoff.max.ms reconnect.backoff.ms reconnect.backoff.max.ms metadata.max.age.ms
-  socket.connection.setup.timeout.ms auto.offset.reset isolation.level group.instance.id max.poll.interval.ms
-  fetch.max.wait.ms fetch.min.bytes fetch.max.bytes max.partition.fetch.bytes check.crcs batch.size linger.ms
-  buffer.memory compression.type compression.gzip.level compression.lz4.level compression.zstd.level
-  max.request.size max.block.ms delivery.timeout.ms transaction.timeout.ms max.in.flight.requests.per.connection`.split(
-    /\s+/,
-  ),
-);
-
-/** Settings of Java's library that have one value here, and what to do instead of changing it. */
-const fixed: Readonly<Record<string, readonly [value: string | null, advice: string]>> = {
-  "num.stream.threads": ["1", "start more instances to use more cores"],
-  "topology.optimization": ["none", "name a grouping to share its repartition topic"],
-  acks: ["all", "nothing is committed before it is replicated"],
-  "enable.idempotence": ["true", "retries must keep the order"],
-  "default.timestamp.extractor": [null, "pass a timestampExtractor to the source"],
-};
-
-const CLIENT_PREFIX = /^(producer|consumer|main\.consumer)\./;
-
 /** @throws StreamsError */
-export function settingsOf(config: Readonly<Record<string, Value | Serde<unknown> | undefined>>): Settings {
+export function settingsOf(
+  config: Readonly<Record<string, Value | Serde<unknown> | undefined>>,
+  warnings: string[] = [],
+): Settings {
   const { "default.key.serde": keySerde, "default.value.serde": valueSerde, ...others } = config;
   const defaultSerdes = {
     keySerde: serdeOfSetting("default.key.serde", keySerde),
@@ -110,25 +88,25 @@ export function settingsOf(config: Readonly<Record<string, Value | Serde<unknown
   const entries = Object.entries(others).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, `${value}`] as const],
   );
-  for (const [name, value] of entries) requireKnown(name, value);
   try {
-    return { ...parse(entries), defaultSerdes };
+    const settings = parse(effectiveSettings(entries, warnings));
+    for (const client of [settings.consumer, settings.producer]) checkSecurity(client, warnings);
+    return { ...settings, defaultSerdes };
   } catch (cause) {
     throw cause instanceof StreamsError ? cause : new StreamsError(messageOf(cause), { cause });
   }
 }
 
-/** A mistyped `processing.guarantee` must not pass for the default. */
-function requireKnown(fullName: string, value: string): void {
-  const name = fullName.replace(CLIENT_PREFIX, "");
-  if (known.has(name) || /^(ssl|sasl|topic)\./.test(name)) return;
-  const rule = Object.hasOwn(fixed, name) ? fixed[name] : undefined;
-  if (rule === undefined) throw new StreamsError(`The setting ${fullName} is unknown or not supported.`);
-  const [only, advice] = rule;
-  if (value.toLowerCase() === only) return;
-  throw new StreamsError(
-    `The setting ${fullName} ${only === null ? "is not supported" : `must be ${only}`}: ${advice}.`,
-  );
+/** @throws ConfigError for a security setting that the client cannot honour */
+function checkSecurity({ texts }: ClientProperties, warnings: string[]): void {
+  const security = new Map([...texts].filter(([name]) => SECURITY_SETTING.test(name)));
+  if (!security.has("security.protocol")) {
+    for (const name of security.keys()) warnings.push(`The setting ${name} has no effect without security.protocol.`);
+    return;
+  }
+  // An application without security should not load this module.
+  const checks: typeof import("../client/check-properties.ts") = require("../client/check-properties");
+  checks.prepareClientSettings(security, { environment: {}, workingDirectory: ".", readFile: readFileSync }, warnings);
 }
 
 function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, "defaultSerdes"> {

@@ -192,7 +192,6 @@ test.each([
 test.each([
   [{ "processing.guarante": "exactly_once_v2" }, "processing.guarante is unknown"],
   [{ "processing.guarantee": "exactly_once" }, "must be one of at_least_once, exactly_once_v2"],
-  [{ "num.stream.threads": 4 }, "start more instances"],
   [{ "producer.acks": 1 }, "producer.acks must be all"],
   [{ "application.id": "a/b" }, 'application.id "a/b" is invalid'],
   [{ "processing.guarantee": "exactly_once_v2", "commit.interval.ms": 30_000 }, "below transaction.timeout.ms"],

@@ -82,7 +82,8 @@ export class Streams {
     if (!(topology instanceof Topology)) throw new TopologyError("Streams needs a Topology: call builder.build().");
     this.#plan = topology.plan();
     if (topology.parts.nodes.length === 0) throw new TopologyError("The topology reads no topic.");
-    this.#settings = settingsOf(config ?? {});
+    const warnings: string[] = [];
+    this.#settings = settingsOf(config ?? {}, warnings);
     if (!config["bootstrap.servers"]) throw new StreamsError("The setting bootstrap.servers is missing.");
     if (this.#settings.groupProtocol === "streams" && hasPatterns(this.#plan)) {
       throw new StreamsError("A streams group cannot read topic patterns; remove the setting group.protocol.");
@@ -90,6 +91,7 @@ export class Streams {
     topology.defaults.bind(this.#settings.defaultSerdes);
     this.#options = options;
     this.#logger = options.logger ?? stderrLogger(this.#settings.applicationId);
+    for (const warning of new Set(warnings)) this.#logger.warn(warning);
     this.#instance = new Instance(this.#plan, this.#settings, {
       logger: this.#logger,
       onRunning: (isRunning) => this.#progressed(isRunning),

@@ -42,6 +42,7 @@ const CREDENTIAL_SETTING = /^(sasl\.(?!mechanism$)|ssl\.key)/;
 const TARGET_SETTING = /^(bootstrap\.|security\.protocol$|ssl\.(truststore|endpoint)\.)/;
 /** Settings with which a client sends the content of a file, or the worker's own Kerberos identity, to a host. */
 const OPERATOR_ONLY_SETTING = /^sasl\.(oauthbearer|kerberos)\./;
+const LOGGED_WARNINGS_MAX = 200;
 const principalSettings = ["security.protocol", "sasl.jaas.config", "sasl.mechanism"];
 
 export class ClientConfig {
@@ -49,6 +50,8 @@ export class ClientConfig {
   readonly #bootstrap: RawConfig;
   readonly #surroundings: Surroundings;
   readonly #mayOverride: (name: string) => boolean;
+  readonly #loggedWarnings = new Set<string>();
+  #log: Log = () => {};
 
   /** @throws ConfigError */
   constructor(properties: RawConfig, config: WorkerConfig, surroundings: Surroundings) {
@@ -65,6 +68,7 @@ export class ClientConfig {
 
   /** @throws ConfigError if the worker's settings would fail every task */
   async checkWorker(log: Log): Promise<void> {
+    this.#log = log;
     const check = new ConfigCheck({}, null, true);
     for (const role of ["producer", "consumer", "admin"] as const) {
       const properties = await this.ofTask(check, role, role === "consumer" ? { "group.id": "connect" } : {});
@@ -108,7 +112,14 @@ export class ClientConfig {
     }
     if (Object.keys(overrides).some((name) => check.hasError(prefix + name))) return null;
     try {
-      return this.#checked(role, { ...defaults[role], ...this.#bootstrap, ...own, ...inherited, ...overrides });
+      const warnings: string[] = [];
+      const properties = this.#checked(
+        role,
+        { ...defaults[role], ...this.#bootstrap, ...own, ...inherited, ...overrides },
+        warnings,
+      );
+      for (const warning of warnings) this.#warn(check, `In the ${role}'s settings: ${warning}`);
+      return properties;
     } catch (failure) {
       const { message } = failure as Error;
       const names = Object.keys(overrides);
@@ -117,6 +128,14 @@ export class ClientConfig {
       else check.fail(prefix + culprit, message);
       return null;
     }
+  }
+
+  /** A validation shows each warning. The log has it once, and not at every start of a task. */
+  #warn(check: ConfigCheck, warning: string): void {
+    check.warnings.push(warning);
+    if (this.#loggedWarnings.has(warning) || this.#loggedWarnings.size >= LOGGED_WARNINGS_MAX) return;
+    this.#loggedWarnings.add(warning);
+    this.#log("warn", warning);
   }
 
   #connection(): RawConfig {
@@ -136,9 +155,9 @@ export class ClientConfig {
     if (name.endsWith(".location") && value.trim() !== "") allowedPaths.check(prefix + name, value.trim());
   }
 
-  #checked(role: ClientRole, texts: RawConfig): ClientProperties {
+  #checked(role: ClientRole, texts: RawConfig, warnings: string[]): ClientProperties {
     const settings = new Map(Object.entries(texts));
-    prepareClientSettings(settings, this.#surroundings, []);
+    prepareClientSettings(settings, this.#surroundings, warnings);
     const properties = new ClientProperties(settings);
     properties.addresses("bootstrap.servers");
     for (const [name, value] of settings) {
