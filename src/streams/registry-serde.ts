@@ -16,7 +16,8 @@ import {
 } from "../common/schemas/codec/registry-client.ts";
 import { int32 } from "./bytes.ts";
 import { StreamsError, UnavailableError } from "./errors.ts";
-import { KeyEncoding, withLaterFields } from "./registry/key-encoding.ts";
+import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./registry/key-encoding.ts";
+import type { ReaderSchema } from "./registry/reader-schema.ts";
 import type { SchemaVersion } from "./registry/schema-version.ts";
 import { Subjects } from "./registry/subjects.ts";
 import type { Serde, SerdeUse } from "./serdes.ts";
@@ -24,7 +25,8 @@ import type { Serde, SerdeUse } from "./serdes.ts";
 /** The options of `Serdes.SchemaRegistry`. */
 export interface RegistrySerdeOptions extends RegistryClientOptions {
   /**
-   * What the serde writes; it is registered for each topic. Default: the latest version of the topic's subject, or
+   * What the serde writes, and what it resolves the records of other versions to. It is registered for each topic
+   * that the serde writes. Default: the latest version of the topic's subject, or
    * else of the topic that the serde reads; in that case it follows the later versions of that topic too.
    */
   readonly schema?: string;
@@ -81,6 +83,8 @@ export class RegistrySerde<T> implements Serde<T> {
     later: new Map<string, unknown>(),
   };
   #revision = -1;
+  /** The `schema` option, once the serde is open. */
+  #reader: ReaderSchema | null = null;
   #keySerde: Serde<T> | null = null;
 
   constructor(options: RegistrySerdeOptions) {
@@ -111,6 +115,8 @@ export class RegistrySerde<T> implements Serde<T> {
     const { topic, isKey, isWritten, isInternal } = use;
     const subject = subjectOf(topic, isKey);
     try {
+      const { schema, schemaType = "AVRO", references } = this.#options;
+      if (schema !== undefined) this.#reader ??= await this.#subjects.readerOf({ schema, schemaType, references });
       if (use.recordsSchemaOf !== undefined) await this.#recordSchema(subject, use.recordsSchemaOf);
       else if (isWritten) await this.#openOutput(use);
       else if (!isInternal) await this.#openInput(subject);
@@ -140,14 +146,22 @@ export class RegistrySerde<T> implements Serde<T> {
   }
 
   deserialize(bytes: Uint8Array, topic: string): T {
+    return this.#decode(bytes, topic, this.#reader);
+  }
+
+  #decode(bytes: Uint8Array, topic: string, reader: ReaderSchema | null): T {
     const version = this.#writerOf(bytes, topic);
     try {
+      if (reader !== null) return reader.decode(bytes, version) as T;
       const value = version.decode(bytes);
       const hasChoice = this.#subjects.schemas.size > 1;
       if (hasChoice && typeof value === "object" && value !== null) this.#origins.set(value, version);
       return value as T;
     } catch (cause) {
-      throw new TypeError(`It ${explain(cause, `schema id ${version.id}`)}`, { cause });
+      throw new TypeError(
+        `It ${explain(cause, `schema id ${version.id}${reader === null ? "" : ", read with the serde's schema"}`)}`,
+        { cause },
+      );
     }
   }
 
@@ -188,6 +202,8 @@ export class RegistrySerde<T> implements Serde<T> {
       // A `schema` option keeps only its own fields of a value from another version of the input.
       const known = asInput === null || this.#options.schema === undefined ? null : version.encodeKnownFields(value);
       if (known !== null) return known;
+      const nested = this.#resolveNested(value);
+      if (nested !== null) return encodeOrExplain(version, nested);
       throw new TypeError(`It ${explain(cause, `schema id ${version.id}`)}`, { cause });
     }
   }
@@ -205,29 +221,71 @@ export class RegistrySerde<T> implements Serde<T> {
   #serializeKey(key: JsonValue, topic: string): Uint8Array {
     const output = this.#outputs.key.get(topic);
     if (output === undefined) return this.#serializeInput(key, topic, true);
-    const chosen = output.versions[0] as SchemaVersion;
-    const isStable = output.isInternal || output.followsInput;
-    const encoding = this.#derive("written", topic, () => {
-      const own = isStable ? this.#subjects.versionsOf(output.subject) : [];
-      const inputs = this.#inputVersions();
-      const first = own.find((each) => output.isInternal || inputs.includes(each)) ?? chosen;
-      return new KeyEncoding(first, [chosen, ...own, ...this.#keyVersions()]);
-    });
+    return this.#derive("written", topic, () => this.#keyEncoder(output))(key) ?? this.#write(output, key);
+  }
+
+  /** The function returns null for a key that has no stable encoding in this topic. */
+  #keyEncoder({ subject, versions, isInternal, followsInput }: Output): (key: JsonValue) => Uint8Array | null {
+    const chosen = versions[0] as SchemaVersion;
+    const own = this.#subjects.versionsOf(subject);
+    const valueInputs = this.#valueInputs();
+    if (!isInternal && !followsInput) {
+      // The subjects of the internal topics record which `schema` options the application has had before.
+      const earlier = this.#relatives().flatMap((each) => each.#internalKeyVersions());
+      const allowed = [...own.filter(({ id }) => this.#reader !== null && includesId(earlier, id)), chosen];
+      const encoding = this.#keyEncoding(allowed[0] as SchemaVersion, allowed);
+      return (key) => {
+        const bytes = this.#encodeOrResolve(encoding, key);
+        return bytes !== null && includesId(allowed, int32(bytes, 1)) ? bytes : null;
+      };
+    }
+    const inputs = this.#inputVersions();
+    const first = own.find((each) => isInternal || inputs.includes(each)) ?? chosen;
+    // Where the application groups by a value, the later versions of that value are those of the key.
+    const related = valueInputs.filter((all) => includesId(all, first.id) || includesId(all, chosen.id));
+    const isResolved = this.#reader !== null && chosen.schema.schemaType === "AVRO";
+    const encoding = this.#keyEncoding(first, [chosen, ...own, ...(isResolved ? [] : related.flat())]);
+    const encodeAsValue = valueKeyEncoder(valueInputs);
+    return (key) => this.#encodeOrResolve(encoding, key) ?? encodeAsValue(key);
+  }
+
+  #encodeOrResolve(encoding: KeyEncoding, key: JsonValue): Uint8Array | null {
     const bytes = encoding.encode(key);
-    return bytes !== null && (isStable || int32(bytes, 1) === chosen.id) ? bytes : this.#write(output, key);
+    const resolved = bytes === null ? this.#resolveNested(key) : null;
+    return resolved === null ? bytes : encoding.encode(resolved);
+  }
+
+  #keyEncoding(first: SchemaVersion, others: readonly SchemaVersion[], example?: JsonValue): KeyEncoding {
+    const readers = this.#relatives().flatMap((each) => each.#reader ?? []);
+    return new KeyEncoding(first, [...others, ...this.#keyVersions()], example, readers);
+  }
+
+  #resolveNested(value: JsonValue): JsonValue {
+    return (
+      this.#reader?.resolveNested(
+        value,
+        this.#relatives().flatMap((each) => each.#inputVersions()),
+      ) ?? null
+    );
   }
 
   #deserializeKey(bytes: Uint8Array, topic: string): JsonValue {
-    const key = this.deserialize(bytes, topic) as JsonValue;
+    const writer = this.#writerOf(bytes, topic);
+    const resolved = this.#reader?.decodeKey(bytes, writer) ?? null;
+    if (resolved !== null) return resolved;
+    const key = this.#decode(bytes, topic, null) as JsonValue;
     const output = this.#outputs.key.get(topic);
     if (output?.isInternal !== true) return key;
-    const writer = this.#writerOf(bytes, topic);
-    const lineages = this.#derive("later", topic, () =>
-      [output.subject, ...output.inputs].map((subject) => this.#versionsOf([subject])),
-    );
+    const lineages = this.#derive("later", topic, () => [
+      ...[output.subject, ...output.inputs].map((subject) => this.#versionsOf([subject])),
+      ...this.#valueInputs(),
+    ]);
     for (const versions of lineages) {
       const next = versions.findIndex(({ id }) => id === writer.id) + 1;
-      if (next > 0 && next < versions.length) return withLaterFields(key, writer, versions.slice(next));
+      // An application with a schema of its own knows no later fields.
+      const end =
+        this.#reader === null ? versions.length : versions.findIndex(({ id }) => id === output.versions[0]?.id) + 1;
+      if (next > 0 && next < end) return withLaterFields(key, writer, versions.slice(next, end));
     }
     return key;
   }
@@ -239,7 +297,7 @@ export class RegistrySerde<T> implements Serde<T> {
       if (first === undefined) return null;
       // Records may be sent to partitions by it from now on, so a first key with another schema must not replace it.
       this.#seenKeys.set(topic, new Set([first, ...(this.#seenKeys.get(topic) ?? [])]));
-      return new KeyEncoding(first, this.#keyVersions(), this.#exampleKeys.get(topic));
+      return this.#keyEncoding(first, [], this.#exampleKeys.get(topic));
     });
     return encoding?.encode(key) ?? null;
   }
@@ -265,10 +323,27 @@ export class RegistrySerde<T> implements Serde<T> {
 
   /** The schemas of the keys of all topics that the application reads. */
   #keyVersions(): SchemaVersion[] {
+    // A value's version must not count from the moment at which it first comes back from a repartition topic.
+    const values = this.#valueInputs().flat();
     return this.#relatives().flatMap((each) => [
       ...each.#versionsOf([...each.#inputs].filter((subject) => subject.endsWith("-key"))),
-      ...[...each.#seenKeys.values()].flatMap((seen) => [...seen]),
+      ...[...each.#seenKeys].flatMap(([topic, seen]) =>
+        [...seen].filter(({ id }) => each.#inputs.has(subjectOf(topic, true)) || !includesId(values, id)),
+      ),
     ]);
+  }
+
+  /** For each topic that the application reads: the versions of its values. */
+  #valueInputs(): SchemaVersion[][] {
+    return this.#relatives().flatMap((each) =>
+      [...each.#inputs].filter((subject) => subject.endsWith("-value")).map((subject) => each.#versionsOf([subject])),
+    );
+  }
+
+  #internalKeyVersions(): SchemaVersion[] {
+    return this.#versionsOf(
+      [...this.#outputs.key.values()].flatMap(({ subject, isInternal }) => (isInternal ? subject : [])),
+    );
   }
 
   #versionsOf(subjects: readonly string[]): SchemaVersion[] {
@@ -391,6 +466,9 @@ export class RegistrySerde<T> implements Serde<T> {
 }
 
 const subjectOf = (topic: string, isKey: boolean): string => `${topic}-${isKey ? "key" : "value"}`;
+
+/** Each serde has its own object for a version. */
+const includesId = (versions: readonly SchemaVersion[], id: number): boolean => versions.some((each) => each.id === id);
 
 const isFramed = (bytes: Uint8Array): boolean => bytes.length >= PREFIX_BYTES && bytes[0] === 0;
 

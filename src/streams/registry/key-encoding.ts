@@ -7,7 +7,9 @@
  *     { id: 7, region: "us" }    version 2
  */
 import { type JsonValue, jsonText } from "../../common/schemas/codec/json-value.ts";
+import { int32 } from "../bytes.ts";
 import { definitionOf, normalized, withAddedDefaults } from "./json-keys.ts";
+import type { ReaderSchema } from "./reader-schema.ts";
 import type { SchemaVersion } from "./schema-version.ts";
 
 const REMEMBERED_KEYS_MAX = 4_096;
@@ -16,15 +18,23 @@ const REMEMBERED_CHARACTERS_MAX = 256;
 export class KeyEncoding {
   readonly #versions: readonly SchemaVersion[];
   readonly #definitions: readonly JsonValue[] | null;
+  readonly #readers: readonly ReaderSchema[];
   readonly #example: JsonValue | undefined;
   /** By their text: keys that do not match the first schema, for which the search costs several exceptions. */
   readonly #searched = new Map<string, Uint8Array | null>();
 
   /**
    * `first` is the topic's own schema. The others are tried by id, so that a new one comes last. `example` is a key of
-   * the topic's producers, which shows how they write JSON.
+   * the topic's producers, which shows how they write JSON. `readers` are the application's own schemas, whose keys may
+   * have renamed fields, or fields that no registered version has.
    */
-  constructor(first: SchemaVersion, others: readonly SchemaVersion[], example?: JsonValue) {
+  constructor(
+    first: SchemaVersion,
+    others: readonly SchemaVersion[],
+    example?: JsonValue,
+    readers: readonly ReaderSchema[] = [],
+  ) {
+    this.#readers = readers;
     this.#example = example;
     const isAlike = ({ schema }: SchemaVersion): boolean => schema.schemaType === first.schema.schemaType;
     const byId = new Map(others.filter(({ id }) => id !== first.id).map((each) => [each.id, each]));
@@ -40,7 +50,7 @@ export class KeyEncoding {
     const known = this.#searched.size === 0 ? undefined : this.#searched.get(jsonText(key));
     if (known !== undefined) return known;
     const direct = first.encodeIfValid(key);
-    if (this.#versions.length === 1 || (direct !== null && !rounds(first, direct, key))) return direct;
+    if (direct !== null && (this.#versions.length === 1 || !rounds(first, direct, key))) return direct;
     const bytes = this.#search(key) ?? direct;
     const text = jsonText(key);
     if (this.#searched.size >= REMEMBERED_KEYS_MAX) this.#searched.clear();
@@ -52,6 +62,7 @@ export class KeyEncoding {
   #search(key: JsonValue): Uint8Array | null {
     for (const [index, matching] of this.#versions.entries()) {
       let bytes = matching.encodeIfValid(key);
+      for (const reader of this.#readers) bytes ??= reader.encodeKey(key, matching);
       if (bytes === null || rounds(matching, bytes, key)) continue;
       let writer = matching;
       for (const earlier of this.#versions.slice(0, index).reverse()) {
@@ -62,6 +73,28 @@ export class KeyEncoding {
     }
     return null;
   }
+}
+
+/**
+ * For a key that is a value of one of the inputs, each given with its versions. An input with exactly the key's fields
+ * goes first, because another may only happen to have those among its own.
+ */
+export function valueKeyEncoder(inputs: readonly (readonly SchemaVersion[])[]): (key: JsonValue) => Uint8Array | null {
+  const choices = inputs
+    .flatMap((versions) => (versions[0] === undefined ? [] : { first: versions[0], versions }))
+    .sort((a, b) => a.first.id - b.first.id)
+    .map(({ first, versions }) => ({ versions, encoding: new KeyEncoding(first, versions) }));
+  return (key) => {
+    let fallback: Uint8Array | null = null;
+    for (const { versions, encoding } of choices) {
+      const bytes = encoding.encode(key);
+      if (bytes === null) continue;
+      const stored = versions.find(({ id }) => id === int32(bytes, 1))?.decode(bytes);
+      if (Object.keys(stored ?? {}).every((name) => Object.hasOwn(Object(key), name))) return bytes;
+      fallback ??= bytes;
+    }
+    return fallback;
+  };
 }
 
 /** Whether a number of the key has changed, as a double does in an earlier version's float. */

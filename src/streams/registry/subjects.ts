@@ -7,6 +7,7 @@ import {
   RegistryRequestError,
   subjectPath,
 } from "../../common/schemas/codec/registry-client.ts";
+import { ReaderSchema } from "./reader-schema.ts";
 import { SchemaVersion } from "./schema-version.ts";
 
 /** Data that is not framed can name any number of ids. */
@@ -64,6 +65,11 @@ export class Subjects {
     const number = version === "latest" ? version : Math.max(...numbers.map(([each]) => each));
     const found = await this.#get<NewSchema>(`${subjectPath(subject)}/versions/${number}`);
     return found && { schema: found.schema, schemaType: found.schemaType ?? "AVRO", references: found.references };
+  }
+
+  /** It need not be registered. */
+  async readerOf(definition: NewSchema): Promise<ReaderSchema> {
+    return new ReaderSchema(await this.#client.withReferences(definition), this.#message);
   }
 
   async register(subject: string, definition: NewSchema): Promise<SchemaVersion> {

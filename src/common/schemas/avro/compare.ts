@@ -12,7 +12,7 @@ import {
 } from "./types.ts";
 
 /** A writer's type, and the other types that can read it. */
-const PROMOTIONS: Readonly<Partial<Record<AvroType["kind"], readonly AvroType["kind"][]>>> = {
+export const PROMOTIONS: Readonly<Partial<Record<AvroType["kind"], readonly AvroType["kind"][]>>> = {
   int: ["long", "float", "double"],
   long: ["float", "double"],
   float: ["double"],
@@ -25,7 +25,7 @@ export function compareAvro(reader: AvroType, writer: AvroType, newSide: NewSide
   return new AvroComparison(newSide).compare(reader, writer, isNamed(newRoot) ? newRoot.name : "value");
 }
 
-function namesMatch(reader: AvroNamed, writer: AvroNamed): boolean {
+export function namesMatch(reader: AvroNamed, writer: AvroNamed): boolean {
   return reader.name === writer.name || reader.aliases.includes(writer.fullName);
 }
 

@@ -10,26 +10,26 @@ const reader = new AvroReader();
 export class AvroCodec implements PayloadCodec {
   readonly name: string | null;
   readonly messageIndexes = null;
-  readonly #root: AvroType;
+  readonly root: AvroType;
 
-  constructor({ name, root }: AvroSchema) {
+  constructor({ name, root }: Pick<AvroSchema, "name" | "root">) {
     this.name = name;
-    this.#root = root;
+    this.root = root;
   }
 
   validate(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#root.kind !== "bytes") reader.read(this.#root, bytes, start, end, null);
+    if (this.root.kind !== "bytes") reader.read(this.root, bytes, start, end, null);
   }
 
   decode(bytes: Uint8Array, start: number, end: number, style: JsonStyle): JsonValue {
-    if (this.#root.kind !== "bytes") return reader.read(this.#root, bytes, start, end, style);
+    if (this.root.kind !== "bytes") return reader.read(this.root, bytes, start, end, style);
     const prefixed = withLength(bytes.subarray(start, end));
-    return reader.read(this.#root, prefixed, 0, prefixed.length, style);
+    return reader.read(this.root, prefixed, 0, prefixed.length, style);
   }
 
   encode(value: JsonValue, style: JsonStyle): Uint8Array {
-    const bytes = encodeAvro(this.#root, value, style, jsonText(value).length);
-    return this.#root.kind === "bytes" ? bytes.subarray(bytes.findIndex((byte) => byte < 0x80) + 1) : bytes;
+    const bytes = encodeAvro(this.root, value, style, jsonText(value).length);
+    return this.root.kind === "bytes" ? bytes.subarray(bytes.findIndex((byte) => byte < 0x80) + 1) : bytes;
   }
 }
 

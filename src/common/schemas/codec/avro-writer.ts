@@ -165,7 +165,7 @@ function defaultOf(field: AvroField): JsonValue {
 
 const isNumeral = (value: JsonValue): boolean => typeof value === "string" && /^[-+]?\d+(\.\d+)?$/.test(value);
 
-function kindOf(value: JsonValue): JsonKind {
+export function kindOf(value: JsonValue): JsonKind {
   if (value === null) return "null";
   return isNumber(value) ? "number" : Array.isArray(value) ? "array" : (typeof value as JsonKind);
 }

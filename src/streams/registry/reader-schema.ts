@@ -1,0 +1,125 @@
+/** The `schema` option of a serde, as the form in which the application sees the records of all versions. */
+import { getOrInsert } from "../../../base/portable.ts";
+import { type AvroType, isNamed } from "../../common/schemas/avro/types.ts";
+import { AvroCodec } from "../../common/schemas/codec/avro-codec.ts";
+import { AvroResolver } from "../../common/schemas/codec/avro-resolver.ts";
+import { FIRST_MESSAGE, Frame } from "../../common/schemas/codec/framing.ts";
+import { type JsonValue, jsonText, parseJson } from "../../common/schemas/codec/json-value.ts";
+import type { PayloadCodec } from "../../common/schemas/codec/payload-codec.ts";
+import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
+import { codecOf } from "../../common/schemas/codec/schema-codec.ts";
+import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.ts";
+import { compareBytes } from "../bytes.ts";
+import { definitionOf, withAddedDefaults } from "./json-keys.ts";
+import type { SchemaVersion } from "./schema-version.ts";
+
+const [forward, backward] = [new AvroResolver(), new AvroResolver(true)];
+const frame = new Frame();
+
+const avroTypeOf = (schema: RegisteredSchema): AvroType | null =>
+  schema.schemaType === "AVRO" ? (codecOf(schema).at(FIRST_MESSAGE) as AvroCodec).root : null;
+
+export class ReaderSchema {
+  readonly #schema: RegisteredSchema;
+  readonly #codec: PayloadCodec;
+  readonly #avro: AvroType | null;
+  readonly #definition: JsonValue;
+  readonly #nestedTypes = new Map<SchemaVersion, AvroType[]>();
+
+  /** @throws UnusableSchemaError, and PayloadError if it has no such message */
+  constructor(schema: RegisteredSchema, message: string | undefined) {
+    this.#schema = schema;
+    this.#codec = message === undefined ? codecOf(schema).at(FIRST_MESSAGE) : codecOf(schema).named(message);
+    this.#avro = avroTypeOf(schema);
+    this.#definition = schema.schemaType === "JSON" ? parseJson(schema.schema) : null;
+  }
+
+  /**
+   * A record of another name or format is no version of this schema, and is decoded as it was written: one serde may
+   * read orders and write invoices. @throws PayloadError, UnusableSchemaError
+   */
+  decode(bytes: Uint8Array, writer: SchemaVersion): JsonValue {
+    const { schemaType, schema, dependencies } = this.#schema;
+    const isSame = writer.schema.schema === schema && dependencies.length === 0;
+    if (isSame || writer.schema.schemaType !== schemaType) return writer.decode(bytes);
+    if (this.#avro !== null) {
+      const [value, type] = [writer.decode(bytes), avroTypeOf(writer.schema) as AvroType];
+      return forward.matches(this.#avro, type) ? forward.resolve(value, type, this.#avro) : value;
+    }
+    frame.read(writer.id, schemaType === "PROTOBUF", null, bytes, 0, bytes.length);
+    if (codecOf(writer.schema).at(frame.messageIndexes).name !== this.#codec.name) return writer.decode(bytes);
+    return schemaType === "PROTOBUF"
+      ? this.#codec.decode(bytes, frame.payloadStart, bytes.length, "plain")
+      : withAddedDefaults(writer.decode(bytes), definitionOf(writer), this.#definition);
+  }
+
+  /** Null unless it is Avro and loses nothing. Otherwise two keys, in different partitions, could become one. */
+  decodeKey(bytes: Uint8Array, writer: SchemaVersion): JsonValue {
+    if (this.#avro === null) return null;
+    const key = orNull(() => this.decode(bytes, writer));
+    if (writer.schema.schema === this.#schema.schema && this.#schema.dependencies.length === 0) return key;
+    const restored = key === null ? null : orNull(() => this.#encodeWith(key, writer));
+    return restored !== null && compareBytes(restored, bytes) === 0 ? key : null;
+  }
+
+  /** A key of this Avro schema in another version, also across aliases. Null if that version cannot express it. */
+  encodeKey(key: JsonValue, version: SchemaVersion): Uint8Array | null {
+    if (this.#avro === null) return null;
+    return orNull(() => {
+      const complete = completed(key, this.#codec);
+      const bytes = this.#encodeWith(complete, version);
+      return bytes !== null && jsonText(this.decode(bytes, version)) === jsonText(complete) ? bytes : null;
+    });
+  }
+
+  /**
+   * Resolves a record that the application has taken out of a larger one, which has one of these versions. Null if none
+   * fits.
+   */
+  resolveNested(value: JsonValue, versions: readonly SchemaVersion[]): JsonValue {
+    const own = this.#avro;
+    if (own === null || !isNamed(own)) return null;
+    for (const version of versions.toReversed()) {
+      const find = (): AvroType[] =>
+        typesIn(avroTypeOf(version.schema)).filter((each) => isNamed(each) && forward.matches(own, each));
+      for (const root of getOrInsert(this.#nestedTypes, version, find)) {
+        const resolved = orNull(() =>
+          forward.resolve(completed(value, new AvroCodec({ name: null, root })), root, own),
+        );
+        if (resolved !== null) return resolved;
+      }
+    }
+    return null;
+  }
+
+  #encodeWith(key: JsonValue, version: SchemaVersion): Uint8Array | null {
+    const [own, type] = [this.#avro as AvroType, avroTypeOf(version.schema)];
+    return type !== null && forward.matches(own, type) ? version.encode(backward.resolve(key, own, type)) : null;
+  }
+}
+
+/** As the codec would decode it, so with its defaults. @throws PayloadError */
+function completed(value: JsonValue, codec: PayloadCodec): JsonValue {
+  const bytes = codec.encode(value, "plain");
+  return codec.decode(bytes, 0, bytes.length, "plain");
+}
+
+function typesIn(root: AvroType | null): AvroType[] {
+  const types = new Set(root === null ? [] : [root]);
+  for (const type of types) {
+    if (type.kind === "record") for (const field of type.fields) types.add(field.type);
+    else if (type.kind === "union") for (const branch of type.branches) types.add(branch);
+    else if (type.kind === "array") types.add(type.items);
+    else if (type.kind === "map") types.add(type.values);
+  }
+  return [...types];
+}
+
+function orNull<Result>(attempt: () => Result): Result | null {
+  try {
+    return attempt();
+  } catch (cause) {
+    if (cause instanceof PayloadError) return null;
+    throw cause;
+  }
+}
