@@ -43,6 +43,7 @@ test("every export, method and event of kafkajs exists, and the constants are th
   for (const [name, value] of Object.entries(kafkajs)) {
     if (typeof value === "function")
       expect([name, Object.getPrototypeOf(ours[name]).name]).toEqual([name, Object.getPrototypeOf(value).name]);
+    else if (name === "ConfigResourceTypes") expect(ours[name]).toEqual({ ...value, GROUP: 32 });
     else if (/Types$|Source|Level/.test(name)) expect(ours[name]).toEqual(value);
     else expect(Object.keys(ours[name])).toEqual(expect.arrayContaining(Object.keys(value)));
   }
@@ -163,12 +164,33 @@ for (const [name, start] of Object.entries(clusters)) {
             isDone = true;
           };
           await worker.run({ concurrency: 2, eachMessage });
-          // A new share group starts at the end of the log, at a moment that the worker does not know.
-          await until(() => producer.send({ topic, messages: [{ value: "job" }] }).then(() => longOffset !== null));
+          await producer.send({ topic, messages: [{ value: "job" }] });
           await until(() => isDone);
           expect(deliveries).toEqual([1]);
         },
       );
+
+      test.skipIf(!isLong)(`a share group's jobs behind a long one go to another worker ${LONG_ONLY}`, async () => {
+        await using h = harness(ours, broker.bootstrap);
+        const [topic, groupId, started] = [await h.filled(Array.from({ length: 300 }, String)), h.name("jobs"), []];
+        await using admin = h.kafka.admin();
+        const configEntries = [{ name: "share.delivery.count.limit", value: "2" }];
+        await admin.alterConfigs({
+          resources: [{ type: ours.ConfigResourceTypes.GROUP, name: groupId, configEntries }],
+        });
+        await using first = h.kafka.shareConsumer({ groupId });
+        await using second = h.kafka.shareConsumer({ groupId });
+        const eachMessage = async ({ message }) => {
+          if (started.push(message.offset) === 150) await until(() => started.length >= 300);
+        };
+        for (const worker of [first, second]) {
+          await worker.subscribe({ topics: [topic], fromBeginning: true });
+          await worker.run({ eachMessage });
+          await until(() => started.length >= 150);
+        }
+        await until(() => started.length >= 300);
+        expect(new Set(started).size).toBe(300);
+      });
 
       test(
         named("offsets in a transaction carry their topic's id, so those of a deleted topic are rejected"),

@@ -185,13 +185,28 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
     run(path, ...install, "--ignore-scripts", ...NEST, ...others);
     const copies = [...new Bun.Glob("**/node_modules/kafkajs/package.json").scanSync(path)];
     expect(copies).toEqual(["node_modules/kafkajs/package.json"]);
+    const typed = `import type { KafkaOptions } from "@nestjs/microservices";
+      import type { ConsumerRunConfig } from "kafkajs";
+      const run: ConsumerRunConfig = { retryTopics: { deadLetterTopic: "dead" } };
+      export const service: KafkaOptions = { options: { run } };`;
+    writeFileSync(join(path, "typed.cts"), typed);
+    run(
+      path,
+      join(root, "node_modules/.bin/tsc"),
+      "--strict",
+      "--noEmit",
+      "--skipLibCheck",
+      "--module",
+      "nodenext",
+      "typed.cts",
+    );
     copyFileSync(join(import.meta.dir, "support/through-alias.cjs"), join(path, "main.cjs"));
     copyFileSync(join(root, "examples/client/tracing.mjs"), join(path, "tracing.mjs"));
     expect(JSON.parse(await output(path, "node", "main.cjs", broker.brokers[0]))).toEqual({
       name: "@odradek/client",
       nest: { reply: { total: 6 }, event: { note: "hello" } },
       subscriptions: "extra",
-      spans: ["send patched"],
+      spans: ["send patched", "process patched", "process patched"],
       parents: { "send first": null, "process first": "send first", "send second": "process first" },
     });
   }, 400_000);

@@ -40,6 +40,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
   "long http": ["tests/http/"],
   "long sign-on": ["compat-tests/console-ui/keycloak.test.ts"],
   "long mirror": ["src/sim/mirror/", "compat-tests/mirror/"],
+  "long jobs": ["compat-tests/share/jobs.test.ts", "src/sim/client/share-model.test.ts"],
   "long client": ["src/sim/client/", "compat-tests/client/", "tests/package/libraries.test.ts"],
   "long backup": ["compat-tests/backup/"],
   "long restores": ["src/sim/backup/"],

@@ -4,7 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { kafkaAs, onShutdown, openDatabase } from "./connections.mjs";
 
 const warehouse = openDatabase("warehouse");
-const worker = kafkaAs("shipping").shareConsumer({ groupId: "shipping" });
+// The broker gives a job up after five deliveries. These delays let it outlast a minute without the database.
+const worker = kafkaAs("shipping").shareConsumer({ groupId: "shipping", retry: { initialRetryTime: 5_000 } });
 
 const BEGIN_PARCEL = `INSERT INTO parcels VALUES ($1, $2)
   ON CONFLICT (order_id) DO UPDATE SET attempts = greatest(parcels.attempts, $2) RETURNING is_packed`;
@@ -23,8 +24,4 @@ onShutdown(async () => {
   await warehouse.end();
 });
 await worker.subscribe({ topics: ["shop.shipments"] });
-await worker.run({
-  concurrency: 8,
-  // The broker gives a job up after five deliveries, so wait before it is released.
-  eachMessage: (job) => pack(job).catch((error) => sleep(5_000).then(() => Promise.reject(error))),
-});
+await worker.run({ concurrency: 8, eachMessage: pack });

@@ -65,6 +65,8 @@ declare enum ConfigResourceTypesEnum {
   BROKER = 4,
   /** The log levels of a broker, by its id. */
   BROKER_LOGGER = 8,
+  /** A group, by its id (Kafka 4.0). */
+  GROUP = 32,
 }
 /** The kinds of resource that have configs. */
 export const ConfigResourceTypes = {
@@ -72,6 +74,7 @@ export const ConfigResourceTypes = {
   TOPIC: 2,
   BROKER: 4,
   BROKER_LOGGER: 8,
+  GROUP: 32,
 } as Members<typeof ConfigResourceTypesEnum>;
 export type ConfigResourceTypes = ConfigResourceTypesEnum;
 export declare namespace ConfigResourceTypes {
@@ -79,6 +82,7 @@ export declare namespace ConfigResourceTypes {
   type TOPIC = ConfigResourceTypesEnum.TOPIC;
   type BROKER = ConfigResourceTypesEnum.BROKER;
   type BROKER_LOGGER = ConfigResourceTypesEnum.BROKER_LOGGER;
+  type GROUP = ConfigResourceTypesEnum.GROUP;
 }
 
 declare enum ConfigSourceEnum {

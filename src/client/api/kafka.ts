@@ -14,8 +14,10 @@ import { environmentLogLevel, platformPorts } from "./platform.ts";
 import { createProducer } from "./producer/producer.ts";
 import type { Admin, AdminConfig } from "./types/admin.ts";
 import type { KafkaConfig, Logger } from "./types/config.ts";
-import type { Consumer, ConsumerConfig, ShareConsumer, ShareConsumerConfig } from "./types/consumer.ts";
+import type { ConsumerConfig, KafkaConsumer, KafkaShareConsumer, ShareConsumerConfig } from "./types/consumer.ts";
 import type { Producer, ProducerConfig } from "./types/producer.ts";
+
+const SHARE_CONFIG = Symbol("the options of shareConsumer");
 
 const rules: Rules<KafkaConfig> = {
   brokers: rule("an array of host:port, or a function", (value) => Array.isArray(value) || typeof value === "function"),
@@ -71,13 +73,17 @@ export class Kafka {
   }
 
   /** Creates a member of a consumer group, which reads the partitions that are assigned to it. */
-  consumer(config: ConsumerConfig): Consumer {
+  consumer(config: ConsumerConfig): KafkaConsumer {
+    const shared = (config as { [SHARE_CONFIG]?: [ShareConsumerConfig] } | undefined)?.[SHARE_CONFIG];
+    if (shared !== undefined) return createShareConsumer(this.#context, ...shared) as unknown as KafkaConsumer;
     return createConsumer(this.#context, config);
   }
 
   /** Creates a member of a share group, which reads a topic as a queue. It needs Kafka 4.2 or later. */
-  shareConsumer(config: ShareConsumerConfig): ShareConsumer {
-    return createShareConsumer(this.#context, config);
+  shareConsumer(config: ShareConsumerConfig): KafkaShareConsumer {
+    // Instrumentation for kafkajs, such as OpenTelemetry's, wraps `consumer` and the `run` of what that returns.
+    const marked = { ...config, [SHARE_CONFIG]: [config] };
+    return Kafka.prototype.consumer.call(this, marked) as unknown as KafkaShareConsumer;
   }
 
   /** Creates an admin client, which manages topics, groups, configs and ACLs. */

@@ -4,7 +4,7 @@ import type { NextOffset } from "../requests/group-offsets.ts";
 import { partitionName } from "../topic-partitions.ts";
 import { commit } from "./committed-offsets.ts";
 import type { Membership } from "./membership.ts";
-import type { Position } from "./partition-feed.ts";
+import type { PartitionFeed, Position } from "./partition-feed.ts";
 import type { PartitionProgress } from "./partition-progress.ts";
 import type { GroupSettings } from "./settings.ts";
 
@@ -16,6 +16,8 @@ export interface CommitQueueOptions {
   /** By partition name. */
   readonly owned: ReadonlyMap<string, PartitionProgress>;
   member(): Pick<Membership, "memberId" | "epoch">;
+  /** The metadata for an offset that has none of the application's. */
+  metadataOf?(feed: PartitionFeed): string;
   /** The coordinator has stored these offsets. */
   onCommitted?(positions: readonly NextPosition[]): void;
 }
@@ -40,10 +42,13 @@ export class CommitQueue {
   /** With the leader epoch and the topic id, where this member knows them. */
   positionOf(next: NextOffset): NextPosition {
     const feed = this.#options.owned.get(partitionName(next))?.feed;
-    return { ...next, leaderEpoch: feed?.positionAt(next.offset).leaderEpoch ?? -1, topicId: feed?.topicId };
+    const metadata = next.metadata || (feed && this.#options.metadataOf?.(feed)) || "";
+    return { ...next, metadata, leaderEpoch: feed?.positionAt(next.offset).leaderEpoch ?? -1, topicId: feed?.topicId };
   }
 
-  /** `positions` is read when it is this commit's turn. Resolves with those that were rejected, as of deleted topics. */
+  /**
+   * `positions` is read when it is this commit's turn. Resolves with those that were rejected, as of deleted topics.
+   */
   commit(positions: () => readonly NextPosition[], timeoutMs: number): Promise<NextPosition[]> {
     const committed = this.#last.then(() => this.#send(positions(), timeoutMs));
     this.#last = committed.catch(() => {});

@@ -32,16 +32,19 @@ const TXN_OFFSET_COMMIT_VERSION_MAX = 4;
 /** The one later version that is used, because it has topic ids. */
 const txnOffsetCommitById: typeof TxnOffsetCommit = { ...TxnOffsetCommit, versions: [6, 6] };
 
-/** By `partitionName`; a partition without an offset is left out. Waits for offsets that an open transaction holds. */
+/**
+ * By `partitionName`; a partition without an offset is left out. Waits for offsets that an open transaction holds. Null
+ * asks for all of the group's offsets, and does not wait.
+ */
 export async function fetchCommitted(
   coordinator: CoordinatorConnection,
   groupId: string,
-  partitions: readonly TopicPartition[],
+  partitions: readonly TopicPartition[] | null,
 ): Promise<Map<string, CommittedOffset>> {
-  if (partitions.length === 0) return new Map();
+  if (partitions?.length === 0) return new Map();
   const response = await coordinator.send(
     OffsetFetch,
-    offsetFetchRequest(groupId, partitions, true),
+    offsetFetchRequest(groupId, partitions, partitions !== null),
     (each) => [each, ...each.groups, ...(each.groups[0] ?? each).topics.flatMap((topic) => topic.partitions)],
     BY_NAME,
   );

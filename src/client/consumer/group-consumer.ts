@@ -23,13 +23,13 @@ import type { PartitionFeed, Position } from "./partition-feed.ts";
 import type { PartitionProgress, ProgressOptions } from "./partition-progress.ts";
 import { fetchSettings, type GroupSettings, groupSettings, type OffsetReset } from "./settings.ts";
 import { StartPositions, type StartQuery } from "./start-positions.ts";
-import { Subscription, type Topics } from "./subscription.ts";
+import { type GrowingTopics, Subscription, type Topics } from "./subscription.ts";
 
 export interface GroupConsumerOptions<Owned>
   extends Pick<FetchLoopOptions, "watch" | "rewrite" | "onFetch">,
     Pick<CommitQueueOptions, "onCommitted">,
     Pick<ProgressOptions, "isAutomatic"> {
-  readonly topics: Topics;
+  readonly topics: Topics | GrowingTopics;
   readonly listener: AssignmentListener;
   /** `PartitionProgress`, or a subclass with the user's own state. */
   readonly Progress: new (
@@ -74,6 +74,7 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
   readonly #subscription: Subscription;
   readonly #starts: StartPositions;
   readonly #outages: Outages;
+  #hasReadMarks = false;
 
   constructor(client: Client, options: GroupConsumerOptions<Owned>) {
     const { listener, warn } = options;
@@ -94,7 +95,9 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
         ? new ClassicMembership(client, coordinator, settings, subscription, listener)
         : new HeartbeatMembership("consumer", client, coordinator, settings, subscription, listener);
     const member = (): Membership => this.membership;
-    this.commits = new CommitQueue({ ...options, coordinator, settings, owned: this.owned, member });
+    const metadataOf = ({ topic, topicId }: PartitionFeed): string =>
+      options.resetOf(topic) === "latest" ? this.#starts.markOf(topic, topicId) : "";
+    this.commits = new CommitQueue({ ...options, coordinator, settings, owned: this.owned, member, metadataOf });
     this.loop = new FetchLoop({
       ...options,
       client,
@@ -123,8 +126,12 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     // and a later one would apply an offset of the deleted topic to the new one.
     if (added.length > 0) await this.#client.retry(() => this.metadata.refresh(names, false));
     const topics = new Map(this.metadata.topics);
+    for (const name of this.#subscription.laterNames) this.#starts.observeNew(name);
     this.#starts.observe(names, topics);
     const offsets = await fetchCommitted(this.coordinator, this.settings.groupId, added);
+    const needsMarks = (each: TopicPartition): boolean =>
+      this.#options.resetOf(each.topic) === "latest" && !(this.#hasReadMarks && offsets.has(partitionName(each)));
+    if (added.some(needsMarks)) await this.#readMarks();
     const stored = await storedOffsets?.(topics);
     const starts = added.map(({ topic, partition, topicId: assignedTopicId }) => {
       const name = partitionName({ topic, partition });
@@ -175,6 +182,13 @@ export class GroupConsumer<Owned extends PartitionProgress = PartitionProgress> 
     const topics = new Set(partitions.filter((each) => each.isUncommitted).map(({ feed }) => feed.topic));
     if (topics.size > 0) await this.metadata.refresh([...topics], false);
     for (const { feed } of partitions) this.loop.followTopicId(feed);
+  }
+
+  /** Also before this member's first commit, which replaces a mark with its own. */
+  async #readMarks(): Promise<void> {
+    const offsets = await fetchCommitted(this.coordinator, this.settings.groupId, null);
+    this.#starts.learn([...offsets.values()], this.#subscription.patterns);
+    this.#hasReadMarks = true;
   }
 
   /** A partition that fails is left to the fetch loop. */

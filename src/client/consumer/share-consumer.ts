@@ -1,11 +1,14 @@
 /**
- * A member of a share group (KIP-932). It renews the locks of the records that it holds until they are acknowledged.
- * Records that it does not acknowledge are released when it closes.
+ * A member of a share group (KIP-932). It renews the locks of the records that it holds until they are acknowledged,
+ * and gives back those that its application does not poll soon. Records that it does not acknowledge are released when
+ * it closes.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { getOrInsert, groupBy } from "../../../base/portable.ts";
 import type { Cancel } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { acknowledgeTypes } from "../../../protocol/share-acknowledge-types.ts";
 import type { Client } from "../client.ts";
 import { CoordinatorConnection } from "../coordinator-connection.ts";
 import { ClientError } from "../errors.ts";
@@ -18,8 +21,10 @@ import { HeartbeatMembership } from "./heartbeat-membership.ts";
 import type { Membership } from "./membership.ts";
 import { Outages } from "./outages.ts";
 import { Poller } from "./poller.ts";
-import { type FetchSettings, fetchSettings, groupSettings } from "./settings.ts";
-import { acknowledgeTypes, type SharePartition, ShareSession } from "./share-session.ts";
+import { CLOSE_TIMEOUT_MS, type FetchSettings, fetchSettings, groupSettings } from "./settings.ts";
+import { ShareBuffer } from "./share-buffer.ts";
+import { type SharePartition, ShareSession } from "./share-session.ts";
+import { ShareStarts } from "./share-starts.ts";
 import { Subscription } from "./subscription.ts";
 
 export type Acknowledgement = "accept" | "release" | "reject";
@@ -39,6 +44,10 @@ const unsupportedProperties = [
 
 /** A lock is renewed three times in its duration, so that one late renewal does not lose it. */
 const RENEWALS_PER_LOCK = 3;
+/** While records are held: how often overdue ones are given back, and acknowledgements are sent without a fetch. */
+const UPKEEP_INTERVAL_MS = 1_000;
+/** How long the fetches from other brokers wait for that of a broker whose records were given back. */
+const HEAD_START_MS = 100;
 
 export class ShareConsumer {
   /** The most records that the next fetch from a broker acquires. `max.poll.records` limits it too. */
@@ -55,9 +64,14 @@ export class ShareConsumer {
   readonly #sessions = new Map<number, ShareSession>();
   /** By broker; -1 stands for the partitions without a leader. */
   readonly #inFlight = new Map<number, Promise<unknown>>();
-  readonly #buffered: { readonly session: ShareSession; readonly records: ConsumerRecord[] }[] = [];
-  /** By broker: cancels the timer of the next renewal. */
-  readonly #renewals = new Map<number, Cancel>();
+  readonly #subscription: Subscription;
+  readonly #starts = new ShareStarts();
+  readonly #buffer = new ShareBuffer();
+  /** By broker: cancels the timer of the next upkeep. */
+  readonly #upkeeps = new Map<number, Cancel>();
+  /** The brokers whose records were given back, in that order. */
+  readonly #passedOver = new Set<number>();
+  #cancelHeadStart: Cancel | null = null;
   /** The records that were polled and are not acknowledged yet. */
   readonly #polled = new Map<ConsumerRecord, ShareSession>();
   #isClosed = false;
@@ -78,6 +92,7 @@ export class ShareConsumer {
     this.#outages = new Outages(client, events.warn);
     const coordinator = new CoordinatorConnection(client, "group", group.groupId);
     const subscription = new Subscription(client, this.#metadata, topics, events.warn);
+    this.#subscription = subscription;
     this.#membership = new HeartbeatMembership("share", client, coordinator, group, subscription, {
       assigned: async (added) => {
         for (const partition of added) this.#assigned.set(partitionName(partition), partition as SharePartition);
@@ -91,12 +106,21 @@ export class ShareConsumer {
     this.#poller.watch(this.#membership.run());
   }
 
+  /** After the first assignment. Resolves once the group will get every record that is sent from then on. */
+  whenStarted(): Promise<void> {
+    return this.#starts.wait(this.#client, this.#groupId, this.#subscription, (unfetched) => {
+      const leaders = new Set(unfetched.map((partition) => this.#leaderOf(partition)));
+      this.#startFetches((nodeId) => leaders.has(nodeId));
+    });
+  }
+
   /** None after the timeout or an interrupt. It acquires records only while none are buffered. */
   poll(timeoutMs: number, countMax = Infinity): Promise<ConsumerRecord[]> {
     return this.#poller.poll(timeoutMs, () => {
-      const records = this.#takeBuffered(countMax);
-      if (records.length === 0) this.#startFetches();
-      return records;
+      const taken = this.#buffer.take(countMax, this.#client.ports.clock.ticksMs());
+      if (taken === null) this.#fetchFairly();
+      else for (const record of taken.records) this.#polled.set(record, taken.session);
+      return taken?.records ?? [];
     });
   }
 
@@ -113,46 +137,77 @@ export class ShareConsumer {
     session.locks.forget(record);
   }
 
+  /** For a polled record that is acknowledged much later. The result replaces it, and keeps no response in memory. */
+  withoutContent(record: ConsumerRecord): ConsumerRecord {
+    const session = this.#polled.get(record);
+    assert(session !== undefined, "the record was polled, and is not acknowledged");
+    const empty = { ...record, key: null, value: null, headers: [] };
+    this.#polled.delete(record);
+    this.#polled.set(empty, session);
+    session.locks.transfer(record, empty);
+    return empty;
+  }
+
+  /** Undoes the poll of a record. */
+  putBack(record: ConsumerRecord): void {
+    const session = this.#polled.get(record);
+    assert(session !== undefined, "the record was polled, and is not acknowledged");
+    this.#polled.delete(record);
+    this.#buffer.add(session, [record], this.#client.ports.clock.ticksMs());
+  }
+
   interrupt(): void {
     this.#poller.interrupt();
   }
 
-  /** @throws ClientError if the last acknowledgements fail */
-  async close(): Promise<void> {
+  /**
+   * With `givesBack`, the records that are not acknowledged do not count as delivered.
+   * @throws ClientError if the last acknowledgements fail
+   */
+  async close({ givesBack = false } = {}): Promise<void> {
     this.#isClosed = true;
-    for (const cancel of this.#renewals.values()) cancel();
+    for (const cancel of this.#upkeeps.values()) cancel();
+    this.#cancelHeadStart?.();
     await Promise.allSettled(this.#inFlight.values());
     this.#acknowledgeFailure = null;
-    await Promise.all([...this.#sessions.values()].map((session) => session.close()));
+    for (const record of this.#polled.keys()) this.putBack(record);
+    const closed = [...this.#sessions.values()].map(async (session) => {
+      if (givesBack) await session.giveBack(this.#buffer.takeOverdue(session, Infinity), CLOSE_TIMEOUT_MS);
+      await session.close();
+    });
+    await Promise.all(closed);
     // If the request is lost, the member's session expires.
     await this.#membership.leave().catch(() => {});
     if (this.#acknowledgeFailure !== null) throw new ClientError(this.#acknowledgeFailure);
   }
 
-  /** Skips the records whose locks have ended while they waited: the broker delivers those again. */
-  #takeBuffered(countMax: number): ConsumerRecord[] {
-    const nowMs = this.#client.ports.clock.ticksMs();
-    const taken: ConsumerRecord[] = [];
-    for (let first = this.#buffered[0]; first !== undefined && taken.length === 0; first = this.#buffered[0]) {
-      const { session, records } = first;
-      if (records.length <= countMax) this.#buffered.shift();
-      for (const record of records.splice(0, countMax)) {
-        if (session.locks.holds(record, nowMs)) {
-          this.#polled.set(record, session);
-          taken.push(record);
-        } else session.locks.forget(record);
-      }
-    }
-    return taken;
+  /**
+   * With long jobs, the first response fills the free handlers, and the other brokers' records are given back. Each of
+   * those brokers then gets a head start in turn. Otherwise only the nearest broker's records would ever be handled.
+   */
+  #fetchFairly(): void {
+    if (this.#cancelHeadStart !== null) return;
+    const [first] = this.#passedOver;
+    this.#startFetches((nodeId) => first === undefined || nodeId === first);
+    if (first === undefined) return;
+    this.#passedOver.delete(first);
+    this.#cancelHeadStart = this.#client.ports.clock.after(HEAD_START_MS, () => {
+      this.#cancelHeadStart = null;
+      this.#poller.notify();
+    });
   }
 
-  #startFetches(): void {
-    const leaderOf = ({ topic, partition }: SharePartition): number =>
-      this.#metadata.leaderOf(topic, partition).leaderId;
-    const byLeader = groupBy(this.#assigned.values(), leaderOf);
+  #leaderOf({ topic, partition }: SharePartition): number {
+    return this.#metadata.leaderOf(topic, partition).leaderId;
+  }
+
+  #startFetches(isWanted: (nodeId: number) => boolean): void {
+    if (this.#isClosed) return;
+    const unassigned = this.#starts.pending.filter((each) => !this.#assigned.has(partitionName(each)));
+    const byLeader = groupBy([...this.#assigned.values(), ...unassigned], (each) => this.#leaderOf(each));
     for (const [nodeId, session] of this.#sessions) if (!session.isEmpty) getOrInsert(byLeader, nodeId, () => []);
     for (const [nodeId, partitions] of byLeader) {
-      if (!this.#inFlight.has(nodeId)) this.#inTurn(nodeId, () => this.#fetch(nodeId, partitions));
+      if (isWanted(nodeId) && !this.#inFlight.has(nodeId)) this.#inTurn(nodeId, () => this.#fetch(nodeId, partitions));
     }
   }
 
@@ -165,22 +220,32 @@ export class ShareConsumer {
     this.#poller.watch(running);
   }
 
-  #scheduleRenewal(nodeId: number, session: ShareSession): void {
-    if (this.#isClosed || this.#renewals.has(nodeId) || !session.isBusy) return;
-    const renew = async (): Promise<void> => {
-      const failure = await session.renew().finally(this.#findLeadersIfLate(0));
-      if (failure !== null) {
-        const { message } = this.#client.explain(failure) as Error;
-        this.#events.warn(`The locks of records were not renewed, so they may be delivered again: ${message}`);
-      }
-      this.#renewals.delete(nodeId);
-      this.#scheduleRenewal(nodeId, session);
+  /** `renewedMs` is when the oldest of the session's locks began. */
+  #scheduleUpkeep(nodeId: number, session: ShareSession, renewedMs: number): void {
+    if (this.#isClosed || this.#upkeeps.has(nodeId) || !session.isBusy) return;
+    const { clock } = this.#client.ports;
+    const renewalInMs = Math.max(0, renewedMs + session.lockDurationMs / RENEWALS_PER_LOCK - clock.ticksMs());
+    const renews = renewalInMs <= UPKEEP_INTERVAL_MS;
+    const upkeep = async (): Promise<void> => {
+      await this.#upkeep(nodeId, session, renews).finally(this.#findLeadersIfLate(0));
+      this.#upkeeps.delete(nodeId);
+      this.#scheduleUpkeep(nodeId, session, renews ? clock.ticksMs() : renewedMs);
     };
-    const delayMs = session.lockDurationMs / RENEWALS_PER_LOCK;
-    this.#renewals.set(
-      nodeId,
-      this.#client.ports.clock.after(delayMs, () => this.#inTurn(nodeId, renew)),
-    );
+    const cancel = clock.after(Math.min(renewalInMs, UPKEEP_INTERVAL_MS), () => this.#inTurn(nodeId, upkeep));
+    this.#upkeeps.set(nodeId, cancel);
+  }
+
+  async #upkeep(nodeId: number, session: ShareSession, renews: boolean): Promise<void> {
+    const { clock } = this.#client.ports;
+    const overdue = this.#buffer.takeOverdue(session, clock.ticksMs());
+    const kept = await session.giveBack(overdue);
+    if (kept.length < overdue.length && this.#sessions.size > 1) this.#passedOver.add(nodeId);
+    this.#buffer.add(session, kept, clock.ticksMs());
+    await session.flush();
+    const failure = renews ? await session.renew() : null;
+    if (failure === null) return;
+    const { message } = this.#client.explain(failure) as Error;
+    this.#events.warn(`The locks of records were not renewed, so they may be delivered again: ${message}`);
   }
 
   async #fetch(nodeId: number, partitions: readonly SharePartition[]): Promise<void> {
@@ -190,14 +255,16 @@ export class ShareConsumer {
       if (nodeId < 0) throw new KafkaError("LEADER_NOT_AVAILABLE", "The partition does not exist or has no leader.");
       const session = getOrInsert(this.#sessions, nodeId, () => this.#newSession(nodeId));
       const result = await session.fetch(partitions, this.fetchRecordsMax());
-      this.#scheduleRenewal(nodeId, session);
-      if (result.records.length > 0) this.#buffered.push({ session, records: result.records });
+      const nowMs = this.#client.ports.clock.ticksMs();
+      this.#scheduleUpkeep(nodeId, session, nowMs);
+      this.#buffer.add(session, result.records, nowMs);
       failures = result.failures;
     } catch (failure) {
       failures = new Map(partitions.map((partition) => [partitionName(partition), failure]));
     }
     cancel();
     for (const key of partitions.map(partitionName)) {
+      this.#starts.fetched(key, !failures.has(key));
       if (failures.has(key)) this.#outages.failed(key, failures.get(key));
       else this.#outages.ended(key);
     }

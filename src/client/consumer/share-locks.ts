@@ -36,6 +36,13 @@ export class ShareLocks {
     if (this.#locks.get(key)?.record === record) this.#locks.delete(key);
   }
 
+  /** `successor` has the same offset. */
+  transfer(record: ConsumerRecord, successor: ConsumerRecord): void {
+    const key = keyOf(record);
+    const lock = this.#locks.get(key);
+    if (lock?.record === record) this.#locks.set(key, { ...lock, record: successor });
+  }
+
   /** The broker releases all records of a session that has ended. */
   forgetAll(): void {
     this.#locks.clear();

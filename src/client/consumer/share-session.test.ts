@@ -2,10 +2,11 @@
 import { expect, test } from "bun:test";
 import { code } from "../../../protocol/errors.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import { acknowledgeTypes } from "../../../protocol/share-acknowledge-types.ts";
 import { fakeClient, metadataOf, propertiesOf } from "../testing/fake-client.ts";
 import { fetchSettings } from "./settings.ts";
 import { ShareConsumer } from "./share-consumer.ts";
-import { acknowledgeTypes, ShareSession } from "./share-session.ts";
+import { ShareSession } from "./share-session.ts";
 
 const { accept, gap, release } = acknowledgeTypes;
 const [first, second] = [0, 1].map((partition) => ({ topic: "t", topicId: "id", partition }));

@@ -4,6 +4,7 @@
  */
 
 import { getOrInsert, groupBy } from "../../../base/portable.ts";
+import { code } from "../../../protocol/errors.ts";
 import { ShareAcknowledge, type ShareAcknowledgeResponse } from "../../../protocol/generated/share-acknowledge.ts";
 import {
   type AcknowledgementBatch,
@@ -11,6 +12,7 @@ import {
   type PartitionData,
   ShareFetch,
 } from "../../../protocol/generated/share-fetch.ts";
+import { acknowledgeTypes } from "../../../protocol/share-acknowledge-types.ts";
 import type { TopicPartition } from "../admin/topics.ts";
 import type { Client } from "../client.ts";
 import { check, failureOf, nullIfUnsupported } from "../errors.ts";
@@ -18,8 +20,6 @@ import { type ConsumerRecord, FetchedRecords } from "../requests/fetched-records
 import { partitionName } from "../topic-partitions.ts";
 import { CLOSE_TIMEOUT_MS, type FetchSettings } from "./settings.ts";
 import { ShareLocks } from "./share-locks.ts";
-
-export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface SharePartition extends TopicPartition {
   readonly topicId: string;
@@ -56,6 +56,8 @@ export class ShareSession {
   lockDurationMs = LOCK_DURATION_MS;
   readonly #options: ShareSessionOptions;
   #epoch = OPEN_EPOCH;
+  /** False once the broker has rejected the acknowledge type `giveBack`. */
+  #canGiveBack = true;
   /** The partitions that the broker has in this session. */
   #partitions = new Map<string, SharePartition>();
   /** Also those that have left the session: their records can still be held. */
@@ -70,7 +72,7 @@ export class ShareSession {
     return this.#partitions.size === 0 && this.#acknowledgements.size === 0;
   }
 
-  /** Whether `renew` has anything to do. */
+  /** Whether `flush` or `renew` has anything to do. */
   get isBusy(): boolean {
     return !this.locks.isEmpty || this.#acknowledgements.size > 0;
   }
@@ -127,19 +129,61 @@ export class ShareSession {
     }
   }
 
+  /** Sends the pending acknowledgements without a fetch. Never rejects. */
+  async flush(): Promise<void> {
+    if (this.#acknowledgements.size === 0) return;
+    try {
+      const response = await this.#send(this.#takeAcknowledgements(this.#partitionsOf(this.#acknowledgements)), false);
+      const rejection = response.responses.flatMap(({ partitions }) => partitions).find((each) => each.errorCode !== 0);
+      if (rejection !== undefined) this.#options.onAcknowledgeFailure(failureOf(rejection));
+    } catch (failure) {
+      this.#options.onAcknowledgeFailure(failure);
+      this.#reset();
+    }
+  }
+
   /**
-   * Sends the pending acknowledgements, and then renews the locks of the records that are still held (KIP-1222). These
-   * are two requests, because a broker that rejects a renewal also undoes the partition's acknowledgements beside it.
-   * Resolves with the reason if a lock was not renewed, and otherwise with null.
+   * Renews the locks of the records that are still held (KIP-1222). It is a request of its own, because a broker that
+   * rejects a renewal also undoes the partition's acknowledgements beside it. Resolves with the reason if a lock was
+   * not renewed, and otherwise with null.
    */
   async renew(): Promise<unknown> {
     try {
-      if (this.#acknowledgements.size > 0) await this.#flush();
       return await this.#renewLocks();
     } catch (failure) {
       this.#reset();
       return failure;
     }
+  }
+
+  /**
+   * Returns records to the group without using up a delivery, and resolves with those that the member has to keep.
+   * Apache Kafka counts every release, so there only a first delivery is released: otherwise a record could reach its
+   * limit without ever getting to a handler. Never rejects.
+   */
+  async giveBack(records: readonly ConsumerRecord[], timeoutMs?: number): Promise<ConsumerRecord[]> {
+    const { client } = this.#options;
+    const held = records.filter((record) => this.locks.holds(record, client.ports.clock.ticksMs()));
+    if (this.#canGiveBack && held.length > 0) {
+      try {
+        const { responses } = await this.#send(this.#topicsWith(held, acknowledgeTypes.giveBack), false, timeoutMs);
+        const results = responses.flatMap(({ partitions }) => partitions);
+        // A leader that has reloaded its state reports offsets that it does not know with this code too.
+        this.#canGiveBack = !results.some(
+          (each) => each.errorCode === code("INVALID_REQUEST") && !each.errorMessage?.includes("not found"),
+        );
+      } catch (failure) {
+        if (this.#acknowledgements.size > 0) this.#options.onAcknowledgeFailure(failure);
+        this.#reset();
+      }
+    }
+    const kept = new Set<ConsumerRecord>();
+    for (const record of this.#canGiveBack ? [] : held) {
+      if (record.deliveryCount === 1) this.acknowledge(record, record.offset, record.offset, acknowledgeTypes.release);
+      else kept.add(record);
+    }
+    for (const record of records) if (!kept.has(record)) this.locks.forget(record);
+    return [...kept];
   }
 
   /** Sends the last acknowledgements. The broker releases the other acquired records. No fetch may be in flight. */
@@ -156,24 +200,11 @@ export class ShareSession {
     }
   }
 
-  async #flush(): Promise<void> {
-    try {
-      const response = await this.#send(this.#takeAcknowledgements(this.#partitionsOf(this.#acknowledgements)), false);
-      const rejection = response.responses.flatMap(({ partitions }) => partitions).find((each) => each.errorCode !== 0);
-      if (rejection !== undefined) this.#options.onAcknowledgeFailure(failureOf(rejection));
-    } catch (failure) {
-      this.#options.onAcknowledgeFailure(failure);
-      throw failure;
-    }
-  }
-
   async #renewLocks(): Promise<unknown> {
     const { clock } = this.#options.client.ports;
     const records = this.locks.renewable(clock.ticksMs());
     if (records.length === 0) return null;
-    const renewals = new Map<string, AcknowledgementBatch[]>();
-    for (const each of records) addAcknowledgement(renewals, each, each.offset, each.offset, acknowledgeTypes.renew);
-    const response = await this.#send(topicsOf(this.#partitionsOf(renewals), renewals), true).catch(nullIfUnsupported);
+    const response = await this.#send(this.#topicsWith(records, acknowledgeTypes.renew), true).catch(nullIfUnsupported);
     let reason: unknown =
       response === null ? new Error("The broker cannot renew locks; Kafka 4.2 and later can.") : null;
     const renewed = new Set<string>();
@@ -191,10 +222,20 @@ export class ShareSession {
     return reason;
   }
 
-  async #send(topics: FetchTopic[], isRenewAck: boolean): Promise<ShareAcknowledgeResponse> {
+  #topicsWith(records: readonly ConsumerRecord[], type: number): FetchTopic[] {
+    const batches = new Map<string, AcknowledgementBatch[]>();
+    for (const each of records) addAcknowledgement(batches, each, each.offset, each.offset, type);
+    return topicsOf(this.#partitionsOf(batches), batches);
+  }
+
+  async #send(
+    topics: FetchTopic[],
+    isRenewAck: boolean,
+    timeoutMs = this.#options.client.requestTimeoutMs,
+  ): Promise<ShareAcknowledgeResponse> {
     const { client, nodeId, groupId, memberId } = this.#options;
     const request = { groupId, memberId, shareSessionEpoch: this.#epoch, isRenewAck, topics };
-    const response = await client.send(nodeId, ShareAcknowledge, request, { purpose });
+    const response = await client.send(nodeId, ShareAcknowledge, request, { purpose, timeoutMs });
     this.#advance(response);
     return response;
   }

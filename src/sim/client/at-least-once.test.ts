@@ -250,6 +250,7 @@ describe("handlers that fail", () => {
   for (const [name, error, attempts, restart] of [
     ["a plain error", new Error("down"), 4, true],
     ["a TypeError", new TypeError("bug"), 1, false],
+    ["a network error of fetch", new TypeError("fetch failed"), 4, true],
     ["retriable: false", wrapping(new Error("invalid")), 1, false],
     ["a retriable first cause", wrapping(retriable), 4, true],
   ]) {

@@ -158,3 +158,21 @@ scenario("pausing a topic pauses its retries, and a new group reads retries from
   const next = await s.start(options);
   await s.until(() => next.seen.includes("a"));
 });
+
+test.each([{}, { concurrency: 4 }])(
+  "a handler's own commit of a retried message does not move the group back: %j",
+  (options) =>
+    Scenario.run(async (s) => {
+      await s.send(Array.from({ length: 50 }, (_, n) => `m${n}`));
+      const member = await s.member();
+      let attempts = 0;
+      const eachMessage = async ({ topic, partition, message }) => {
+        if (attempts++ === 0) throw new Error("busy");
+        await member.consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]);
+      };
+      await s.run(member, { ...options, eachMessage, retryTopics: { delays: [5_000], deadLetterTopic: "dead" } });
+      await s.until(() => member.seen.length === 50);
+      await member.consumer.disconnect();
+      expect(await s.committed()).toBe(50);
+    }),
+);

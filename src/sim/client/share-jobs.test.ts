@@ -1,7 +1,8 @@
-/** A share group whose handlers take longer than the lock of a record, which is 30 s. */
+/** Where a share group starts, and jobs that fail or take longer than the lock of a record, which is 30 s. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { IncrementalAlterConfigs } from "../../../protocol/generated/incremental-alter-configs.ts";
-import { isolate } from "./processes.ts";
+import { ConfigResourceTypes } from "../../client/api/index.ts";
+import { isolate, kill } from "./processes.ts";
 import { numbered, Scenario } from "./scenario.ts";
 
 setDefaultTimeout(120_000);
@@ -152,3 +153,121 @@ for (const isOutage of [false, true]) {
     },
   );
 }
+
+for (const restartsBroker of [false, true]) {
+  scenario(
+    `jobs are delivered that were sent while the only worker restarted (broker too: ${restartsBroker})`,
+    async (s) => {
+      await s.send(["old"]);
+      const { consumer } = await startWorker(s, []);
+      await s.sleep(2_000);
+      await consumer.disconnect();
+      if (restartsBroker) await s.cluster.outage(1_000);
+      await Promise.all([s.send(["a", "b"]), s.send(["c"], 1)]);
+      const { done } = await startWorker(s, []);
+      await s.sleep(10_000);
+      expect(done.sort()).toEqual(["a", "b", "c"]);
+    },
+  );
+}
+
+scenario(
+  "a job that is sent after run is delivered, also in the partitions of a member that died as it joined",
+  async (s) => {
+    const doomed = s.cluster.process();
+    const first = doomed.kafka.shareConsumer({ groupId: "jobs" });
+    await first.subscribe({ topics: ["t"] });
+    first.on(first.events.REQUEST, ({ payload }) => {
+      if (payload.apiKey === 76 && s.cluster.site.lines.some((line) => line.includes("GroupId jobs")))
+        kill(s.cluster.site, doomed);
+    });
+    void first.run({ eachMessage() {} });
+    await s.until(() => !doomed.life.alive);
+    const { done } = await startWorker(s, []);
+    await Promise.all([s.send(["a"]), s.send(["b"], 1)]);
+    await s.until(() => done.length === 2);
+  },
+);
+
+scenario("jobs outlast a failure of three seconds, and other jobs go on meanwhile", async (s) => {
+  await configure(s);
+  let backMs = null;
+  const eachMessage = ({ message }) => {
+    backMs ??= s.nowMs + 3_000;
+    if (String(message.value) !== "other" && s.nowMs < backMs) throw new Error("The database is away.");
+  };
+  const { done } = await startWorker(s, [], { eachMessage });
+  await s.send([...numbered("j", 5), "other"]);
+  await s.sleep(1_000);
+  expect(done).toEqual(["other"]);
+  await s.until(() => done.length === 6);
+});
+
+scenario("a job waits by the retry option, also beyond its lock, and the broker logs when it gives up", async (s) => {
+  await configure(s);
+  const times = [];
+  const eachMessage = () => Promise.reject(new Error(`attempt ${times.push(s.nowMs)}`));
+  await startWorker(s, [], { eachMessage }, { retry: { initialRetryTime: 10_000, maxRetryTime: 50_000, factor: 0 } });
+  await s.send(["a"]);
+  await s.sleep(200_000);
+  expect(times.slice(1).map((ms, at) => Math.floor((ms - times[at]) / 1_000))).toEqual([10, 20, 40, 50]);
+  expect(s.cluster.site.lines.join()).toContain("gave up on offsets 0 of t-0 after 5 deliveries");
+});
+
+scenario("the jobs behind a long one go to an idle worker, and lose no delivery", async (s) => {
+  await configure(s);
+  await s.cluster.recreateTopic("t", 1);
+  await s.send([...numbered("a", 600), "long:150", ...numbered("b", 399)]);
+  const starts = [];
+  await startWorker(s, starts);
+  await s.until(() => starts.includes("long:150 1"));
+  await startWorker(s, starts);
+  await s.sleep(10_000);
+  expect(starts.filter((each) => each.endsWith(" 1"))).toHaveLength(1_000);
+});
+
+scenario(
+  "a worker with long jobs takes those of all brokers in turn",
+  async (s) => {
+    await configure(s);
+    await s.cluster.deleteTopic("t");
+    const replicaAssignment = [0, 1, 2].map((partition) => ({ partition, replicas: [partition + 1] }));
+    await s.cluster
+      .process()
+      .kafka.admin()
+      .createTopics({ topics: [{ topic: "t", replicaAssignment }] });
+    for (const partition of [0, 1, 2]) await s.send(Array(9).fill(`${partition}:5`), partition);
+    const starts = [];
+    await startWorker(s, starts);
+    await s.until(() => starts.length >= 9);
+    expect(starts.slice(0, 9).sort()).toEqual([0, 1, 2].flatMap((partition) => Array(3).fill(`${partition}:5 1`)));
+  },
+  3,
+);
+
+scenario(
+  "fromBeginning reads old jobs, and keeps the group's other configs, which admin sets",
+  async (s) => {
+    await s.send(["old"]);
+    const { kafka } = s.cluster.process();
+    const [admin, consumer, seen] = [kafka.admin(), kafka.shareConsumer({ groupId: "77" }), []];
+    const group = { type: ConfigResourceTypes.GROUP, name: "77" };
+    const configNames = ["share.auto.offset.reset", "share.delivery.count.limit"];
+    await admin.alterConfigs({ resources: [{ ...group, configEntries: [{ name: configNames[1], value: "9" }] }] });
+    await consumer.subscribe({ topics: ["t"], fromBeginning: true });
+    await consumer.run({ eachMessage: ({ message }) => void seen.push(message) });
+    await s.until(() => seen.length === 1);
+    const { resources } = await admin.describeConfigs({ resources: [{ ...group, configNames }] });
+    expect(resources[0].configEntries.map(({ configValue }) => configValue).sort()).toEqual(["9", "earliest"]);
+  },
+  3,
+);
+
+scenario("a group that starts some time ago starts at the end of a partition without such records", async (s) => {
+  await configure(s, { "share.auto.offset.reset": "by_duration:PT1S" });
+  await (await startWorker(s, [])).consumer.disconnect();
+  await s.send(["a"]);
+  await s.sleep(5_000);
+  const { done } = await startWorker(s, []);
+  await s.until(() => done.length === 1);
+});

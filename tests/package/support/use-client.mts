@@ -37,6 +37,12 @@ for await (const payload of consumer) {
   if (key === CompressionTypes.ZSTD) break;
 }
 
+export function signals(): void {
+  void consumer.run({ eachMessage: async ({ signal }) => signal.throwIfAborted() });
+  void consumer.run({ eachBatch: async ({ signal }) => signal.throwIfAborted() });
+  void kafka.shareConsumer({ groupId: topic }).run({ eachMessage: ({ signal }) => signal.throwIfAborted() });
+}
+
 export function wrongCalls(): void {
   // @ts-expect-error a key of this topic is a number
   void orders.encode([{ key: "17", value: null }]);

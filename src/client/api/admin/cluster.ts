@@ -64,7 +64,9 @@ function askOwners<Resource extends { readonly type: number; readonly name: stri
   requestOf: (own: Resource[]) => Request,
 ): Promise<Response[]> {
   const ownerOf = ({ type, name }: Resource): number | null =>
-    type !== ConfigResourceTypes.TOPIC && /^\d+$/.test(name) ? Number(name) : null;
+    type !== ConfigResourceTypes.TOPIC && type !== ConfigResourceTypes.GROUP && /^\d+$/.test(name)
+      ? Number(name)
+      : null;
   const ask = ([nodeId, own]: [number | null, Resource[]]): Promise<Response> =>
     nodeId === null ? askResponsive(client, message, requestOf(own)) : askNode(client, nodeId, message, requestOf(own));
   return Promise.all(Array.from(groupBy(resources, ownerOf), ask));

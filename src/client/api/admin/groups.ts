@@ -1,4 +1,5 @@
 /** The admin client's methods for groups and their offsets. */
+
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import { DescribeGroups } from "../../../../protocol/generated/describe-groups.ts";
 import { alterOffsets, askCoordinator, committedOffsets, deleteGroup, listGroups } from "../../admin/groups.ts";
@@ -6,6 +7,7 @@ import { offsetTimes } from "../../admin/leaders.ts";
 import type { TopicPartition } from "../../admin/topics.ts";
 import type { Client } from "../../client.ts";
 import { isError } from "../../consumer/membership.ts";
+import { parseStartMark } from "../../consumer/start-marks.ts";
 import { check } from "../../errors.ts";
 import { byTopic, partitionName } from "../../topic-partitions.ts";
 import { asBuffer } from "../bytes.ts";
@@ -118,7 +120,7 @@ export const groupMethods = {
       partitions: own.map(({ partition, offset, metadata }) => ({
         partition,
         offset: String(offset),
-        metadata: metadata || null,
+        metadata: metadata && parseStartMark(metadata) === null ? metadata : null,
       })),
     }));
   },

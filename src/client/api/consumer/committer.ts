@@ -19,6 +19,8 @@ export interface CommitterOptions {
   readonly client: Client;
   readonly group: GroupConsumer;
   readonly config: CommitConfig;
+  /** Whether the topic's failed messages come back from retry topics. */
+  hasRetryTopics(topic: string): boolean;
   /** An automatic commit was rejected for good. */
   onFatal(failure: unknown): void;
 }
@@ -60,9 +62,20 @@ export class Committer {
     if (deleted !== undefined) return Promise.reject(deletedTopic(deleted.feed.topic));
     const positions = offsets.map((each) => group.commits.positionOf(each));
     return this.#inTurn(() => {
-      for (const owned of group.ownedOf(positions)) owned.yieldToGivenOffset();
-      return positions;
+      const current = positions.filter((each) => !this.#isOfRetriedMessage(each));
+      for (const owned of group.ownedOf(current)) owned.yieldToGivenOffset();
+      return current;
     });
+  }
+
+  /**
+   * A handler sees a retried message with its first offset. The partition has long gone past that, and may be another
+   * member's, so committing it would move the group back.
+   */
+  #isOfRetriedMessage(given: NextOffset): boolean {
+    if (!this.#options.hasRetryTopics(given.topic)) return false;
+    const owned = this.#options.group.owned.get(partitionName(given));
+    return owned === undefined || owned.isLost || given.offset < Math.max(owned.committed.offset, owned.resolved);
   }
 
   commitUncommitted(): Promise<void> {

@@ -34,6 +34,7 @@ import { Controls } from "./controls.ts";
 import { consumerEvents } from "./events.ts";
 import { GroupSession } from "./group-session.ts";
 import { MessageIterator } from "./iterator.ts";
+import { MatchedTopics } from "./matched-topics.ts";
 import { isRetryTopicName, retryPlan } from "./retry-plan.ts";
 import { checkRunOptions, commitRules } from "./run-options.ts";
 import { groupProperties, groupRules, runSettings } from "./settings.ts";
@@ -47,6 +48,8 @@ const subscribeRules: Rules<Subscription> = {
   topics: is.array,
   fromBeginning: is.boolean,
 };
+
+const ITERATOR = Symbol("the iterator of messages()");
 
 /** What exists from `run` on. */
 interface Run {
@@ -94,6 +97,7 @@ class ConsumerState {
   readonly #topics = new Map<string, Reset>();
   /** The topics that `subscribe` was given by name. A pattern has matched the others. */
   readonly #named = new Set<string>();
+  readonly #patterns = new Map<RegExp, Reset>();
   /** By topic, as of `subscribe`. */
   readonly #partitionCounts = new Map<string, number>();
   #run: Run | null = null;
@@ -128,30 +132,38 @@ class ConsumerState {
         this.#topics.set(topic, reset);
         this.#partitionCounts.set(topic, count);
       }
+      for (const topic of wanted) if (topic instanceof RegExp) this.#patterns.set(topic, reset);
     } catch (failure) {
       for (const topic of added) this.#topics.delete(topic);
       throw failure;
     }
   }
 
-  async run(given: ConsumerRunConfig): Promise<void> {
+  async run(given: ConsumerRunConfig & { readonly [ITERATOR]?: MessageIterator }): Promise<void> {
     const { warn } = this.#connection;
     const config = checkRunOptions(given, warn);
     if (this.#run?.supervisor.isStopping) await this.#run.supervisor.ended;
     if (this.#isRunning) warn("Ignoring a call of run(): the consumer is already running.");
-    else await this.#start(config, null).supervisor.started;
+    else await this.#start(config, given[ITERATOR] ?? null).supervisor.started;
   }
 
   messages(given: CommitConfig): MessageIterator {
     const config = checkOptions("messages", given, commitRules, this.#connection.warn);
     if (this.#isRunning) throw new KafkaJSNonRetriableError("The consumer is already running.");
-    const iterator: MessageIterator = new MessageIterator(() => this.stop(run));
-    const run = this.#start({ ...config, eachMessage: iterator.handler }, iterator);
-    void run.supervisor.ended.then((error) => iterator.end(error));
+    config.signal?.throwIfAborted();
+    const iterator: MessageIterator = new MessageIterator(async () => {
+      if (this.#run?.iterator === iterator) await this.stop();
+    });
+    // Through the public `run`, which instrumentation for kafkajs wraps, such as OpenTelemetry's.
+    const options = { ...config, eachMessage: iterator.handler, [ITERATOR]: iterator };
+    this.#consumer()
+      .run(options)
+      .catch((error: Error) => iterator.end(error));
     return iterator;
   }
 
-  async stop(run = this.#run): Promise<void> {
+  async stop(): Promise<void> {
+    const run = this.#run;
     const stopped = run?.supervisor.stop();
     run?.iterator?.interrupt();
     await stopped;
@@ -194,7 +206,7 @@ class ConsumerState {
   #start(config: ConsumerRunConfig, iterator: MessageIterator | null): Run {
     config.signal?.throwIfAborted();
     const [connection, members] = [this.#connection, this.#members];
-    const { groupId, partitionAssigners } = this.#config;
+    const { groupId, partitionAssigners, matchNewTopics = true } = this.#config;
     const subscribed = this.#topics;
     const matched = [...subscribed.keys()].filter((topic) => !this.#named.has(topic));
     const plan =
@@ -213,15 +225,20 @@ class ConsumerState {
       plan?.stages.get(topic)?.failureCount === 0 ? count : [],
     );
     const controls = new Controls();
-    const options = {
+    const topics = {
       connection,
+      resets: new Map(plan === undefined ? subscribed : resets),
+      starts: new StartPositions(),
+      retryPlan: plan ?? null,
+    };
+    const patterns = this.#patterns;
+    const options = {
+      ...topics,
+      matched: matchNewTopics && patterns.size > 0 ? new MatchedTopics({ ...topics, patterns, matched }) : null,
       config,
       controls,
       members,
       assigners: partitionAssigners ?? [PartitionAssigners.roundRobin, PartitionAssigners.range],
-      resets: new Map(plan === undefined ? subscribed : resets),
-      starts: new StartPositions(),
-      retryPlan: plan ?? null,
       settings: runSettings(this.#config, config, sourceCounts, connection.warn),
       inContext: captureContext(),
       onControls: () => this.session?.followControls(),
@@ -235,7 +252,8 @@ class ConsumerState {
       return last;
     };
     const supervisor = new Supervisor(connection, groupId, open, config.signal);
-    void supervisor.ended.then(async () => {
+    void supervisor.ended.then(async (error) => {
+      iterator?.end(error);
       last?.cutOffHandlers();
       await last?.handlersReturned;
       if (last !== null) members.remove(last.member);

@@ -25,6 +25,7 @@ import type { Controls } from "./controls.ts";
 import { reportTimeout } from "./handler-call.ts";
 import type { Dispatcher, HandlerHost, RunningHandler } from "./handlers.ts";
 import { KeyDispatcher } from "./key-dispatcher.ts";
+import type { MatchedTopics } from "./matched-topics.ts";
 import { OwnedPartition } from "./owned-partition.ts";
 import { findStuckHandler, onlyStuckHandlersRun, type ProgressWatch } from "./progress-watch.ts";
 import type { RetryPlan } from "./retry-plan.ts";
@@ -46,6 +47,8 @@ export interface GroupSessionOptions {
   /** Where each subscribed topic starts without a committed offset. */
   readonly resets: ReadonlyMap<string, OffsetReset>;
   readonly starts: StartPositions;
+  /** Null if the consumer's topics are fixed. */
+  readonly matched: MatchedTopics | null;
   readonly retryPlan: RetryPlan | null;
   readonly settings: RunSettings;
   /** The asynchronous context of `run`'s caller. */
@@ -87,7 +90,7 @@ export class GroupSession implements Session, HandlerHost {
   #onFailure: (error: Error) => Promise<unknown> = async () => {};
 
   constructor(client: Client, options: GroupSessionOptions) {
-    const { connection, config, resets, starts, retryPlan } = options;
+    const { connection, config, resets, starts, retryPlan, matched } = options;
     const { rebalanceTimeoutMs, serverAssignor, progressTimeoutMs } = options.settings;
     const groupId = client.properties.string("group.id") as string;
     const onFatal = (failure: unknown): void => this.fail(failure);
@@ -97,7 +100,10 @@ export class GroupSession implements Session, HandlerHost {
     };
     const assignors = assignorsOf(options.assigners, { cluster, groupId, logger: connection.logger }, retryPlan);
     const group: GroupConsumer<OwnedPartition> = new GroupConsumer(client, {
-      topics: [...resets.keys()],
+      topics:
+        matched === null
+          ? [...resets.keys()]
+          : { patterns: matched.firstMatches, find: () => this.#findTopics(matched) },
       listener: this.#listener(),
       Progress: OwnedPartition,
       settings: { rebalanceTimeoutMs, serverAssignor, assignors },
@@ -123,7 +129,8 @@ export class GroupSession implements Session, HandlerHost {
     this.config = config;
     this.loop = group.loop;
     this.owned = group.owned;
-    this.committer = new Committer({ connection, client, group, config, onFatal });
+    const hasRetryTopics = (topic: string): boolean => Boolean(retryPlan?.stages.get(topic)?.next);
+    this.committer = new Committer({ connection, client, group, config, hasRetryTopics, onFatal });
     this.turns = new TurnTaker(client.ports.clock);
     this.retryTopics = retryPlan && new RetryTopics(retryPlan, this);
     this.member = new TransactionMember({ host: this, group, topics: resets });
@@ -270,6 +277,12 @@ export class GroupSession implements Session, HandlerHost {
     owned.handlingSinceMs = Infinity;
     owned.endDelivery();
     this.member.followTransaction(owned);
+  }
+
+  async #findTopics(matched: MatchedTopics): Promise<string[]> {
+    const names = await matched.refresh(this.client);
+    for (const name of matched.names) this.#group.metadata.neverCreated.add(name);
+    return names;
   }
 
   /** A partition of a retry topic is paused with that of its source. */

@@ -9,6 +9,7 @@ import type { ConsumerRunConfig } from "../types/consumer.ts";
 import type { Committer } from "./committer.ts";
 import type { Cancellation } from "./handler-call.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
+import { isProgramError } from "./program-errors.ts";
 import type { RetryTopics } from "./retry-topics.ts";
 import type { TurnTaker } from "./turn-taker.ts";
 
@@ -70,8 +71,6 @@ export interface Dispatcher {
   advance(): void;
 }
 
-/** These are mistakes in the code, which a retry repeats. */
-const programErrors = new Set(["RangeError", "ReferenceError", "SyntaxError", "TypeError"]);
 /** A commit, or the offsets of a transaction, came too late: for a generation of the group, or for their topic. */
 const tooLateErrors = new Set<string>([...lateCommitErrors, "UNKNOWN_TOPIC_ID"]);
 /** Causes can form a cycle. */
@@ -122,7 +121,7 @@ export function handlerFailed(
     return retry.delayMs(0, ports.random);
   }
   // As in kafkajs, a first cause that is retriable outweighs the errors that wrap it.
-  const isFinal = causes[0]?.retriable === false || programErrors.has(error.name);
+  const isFinal = causes[0]?.retriable === false || isProgramError(causes);
   if (isFinal && causes.at(-1)?.retriable !== true) host.fail(new KafkaJSNonRetriableError(error, { cause: error }));
   else if (attempts.failures >= retry.retries && host.config.concurrency === undefined)
     host.fail(retry.exceeded(error));

@@ -34,6 +34,11 @@ export interface RetryPlan {
   readonly stages: ReadonlyMap<string, Stage>;
   /** As in its stage, but also for a topic that only another member of the group reads. */
   failureCountOf(topic: string): number;
+  /**
+   * Adds the stages of a topic that a pattern has matched later, and returns them. A retry or dead-letter topic has
+   * none.
+   */
+  addMatched(source: string): Stage[];
 }
 
 export const isRetryTopicName = (topic: string): boolean => RETRY_TOPIC_NAME.test(topic);
@@ -65,17 +70,26 @@ export function retryPlan(
     warn(`${message}; they are left out of it.`);
   }
   const stages = new Map<string, Stage>();
-  for (const source of sources) {
-    let next: Stage | null = null;
+  const add = (source: string): Stage[] => {
+    const added: Stage[] = [];
     for (let failureCount = delays.length; failureCount >= 0; failureCount--) {
       const topic = failureCount === 0 ? source : checkName(`${prefix}.${source}.retry-${failureCount - 1}`, "prefix");
-      next = { topic, source, failureCount, delayMs: delaysMs[failureCount] as number, next };
-      stages.set(topic, next);
+      added.push({
+        topic,
+        source,
+        failureCount,
+        delayMs: delaysMs[failureCount] as number,
+        next: added.at(-1) ?? null,
+      });
     }
-  }
+    for (const stage of added) stages.set(stage.topic, stage);
+    return added;
+  };
+  for (const source of sources) add(source);
+  const addMatched = (source: string): Stage[] => (isLeftOut(source) || isRetryTopicName(source) ? [] : add(source));
   if (stages.has(deadLetterTopic))
     throw new KafkaJSNonRetriableError(`The deadLetterTopic ${deadLetterTopic} is also a retry topic.`);
-  return { deadLetterTopic, stages, failureCountOf };
+  return { deadLetterTopic, stages, failureCountOf, addMatched };
 }
 
 function checkName(topic: string, option: string): string {

@@ -31,9 +31,12 @@ export const groupRules: Rules<ConsumerConfig> = {
   groupProtocol: is.oneOf("classic", "consumer"),
   groupRemoteAssignor: is.name,
   groupInstanceId: is.name,
+  matchNewTopics: is.boolean,
 };
 
-/** With `minBytes` 1, a longer wait delivers no message differently; it only delays a seek, a resume or a new partition. */
+/**
+ * With `minBytes` 1, a longer wait delivers no message differently; it only delays a seek, a resume or a new partition.
+ */
 const IDLE_WAIT_MAX_MS = 500;
 const REBALANCE_TIMEOUT_MS = 60_000;
 /** What a rebalance needs beside a handler's own time: for overtaken messages, a retry's copy and the commit. */
@@ -85,7 +88,8 @@ export function runSettings(
   return {
     rebalanceTimeoutMs,
     serverAssignor: serverAssignorOf(config, run, sourceCounts, warn),
-    // A program for kafkajs allows for a slow handler with a long `sessionTimeout`, and often leaves `rebalanceTimeout` as it is.
+    // A program for kafkajs allows for a slow handler with a long `sessionTimeout`, and often leaves `rebalanceTimeout`
+    // as it is.
     progressTimeoutMs: Math.max(rebalanceTimeoutMs, config.sessionTimeout ?? 0),
     shutdownTimeoutMs: config.shutdownTimeout ?? null,
   };

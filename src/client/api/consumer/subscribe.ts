@@ -7,6 +7,9 @@ import { expect, is, rule } from "../options.ts";
 
 const topicRule = rule("a name or a RegExp", (value) => is.name.accepts(value) || value instanceof RegExp);
 
+/** Unlike `test`, `search` keeps no position between calls with a global pattern. */
+export const isMatch = (topic: string, pattern: RegExp): boolean => topic.search(pattern) >= 0;
+
 /**
  * The partition count of each topic, by name. A pattern matches the topics that exist now.
  * @throws KafkaError for a topic that neither exists nor is created
@@ -31,8 +34,7 @@ export async function findTopics(client: Client, topics: readonly (string | RegE
   if (names.length > 0) await client.retry(requireAll, { when, timeoutMs });
   if (patterns.length === 0) return found;
   for (const { name, partitions } of (await client.retry(() => client.metadata(null), { timeoutMs })).topics) {
-    // Unlike `test`, `search` keeps no position between calls with a global pattern.
-    if (name !== null && patterns.some((pattern) => name.search(pattern) >= 0)) found.set(name, partitions.length);
+    if (name !== null && patterns.some((pattern) => isMatch(name, pattern))) found.set(name, partitions.length);
   }
   return found;
 }

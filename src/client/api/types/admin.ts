@@ -79,21 +79,21 @@ export type SeekEntry = PartitionOffset;
 /** A group's committed offset in one partition, with the text that was committed with it. */
 export type FetchOffsetsPartition = PartitionOffset & { metadata: string | null };
 
-/** A topic or broker whose configs to describe. */
+/** A topic, group or broker whose configs to describe. */
 export interface ResourceConfigQuery {
   /** The kind of resource. */
   type: ConfigResourceTypes;
-  /** The topic's name, or the broker's id as text. */
+  /** The topic's name, the group's id, or the broker's id as text. */
   name: string;
   /** The configs to return. Default: all. */
   configNames?: string[] | undefined;
 }
 
-/** A topic or broker whose configs to replace. */
+/** A topic, group or broker whose configs to replace. */
 export interface IResourceConfig {
   /** The kind of resource. */
   type: ConfigResourceTypes;
-  /** The topic's name, or the broker's id as text. */
+  /** The topic's name, the group's id, or the broker's id as text. */
   name: string;
   /** All dynamic configs that the resource will have. */
   configEntries: IResourceConfigEntry[];
@@ -131,7 +131,7 @@ interface Result {
 
 /** The broker's result for one topic or broker. */
 interface ResourceResult extends Result {
-  /** The topic's name, or the broker's id as text. */
+  /** The topic's name, the group's id, or the broker's id as text. */
   resourceName: string;
   /** The kind of resource. */
   resourceType: ConfigResourceTypes;
@@ -334,7 +334,7 @@ export interface Admin extends Connectable<ConnectionEventMap<"admin">> {
     controller: number | null;
     clusterId: string;
   }>;
-  /** Returns the configs of topics or brokers, each with its value and where that comes from. */
+  /** Returns the configs of topics, groups or brokers, each with its value and where that comes from. */
   describeConfigs(options: {
     resources: ResourceConfigQuery[];
     includeSynonyms?: boolean | undefined;

@@ -69,6 +69,11 @@ export interface ConsumerConfig extends ShareConsumerConfig {
   groupRemoteAssignor?: string | undefined;
   /** Makes this a static member, which keeps its partitions through a restart. */
   groupInstanceId?: string | undefined;
+  /**
+   * Whether a pattern also matches topics that are created after `subscribe`. The consumer finds them within
+   * `metadataMaxAge`, and reads them from their beginning. Default: true.
+   */
+  matchNewTopics?: boolean | undefined;
 }
 
 /** What an assigner may ask about the topics of the group. */
@@ -226,6 +231,9 @@ export interface EachBatchPayload extends Pick<EachMessagePayload, "heartbeat" |
   isStale(): boolean;
 }
 
+/** A payload as the consumer passes it, which always has its `signal`. */
+export type WithSignal<Payload> = Payload & { signal: AbortSignal };
+
 /** Handles one message, which counts as processed when the handler returns. */
 export type EachMessageHandler = (payload: EachMessagePayload) => Promise<void> | void;
 /** Handles the messages of one batch. */
@@ -262,11 +270,17 @@ export interface ConsumerRunConfig extends CommitConfig {
   eachBatchAutoResolve?: boolean | undefined;
   /** The handlers of this many partitions run at once. Default: 1. */
   partitionsConsumedConcurrently?: number | undefined;
-  /** This many `eachMessage` handlers run at once, also within a partition. Messages with the same key stay in order. */
+  /**
+   * This many `eachMessage` handlers run at once, also within a partition. Messages with the same key stay in order.
+   */
   concurrency?: number | undefined;
-  /** With `concurrency`: how many bytes of messages the consumer holds, for all partitions together. Default: 32 MiB. */
+  /**
+   * With `concurrency`: how many bytes of messages the consumer holds, for all partitions together. Default: 32 MiB.
+   */
   bufferMemory?: number | undefined;
-  /** A message whose `eachMessage` fails goes to another topic, and its partition goes on. That gives up order by key. */
+  /**
+   * A message whose `eachMessage` fails goes to another topic, and its partition goes on. That gives up order by key.
+   */
   retryTopics?: RetryTopicsConfig | undefined;
   /** A call of the handler that takes longer counts as failed, and its `signal` is aborted. Default: no limit. */
   handlerTimeout?: number | undefined;
@@ -274,6 +288,14 @@ export interface ConsumerRunConfig extends CommitConfig {
   eachBatch?: EachBatchHandler | undefined;
   /** Called with each message. If it throws, the message is delivered again. */
   eachMessage?: EachMessageHandler | undefined;
+}
+
+/** The options of `run`, with handlers that rely on their `signal`. */
+export interface ConsumerRunOptions extends Omit<ConsumerRunConfig, "eachBatch" | "eachMessage"> {
+  /** Called with each fetched batch of a partition. */
+  eachBatch?: ((payload: WithSignal<EachBatchPayload>) => Promise<void> | void) | undefined;
+  /** Called with each message. If it throws, the message is delivered again. */
+  eachMessage?: ((payload: WithSignal<EachMessagePayload>) => Promise<void> | void) | undefined;
 }
 
 /** A subscription to one topic or pattern. */
@@ -481,7 +503,9 @@ export interface SharedMessagePayload extends TopicPartition, Pick<EachMessagePa
   message: KafkaMessage;
   /** How often the message has been delivered to the group; 1 at the first delivery. */
   deliveryCount: number;
-  /** Instead of accepting the message: offers it to the group again. A handler that throws does the same. */
+  /**
+   * Instead of accepting the message: offers it to the group again, after a delay. A handler that throws does the same.
+   */
   release(): void;
   /** Instead of accepting the message: it is never delivered again. */
   reject(): void;
@@ -505,10 +529,37 @@ export interface ShareConsumer
   > {
   /** The names of the events, for `on`. */
   readonly events: ConnectionEvents<"consumer"> & Pick<ConsumerEvents, "STOP" | "CRASH" | "HANDLER_TIMEOUT">;
-  /** Names the topics that the consumer reads. Call it before `run`. */
-  subscribe(subscription: { topics: string[] }): Promise<void>;
-  /** Starts to deliver messages to the handler. Resolves when the consumer has its first partitions, or has crashed. */
+  /**
+   * Names the topics that the consumer reads. Call it before `run`. `fromBeginning` sets the group's
+   * `share.auto.offset.reset` to `earliest`, for all partitions that the group has not begun to read.
+   */
+  subscribe(subscription: { topics: string[]; fromBeginning?: boolean | undefined }): Promise<void>;
+  /**
+   * Starts to deliver messages to the handler. Resolves once the group will get every message that is sent from then
+   * on, or when the consumer has crashed.
+   */
   run(config: ShareConsumerRunConfig): Promise<void>;
   /** Waits for the running handlers, and leaves the group. */
   stop(): Promise<void>;
+}
+
+/**
+ * What `kafka.consumer()` returns. It is a type of its own, so that a mock of `Consumer` can call a handler with a
+ * payload that has no `signal`.
+ */
+export interface KafkaConsumer extends Consumer {
+  /** As `Consumer.run`. The handler always gets a `signal`. */
+  run(config?: ConsumerRunOptions): Promise<void>;
+}
+
+/** The options of a share consumer's `run`, with a handler that relies on its `signal`. */
+export interface ShareConsumerRunOptions extends ShareConsumerRunConfig {
+  /** Called with each message. Returning accepts the message, and throwing offers it to the group again. */
+  eachMessage(payload: WithSignal<SharedMessagePayload>): Promise<void> | void;
+}
+
+/** What `kafka.shareConsumer()` returns. */
+export interface KafkaShareConsumer extends ShareConsumer {
+  /** As `ShareConsumer.run`. The handler always gets a `signal`. */
+  run(config: ShareConsumerRunOptions): Promise<void>;
 }

@@ -195,7 +195,12 @@ async function readSink(
     check.fail(setting, `A connector of the REST API may not use the config topic ${forbiddenTopic}.`);
   }
   const topics =
-    pattern === null ? names : { matches: (topic: string): boolean => topic !== forbiddenTopic && pattern.test(topic) };
+    pattern === null
+      ? names
+      : {
+          matches: (topic: string): boolean => topic !== forbiddenTopic && pattern.test(topic),
+          pattern: () => String(pattern),
+        };
   return deadLetters && consumer && { type: "sink", connector, topics, deadLetters, consumer };
 }
 

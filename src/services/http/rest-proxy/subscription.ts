@@ -6,7 +6,7 @@ import { Subscription, type Topics } from "../../../client/consumer/subscription
 import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import type { Session } from "../kafka/session.ts";
 
-export class InstanceSubscription extends Subscription {
+export class InstanceSubscription extends Subscription<Topics> {
   readonly #session: Session;
   readonly #reserve: (partitionCount: number) => void;
 
