@@ -41,7 +41,9 @@ export function dailyFlows(siteOf, options) {
 
       await button(page, "Edit cleanup.policy").click();
       await field(page, "compact").check();
-      await submit(page, "Save");
+      await button(dialog(page), "Save").click();
+      await field(page, "Type its name to confirm").fill("cleanup.policy");
+      await submit(page, "Save and delete records");
       await rows(page, /^cleanup\.policycompact,delete/).waitFor();
     });
     expect(await siteOf().admin.fetchTopicOffsets("daily-b")).toMatchObject([{ low: "4", high: "10" }]);

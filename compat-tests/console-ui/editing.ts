@@ -108,6 +108,58 @@ export function editingFlows(site, worker) {
       PHONE,
     ));
 
+  test("resend, replay and deletion use the partitions where another client has put a key", async () => {
+    const configEntries = [{ name: "cleanup.policy", value: "compact" }];
+    await site().admin.createTopics({ topics: [{ topic: "people", numPartitions: 4, configEntries }] });
+    // Java's hash of this key is partition 1.
+    await site().send("people", [{ key: "anna", value: "first", partition: 3 }]);
+    const headers = { "kafka_dlt-original-topic": "people", "kafka_dlt-original-partition": Buffer.of(0, 0, 0, 2) };
+    await site().createTopic("fixes", 1, [
+      { key: "anna", value: "fix" },
+      { key: "anna", value: "dead", headers },
+    ]);
+    const ends = async () =>
+      (await site().admin.fetchTopicOffsets("people"))
+        .sort((a, b) => a.partition - b.partition)
+        .map(({ high }) => Number(high));
+    await withPage(`${site().url}/topics/people?record=3-0`, async (page) => {
+      await button(page, "Edit and resend").click();
+      await submit(page, "Produce");
+      await sees(page, "Produced to partition 3");
+      await page.goto("/topics/fixes");
+      await counts(rows(page), 2);
+      await button(page, "Send to topic").click();
+      await field(dialog(page), "Topic").fill("people");
+      await submit(page, "Send");
+      expect(await ends()).toEqual([0, 0, 1, 3]);
+      await page.goto("/topics/people?record=3-0");
+      await button(page, "Delete key").click();
+      await sees(dialog(page), "4 values in partitions 2, 3");
+      await submit(page, "Delete key");
+      expect(await ends()).toEqual([0, 0, 2, 4]);
+      await page.goto("/topics/fixes?record=0-0");
+      await button(page, "Delete key").click();
+      await sees(dialog(page), "is not compacted");
+    });
+  });
+
+  test("a retention that deletes records says how many, and asks", async () => {
+    await site().createTopic("kept", 1, [{ value: "a" }, { value: "b" }]);
+    await withPage(`${site().url}/topics/kept?tab=settings`, async (page) => {
+      await button(page, "Edit retention.ms").click();
+      await field(page, "Value").fill("2d");
+      await submit(page, "Save");
+      await button(page, "Edit retention.ms").click();
+      await field(page, "Value").fill("7");
+      await page.keyboard.press("Enter");
+      await sees(dialog(page), "kept for 7 ms. That deletes 2 records of 2");
+      expect(await button(page, "Save and delete records").isDisabled()).toBe(true);
+      await field(page, "Type its name to confirm").fill("retention.ms");
+      await submit(page, "Save and delete records");
+      await rows(page, /^retention\.ms7 /).waitFor();
+    });
+  });
+
   test("fields become columns, the search is saved, and CSV has them as text", async () => {
     const value = `{"padding":"${"x".repeat(500)}","id":9007199254740993,"buyer":{"name":"=1+1"}}`;
     await site().createTopic("sales", 1, [{ key: "k", value }]);

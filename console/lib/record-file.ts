@@ -1,11 +1,12 @@
 /** The lines of an export, which are also those of `odradek search`, as records to produce. */
-import { toBase64 } from "./content.ts";
+import { fromBase64, toBase64 } from "./content.ts";
 
 /** With everything in base64. */
 export interface Replayed {
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
+  readonly topic?: string;
   readonly partition: number | undefined;
   readonly timestamp: number | undefined;
   /** Not aborted, and not in a transaction whose end is unknown. */
@@ -42,10 +43,29 @@ export function replayed(record: unknown): Replayed {
       if (!isObject(header) || typeof header.key !== "string") throw new Error("a header has no key");
       return { key: header.key, value: base64Of("header", header.value, header.encoding) };
     }),
+    ...(typeof record.topic === "string" && { topic: record.topic }),
     partition: integerOf("partition", record.partition),
     timestamp: integerOf("timestamp", record.timestamp),
     isCommitted: transaction === "committed",
   };
+}
+
+/**
+ * The prefixes of a dead letter's headers `topic` and `partition`: of Spring and our client, share groups, Connect and
+ * Streams.
+ */
+const originPrefixes = ["kafka_dlt-original-", "__dlq.errors.", "__connect.errors.", "__streams.errors."];
+
+/** The partition that the record has had in this topic, if it or its dead letter comes from there. */
+export function formerPartition(record: Replayed, topic: string): number | undefined {
+  if (record.topic === topic) return record.partition;
+  const header = (name: string): string => record.headers.findLast(({ key }) => key === name)?.value ?? "";
+  const prefix = originPrefixes.find((each) => atob(header(`${each}topic`)) === topic);
+  if (prefix === undefined) return undefined;
+  const partition = header(`${prefix}partition`);
+  if (/^\d+$/.test(atob(partition))) return Number(atob(partition));
+  const bytes = fromBase64(partition);
+  return bytes.length === 4 ? bytes.reduce((number, byte) => number * 256 + byte, 0) : undefined;
 }
 
 /** @throws Error that names the first bad line */

@@ -8,11 +8,12 @@ import { request } from "../lib/api.ts";
 import { bytes, duration, UNKNOWN } from "../lib/format.ts";
 import { May } from "../lib/permissions.tsx";
 import { useResource } from "../lib/resource.ts";
+import { lossBy } from "../lib/retention.ts";
 import { useQuery, withQuery } from "../lib/router.ts";
 import { Confirm, FormDialog, openDialog } from "./dialog.tsx";
 import { Loaded } from "./failure.tsx";
 import { type FormValues, Input, matches, Search, Select } from "./fields.tsx";
-import { Badge, Card, Empty, Notice } from "./layout.tsx";
+import { Badge, Card, Empty } from "./layout.tsx";
 import { type Column, Table } from "./table.tsx";
 
 interface Owner {
@@ -160,13 +161,21 @@ function Edit(props: SettingProps): JSX.Element {
   const [typed, setTyped] = useState<FormValues>({ value: value ?? "" });
   const textOf = (values: FormValues): string =>
     choices !== null && isList ? choices.filter((each) => values[`has ${each}`]).join(",") : (values.value ?? "");
+  const submit = async (values: FormValues): Promise<string | null> => {
+    const text = textOf(values);
+    const save = (): Promise<string> => change(props, text, values.scope);
+    const plain = setting.unit === null ? text : plainValue(name, setting.unit, text);
+    const loss = await lossBy(props.path, props.kind, name, plain.trim());
+    if (loss === null) return save();
+    openDialog(
+      <Confirm action="Save and delete records" name={name} submit={save}>
+        {loss} Changing <code>{name}</code> back does not restore them.
+      </Confirm>,
+    );
+    return null;
+  };
   return (
-    <FormDialog
-      title={name}
-      action="Save"
-      submit={(values) => change(props, textOf(values), values.scope)}
-      onInput={setTyped}
-    >
+    <FormDialog title={name} action="Save" submit={submit} onInput={setTyped}>
       {documentation && <p class="muted">{documentation}</p>}
       <ValueField setting={setting} />
       <Preview setting={setting} text={typed.value ?? ""} />
@@ -180,11 +189,6 @@ function Edit(props: SettingProps): JSX.Element {
             ["cluster", "All brokers without a value of their own"],
           ]}
         />
-      )}
-      {deletesRecords.test(name) && (
-        <Notice tone="warn" title="Take care.">
-          Records that the new value does not retain are deleted for good.
-        </Notice>
       )}
     </FormDialog>
   );

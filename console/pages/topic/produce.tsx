@@ -127,7 +127,8 @@ export function Produce({ topic, original, samples }: ProduceProps): JSX.Element
         key: values[`name-${id}`],
         value: encode(values, `header-${id}`, "header"),
       })),
-      partition: optionalNumber(values.partition),
+      // The original's producer may hash keys in another way than the broker does.
+      partition: optionalNumber(values.partition) ?? (keyData === original?.key ? original?.partition : undefined),
     };
     const { offsets } = await request<Produced>("POST", `${topicPath(topic.name)}/records`, {
       format: "base64",
@@ -170,7 +171,7 @@ export function Produce({ topic, original, samples }: ProduceProps): JSX.Element
           type="number"
           min={0}
           max={topic.partitions - 1}
-          placeholder="By key"
+          placeholder={original ? `${original.partition}, or by a new key` : "By key"}
         />
       </div>
     </FormDialog>

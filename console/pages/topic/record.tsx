@@ -14,6 +14,7 @@ import { Dialog, openDialog } from "../../ui/dialog.tsx";
 import { Loaded } from "../../ui/failure.tsx";
 import { Badge, CopyButton, Empty } from "../../ui/layout.tsx";
 import { Table } from "../../ui/table.tsx";
+import { DeleteKey } from "./delete-key.tsx";
 import { Produce } from "./produce.tsx";
 import { formatName, TransactionMark } from "./record-cells.tsx";
 
@@ -53,6 +54,10 @@ function Details({ topic, record }: { topic: TopicSummary; record: StoredRecord 
     close();
     openDialog(<Produce topic={topic} original={record} />);
   };
+  const deleteKey = (): void => {
+    close();
+    openDialog(<DeleteKey topic={topic.name} record={record} />);
+  };
   return (
     <>
       <div class="row">
@@ -62,6 +67,11 @@ function Details({ topic, record }: { topic: TopicSummary; record: StoredRecord 
           <button type="button" onClick={resend}>
             Edit and resend
           </button>
+          {record.key !== null && !topic.internal && topic.readOnly === undefined && (
+            <button type="button" class="danger" onClick={deleteKey}>
+              Delete key
+            </button>
+          )}
         </May>
       </div>
       <TransactionMark record={record} isExplained />

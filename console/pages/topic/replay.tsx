@@ -9,6 +9,7 @@ import { recordAt } from "../../lib/search.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input } from "../../ui/fields.tsx";
 import { type Collected, collect, LENGTH_MAX, limitNote, RECORDS_MAX, useWork, type Work } from "./collect.ts";
+import { placeRecords } from "./placement.ts";
 import type { RecordQuery } from "./record-query.ts";
 
 const REQUEST_RECORDS_MAX = 1_000;
@@ -98,7 +99,7 @@ async function wholeRecords(topic: string, selected: readonly StoredRecord[]): P
 }
 
 const options = {
-  partitions: "Keep the partitions, instead of choosing them by key",
+  partitions: "Keep the partitions, instead of finding those of the keys",
   timestamps: "Keep the timestamps",
   uncommitted: "Include aborted records and those of open transactions",
 };
@@ -124,15 +125,17 @@ async function produce(
   work: Work,
   purpose: "import" | "replay",
 ): Promise<string> {
-  const records = all
-    .filter(({ isCommitted }) => isCommitted || values.uncommitted)
-    .map(({ key, value, headers, partition, timestamp }) => ({
-      key,
-      value,
-      headers,
-      ...(values.partitions && { partition }),
-      ...(values.timestamps && { timestamp }),
-    }));
+  const wanted = all.filter(({ isCommitted }) => isCommitted || values.uncommitted);
+  const { partitions, note } = values.partitions
+    ? { partitions: wanted.map(({ partition }) => partition), note: "" }
+    : await placeRecords(target, wanted, work);
+  const records = wanted.map(({ key, value, headers, timestamp }, at) => ({
+    key,
+    value,
+    headers,
+    partition: partitions[at],
+    ...(values.timestamps && { timestamp }),
+  }));
   const misplaced = records.find(({ partition = 0 }) => partition >= target.partitions);
   if (misplaced) throw new Error(`Nothing was produced: ${target.name} has no partition ${misplaced.partition}.`);
   let stored = 0;
@@ -161,7 +164,7 @@ async function produce(
     );
   }
   const leftOut = all.length - records.length;
-  return `${plural(stored, "record")} to ${target.name}${leftOut > 0 ? `; left out ${count(leftOut)} aborted or open` : ""}`;
+  return `${plural(stored, "record")} to ${target.name}${leftOut > 0 ? `; left out ${count(leftOut)} aborted or open` : ""}${note}`;
 }
 
 function* chunksOf<Item>(items: readonly Item[]): Generator<Item[]> {

@@ -1,9 +1,13 @@
-/** What `odradek NAME` adds to Apache's scripts, against a node in this process. The scripts are compared in compat-tests. */
+/**
+ * What `odradek NAME` adds to Apache's scripts, against a node in this process. The scripts are compared in
+ * compat-tests.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseStatic } from "../../broker/config/static.ts";
+import { Kafka } from "../../client/api/index.ts";
 import { lineLogger } from "../../common/runtime/logger.ts";
 import { BunNet } from "../../common/runtime/net/bun-net.ts";
 import { machinePorts } from "../../common/runtime/ports.ts";
@@ -47,6 +51,7 @@ beforeAll(async () => {
   const overrides = Object.entries({
     listeners: "PLAINTEXT://localhost:0,CONTROLLER://localhost:0",
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "log.cleaner.backoff.ms": "100",
     "super.users": "User:ANONYMOUS",
     "offsets.topic.num.partitions": "1",
   });
@@ -238,3 +243,48 @@ test.each([
 ])("%s, which Apache's script reports as done, fails", async (line, message) => {
   expect(await run(line)).toMatchObject({ exitCode: 1, stdout: "", stderr: expect.stringContaining(message) });
 });
+
+test("delete-key writes a tombstone wherever the key is, and its advice removes the values from the disk", async () => {
+  await run("topics --create --topic people --partitions 4 --config cleanup.policy=compact");
+  await using producer = new Kafka({ brokers: [`localhost:${port}`], logLevel: 0 }).producer();
+  await producer.connect();
+  const keys = [
+    ["anna", 3],
+    ["anna", 3],
+    ["anna", 0],
+    ["annabel", 2],
+    [Buffer.of(0xe9, 0x80), 1],
+    ["\u00e9\u0080", 2],
+  ];
+  await producer.send({ topic: "people", messages: keys.map(([key, partition]) => ({ key, partition, value: "v" })) });
+  const remove = (rest) => run(`delete-key --topic people ${rest}`);
+  const found = async (filter) =>
+    (await run(`search --topic people --filter ${filter}`)).stdout
+      .split("\n")
+      .filter(Boolean)
+      .map((line) => JSON.parse(line))
+      .map(({ key, partition }) => `${key} ${partition}`)
+      .sort();
+  expect((await remove("--key anna --dry-run")).stdout).toContain("people-3, which has 2 values");
+  expect((await remove("--key anna")).stdout).toContain("without a deadline");
+  await remove("--key-base64 6YA=");
+  expect(await found("value==null")).toEqual(["6YA= 1", "anna 0", "anna 3"]);
+
+  await run("configs --alter --topic people --add-config max.compaction.lag.ms=1");
+  while (!(await remove("--key annabel --dry-run")).stdout.includes("from the disk soon after")) await Bun.sleep(5);
+  await remove("--key anna");
+  while ((await found("value!=null")).some((each) => each.startsWith("anna "))) await Bun.sleep(50);
+
+  await run("topics --create --topic uncompacted");
+  await producer.send({ topic: "uncompacted", messages: [{ key: "anna", value: "v" }] });
+  for (const [rest, message] of [
+    ["people --key anna", "No partition"],
+    ["people --key-base64 !", "not valid base64"],
+    ["people", "either --key"],
+    ["uncompacted --key anna", "is not compacted"],
+    ["absent --key anna", "does not exist"],
+  ]) {
+    const { exitCode, stderr } = await run(`delete-key --topic ${rest}`);
+    expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(message)]);
+  }
+}, 60_000);

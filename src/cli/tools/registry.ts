@@ -184,6 +184,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./compare.ts"),
   },
+  "delete-key": {
+    summary: "Delete a key from a compacted topic, in every partition that has it.",
+    own: true,
+    load: () => import("./delete-key.ts"),
+  },
   reread: {
     summary: "Make a change capture source read a table again, which repairs its copies.",
     own: true,

@@ -1,18 +1,12 @@
 /** `odradek search`: prints the records of a topic that pass some filters. It needs only what a consumer needs. */
 
-import { TopicMetadata } from "../../client/topic-metadata.ts";
-import { schemaKeyOf } from "../../common/schemas/codec/framing.ts";
 import { decodeAsChoices } from "../../services/search/decode/choices.ts";
-import { type SchemaDecoders, schemaDecoders } from "../../services/search/decode/schemas.ts";
-import { Scanner } from "../../services/search/scanner.ts";
-import { Search } from "../../services/search/search.ts";
 import type { SearchProgress, SearchQuery, SearchSummary } from "../../services/search/types.ts";
 import { timeOf } from "./common/time-option.ts";
+import { openSearch, registryOptions } from "./common/topic-search.ts";
 import type { ToolContext } from "./frame/context.ts";
-import { CommandFailed, connectionOptions, ToolError, tool } from "./frame/tool.ts";
+import { connectionOptions, ToolError, tool } from "./frame/tool.ts";
 
-/** Long, because nothing else runs in this process. It only has to notice Ctrl-C. */
-const SLICE_MS = 50;
 const INTERRUPTED = 130;
 
 export const command = tool({
@@ -36,14 +30,10 @@ export const command = tool({
     },
     "key-as": { value: "format", choices: decodeAsChoices, default: "auto", help: "How to decode keys." },
     "value-as": { value: "format", choices: decodeAsChoices, default: "auto", help: "How to decode values." },
-    "schema-registry-url": {
-      value: "url",
-      help: "Decode Avro, Protobuf and JSON Schema with this registry's schemas.",
-    },
-    "schema-registry-config": { value: "file", help: "A file of schema.registry.* properties: URL, credentials, TLS." },
+    ...registryOptions,
   },
   async run(options, context) {
-    const { topic, filter, key: exactKey, text, regex, partition, "max-messages": limit } = options;
+    const { filter, key: exactKey, text, regex, partition, "max-messages": limit } = options;
     if ((limit ?? 1) < 1) throw new ToolError("--max-messages should be greater than zero.");
     if ((partition ?? 0) < 0) throw new ToolError("--partition should not be negative.");
     const query = {
@@ -60,36 +50,9 @@ export const command = tool({
       valueAs: options["value-as"],
       direction: options["newest-first"] ? "backward" : "forward",
     } as SearchQuery;
-    const { "schema-registry-url": url, "schema-registry-config": file } = options;
-    const { clock } = context.io.ports;
-    const scanner = await Scanner.create(topic, query, {
-      clock,
-      schemas: await schemasOf(url, file, context),
-      sliceMs: SLICE_MS,
-    });
-    const client = await context.connect(options, { defaults: [["client.id", "odradek-search"]] });
-    const metadata = new TopicMetadata(client, false);
-    await client.retry(() => metadata.refresh([topic]));
-    const found = metadata.topics.get(topic);
-    if (found === undefined) throw new CommandFailed(`Topic ${topic} does not exist.`);
-    const partitionCount = found.partitions.length;
-    const isRecreated = async (): Promise<boolean> => {
-      const now = (await client.retry(() => client.metadata([topic]))).topics[0];
-      return now?.errorCode === 0 && now.topicId !== found.topicId;
-    };
-    const interrupt = new AbortController();
-    context.io.onInterrupt(() => interrupt.abort());
-    const step = scanner.step.bind(scanner);
-    const search = await Search.open({
-      client,
-      topic,
-      topicId: found.topicId,
-      partitionCount,
-      query,
-      signal: interrupt.signal,
-      step,
-      isRecreated,
-    });
+    const search = await openSearch(context, options, query, () =>
+      context.connect(options, { defaults: [["client.id", "odradek-search"]] }),
+    );
     for await (const lines of search.run()) {
       if (lines.length > 0) context.print(lines.map(withoutControls).join("\n"));
       await context.io.flush();
@@ -98,33 +61,6 @@ export const command = tool({
     return report(search.summary, context);
   },
 });
-
-async function schemasOf(
-  url: string | undefined,
-  file: string | undefined,
-  context: ToolContext,
-): Promise<SchemaDecoders> {
-  if (url === undefined && file === undefined) return withoutRegistry(context);
-  const properties = new Map(file === undefined ? [] : context.readProperties(file));
-  if (url !== undefined) properties.set("schema.registry.url", url);
-  const client = await (await import("./formatters/schema-registry.ts")).registryClientOf(properties, context);
-  return schemaDecoders(async () => client);
-}
-
-/** Decodes nothing, and warns once: a filter that misses the decoded data would look like an empty result. */
-function withoutRegistry(context: ToolContext): SchemaDecoders {
-  let hasWarned = false;
-  return {
-    decode(record, part) {
-      // A 64-bit number begins like a schema id.
-      if (hasWarned || record[part]?.length === 8 || !schemaKeyOf(record, part)) return null;
-      hasWarned = true;
-      const where = `The ${part} at offset ${record.offset} of partition ${record.partition}`;
-      context.warn(`${where} seems to have a schema. To search and print it as JSON, pass --schema-registry-url.`);
-      return null;
-    },
-  };
-}
 
 /** JSON leaves the control characters from U+007F on as they are, and a terminal may act on them. */
 const withoutControls = (text: string): string =>

@@ -1,6 +1,6 @@
 /** Which changes of configs may delete records. */
 import { expect, test } from "bun:test";
-import { threatsOf } from "./retention.ts";
+import { threatsOf } from "../../../services/topic-policies/retention-threats.ts";
 
 const usual = {
   "cleanup.policy": "delete",

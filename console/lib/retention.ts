@@ -1,0 +1,57 @@
+/** What a change of a setting would delete, by the rules of `odradek apply`. */
+import type { Purged } from "../../src/services/http/admin-types.ts";
+import type { Page, Setting, TopicSummary } from "../../src/services/http/api-types.ts";
+import { EXPIRY_MARGIN_MS, type Threat, threatsOf } from "../../src/services/topic-policies/retention-threats.ts";
+import { request } from "./api.ts";
+import { bytes, count, duration, plural, sum } from "./format.ts";
+
+type Values = Record<string, string | undefined>;
+
+/** `path` is that of a topic's or broker's settings. */
+export async function settingsAt(path: string): Promise<Values> {
+  const { items } = await request<Page<Setting>>("GET", `${path}?limit=1000`);
+  return Object.fromEntries(items.map(({ name, value }) => [name, value ?? undefined]));
+}
+
+/** A broker's `log.retention.ms` is its topics' `retention.ms`, and overrides its minutes and hours. */
+function asTopicDefaults(values: Values): Values {
+  const named = Object.entries(values).map(([name, value]) => [name.replace(/^log\.(cleaner\.)?/, ""), value]);
+  const minutes = Number(values["log.retention.minutes"] ?? 60 * Number(values["log.retention.hours"]));
+  return { ...Object.fromEntries(named), "retention.ms": values["log.retention.ms"] ?? String(minutes * 60_000) };
+}
+
+/** Null if nothing is deleted. `value` is plain, without a unit. */
+export async function lossBy(
+  path: string,
+  kind: "topic" | "broker",
+  name: string,
+  value: string,
+): Promise<string | null> {
+  const before = await settingsAt(path);
+  const view = kind === "topic" ? (values: Values): Values => values : asTopicDefaults;
+  const [threat] = threatsOf(view(before), view({ ...before, [name]: value }));
+  if (threat === undefined) return null;
+  if (kind === "broker")
+    return `When ${threat.cause}, every topic without a value of its own loses the records that this does not retain.`;
+  return topicLoss(path.replace(/\/settings$/, ""), threat, name === "retention.ms" ? Number(value) : null);
+}
+
+async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: number | null): Promise<string | null> {
+  const { records, sizeBytes } = await request<TopicSummary>("GET", path);
+  if (records === 0) return null;
+  const all = `the topic's ${count(records)} records`;
+  if (beyond !== undefined && "bytes" in beyond) {
+    const isTiered = (await settingsAt(`${path}/settings`))["remote.storage.enable"] === "true";
+    if (!isTiered && (sizeBytes ?? Infinity) <= beyond.bytes) return null;
+    return `Each partition keeps about ${bytes(beyond.bytes)}. The oldest of ${all} are deleted beyond that.`;
+  }
+  if (retentionMs === null) return `When ${cause}, any of ${all} that this does not retain are deleted.`;
+  const kept = `Records are kept for ${retentionMs < 1_000 ? `${retentionMs} ms` : duration(retentionMs)}.`;
+  const preview = { dryRun: true, beforeTimestamp: Math.max(0, Date.now() + EXPIRY_MARGIN_MS - retentionMs) };
+  // The preview needs the ACL Delete, and a leader for every partition.
+  const plan = await request<Purged>("POST", `${path}/purge`, preview).catch(() => null);
+  if (plan === null) return `${kept} All older ones of ${all} are deleted.`;
+  const expiring = sum(plan.partitions.map((each) => each.records));
+  if (expiring === 0 && beyond !== undefined) return null;
+  return `${kept} That deletes ${plural(expiring, "record")} of ${count(records)} now or within an hour.`;
+}
