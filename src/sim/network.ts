@@ -17,6 +17,23 @@ export interface NetworkSettings {
   readonly windowBytes: number;
 }
 
+export interface Distance {
+  readonly roundTripMs: number;
+  readonly bytesPerSecond: number;
+}
+
+/** One direction of a link between sites. All connections that cross it share its bandwidth. */
+interface LongLink {
+  readonly delayMs: number;
+  readonly bytesPerMs: number;
+  /** When the bytes written so far have left. */
+  freeAtMs: number;
+}
+
+/** A long link delivers a write in pieces, and holds this long a queue for each connection. */
+const PIECE_BYTES = 16 << 10;
+const QUEUE_MS = 100;
+
 const NO_TLS = "simulated connections are plain ones";
 
 interface Listening {
@@ -32,6 +49,8 @@ export class Network {
   readonly connections = new Set<Socket>();
   /** Host → a function that corrupts the bytes sent to it: the one exception to TCP's guarantee. */
   readonly tampering = new Map<string, (bytes: Uint8Array) => void>();
+  /** By "FROM>TO", with the names of two hosts. */
+  private readonly longLinks = new Map<string, LongLink>();
   bytesDelivered = 0;
   private readonly listening = new Map<string, Listening>();
   /** Hosts without power, which do not even refuse connections. */
@@ -71,6 +90,15 @@ export class Network {
     this.blocked.add(`${from}>${to}`);
   }
 
+  /** Puts a long link between two sets of hosts. */
+  setDistance(near: readonly string[], far: readonly string[], { roundTripMs, bytesPerSecond }: Distance): void {
+    const direction = (): LongLink => ({ delayMs: roundTripMs / 2, bytesPerMs: bytesPerSecond / 1_000, freeAtMs: 0 });
+    const [out, back] = [direction(), direction()];
+    for (const here of near) {
+      for (const there of far) this.longLinks.set(`${here}>${there}`, out).set(`${there}>${here}`, back);
+    }
+  }
+
   /** Refuses connections to a live host, as when its accept queue is full. */
   refuse(host: string, forMs: number): void {
     this.refusing.set(host, this.world.nowMs + forMs);
@@ -105,6 +133,10 @@ export class Network {
     return 0.02 + this.dice.exponential(this.settings.delayMeanMs);
   }
 
+  longLink(from: Address, to: Address): LongLink | undefined {
+    return this.longLinks.size === 0 ? undefined : this.longLinks.get(`${from.host}>${to.host}`);
+  }
+
   /** Runs `go` once the route is open, preserving order. */
   through(from: Address, to: Address, go: () => void): void {
     const route = this.blocked.size === 0 ? undefined : routesOf(from, to).find((each) => this.blocked.has(each));
@@ -128,7 +160,7 @@ export class Network {
     const client = new Socket(this, life, near, address);
     const clientEvents = events(client);
     client.events = clientEvents;
-    this.world.at(this.delay(), () =>
+    this.world.at(this.delay() + 2 * (this.longLink(near, address)?.delayMs ?? 0), () =>
       this.through(near, address, () => {
         const isRefusing = (this.refusing.get(address.host) ?? 0) > this.world.nowMs;
         const target = isRefusing ? undefined : this.listening.get(`${address.host}:${address.port}`);
@@ -212,7 +244,10 @@ export class Socket implements Link {
 
   write(bytes: Uint8Array): number {
     if (!this.open || this.other === null || !this.life.isActive) return 0;
-    const { windowBytes, cutsMax } = this.network.settings;
+    const { cutsMax } = this.network.settings;
+    const link = this.network.longLink(this.local, this.remote);
+    const linkBytes = link === undefined ? Infinity : Math.ceil(link.bytesPerMs * (link.delayMs + QUEUE_MS));
+    const windowBytes = Math.min(this.network.settings.windowBytes, linkBytes);
     const taken = Math.max(0, Math.min(bytes.length, windowBytes - this.unreadBytes));
     this.wantsDrain = taken < bytes.length;
     if (taken === 0) return 0;
@@ -314,8 +349,16 @@ export class Socket implements Link {
     const { network } = this;
     const { world } = network;
     const other = this.peer;
+    const link = network.longLink(this.local, this.remote);
+    if (link !== undefined) {
+      if (piece !== "end" && piece.length > PIECE_BYTES) {
+        for (let at = 0; at < piece.length; at += PIECE_BYTES) this.send(piece.subarray(at, at + PIECE_BYTES));
+        return;
+      }
+      link.freeAtMs = Math.max(link.freeAtMs, world.nowMs) + piece.length / link.bytesPerMs;
+    }
     const wantedMs =
-      world.nowMs +
+      (link === undefined ? world.nowMs : link.freeAtMs + link.delayMs) +
       other.latenessMs +
       network.delay() +
       (other.slownessMs > 0 ? network.dice.unit() * other.slownessMs : 0);

@@ -1,4 +1,5 @@
 /** One of the two clusters: its nodes, and a client on a host of its own. */
+
 import type { Ports } from "../../../base/ports.ts";
 import { formatDirectories } from "../../broker/identity/format.ts";
 import { META_PROPERTIES_FILE } from "../../broker/identity/meta-properties.ts";
@@ -16,9 +17,18 @@ import { SimDisk } from "../disk.ts";
 import type { Network } from "../network.ts";
 import { PORT, SimNode } from "../node.ts";
 import { ProcessDisk } from "../process-disk.ts";
+import { SimStore } from "../tiered/store.ts";
 import { Life } from "../world.ts";
 
 const DISK = { capacityBytes: 1 << 30, syncMeanMs: 1 };
+
+/** The settings of a site with tiered storage, which then has an object store of its own. */
+export const TIERING: Readonly<Record<string, string>> = {
+  "remote.log.storage.system.enable": "true",
+  "odradek.remote.storage.url": "s3://simulated/",
+  "remote.log.manager.task.interval.ms": "500",
+  "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
+};
 
 export class Site {
   readonly name: "A" | "B";
@@ -34,6 +44,8 @@ export class Site {
     this.network = network;
     const ids = Array.from({ length: size }, (_, n) => n + 1);
     const hostOf = (id: number): string => `10.${name === "A" ? 1 : 2}.0.${id}`;
+    const isTiered = settings["remote.log.storage.system.enable"] === "true";
+    const store = isTiered ? new SimStore(world, { latencyMeanMs: 10, faults: [], ledgerConfigs: [] }) : null;
     this.nodes = ids.map((id) => {
       const own = {
         "process.roles": "broker,controller",
@@ -53,7 +65,7 @@ export class Site {
         "replica.lag.time.max.ms": "5000",
         ...settings,
       };
-      const options = { host: hostOf(id), disk: DISK, store: null, settings: Object.entries(own) };
+      const options = { host: hostOf(id), disk: DISK, store, settings: Object.entries(own) };
       const node: SimNode = new SimNode(
         world,
         network,

@@ -1,6 +1,6 @@
 /** Two clusters on one simulated network, driven by an asynchronous script. */
 import { stackOf } from "../../../base/stack.ts";
-import { Network, type NetworkSettings } from "../network.ts";
+import { type Distance, Network, type NetworkSettings } from "../network.ts";
 import type { World } from "../world.ts";
 import { Site } from "./site.ts";
 // A broker loads this with its first mirror. Loading it here lets a mutant replace its files.
@@ -62,6 +62,11 @@ export class Sites {
     }
     this.world.fail("progress", `${what} within ${PROGRESS_MS / 1_000} s ${failure}`);
     throw new Error(what);
+  }
+
+  setDistance(distance: Distance): void {
+    const hostsOf = ({ nodes }: Site): string[] => nodes.map(({ host }) => host);
+    this.network.setDistance(hostsOf(this.a), hostsOf(this.b), distance);
   }
 
   /** Cuts or restores the network between the clusters. */
