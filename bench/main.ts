@@ -172,6 +172,7 @@ if (options.help) {
   console.log("npm run bench -- append [COMMIT] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");
   console.log("npm run bench -- mirror");
+  console.log("npm run bench -- distance [ROW]");
   console.log("npm run bench -- backup");
   console.log("npm run bench -- forwarding");
   console.log("npm run bench -- client [bun | COMMIT]");
@@ -195,6 +196,10 @@ if (names[0] === "services") {
     write: options.write,
     run: { ...(await about()), load: [loadNow(), loadNow()] },
   });
+  process.exit(0);
+}
+if (names[0] === "distance") {
+  await (await import("./distance.ts")).runDistanceBench(names[1]);
   process.exit(0);
 }
 if (names[0] === "mirror") {

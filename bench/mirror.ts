@@ -38,7 +38,7 @@ const LARGE_BATCHES = {
 /** Starts the copy. `pid` is that of a further process. */
 type Copier = (target: Broker, client: SocketClient) => Promise<{ readonly pid?: number; stop?(): Promise<unknown> }>;
 
-export const connect = ({ bootstrap }: Broker): Promise<SocketClient> =>
+export const connect = ({ bootstrap }: Pick<Broker, "bootstrap">): Promise<SocketClient> =>
   Client.create({
     ports: processIo("0.0.0", process.cwd()).ports,
     properties: new ClientProperties([["bootstrap.servers", bootstrap]]),
