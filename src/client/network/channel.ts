@@ -6,7 +6,8 @@
  * never retries: on a disconnect it rejects all in-flight requests, and the caller decides. The next request
  * reconnects, after a backoff that doubles with each failed attempt. The backoff counts toward a request's timeout.
  *
- * A request that times out in flight closes the connection, because later responses would be queued behind it.
+ * A request that times out in flight closes the connection, because later responses would be queued behind it. On a slow
+ * link a large request or response may take longer than the timeout, which therefore restarts while its bytes move.
  */
 
 import { assert } from "../../../base/assert.ts";
@@ -136,6 +137,12 @@ export class Channel {
   private nextCorrelationId = 0;
   private failures = 0;
   private reportedCount = 0;
+  /** When a part of a request last left after a wait, or a part of a response arrived. */
+  private progressMs = Number.NEGATIVE_INFINITY;
+  private isMidResponse = false;
+  /** When the only request in flight was written; null once its response has begun. */
+  private askedMs: number | null = null;
+  private fastestMs: number | null = null;
   private cancelTimer: Cancel = () => {};
 
   constructor(options: ChannelOptions) {
@@ -150,6 +157,16 @@ export class Channel {
 
   get state(): ChannelState {
     return this.current;
+  }
+
+  /** The shortest time from a request to the first byte of its response; 0 before there was one. */
+  get roundTripMs(): number {
+    return this.fastestMs ?? 0;
+  }
+
+  /** A response has begun to arrive, and is not complete. */
+  get isReceiving(): boolean {
+    return this.isMidResponse;
   }
 
   /** The version range of each API key, as the peer reported it on the last connection. */
@@ -262,7 +279,7 @@ export class Channel {
           if (isCurrent()) this.handleBytes(cutter, bytes);
         },
         drain: () => {
-          if (isCurrent()) this.outbox?.drain();
+          if (isCurrent() && this.outbox?.drain()) this.progressMs = clock.ticksMs();
         },
         closed: () => {
           if (!isCurrent()) return;
@@ -323,6 +340,7 @@ export class Channel {
     this.failures = 0;
     this.step = null;
     this.current = "ready";
+    this.progressMs = Number.NEGATIVE_INFINITY; // the setup counts toward a request's timeout
     this.options.events?.connected?.();
     this.sendQueued();
   }
@@ -367,7 +385,10 @@ export class Channel {
       pending.cancelTimer();
       pending.resolve(undefined);
     }
-    if (this.inFlight[0] === pending) this.expectResponse();
+    if (this.inFlight[0] === pending) {
+      this.askedMs = this.options.clock.ticksMs();
+      this.expectResponse();
+    }
     this.outbox?.write(chunks);
   }
 
@@ -375,6 +396,7 @@ export class Channel {
     const frames: Uint8Array[] = [];
     try {
       if (!cutter.push(bytes, FRAME_BYTES_MAX, frames)) this.link?.discard?.(bytes);
+      this.noteArrival(cutter.midFrame);
       for (const frame of frames) {
         if (this.current === "ready" || this.current === "setup") this.handleResponse(frame);
       }
@@ -385,6 +407,14 @@ export class Channel {
     if (this.silence !== null) this.expectResponse();
     this.sendQueued();
     this.reportQueue();
+  }
+
+  private noteArrival(isMidResponse: boolean): void {
+    const nowMs = this.options.clock.ticksMs();
+    if (isMidResponse || this.isMidResponse) this.progressMs = nowMs;
+    this.isMidResponse = isMidResponse;
+    if (this.askedMs !== null) this.fastestMs = Math.min(this.fastestMs ?? Infinity, nowMs - this.askedMs);
+    this.askedMs = null;
   }
 
   private reportQueue(): void {
@@ -424,6 +454,12 @@ export class Channel {
     }
     const inFlightAt = this.inFlight.indexOf(pending);
     assert(inFlightAt >= 0, "a request with a timer is queued or in flight");
+    const { clock } = this.options;
+    const leftMs = this.progressMs + timeoutMs - clock.ticksMs();
+    if (leftMs >= 1) {
+      pending.cancelTimer = clock.after(leftMs, () => this.timedOut(pending, timeoutMs));
+      return;
+    }
     this.inFlight.splice(inFlightAt, 1);
     this.reject(pending, "timeout", `No response from ${this.target} within ${timeoutMs} ms`);
     this.disconnect("us", REQUEST_TIMED_OUT);
@@ -460,6 +496,7 @@ export class Channel {
     this.session = null;
     this.link = null;
     this.outbox = null;
+    this.isMidResponse = false;
     link?.destroy();
   }
 

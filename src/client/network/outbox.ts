@@ -15,14 +15,15 @@ export class Outbox {
     if (!blocked) this.drain();
   }
 
-  drain(): void {
-    for (;;) {
+  /** Returns whether the socket took any bytes. */
+  drain(): boolean {
+    for (let hasWritten = false; ; hasWritten = true) {
       const chunk = this.unsent[0];
-      if (chunk === undefined) return;
+      if (chunk === undefined) return hasWritten;
       const written = this.link.write(chunk);
       if (written < chunk.length) {
         this.unsent[0] = chunk.subarray(written);
-        return;
+        return hasWritten || written > 0;
       }
       this.unsent.shift();
     }

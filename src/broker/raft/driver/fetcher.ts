@@ -12,6 +12,7 @@ import { Fetch, type FetchResponse, type PartitionData } from "../../../../proto
 import { FetchSnapshot, type FetchSnapshotResponse } from "../../../../protocol/generated/fetch-snapshot.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { isDiskFull } from "../../../../storage/files/disk-full.ts";
+import { ResponseSize } from "../../../client/network/long-links.ts";
 import type { Since, VoterSet } from "../state.ts";
 import { decodeBatches, decodeControl, wholeBatches } from "./batches.ts";
 import type { RaftClient } from "./client.ts";
@@ -55,6 +56,8 @@ export class Fetcher {
   private turn = 0;
   private download: SnapshotDownload | null = null;
   private readonly leaderCheck: LeaderCheck | null;
+  /** A follower gives up its leader if a response takes longer than the fetch timeout, as a large one can. */
+  private readonly responseSize: ResponseSize;
 
   constructor(
     host: RaftHost,
@@ -64,6 +67,7 @@ export class Fetcher {
     committedOffset?: number,
   ) {
     this.leaderCheck = committedOffset === undefined ? null : new LeaderCheck(host, committedOffset);
+    this.responseSize = new ResponseSize(host.settings.fetchTimeoutMs / 2);
     this.host = host;
     this.addresses = addresses;
     this.client = client;
@@ -190,8 +194,15 @@ export class Fetcher {
     if (check !== null && role.name === "follower" && check.passedEpoch !== epoch)
       return this.checkLeader(check, target);
     const fetch = { from: self, epoch, position: log, highWatermark: highWatermark ?? -1, maxWaitMs: MAX_WAIT_MS };
-    const response = await this.send(target, Fetch, fetchRequest(host, fetch));
+    const maxBytes = Math.min(host.settings.fetchMaxBytes, this.responseSize.bytes);
+    const sentMs = host.clock.ticksMs();
+    const response = await this.send(target, Fetch, { ...fetchRequest(host, fetch), maxBytes });
+    this.measure(response?.responses[0]?.partitions[0]?.records, sentMs);
     if (response !== null) await this.idle(() => this.fetched(response, epoch, log.offset));
+  }
+
+  private measure(records: Uint8Array | null | undefined, sentMs: number): void {
+    this.responseSize.received(records?.length ?? 0, this.host.clock.ticksMs() - sentMs);
   }
 
   /** Takes the place of the first fetch from a new leader. If the leader fails, this never resolves. */
@@ -340,12 +351,14 @@ export class Fetcher {
       position: download.sizeBytes,
       replicaDirectoryId: self.directoryId,
     };
+    const sentMs = host.clock.ticksMs();
     const response = await this.send(target, FetchSnapshot, {
       clusterId: host.clusterId,
       replicaId: self.id,
-      maxBytes: host.settings.fetchSnapshotMaxBytes,
+      maxBytes: Math.min(host.settings.fetchSnapshotMaxBytes, this.responseSize.bytes),
       topics: [{ name: METADATA_TOPIC, partitions: [partition] }],
     });
+    this.measure(response?.topics[0]?.partitions[0]?.unalignedRecords, sentMs);
     if (response !== null) await this.idle(() => this.snapshotFetched(response, download));
   }
 
