@@ -4,6 +4,7 @@ import type { Ports } from "../../base/ports.ts";
 import { ThrottledWarnings } from "../../base/throttled-warnings.ts";
 import type { LiveConfig } from "../broker/config/live.ts";
 import { fetcherSocket } from "../broker/config/sockets.ts";
+import { brokerConfigs } from "../broker/config/table.ts";
 import { interBrokerLogin } from "../broker/internode/peer-sasl.ts";
 import type { FetcherSettings } from "../broker/partition/follower/fetcher.ts";
 import type { IsrProposals } from "../broker/partition/leader/leadership.ts";
@@ -84,6 +85,13 @@ function fetcherSettings(config: LiveConfig): FetcherSettings {
     },
     get partitionMaxBytes() {
       return config.get("replica.fetch.max.bytes");
+    },
+    get distantPartitionMaxBytes() {
+      const isDefault = this.partitionMaxBytes === brokerConfigs.get("replica.fetch.max.bytes")?.default;
+      return isDefault ? this.responseMaxBytes : this.partitionMaxBytes;
+    },
+    get fetcherCount() {
+      return config.get("num.replica.fetchers");
     },
     get backoffMs() {
       return config.get("replica.fetch.backoff.ms");

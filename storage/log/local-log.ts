@@ -36,6 +36,7 @@ export class LocalLog {
   logEndOffset: number;
   highWatermark: number;
   truncating = false;
+  truncationCount = 0;
   startWatcher: { notify(): void } | null = null;
 
   constructor(options: LogOptions, pool: FilePool, loaded: LoadedLog) {

@@ -36,10 +36,14 @@ export function retentionRules(settings: LogSettings, nowMs: number): MakeRule[]
 
 export type RetentionLimits = Pick<LogSettings, "retentionBytes" | "retentionMs">;
 
-export function limitRules({ retentionBytes, retentionMs }: RetentionLimits, nowMs: number): MakeRule[] {
+export function limitRules(
+  { retentionBytes, retentionMs }: RetentionLimits,
+  nowMs: number,
+  isLocalOnly = false,
+): MakeRule[] {
   const rules: MakeRule[] = [];
   if (retentionBytes >= 0) rules.push((view) => tooLarge(view.segments.sizeBytes, retentionBytes));
-  if (retentionMs >= 0) rules.push(() => tooOld(nowMs, retentionMs));
+  if (retentionMs >= 0) rules.push(() => tooOld(nowMs, retentionMs, isLocalOnly));
   return rules;
 }
 
@@ -72,10 +76,14 @@ function tooLarge(sizeBytes: number, retentionBytes: number): RetentionRule {
   };
 }
 
-function tooOld(nowMs: number, retentionMs: number): RetentionRule {
+/** The local copy of a segment with a timestamp in the future ages from its last write (KAFKA-20609). */
+function tooOld(nowMs: number, retentionMs: number, isLocalOnly: boolean): RetentionRule {
   return {
     reason: "retention time",
-    deletes: (segment) => segment.isOlderThan(retentionMs, nowMs),
+    deletes: (segment) =>
+      isLocalOnly && segment.largestTimestamp() > nowMs
+        ? nowMs - segment.modifiedMs() > retentionMs
+        : segment.isOlderThan(retentionMs, nowMs),
   };
 }
 

@@ -36,6 +36,11 @@ export class TieredLog {
     return (this.local.options.settings.tiering ?? "off") !== "off";
   }
 
+  /** Changes when a truncation begins. */
+  get truncationCount(): number {
+    return this.local.truncationCount;
+  }
+
   /** The segment that holds the offset, or else the first one; null if that is the active segment. */
   closedSegmentAt(offset: number): ClosedSegment | null {
     const { segments, health } = this.local;
@@ -96,16 +101,16 @@ export class TieredLog {
 
   /**
    * Deletes the segments below `copiedEndOffset` that exceed the limits; the log start offset stays. An active segment
-   * that exceeds them is rolled, so that it can be uploaded.
+   * that exceeds them is rolled, so that it can be uploaded, unless `mayRoll` is false.
    */
-  applyLocalRetention(limits: RetentionLimits, copiedEndOffset: number, nowMs: number): void {
+  applyLocalRetention(limits: RetentionLimits, copiedEndOffset: number, nowMs: number, mayRoll = true): void {
     const { local } = this;
     local.health.ensureUsable();
     if (local.truncating) return;
-    for (const make of limitRules(limits, nowMs)) {
+    for (const make of limitRules(limits, nowMs, true)) {
       local.deleteBy(copiedOnly(make(local), copiedEndOffset));
       const { active, count } = local.segments;
-      if (count > 1 || active.sizeBytes === 0 || local.highWatermark < local.logEndOffset) continue;
+      if (!mayRoll || count > 1 || active.sizeBytes === 0 || local.highWatermark < local.logEndOffset) continue;
       local.health.guard(() => {
         if (make(local).deletes(active, undefined)) local.rollAt(local.logEndOffset);
       });

@@ -105,6 +105,7 @@ async function truncate(log: LocalLog, offset: number, change: () => Promise<voi
   const { commit } = log;
   log.health.guard(() => log.segments.active.writeGathered());
   log.truncating = true;
+  log.truncationCount++;
   try {
     commit.truncationBegins(offset);
     log.highWatermark = Math.min(log.highWatermark, offset); // the checkpoint that follows must not exceed it

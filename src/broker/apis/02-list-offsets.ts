@@ -25,7 +25,7 @@ import type { TimestampedOffset } from "../../../storage/segment/log-read.ts";
 import { errorNameOf } from "../partition/error-codes.ts";
 import { visibleEnd } from "../partition/fetch/read.ts";
 import { whenAcknowledgedVisible } from "../partition/leader/acknowledged.ts";
-import { isRemote } from "../partition/remote-tier.ts";
+import { isRemote, type RemoteTier } from "../partition/remote-tier.ts";
 import type { Replica } from "../partition/replica.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
@@ -177,9 +177,9 @@ function preparationsFor(
         const run = replica.log.prepareTimestampLookup(
           timestamp === MAX_TIMESTAMP ? Number.POSITIVE_INFINITY : timestamp,
         );
-        const tier = timestamp >= 0 && isRemote(replica, replica.log.logStartOffset) ? replica.tier : null;
+        const tier = isRemote(replica, replica.log.logStartOffset) ? replica.tier : null;
         const waitMs = timeoutMs > 0 ? timeoutMs : config.get("remote.list.offsets.request.timeout.ms");
-        const searchRemote = tier === null ? null : () => tier.offsetForTimestamp(replica, timestamp, waitMs);
+        const searchRemote = tier === null ? null : () => searchTier(tier, replica, timestamp, waitMs);
         if (run !== null || searchRemote !== null) preparations.push({ partition, run, searchRemote });
       } catch {
         // `resultOrError` reports the error.
@@ -187,6 +187,19 @@ function preparationsFor(
     }
   }
   return preparations;
+}
+
+/** Null leaves the lookup to the local log. */
+async function searchTier(
+  tier: RemoteTier,
+  replica: Replica,
+  timestamp: number,
+  waitMs: number,
+): Promise<TimestampedOffset | null> {
+  if (timestamp !== MAX_TIMESTAMP) return tier.offsetForTimestamp(replica, timestamp, waitMs);
+  const largest = tier.maxTimestamp(replica);
+  const isLocal = largest <= (replica.log.offsetOfMaxTimestamp()?.timestamp ?? -1);
+  return isLocal ? null : tier.offsetForTimestamp(replica, largest, waitMs);
 }
 
 /**
@@ -271,7 +284,7 @@ function lookUpPartition(
     case EARLIEST_LOCAL:
       return at(log.localLogStartOffset);
     case LATEST_TIERED:
-      return at((replica.tier?.copiedEndOffset(replica) ?? 0) - 1);
+      return at(replica.tier?.lastCopiedOffset(replica) ?? -1);
     case EARLIEST_PENDING_UPLOAD: {
       if (replica.tier === null) return at(-1);
       const withoutUploads = isRemote(replica, log.logStartOffset) ? -1 : log.logStartOffset;
@@ -279,7 +292,7 @@ function lookUpPartition(
     }
   }
   const match: TimestampedOffset | null =
-    timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : (remote ?? log.offsetForTimestamp(timestamp));
+    remote ?? (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp));
   if (match !== null && match.offset < end) {
     return found(partitionIndex, match.timestamp, match.offset, match.leaderEpoch ?? -1);
   }

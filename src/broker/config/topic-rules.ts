@@ -39,8 +39,6 @@ export function validateTopicConfigs(
     );
   }
   if (values.get("remote.storage.enable")?.value === true) {
-    if (after.has(MIRROR_SETTING))
-      throw new ConfigError("A mirror topic cannot use tiered storage until it is promoted.");
     validateTiered(values, broker);
     return;
   }

@@ -29,6 +29,13 @@ export interface RemoteWait {
 /** Whether the leader's log has records of this epoch up to and including the offset. */
 export type LineageCheck = (epoch: number, offset: number) => Promise<boolean>;
 
+/** How a leader truncates into the remote tier: it restarts its local log at the segment that is cut, and refills it. */
+export interface Rewind {
+  restart(): Promise<void>;
+  /** The next batches of that segment below the truncation offset; empty at the end. */
+  read(offset: number): Promise<Uint8Array>;
+}
+
 export interface StoreStatus {
   /** The store's URL. */
   readonly location: string;
@@ -64,6 +71,24 @@ export interface RemoteTier {
   offsetForTimestamp(replica: Replica, timestamp: number, timeoutMs: number): Promise<TimestampedOffset | null>;
   /** The offset after the last uploaded record; null if there is none. */
   copiedEndOffset(replica: Replica): number | null;
+  /** The last offset that was uploaded, also after its segment has expired; -1 if this replica knows of none. */
+  lastCopiedOffset(replica: Replica): number;
+  /** The largest timestamp of the segments that have records below the local log; -1 if there are none. */
+  maxTimestamp(replica: Replica): number;
+  /**
+   * Runs a mirror topic's uploads and local retention now. A mirror or a restore appends years of records at once, so
+   * they cannot wait for `remote.log.manager.task.interval.ms`.
+   */
+  keepUp(replica: Replica): void;
+  /** Whether segments that local retention would delete are waiting for their upload. */
+  hasUploadBacklog(replica: Replica): boolean;
+  /**
+   * Up to where both tiers still have the log after a truncation to `offset`. A truncation invalidates the whole remote
+   * segment that it cuts, so this is lower if the local log lacks the beginning of that segment.
+   */
+  keptEndOffset(replica: Replica, offset: number): number;
+  /** For a leader whose `keptEndOffset` is lower than the offset, or below its local log. Null for any other. */
+  planRewind(replica: Replica, offset: number): Promise<Rewind | null>;
   /** The history up to the end of the remote segment that holds `offset` in the leader's log. */
   historyAt(replica: Replica, offset: number, isInLeaderLog: LineageCheck): Promise<Omit<LogHistory, "logStartOffset">>;
   /** Works for any partition of the cluster. */

@@ -29,6 +29,7 @@ interface Upload {
   readonly segment: RemoteSegment;
   readonly local: ClosedSegment;
   readonly leaderEpoch: number;
+  readonly truncationCount: number;
   /** Set when all objects are in the store. They must not be written again: the segment may count as finished. */
   checks: SegmentChecks | null;
 }
@@ -60,6 +61,19 @@ export class Copier {
     return local !== null && local.nextOffset <= log.lastStableOffset && this.isDue(local) ? local : null;
   }
 
+  /**
+   * Whether local retention would delete the next segment to upload, and another one waits behind it. A segment that an
+   * open transaction holds back does not count: only further appends can end that.
+   */
+  get hasBacklog(): boolean {
+    const next = this.next();
+    const { topic, log } = this.remote.replica;
+    if (next === null || log.tiered.closedSegmentAt(next.nextOffset) === null) return false;
+    const { retentionMs, retentionBytes } = localRetentionOf(this.context.config, topic);
+    if (retentionMs >= 0 && this.context.clock.nowMs() - next.maxTimestamp > retentionMs) return true;
+    return retentionBytes >= 0 && log.tiered.closedSizeFrom(next.nextOffset).bytes >= retentionBytes;
+  }
+
   /** Either lag is enough. A lag of -1 stands for the local retention, which may be unlimited. */
   private isDue({ maxTimestamp, nextOffset }: ClosedSegment): boolean {
     const { config, clock } = this.context;
@@ -68,8 +82,10 @@ export class Copier {
     const isReached = (lag: number, retention: number, actual: number): boolean =>
       lag === -1 ? retention >= 0 && actual >= retention : lag === 0 || actual >= lag;
     const newerBytes = () => log.tiered.closedSizeFrom(nextOffset).bytes + log.tiered.activeSizeBytes;
+    // A timestamp in the future must not hold back this segment and all later ones.
+    const ageMs = maxTimestamp > clock.nowMs() ? Number.POSITIVE_INFINITY : clock.nowMs() - maxTimestamp;
     return (
-      isReached(config.topic(topic).get("remote.copy.lag.ms"), retentionMs, clock.nowMs() - maxTimestamp) ||
+      isReached(config.topic(topic).get("remote.copy.lag.ms"), retentionMs, ageMs) ||
       isReached(config.topic(topic).get("remote.copy.lag.bytes"), retentionBytes, newerBytes())
     );
   }
@@ -111,7 +127,7 @@ export class Copier {
     const { replica, id: owner } = this.remote;
     const { leaderEpoch, log } = replica;
     const { upload } = this;
-    const isSame = upload?.leaderEpoch === leaderEpoch && upload.local.baseOffset === local.baseOffset;
+    const isSame = upload !== null && this.isCurrent(upload) && upload.local.baseOffset === local.baseOffset;
     if (isSame && this.stateOf(upload.segment) < states.deleteStarted) return upload;
     const { baseOffset, nextOffset, sizeBytes, maxTimestamp, hasAborted } = local;
     const first = log.epochs.epochFor(baseOffset);
@@ -133,7 +149,7 @@ export class Copier {
       state: states.copyStarted,
       checks: null,
     };
-    this.upload = { segment, local, leaderEpoch, checks: null };
+    this.upload = { segment, local, leaderEpoch, truncationCount: log.tiered.truncationCount, checks: null };
     return this.upload;
   }
 
@@ -198,10 +214,15 @@ export class Copier {
     }
   }
 
-  /** A log cannot be truncated while its replica leads in the same epoch. @throws CopyCancelled */
-  private logOf({ leaderEpoch }: Upload): Log {
+  /** A mirror truncates its leader's log within one leader epoch. */
+  private isCurrent({ leaderEpoch, truncationCount }: Upload): boolean {
     const { replica } = this.remote;
-    if (!this.isWanted || replica.leaderEpoch !== leaderEpoch) throw new CopyCancelled();
-    return replica.log;
+    return replica.leaderEpoch === leaderEpoch && replica.log.tiered.truncationCount === truncationCount;
+  }
+
+  /** @throws CopyCancelled */
+  private logOf(upload: Upload): Log {
+    if (!this.isWanted || !this.isCurrent(upload)) throw new CopyCancelled();
+    return this.remote.replica.log;
   }
 }

@@ -9,6 +9,8 @@ import { applyTotalRetention, deleteObsolete } from "./expiration.ts";
 import type { RemoteLog } from "./remote-log.ts";
 import { RetryingTask } from "./retrying-task.ts";
 
+const KEEP_UP_INTERVAL_MS = 50;
+
 /** The limits that all partitions share. */
 export interface TaskLimits {
   readonly copyQuota: ReplicationQuota;
@@ -18,6 +20,8 @@ export interface TaskLimits {
 
 export class PartitionTasks {
   readonly remote: RemoteLog;
+  readonly copier: Copier;
+  private keptUpMs = Number.NEGATIVE_INFINITY;
   private readonly context: TierContext;
   private readonly copying: RetryingTask;
   private readonly deleting: RetryingTask;
@@ -28,11 +32,11 @@ export class PartitionTasks {
     this.context = context;
     this.remote = remote;
     const { replica } = remote;
-    const copier = new Copier(context, remote, copyQuota);
+    this.copier = new Copier(context, remote, copyQuota);
     this.copying = new RetryingTask(context, `Cannot copy ${replica.name} to remote storage`, async () => {
       try {
         // One segment for each turn in a slot, so that a backlog does not starve the other partitions.
-        while (await copySlots.run(() => copier.copyNext())) this.applyRetention();
+        while (await copySlots.run(() => this.copier.copyNext())) this.applyRetention(replica.rules.mirror === null);
       } catch (cause) {
         if (!(cause instanceof CopyCancelled)) throw cause;
       }
@@ -47,6 +51,17 @@ export class PartitionTasks {
     if (!this.remote.replica.isLeader || !this.context.metadata.isLoaded(this.remote.id)) return;
     this.copying.start();
     this.deleting.start();
+  }
+
+  /** It does not roll the active segment, which would make a tiny segment of each fetch of old records. */
+  keepUp(): void {
+    const nowMs = this.context.clock.ticksMs();
+    const { replica, id } = this.remote;
+    if (nowMs - this.keptUpMs < KEEP_UP_INTERVAL_MS) return;
+    this.keptUpMs = nowMs;
+    if (replica.log.tiered.closedSegmentAt(0) === null) return;
+    this.applyRetention(false);
+    if (replica.isLeader && this.context.metadata.isLoaded(id)) this.copying.start();
   }
 
   cancel(): void {
@@ -64,7 +79,7 @@ export class PartitionTasks {
     return this.suspect !== null;
   }
 
-  private applyRetention(): void {
+  private applyRetention(mayRoll = true): void {
     const { config, clock, metadata, isStopped } = this.context;
     const { remote } = this;
     const { log, isLeader, isFollower, topic } = remote.replica;
@@ -83,7 +98,7 @@ export class PartitionTasks {
       if (config.topic(topic).get("remote.log.copy.disable")) return;
       // A segment that reaches beyond the high watermark may not be in this replica's lineage after an election.
       const copiedEndOffset = this.mayBeDeleting() ? 0 : remote.copiedEndOffset(log.highWatermark);
-      log.tiered.applyLocalRetention(localRetentionOf(config, topic), copiedEndOffset, clock.nowMs());
+      log.tiered.applyLocalRetention(localRetentionOf(config, topic), copiedEndOffset, clock.nowMs(), mayRoll);
     } catch (cause) {
       if (!(cause instanceof DiskError)) throw cause; // the log directory is offline now
     }

@@ -12,6 +12,7 @@ export class RemoteLog {
   readonly replica: Replica;
   private readonly catalog: Catalog;
   private chain: readonly RemoteSegment[] = [];
+  private lastEndOffset = -1;
   /** What `chain` was computed from. */
   private inputs: readonly unknown[] = [];
 
@@ -35,6 +36,7 @@ export class RemoteLog {
     if (inputs.some((input, n) => input !== this.inputs[n])) {
       this.chain = chainOf(recorded?.segments.values() ?? [], epochs, logStartOffset);
       this.inputs = inputs;
+      this.lastEndOffset = this.chain.at(-1)?.endOffset ?? this.lastEndOffset;
     }
     return this.chain;
   }
@@ -60,6 +62,21 @@ export class RemoteLog {
       if (segment === undefined || segment.startOffset > end || segment.endOffset >= limit) return end;
       end = segment.endOffset + 1;
     }
+  }
+
+  /** As in Apache Kafka, it is remembered when all segments have expired, until the broker restarts. */
+  get lastCopiedOffset(): number {
+    if (this.segments.length > 0) return this.copiedEndOffset() - 1;
+    return this.lastEndOffset < this.replica.log.logStartOffset ? this.lastEndOffset : -1;
+  }
+
+  /** See `RemoteTier.keptEndOffset`. */
+  keptEndOffset(offset: number): number {
+    const { logStartOffset, localLogStartOffset } = this.replica.log;
+    const index = this.indexFor(offset);
+    if (index === this.segments.length) return offset;
+    const uncutEnd = Math.max(logStartOffset, (this.segments[index - 1]?.endOffset ?? -1) + 1);
+    return uncutEnd < localLogStartOffset ? Math.min(uncutEnd, offset) : offset;
   }
 
   /**

@@ -18,6 +18,7 @@ import {
   type RemoteSize,
   type RemoteTier,
   type RemoteWait,
+  type Rewind,
   type StoreStatus,
   type TierCounters,
 } from "../partition/remote-tier.ts";
@@ -30,10 +31,11 @@ import { METADATA_TOPIC } from "./metadata/records.ts";
 import { MonitoredStore } from "./monitored-store.ts";
 import { OrphanCleaner } from "./orphan-cleaner.ts";
 import { PartitionTasks, type TaskLimits } from "./partition-tasks.ts";
-import { NotLoaded } from "./read/range-cache.ts";
+import { NotLoaded, retriable } from "./read/range-cache.ts";
 import { RemoteReader } from "./read/remote-reader.ts";
 import { RemoteLog } from "./remote-log.ts";
 import { RetryingTask } from "./retrying-task.ts";
+import { planRewind } from "./rewind.ts";
 
 export interface TieringOptions extends Pick<TierContext, "nodeId" | "clock" | "random" | "logger" | "config"> {
   readonly store: ObjectStore;
@@ -124,6 +126,39 @@ export class Tiering implements RemoteTier {
   copiedEndOffset(replica: Replica): number | null {
     const { remote } = this.tasksOf(replica);
     return remote.segments.length === 0 ? null : remote.copiedEndOffset();
+  }
+
+  lastCopiedOffset(replica: Replica): number {
+    return this.tasksOf(replica).remote.lastCopiedOffset;
+  }
+
+  maxTimestamp(replica: Replica): number {
+    const { remote } = this.tasksOf(replica);
+    if (!this.context.metadata.isLoaded(remote.id)) throw retriable(`${METADATA_TOPIC} is not loaded yet`);
+    const below = remote.segments.filter(({ startOffset }) => startOffset < replica.log.localLogStartOffset);
+    return below.reduce((largest, { maxTimestamp }) => Math.max(largest, maxTimestamp), -1);
+  }
+
+  keepUp(replica: Replica): void {
+    if (this.state === "running" && replica.rules.mirror !== null) this.tasksOf(replica).keepUp();
+  }
+
+  hasUploadBacklog(replica: Replica): boolean {
+    return this.tasksOf(replica).copier.hasBacklog;
+  }
+
+  keptEndOffset(replica: Replica, offset: number): number {
+    const { remote } = this.tasksOf(replica);
+    // Only committed records are uploaded, so the truncation after an ordinary election never waits here.
+    const mayCut = offset < replica.highWatermark && isRemote(replica, replica.log.logStartOffset);
+    if (mayCut && !this.context.metadata.isLoaded(remote.id)) throw retriable(`${METADATA_TOPIC} is not loaded yet`);
+    return mayCut || replica.rules.mirror !== null ? remote.keptEndOffset(offset) : offset;
+  }
+
+  async planRewind(replica: Replica, offset: number): Promise<Rewind | null> {
+    const { logStartOffset, localLogStartOffset } = replica.log;
+    if (offset <= logStartOffset || this.keptEndOffset(replica, offset) >= localLogStartOffset) return null;
+    return planRewind(this.context.store, this.reader.cache, this.tasksOf(replica).remote, offset);
   }
 
   historyAt(replica: Replica, offset: number, isInLeaderLog: LineageCheck): ReturnType<RemoteTier["historyAt"]> {

@@ -165,7 +165,9 @@ class ConfiguredLog implements LogSettings {
     return this.topic.get("delete.retention.ms");
   }
   get fileDeleteDelayMs(): number {
-    return this.topic.get("file.delete.delay.ms");
+    // A mirror or a restore passes a topic's whole history through the disk, where a minute of it would not fit.
+    const isPassingThrough = this.tiering === "copy" && this.topic.get("odradek.mirror") !== null;
+    return isPassingThrough ? 0 : this.topic.get("file.delete.delay.ms");
   }
   get flushMessages(): number {
     return this.current.values.flushMessages;

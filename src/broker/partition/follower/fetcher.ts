@@ -5,6 +5,7 @@
  * request visits only the partitions that have changed since the last one. Corresponds to Kafka's
  * AbstractFetcherThread, ReplicaFetcherThread and RemoteLeaderEndPoint.
  */
+
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
@@ -19,6 +20,7 @@ import {
 import type { Message } from "../../../../protocol/message.ts";
 import { ownVersionsRequest } from "../../../../protocol/versions-request.ts";
 import type { CommitListener } from "../../../../storage/log/commit-ticket.ts";
+import { BACKLOG_BYTES, isDistant, ResponseSize } from "../../../client/network/long-links.ts";
 import type { ChangeWatcher } from "../change-watchers.ts";
 import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
@@ -29,6 +31,9 @@ import { type FetchParams, FollowerSession, keyOf, type SessionRequest } from ".
 
 /** The connection to the leader, implemented by src/client/network's Channel. */
 export interface LeaderChannel {
+  readonly roundTripMs: number;
+  /** A response has begun to arrive. */
+  readonly isReceiving: boolean;
   /** Resolves with the response; rejects if none arrives. */
   send<Request, Response>(
     message: Message<Request, Response>,
@@ -53,6 +58,10 @@ export interface FetcherSettings {
   readonly responseMaxBytes: number;
   /** `replica.fetch.max.bytes` */
   readonly partitionMaxBytes: number;
+  /** The same for a distant leader: more, unless the operator has chosen a value. */
+  readonly distantPartitionMaxBytes: number;
+  /** `num.replica.fetchers` */
+  readonly fetcherCount: number;
   /** `replica.fetch.backoff.ms`: the longest backoff after a partition error or a failed request. */
   readonly backoffMs: number;
   /** `replica.socket.timeout.ms` */
@@ -72,6 +81,8 @@ export interface FetcherOptions {
   readonly traffic: { replicationBytesIn: number };
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Called after each response and before the next request, when moving a partition to another fetcher loses nothing. */
+  readonly betweenFetches?: (hasBacklog: boolean) => void;
 }
 
 /** Most errors are brief, such as a leader that has not seen its election yet, so the first backoff is short. */
@@ -86,6 +97,8 @@ const GATHER_MS = 20;
  * How long `interrupt` waits for the leader to end a parked fetch before it reconnects. Apache Kafka never ends one.
  */
 const INTERRUPT_MS = 300;
+/** A response of a distant leader should take about this long, because the in-sync partitions wait for it. */
+const DISTANT_RESPONSE_MS = 1_000;
 /** Uses topic ids, which every KRaft broker supports from 3.3 on. */
 const FetchById: typeof Fetch = { ...Fetch, versions: [13, Fetch.versions[1]] };
 const REPLICA_STATE_FROM = 15;
@@ -121,6 +134,8 @@ export class Fetcher {
   private readonly options: FetcherOptions;
   private readonly session = new FollowerSession();
   private readonly partitions = new PartitionMap<FetchState>();
+  private readonly responseSize = new ResponseSize(DISTANT_RESPONSE_MS);
+  private sentMs = 0;
   private nextRank = 0;
   /** Partitions that are left out of requests during disk work or an offset reset. */
   private readonly busy = new Set<FetchState>();
@@ -149,6 +164,16 @@ export class Fetcher {
 
   get isIdle(): boolean {
     return this.partitions.size === 0;
+  }
+
+  get isDistant(): boolean {
+    return isDistant(this.options.channel.roundTripMs);
+  }
+
+  /** Whether another fetcher could continue the partition at once, and without truncating it as `add` may. */
+  canHandOver({ topicId, partition, log }: Replica): boolean {
+    const isKept = log.epochs.latest !== null || log.logEndOffset === log.highWatermark;
+    return isKept && this.partitions.get(topicId, partition)?.disk === null;
   }
 
   /** The progress since the last call. */
@@ -247,7 +272,10 @@ export class Fetcher {
     if (this.closed || this.isInterrupted || leftMs <= GATHER_MS) return;
     this.isInterrupted = true;
     channel.send(ApiVersions, ownVersionsRequest, null, settings).catch(() => {}); // the fetch fails with it
-    if (leftMs > 2 * INTERRUPT_MS) this.cancelTimer = clock.after(INTERRUPT_MS, () => channel.reconnect());
+    if (leftMs <= 2 * INTERRUPT_MS) return;
+    this.cancelTimer = clock.after(INTERRUPT_MS, () => {
+      if (!channel.isReceiving) channel.reconnect();
+    });
   }
 
   /** Fetches all ready partitions, unless a request is in flight. */
@@ -309,13 +337,20 @@ export class Fetcher {
 
   private sendFetch(ready: readonly FetchState[], othersSoon: boolean, othersAfterMs: number): void {
     const { settings, channel, clock } = this.options;
-    const maxBytes = settings.partitionMaxBytes;
-    const wanted = ready.map((followed) => fetchParamsOf(followed, maxBytes));
+    const { partitionMaxBytes } = settings;
+    const { isDistant } = this;
+    const wanted = ready.map((followed) =>
+      fetchParamsOf(
+        followed,
+        isDistant && !isThrottled(followed) ? settings.distantPartitionMaxBytes : partitionMaxBytes,
+      ),
+    );
     const request = this.session.next(wanted, this.leftOut);
     this.leftOut.clear();
     // Partitions that are left out now must not wait behind a long poll.
     const maxWaitMs = Math.max(0, Math.floor(Math.min(settings.waitMaxMs, othersSoon ? GATHER_MS : othersAfterMs)));
-    this.dueMs = clock.ticksMs() + maxWaitMs;
+    this.sentMs = clock.ticksMs();
+    this.dueMs = this.sentMs + maxWaitMs;
     this.isInterrupted = false;
     const options = { timeoutMs: settings.timeoutMs, waitMs: maxWaitMs };
     channel
@@ -342,7 +377,7 @@ export class Fetcher {
       replicaState: { replicaId: states ? nodeId : -1, replicaEpoch: states ? brokerEpoch() : -1 },
       maxWaitMs,
       minBytes: settings.minBytes,
-      maxBytes: settings.responseMaxBytes,
+      maxBytes: Math.min(settings.responseMaxBytes, this.isDistant ? this.responseSize.bytes : Infinity),
       isolationLevel: 0,
       sessionId: session.sessionId,
       sessionEpoch: session.sessionEpoch,
@@ -367,8 +402,10 @@ export class Fetcher {
     }
     this.failures = 0;
     let large: Uint8Array | null = null;
+    let sizeBytes = 0;
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
+        sizeBytes += data.records?.length ?? 0;
         if ((data.records?.length ?? 0) >= DISCARDED_BYTES_MIN) large = data.records;
         const followed = this.partitions.get(topicId, data.partitionIndex);
         if (followed?.isRequested) this.handlePartition(followed, data);
@@ -378,6 +415,9 @@ export class Fetcher {
       }
     }
     if (large !== null) this.options.channel.discard?.(large);
+    this.responseSize.received(sizeBytes, this.options.clock.ticksMs() - this.sentMs);
+    this.options.betweenFetches?.(sizeBytes >= BACKLOG_BYTES);
+    if (this.closed) return;
     this.gathering = this.busy.size > 0;
     if (this.gathering) this.stepAfter(GATHER_MS);
     else this.step();
@@ -453,10 +493,14 @@ export class Fetcher {
 
   /** Truncates to the diverging epoch. If this log lacks that epoch, the next response narrows it down further. */
   private truncate(followed: FetchState, leader: { readonly epoch: number; readonly endOffset: number }): void {
-    const { log } = followed.replica;
+    const { replica } = followed;
+    const { log } = replica;
+    const offset = truncationOffset(log, leader);
+    // Only a mirror's failback and an unclean election truncate records that were uploaded.
+    const kept = replica.tier?.keptEndOffset(replica, offset) ?? offset;
     this.startDiskWork(
       followed,
-      log.truncateTo(truncationOffset(log, leader)).then(() => {}),
+      log.truncateTo(kept).then(() => {}),
     );
   }
 
@@ -555,6 +599,7 @@ function onDurable(followed: FetchState): void {
   followed.failures = 0;
   followed.caughtUp = replica.log.logEndOffset >= leaderHighWatermark;
   replica.onLeaderFetchResponse(leaderHighWatermark, leaderStartOffset);
+  replica.tier?.keepUp(replica);
 }
 
 function fetchParamsOf({ key, replica, leaderEpoch }: FetchState, maxBytes: number): FetchParams {

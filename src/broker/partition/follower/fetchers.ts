@@ -1,9 +1,11 @@
 /**
- * Manages this broker's replica fetchers, one for each leader and log directory. Corresponds to Kafka's
- * ReplicaFetcherManager.
+ * Manages this broker's replica fetchers: `num.replica.fetchers` for each leader and log directory. At the default of
+ * one, a distant leader gets several once it has had a backlog (ADR 64). Corresponds to Kafka's ReplicaFetcherManager.
  */
+
 import { assert } from "../../../../base/assert.ts";
 import type { Clock, Logger } from "../../../../base/ports.ts";
+import { connectionOf, DISTANT_CONNECTIONS } from "../../../client/network/long-links.ts";
 import type { Endpoint, MetadataImage } from "../../metadata/image.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
@@ -29,6 +31,8 @@ interface Running {
   readonly leaderId: number;
   readonly endpoint: Endpoint;
   readonly replicas: Set<Replica>;
+  /** The number of fetchers for which all its replicas belong here; 0 if some may not. */
+  placedFor: number;
 }
 
 export class Fetchers {
@@ -41,6 +45,8 @@ export class Fetchers {
   private readonly held = new Map<Replica, number>();
   /** Replicas whose previous fetcher is still truncating. */
   private readonly leaving = new Map<Replica, Promise<void>>();
+  /** The leaders that are distant, and have had a backlog. */
+  private readonly distant = new Set<number>();
 
   constructor(options: FetchersOptions) {
     this.options = options;
@@ -50,16 +56,48 @@ export class Fetchers {
   follow(replica: Replica, image: MetadataImage): void {
     if (this.held.has(replica)) return;
     assert(!this.fetcherOf.has(replica), "one fetcher writes a log");
-    const { leader: leaderId, leaderEpoch } = replica.role;
+    const { leader: leaderId } = replica.role;
     const endpoint = image.brokers.get(leaderId)?.endpoints.get(this.options.listener);
     if (endpoint === undefined) {
       if (leaderId >= 0) this.awaitingEndpoint.add(replica);
       return;
     }
-    const running = this.fetcherFor(leaderId, directoryOf(replica), endpoint);
+    this.place(replica, this.fetcherFor(leaderId, replica, endpoint));
+  }
+
+  private place(replica: Replica, running: Running): void {
+    if (running.placedFor !== this.countFor(running.leaderId)) running.placedFor = 0;
     running.replicas.add(replica);
     this.fetcherOf.set(replica, running);
-    running.fetcher.add(replica, leaderEpoch);
+    running.fetcher.add(replica, replica.role.leaderEpoch);
+  }
+
+  private countFor(leaderId: number): number {
+    const { fetcherCount } = this.options.settings;
+    if (fetcherCount > 1) return fetcherCount;
+    return this.distant.has(leaderId) ? DISTANT_CONNECTIONS : 1;
+  }
+
+  /** Moves replicas to other fetchers when their number has changed. This one has no fetch in flight. */
+  private rebalance(running: Running, hasBacklog: boolean): void {
+    const { fetcher, leaderId, endpoint } = running;
+    if (!fetcher.isDistant) this.distant.delete(leaderId);
+    else if (hasBacklog) this.distant.add(leaderId);
+    const count = this.countFor(leaderId);
+    if (running.placedFor === count) return;
+    running.placedFor = count;
+    for (const replica of [...running.replicas]) {
+      if (!fetcher.canHandOver(replica)) {
+        running.placedFor = 0;
+        continue;
+      }
+      const next = this.fetcherFor(leaderId, replica, endpoint);
+      if (next === running) continue;
+      const truncation = this.unfollow(replica);
+      assert(truncation === null, "a replica changes its fetcher only between truncations");
+      this.place(replica, next);
+    }
+    if (running.replicas.size === 0) this.closeIdle();
   }
 
   /** Stops fetching until `release`, even across leader epochs. Resolves when the fetcher's truncation has finished. */
@@ -136,13 +174,15 @@ export class Fetchers {
     await Promise.all([...all.map(({ fetcher }) => fetcher.close()), ...this.leaving.values()]);
   }
 
-  private fetcherFor(leaderId: number, directory: string, endpoint: Endpoint): Running {
-    const key = `${leaderId} ${directory}`;
+  private fetcherFor(leaderId: number, replica: Replica, endpoint: Endpoint): Running {
+    const placedFor = this.countFor(leaderId);
+    const key = `${leaderId} ${connectionOf(replica, placedFor)} ${directoryOf(replica)}`;
     const known = this.running.get(key);
     if (known !== undefined) return known;
     const { connect, ...shared } = this.options;
-    const fetcher = new Fetcher({ ...shared, leaderId, channel: connect(leaderId, endpoint) });
-    const running = { fetcher, leaderId, endpoint, replicas: new Set<Replica>() };
+    const betweenFetches = (hasBacklog: boolean): void => this.rebalance(running, hasBacklog);
+    const fetcher = new Fetcher({ ...shared, leaderId, betweenFetches, channel: connect(leaderId, endpoint) });
+    const running: Running = { fetcher, leaderId, endpoint, placedFor, replicas: new Set<Replica>() };
     this.running.set(key, running);
     return running;
   }

@@ -1,10 +1,14 @@
 /** Builds the records of a dead-letter topic: one for each offset, with the headers of KIP-1191. */
+
 import type { Clock } from "../../../../base/ports.ts";
+import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { RecordBatchBuilder, type RecordHeader } from "../../../../protocol/records/builder.ts";
 import { type ReadRecord, RecordCursor } from "../../../../protocol/records/cursor.ts";
 import { readLegacyRecords } from "../../../../protocol/records/legacy.ts";
 import { lastOffsetOf } from "../../../../storage/segment/batch-facts.ts";
+import { readBatch } from "../../partition/log-reader.ts";
+import { isRemote } from "../../partition/remote-tier.ts";
 import type { Replica } from "../../partition/replica.ts";
 import type { DeadLetterTarget } from "../dead-letter-topics.ts";
 import type { DeadLetters, Range } from "./flights.ts";
@@ -46,7 +50,7 @@ export async function buildDeadLetters(
   for (const each of pending) {
     for (let offset = each.first; offset <= each.last; offset++) {
       const headers = headersOf(source, each, offset);
-      const original = (await originals?.at(offset).catch(String)) ?? noContent;
+      const original = (await originals?.at(offset).catch((cause) => reasonOf(source, offset, cause))) ?? noContent;
       let { key, value } = typeof original === "string" ? noContent : original;
       const sizeBytes = builder.sizeBytes + builder.sizeOf(timestamp, key, value, headers);
       if (builder.count > 0 && sizeBytes > Math.min(batchBytesMax, BATCH_BYTES)) {
@@ -63,6 +67,12 @@ export async function buildDeadLetters(
     letters.push(each);
   }
   return { bytes: builder.build(), letters, isFull: false, uncopied };
+}
+
+/** Why a record cannot be copied. An outage of the object store ends, so it is thrown, and the queue tries again. */
+function reasonOf({ replica }: DeadLetterSource, offset: number, cause: unknown): string {
+  if (isRemote(replica, offset) && cause instanceof KafkaError && cause.error === "KAFKA_STORAGE_ERROR") throw cause;
+  return String(cause);
 }
 
 function addOffset(ranges: Range[], offset: number): void {
@@ -114,7 +124,6 @@ class OriginalRecords {
   async at(offset: number): Promise<Content | undefined> {
     const { log } = this.replica;
     if (offset < log.logStartOffset) return undefined;
-    if (offset < log.localLogStartOffset) throw new Error("the record is only in tiered storage");
     if ((offset < this.first || offset > this.last) && !(await this.read(offset))) return undefined;
     if (this.legacy !== null) return this.legacy.get(offset);
     const { cursor } = this;
@@ -128,12 +137,7 @@ class OriginalRecords {
 
   /** False if the log has no batch at or after the offset. */
   private async read(offset: number): Promise<boolean> {
-    const { log } = this.replica;
-    const read = log.read(offset, 1, log.highWatermark, true);
-    const preparing = read.prepare(false);
-    read.release();
-    await preparing;
-    const bytes = log.readCopy(offset, 1, log.highWatermark, true);
+    const bytes = await readBatch(this.replica, offset);
     if (bytes.length === 0) return false;
     this.last = -1; // in case the batch is invalid
     const isLegacy = batch.magic(bytes, 0) < 2;

@@ -7,6 +7,7 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { LogRead } from "../../../../storage/segment/log-read.ts";
 import { readableBytes, visibleEnd } from "../../partition/fetch/read.ts";
 import { whenAcknowledgedVisible } from "../../partition/leader/acknowledged.ts";
+import { openRead } from "../../partition/log-reader.ts";
 import { isRemote } from "../../partition/remote-tier.ts";
 import type { Replica } from "../../partition/replica.ts";
 import type { DeadLetterTopics } from "../dead-letter-topics.ts";
@@ -16,7 +17,6 @@ import type { Acquired, AcquireRequest } from "./acquire.ts";
 import { DeadLetterQueue } from "./dead-letter-queue.ts";
 import { FetchedLog, type SentBytes } from "./fetched-log.ts";
 import type { Change, DeadLetters } from "./flights.ts";
-import { remoteLogRead } from "./remote-read.ts";
 import type { ShareRules } from "./rules.ts";
 import { SharePartition } from "./share-partition.ts";
 import { StateWriter } from "./state-writer.ts";
@@ -206,10 +206,7 @@ export class LedPartition {
       upToOffset: end,
       minOneBatch: true,
     };
-    const tier = this.isRemote ? this.replica.tier : null;
-    if (tier !== null)
-      return remoteLogRead(this.options.clock, () => tier.read(this.replica, request, rules.readsCommitted));
-    return this.replica.log.read(nextFetchOffset, request.maxBytes, end, true);
+    return openRead(this.options.clock, this.replica, request, rules.readsCommitted);
   }
 
   /** Reads the log and acquires records for the member. @throws KafkaError, DiskError */

@@ -37,6 +37,8 @@ export interface Range {
   readonly key: string;
   /** An estimate, for memory that is promised to a download. */
   readonly sizeBytes: number;
+  /** After its first use it is the first to be evicted. */
+  readonly isUsedOnce?: boolean;
   load(): Promise<Uint8Array>;
 }
 
@@ -58,6 +60,8 @@ export class RangeCache {
   readonly buffers: SharedBuffers = new SharedBuffers();
   private readonly context: TierContext;
   private readonly entries = new Map<string, Entry>();
+  /** The keys of the ranges that have had their one use. */
+  private readonly spent = new Set<string>();
   private readonly quota: ReplicationQuota;
   private readonly slots: Limiter;
 
@@ -73,6 +77,7 @@ export class RangeCache {
     const entry = this.entries.get(range.key);
     if (entry?.bytes) {
       entry.isUnread = false;
+      if (range.isUsedOnce) this.spent.add(range.key);
       this.touch(range.key, entry);
       return entry.bytes;
     }
@@ -115,16 +120,25 @@ export class RangeCache {
   /** Drops what exceeds the limit or has been idle. The newest range stays, even if it alone is larger. */
   evict(): void {
     const { clock, config } = this.context;
+    for (const key of this.spent) {
+      if (this.sizeBytes <= config.get("odradek.remote.storage.cache.bytes")) break;
+      this.drop(key, this.entries.get(key) as Entry);
+    }
     const newest = [...this.entries.keys()].at(-1);
     for (const [key, entry] of this.entries) {
       const isOver = this.sizeBytes > config.get("odradek.remote.storage.cache.bytes") && key !== newest;
       if (!isOver && clock.ticksMs() - entry.usedMs < IDLE_MS) return;
-      if (entry.loading !== null) continue;
-      this.entries.delete(key);
-      if (entry.bytes === null) continue;
-      this.sizeBytes -= entry.sizeBytes;
-      this.buffers.release(entry.bytes);
+      this.drop(key, entry);
     }
+  }
+
+  private drop(key: string, entry: Entry): void {
+    this.spent.delete(key);
+    if (entry.loading !== null) return;
+    this.entries.delete(key);
+    if (entry.bytes === null) return;
+    this.sizeBytes -= entry.sizeBytes;
+    this.buffers.release(entry.bytes);
   }
 
   /**

@@ -18,7 +18,7 @@ const one = buildBatch([{ timestamp: 1, key: null, value: new Uint8Array(1e6) }]
 const bytes = Buffer.concat(Array.from({ length: BATCHES }, () => one));
 for (let n = 0; n < BATCHES; n++) batch.setBaseOffset(bytes, n * one.length, n);
 
-function open() {
+function open(cacheBytes = CACHE_BYTES) {
   const owner = { topic: "t", topicId: "id", partition: 0 };
   const segment = { owner, id: "s", startOffset: 0, endOffset: BATCHES - 1, sizeBytes: bytes.length, epochs: [] };
   const builder = new IndexBuilder(segment, 4096);
@@ -27,7 +27,7 @@ function open() {
   memory.objects.set(keyOf(segment, "log"), bytes).set(keyOf(segment, "index"), builder.finish().index);
   const clock = new FakeClock();
   const store = new MonitoredStore(memory, "memory", { clock, logger: { warn: () => {}, info: () => {} } });
-  const config = { get: (name) => (name.endsWith("cache.bytes") ? CACHE_BYTES : name.includes("max") ? 1e15 : 10) };
+  const config = { get: (name) => (name.endsWith("cache.bytes") ? cacheBytes : name.includes("max") ? 1e15 : 10) };
   const reader = new RemoteReader({ clock, store, config, metadata: { isLoaded: () => true } });
   const log = { logStartOffset: 0, localLogStartOffset: BATCHES };
   const remote = { replica: { log }, segments: [segment], indexFor: () => 0 };
@@ -129,3 +129,57 @@ test("the batches before a corrupt one keep their bytes", async () => {
     one.length,
   ]);
 });
+
+test.each([
+  [16, 16_000],
+  [16, 300_000],
+  [16, 1_000_000],
+  [4, 100_000],
+  [64, 16_000],
+])(
+  "%d partitions with batches of %d bytes share a cache of 16 MiB, and download about what they serve",
+  async (count, size) => {
+    const { clock, memory, reader, counters } = open(16 << 20);
+    const each = buildBatch([{ timestamp: 1, key: null, value: new Uint8Array(size).fill(7) }]);
+    const end = Math.ceil(96e6 / count / size);
+    const content = Buffer.concat(Array(end).fill(each));
+    for (let n = 0; n < end; n++) batch.setBaseOffset(content, n * each.length, n);
+    const readers = Array.from({ length: count }, (_, partition) => {
+      const owner = { topic: "t", topicId: "id", partition };
+      const segment = {
+        owner,
+        id: `s${partition}`,
+        startOffset: 0,
+        endOffset: end - 1,
+        sizeBytes: content.length,
+        epochs: [{ epoch: batch.partitionLeaderEpoch(each, 0), startOffset: 0 }],
+        checks: { isRegular: true, crcs: [] },
+      };
+      const builder = new IndexBuilder(segment, 4096);
+      builder.add(content);
+      memory.objects.set(keyOf(segment, "log"), content).set(keyOf(segment, "index"), builder.finish().index);
+      const log = { logStartOffset: 0, localLogStartOffset: end };
+      return { offset: 0, remote: { replica: { log }, segments: [segment], indexFor: () => 0 } };
+    });
+    while (readers.some(({ offset }) => offset < end) && counters.fetchBytes < 500e6) {
+      await clock.run(5);
+      for (const state of readers.filter(({ offset }) => offset < end)) {
+        try {
+          const request = { offset: state.offset, maxBytes: 1 << 20, upToOffset: end, minOneBatch: true };
+          const { records, release } = reader.read(state.remote, request, false);
+          expect(
+            content
+              .subarray(state.offset * each.length)
+              .subarray(0, records.length)
+              .equals(records),
+          ).toBe(true);
+          state.offset += records.length / each.length;
+          release();
+        } catch (cause) {
+          if (!(cause instanceof NotLoaded)) throw cause;
+        }
+      }
+    }
+    expect(counters.fetchBytes / (count * content.length)).toBeLessThan(1.15);
+  },
+);

@@ -3,8 +3,6 @@
 import { sleep } from "../../../../base/sleep.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
-import { parseCheckpoint } from "../../../../storage/files/checkpoint.ts";
-import { parseEpochEntries } from "../../../../storage/log/leader-epochs.ts";
 import type { ReadRequest } from "../../../../storage/log/reads.ts";
 import { firstRecordIn } from "../../../../storage/log/timestamps.ts";
 import type { LogHistory } from "../../../../storage/log/truncation.ts";
@@ -17,7 +15,14 @@ import type { RemoteLog } from "../remote-log.ts";
 import { epochAt, keyOf, type RemoteSegment, states } from "../segment.ts";
 import { NotLoaded, RangeCache, retriable } from "./range-cache.ts";
 import { ReadPacer } from "./read-pacer.ts";
-import { BLOCK_BYTES, loadIndex, type ReadAhead, SegmentReader, SPAN_BYTES } from "./segment-reader.ts";
+import {
+  BLOCK_BYTES,
+  BLOCK_BYTES_MIN,
+  loadHistory,
+  type ReadAhead,
+  SegmentReader,
+  SPAN_BYTES,
+} from "./segment-reader.ts";
 
 const METADATA_POLL_MS = 50;
 /** Validated in one turn of the event loop. */
@@ -25,6 +30,8 @@ const READ_BYTES_MAX = 2 * BLOCK_BYTES;
 /** A partition is read ahead by as much as its consumers take in this time. */
 const READ_AHEAD_MS = 1_000;
 const READ_AHEAD_BYTES_MAX = 64 * 1024 * 1024;
+/** A log counts as being read for this long after a read. */
+const ACTIVE_MS = 5_000;
 
 interface Served {
   /** A sum that decays with `READ_AHEAD_MS`. */
@@ -39,6 +46,8 @@ export class RemoteReader {
   readonly pacer: ReadPacer = new ReadPacer();
   private readonly context: TierContext;
   private readonly served = new WeakMap<RemoteLog, Served>();
+  /** When each log that is being read was last read, oldest first. */
+  private readonly active = new Map<RemoteLog, number>();
 
   constructor(context: TierContext) {
     this.context = context;
@@ -58,6 +67,7 @@ export class RemoteReader {
     const beganMs = clock.ticksMs();
     const pauseMs = (this.served.get(remote)?.resumeMs ?? beganMs) - beganMs;
     if (pauseMs > 0) throw new NotLoaded(sleep(clock, pauseMs));
+    const blockBytes = this.blockBytesFor(remote, beganMs);
     // A topic that was once compacted may have no record in the rest of a segment.
     while (offset < log.localLogStartOffset) {
       const index = remote.indexFor(offset);
@@ -65,7 +75,10 @@ export class RemoteReader {
       const next = remote.segments[index + 1];
       const isNextRemote = next !== undefined && next.startOffset < log.localLogStartOffset;
       const ahead = { ...this.readAhead(remote), next: isNextRemote ? next : undefined };
-      const batches = this.readerOf(segment).batches({ offset, maxBytes, upToOffset, minOneBatch }, ahead);
+      const batches = this.readerOf(segment, blockBytes).batches(
+        { offset, maxBytes, upToOffset, minOneBatch },
+        blockBytes === BLOCK_BYTES ? ahead : undefined,
+      );
       offset = batches.isPastEnd ? segment.endOffset + 1 : offset;
       if (batches.isPastEnd) continue;
       const aborted = withAborted ? this.aborted(remote, index, offset, batches.nextOffset) : [];
@@ -118,13 +131,7 @@ export class RemoteReader {
     );
     for (const segment of candidates) {
       if (!(await isInLeaderLog(epochAt(segment, segment.endOffset) ?? 0, segment.endOffset))) continue;
-      const checkpoint = await loadIndex(store, segment, "leader_epoch_checkpoint");
-      const lines = parseCheckpoint(new TextDecoder().decode(checkpoint), 2);
-      const epochs = typeof lines === "string" ? lines : parseEpochEntries(lines);
-      if (typeof epochs === "string")
-        throw store.invalid(keyOf(segment, "leader_epoch_checkpoint"), `is invalid: ${epochs}`);
-      const producerSnapshot = await loadIndex(store, segment, "snapshot");
-      return { endOffset: segment.endOffset + 1, epochs, producerSnapshot };
+      return loadHistory(store, segment);
     }
     throw new Error(`${METADATA_TOPIC} has no segment for offset ${offset} yet`);
   }
@@ -178,6 +185,27 @@ export class RemoteReader {
     throw this.unavailable(`${METADATA_TOPIC} has no segment for offset ${offset} of ${replica.name}`);
   }
 
+  /**
+   * The logs that are being read share the cache. Where a share cannot hold a few whole blocks, they would evict each
+   * other's before using them. They then get smaller blocks, and no read-ahead.
+   */
+  private blockBytesFor(remote: RemoteLog, nowMs: number): number {
+    const { active } = this;
+    active.delete(remote);
+    active.set(remote, nowMs);
+    for (const [each, readMs] of active) {
+      if (nowMs - readMs < ACTIVE_MS) break;
+      active.delete(each);
+    }
+    const { shareBytes } = this;
+    if (shareBytes >= 4 * BLOCK_BYTES) return BLOCK_BYTES;
+    return Math.max(BLOCK_BYTES_MIN, 2 ** Math.floor(Math.log2(shareBytes / 8)));
+  }
+
+  private get shareBytes(): number {
+    return this.context.config.get("odradek.remote.storage.cache.bytes") / this.active.size;
+  }
+
   private recentBytes(remote: RemoteLog): number {
     const served = this.served.get(remote);
     if (served === undefined) return 0;
@@ -186,7 +214,7 @@ export class RemoteReader {
 
   /** Beside busy producers it avoids bursts of downloads, which would keep the cores from their requests. */
   private readAhead(remote: RemoteLog): Omit<ReadAhead, "next"> {
-    const limit = Math.min(READ_AHEAD_BYTES_MAX, this.context.config.get("odradek.remote.storage.cache.bytes") / 4);
+    const limit = Math.min(READ_AHEAD_BYTES_MAX, this.shareBytes / 4);
     const { isBusy } = this.pacer;
     const bytes = Math.min(limit, Math.max(BLOCK_BYTES, this.recentBytes(remote) / (isBusy ? 4 : 1)));
     return { bytes, inSpans: bytes >= 2 * SPAN_BYTES && !isBusy };
@@ -201,7 +229,7 @@ export class RemoteReader {
     return new NotLoaded(sleep(this.context.clock, METADATA_POLL_MS), retriable(reason));
   }
 
-  private readerOf(segment: RemoteSegment): SegmentReader {
-    return new SegmentReader(this.context.store, this.cache, segment);
+  private readerOf(segment: RemoteSegment, blockBytes?: number): SegmentReader {
+    return new SegmentReader(this.context.store, this.cache, segment, blockBytes);
   }
 }

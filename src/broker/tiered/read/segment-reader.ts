@@ -2,9 +2,13 @@
  * Reads one remote segment through the cache. Nothing from the store is trusted: batches are checked against their CRC
  * and the metadata, indexes against the checksums in the metadata. Every method may throw `NotLoaded`.
  */
+
 import * as batch from "../../../../protocol/records/batch.ts";
 import { crc32c } from "../../../../protocol/records/crc32c.ts";
+import { parseCheckpoint } from "../../../../storage/files/checkpoint.ts";
+import { parseEpochEntries } from "../../../../storage/log/leader-epochs.ts";
 import type { ReadRequest } from "../../../../storage/log/reads.ts";
+import type { LogHistory } from "../../../../storage/log/truncation.ts";
 import { isIntact, lastOffsetOf, smallestBytes } from "../../../../storage/segment/batch-facts.ts";
 import type { AbortedTransaction } from "../../../../storage/segment/log-read.ts";
 import { abortedAt, TXN_ENTRY_BYTES } from "../../../../storage/segment/txn-index.ts";
@@ -15,6 +19,8 @@ import { NotLoaded, type Range, type RangeCache } from "./range-cache.ts";
 
 /** The unit of downloads that a reader waits for. */
 export const BLOCK_BYTES: number = 2 * 1024 * 1024;
+/** In a crowded cache a block is a smaller power of two. */
+export const BLOCK_BYTES_MIN: number = 32 * 1024;
 /** The unit of read-ahead for fast consumers. Each request has a fixed cost in the store. */
 export const SPAN_BYTES: number = 16 * 1024 * 1024;
 const INDEX_BYTES_MAX = 256 * 1024 * 1024;
@@ -55,18 +61,34 @@ export async function loadIndex(store: MonitoredStore, segment: RemoteSegment, k
   return bytes;
 }
 
+/** The leader epochs and the producers at the end of a segment. @throws StoreError */
+export async function loadHistory(
+  store: MonitoredStore,
+  segment: RemoteSegment,
+): Promise<Omit<LogHistory, "logStartOffset">> {
+  const checkpoint = await loadIndex(store, segment, "leader_epoch_checkpoint");
+  const lines = parseCheckpoint(new TextDecoder().decode(checkpoint), 2);
+  const epochs = typeof lines === "string" ? lines : parseEpochEntries(lines);
+  if (typeof epochs === "string")
+    throw store.invalid(keyOf(segment, "leader_epoch_checkpoint"), `is invalid: ${epochs}`);
+  const producerSnapshot = await loadIndex(store, segment, "snapshot");
+  return { endOffset: segment.endOffset + 1, epochs, producerSnapshot };
+}
+
 /** For one read: it remembers the ranges that it used, to drop them if they turn out to be wrong. */
 export class SegmentReader {
   private readonly store: MonitoredStore;
   private readonly cache: RangeCache;
   private readonly segment: RemoteSegment;
+  private readonly blockBytes: number;
   private readonly used = new Set<string>();
   private block: Uint8Array = new Uint8Array(0);
   private blockPosition = 0;
   /** Holds what `locate` was last called for. */
   private located: Uint8Array = this.block;
 
-  constructor(store: MonitoredStore, cache: RangeCache, segment: RemoteSegment) {
+  constructor(store: MonitoredStore, cache: RangeCache, segment: RemoteSegment, blockBytes: number = BLOCK_BYTES) {
+    this.blockBytes = blockBytes;
     this.store = store;
     this.cache = cache;
     this.segment = segment;
@@ -168,7 +190,16 @@ export class SegmentReader {
     }
     const first = this.block.subarray(position - this.blockPosition, position - this.blockPosition + length);
     if (first.length === length) return first;
-    return Buffer.concat([first, this.view(position + first.length, length - first.length)]);
+    // The whole blocks inside a batch are one download, which is requested last and used once.
+    const [restAt, restBytes] = [position + first.length, length - first.length];
+    const innerBytes = restBytes - 1 - ((restBytes - 1) % this.blockBytes);
+    const last = this.view(restAt + innerBytes, restBytes - innerBytes);
+    if (innerBytes === 0) return Buffer.concat([first, last]);
+    return Buffer.concat([
+      first,
+      this.get({ ...this.range(this.segment, restAt, innerBytes), isUsedOnce: true }),
+      last,
+    ]);
   }
 
   private readAhead(position: number, { bytes, inSpans, next }: ReadAhead): void {
@@ -190,8 +221,12 @@ export class SegmentReader {
   /** The span or the block that holds the position: whichever the cache has, or else the preferred one. */
   private rangeAt(segment: RemoteSegment, position: number, prefersSpan: boolean): LogRange {
     const span = this.range(segment, position - (position % SPAN_BYTES), SPAN_BYTES);
-    const block = this.range(segment, position - (position % BLOCK_BYTES), BLOCK_BYTES);
-    return !this.cache.has(block) && (prefersSpan || this.cache.has(span)) ? span : block;
+    const blockOf = (sizeBytes: number): LogRange => this.range(segment, position - (position % sizeBytes), sizeBytes);
+    for (let sizeBytes = BLOCK_BYTES; sizeBytes >= BLOCK_BYTES_MIN; sizeBytes /= 2) {
+      const block = blockOf(sizeBytes);
+      if (this.cache.has(block)) return block;
+    }
+    return prefersSpan || this.cache.has(span) ? span : blockOf(this.blockBytes);
   }
 
   private range(segment: RemoteSegment, position: number, length: number): LogRange {
