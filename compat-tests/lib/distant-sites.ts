@@ -51,7 +51,8 @@ export async function distantSites(roundTripMs: number): Promise<DistantSites> {
       void link.stdin.flush();
     },
     [Symbol.asyncDispose]: async () => {
- link.kill(); // before its devices go
- await owned.disposeAsync(); },
+      link.kill(); // before its devices go
+      await owned.disposeAsync();
+    },
   };
 }

@@ -230,6 +230,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A failover of mirror {{ $labels.mirror }} would lose {{ $value | humanizeDuration }} of {{ $labels.topic }}."
+      - alert: OdradekMirrorOffsetsBehind
+        expr: max by (job, mirror) (odradek_mirror_offsets_lag_seconds) > 300 or max by (job, mirror) (odradek_mirror_unfollowed_groups) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The committed offsets of mirror {{ $labels.mirror }} no longer follow; odradek mirror describe says why."
       - alert: OdradekMirrorStateMissing
         expr: max by (job, mirror) (odradek_mirror_state_missing) == 1
         for: 5m

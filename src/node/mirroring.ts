@@ -37,6 +37,7 @@ export function prepareMirroring(
     command: async (command) => started().command(command),
     fromPeer: async (request) => started().fromPeer(request),
     lags: () => service?.lags() ?? [],
+    health: () => service?.health() ?? [],
   };
   metadata.publisher.subscribe(startIfUsed);
   return (cleanup) => {

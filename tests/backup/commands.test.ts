@@ -1,4 +1,5 @@
 /** `odradek backup` and `odradek restore` against nodes in this process, with a directory as the location. */
+
 import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
@@ -11,13 +12,14 @@ import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
 import { createAcls, describeAcls } from "../../src/client/admin/acls.ts";
 import { alterOffsets, committedOffsets } from "../../src/client/admin/groups.ts";
 import { deleteRecords } from "../../src/client/admin/leaders.ts";
+import { readQuotas } from "../../src/client/admin/quotas.ts";
 import { deleteTopics, listTopics } from "../../src/client/admin/topics.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { FileStore } from "../../src/common/runtime/object-store/file-store.ts";
 import { Archive } from "../../src/services/backup/archive/archive.ts";
 import { RestoreTopics } from "../../src/services/backup/broker/message.ts";
 import { backUp } from "../../src/services/backup/copy/backup.ts";
-import { readQuotas, readSettings } from "../../src/services/backup/copy/cluster-state.ts";
+import { readSettings } from "../../src/services/backup/copy/cluster-state.ts";
 import { restore as runRestore } from "../../src/services/backup/restore/restore.ts";
 import { quietTransfer } from "../../src/services/backup/testing/memory-archive.ts";
 import { startCluster, until, withUsers } from "../http/support.ts";

@@ -82,7 +82,7 @@ function standIn(): Services {
     },
     certificates: () => [counters({ listener: "l" })],
     audit: { queue: counters({}) },
-    mirrors: { lags: () => [counters({ mirror: "m", topic: "t" })] },
+    mirrors: { health: () => [counters({ mirror: "m" })], lags: () => [counters({ mirror: "m", topic: "t" })] },
     deadLetterTopics: { counts: new Map([["g", counters({})]]) },
     quotas: { uses: (resource: string) => [{ resource, user: "u", clientId: "c" }].values() },
     telemetry: { series: { all: () => [] }, pushes: new Map([["NONE", 1]]), forwarder: {} },

@@ -351,6 +351,7 @@ export class Replica implements LedPartition, FsyncTarget {
   mirrored(sizeBytes: number): void {
     this.changes.notify();
     this.afterAppend(sizeBytes, true);
+    this.tier?.keepUp(this);
   }
 
   /** The mirror has truncated the leader's log, or moved its start. */

@@ -11,6 +11,7 @@ import type {
   Promotion,
   SourceConfig,
 } from "../../services/mirror/types.ts";
+import { timeOf } from "./common/time-option.ts";
 import type { ConnectionValues, ToolContext } from "./frame/context.ts";
 import { connectionOptions, jsonOption, type OptionValues, ToolError, type ToolGroup, tool } from "./frame/tool.ts";
 import { descriptionLines, listLines, promotionLines } from "./mirror/print.ts";
@@ -26,6 +27,16 @@ const settings = {
     value: "true|false",
     valueOptional: true,
     help: "Also copy the ACLs of topics, groups and transactional ids.",
+  },
+  users: { value: "true|false", valueOptional: true, help: "Also copy SCRAM users. The source must be Odradek." },
+  quotas: { value: "true|false", valueOptional: true, help: "Also copy client quotas." },
+  "on-gap": {
+    value: "continue|pause",
+    help: "When the source has deleted records before they were copied. At first: continue.",
+  },
+  "start-at": {
+    value: "earliest|latest|time",
+    help: "Where the copies that this command adds begin. A time is ISO 8601, or seconds or ms since 1970. Default: earliest.",
   },
   throttle: {
     value: "bytes/s",
@@ -45,7 +56,7 @@ function nameOf({ operands }: ToolContext): string {
 }
 
 /** Brokers get the key stores with the properties, so the files need to exist only here. */
-function readSource(context: ToolContext, path: string): SourceConfig {
+function readSource(context: ToolContext, path: string, isStored = true): SourceConfig {
   const { env: environment, workingDirectory } = context.io;
   const properties = new Map(context.readProperties(path));
   const warnings: string[] = [];
@@ -63,19 +74,30 @@ function readSource(context: ToolContext, path: string): SourceConfig {
   const files = Object.fromEntries(stores.map((store) => [store, context.readFile(store).toString("base64")]));
   const source = { properties: Object.fromEntries(properties), files };
   const warning = literalSecretsWarning(source);
-  if (warning !== null) context.warn(`${path}: ${warning}`);
+  if (warning !== null && isStored) context.warn(`${path}: ${warning}`);
   return source;
 }
 
 function changesOf(options: OptionValues<typeof settings>, context: ToolContext): MirrorChanges {
-  const { topics, groups, acls, throttle, failback, "source-config": path } = options;
-  if (acls !== undefined && !["", "true", "false"].includes(acls)) throw new ToolError("--acls takes true or false.");
+  const { topics, groups, throttle, failback, "on-gap": onGap, "start-at": start, "source-config": path } = options;
+  const flagOf = (name: "acls" | "users" | "quotas"): boolean | undefined => {
+    const text = options[name];
+    if (text !== undefined && !["", "true", "false"].includes(text))
+      throw new ToolError(`--${name} takes true or false.`);
+    return text === undefined ? undefined : text !== "false";
+  };
+  if (onGap !== undefined && onGap !== "continue" && onGap !== "pause")
+    throw new ToolError("--on-gap takes continue or pause.");
   return {
     topics,
     groups,
     failback,
     source: path === undefined ? undefined : readSource(context, path),
-    acls: acls === undefined ? undefined : acls !== "false",
+    acls: flagOf("acls"),
+    users: flagOf("users"),
+    quotas: flagOf("quotas"),
+    onGap,
+    startAt: start === "earliest" || start === "latest" ? start : timeOf("start-at", start),
     throttle: throttle === undefined ? undefined : Number(throttle),
     replicationFactor: options["replication-factor"],
   };
@@ -104,7 +126,7 @@ async function defining(options: Common, context: ToolContext, command: Describe
   return topics.some(isStuck) ? 1 : 0;
 }
 
-type Promoting = Extract<MirrorCommand, { action: "promote" | "failover" | "delete" }>;
+type Promoting = Extract<MirrorCommand, { action: "promote" | "failover" | "delete" | "switch" }>;
 
 async function promoting(options: Common, context: ToolContext, command: Promoting): Promise<Promotion> {
   const client = await context.connect(options);
@@ -189,6 +211,35 @@ export const command: ToolGroup = {
           timeoutMs,
         });
         return !force && promotion.topics.some(({ missingRecords }) => missingRecords !== 0) ? 1 : 0;
+      },
+    }),
+    switch: tool({
+      summary:
+        "Make an Odradek source read-only, promote this cluster, and let the source mirror it. It can be repeated.",
+      operands,
+      options: {
+        ...common,
+        "timeout-ms": { ...timeout["timeout-ms"], default: 120_000 },
+        "reverse-config": {
+          value: "file",
+          required: true,
+          help: "Java client properties with which the source will reach this cluster.",
+        },
+        "source-config": {
+          value: "file",
+          help: "Those of a principal with Alter on the source cluster. Default: the mirror's.",
+        },
+      },
+      async run(options, context) {
+        const { "reverse-config": reverse, "source-config": source, "timeout-ms": timeoutMs } = options;
+        const { topics } = await promoting(options, context, {
+          action: "switch",
+          name: nameOf(context),
+          reverse: readSource(context, reverse),
+          source: source === undefined ? undefined : readSource(context, source, false),
+          timeoutMs,
+        });
+        return topics.some(({ missingRecords }) => (missingRecords ?? 0) > 0) ? 1 : 0;
       },
     }),
     failover: tool({

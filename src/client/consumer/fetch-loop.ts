@@ -240,7 +240,7 @@ export class FetchLoop {
   }
 
   async #fetch(round: Round, maxWaitMs: number): Promise<void> {
-    const { client, settings, outages, rewrite, raw } = this.#options;
+    const { client, settings, outages, rewrite, raw, purpose = "fetch" } = this.#options;
     const { brokerId, feeds } = round;
     const positions = [...feeds]
       .filter(({ offset }) => offset >= 0)
@@ -275,10 +275,16 @@ export class FetchLoop {
         receive(name, result, (feed) => this.#buffer(feed, result as FetchResult));
       }
     } else {
-      const throttleMs = await sendRawFetch(client, brokerId, positions, options, (name, data, isByName) => {
-        const result = failureOf(data) ?? { ...data, sizeBytes: data.records?.length ?? 0 };
-        receive(name, result, (feed) => raw(feed, data, isByName));
-      });
+      const throttleMs = await sendRawFetch(
+        client,
+        brokerId,
+        positions,
+        { ...options, purpose },
+        (name, data, isByName) => {
+          const result = failureOf(data) ?? { ...data, sizeBytes: data.records?.length ?? 0 };
+          receive(name, result, (feed) => raw(feed, data, isByName));
+        },
+      );
       if (throttleMs > 0) await client.sleep(Math.min(throttleMs, client.requestTimeoutMs));
     }
     const busyWaitMs = summary.filledCount > 0 ? 0 : Math.min(2 * maxWaitMs, BUSY_WAIT_MAX_MS);

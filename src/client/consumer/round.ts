@@ -11,6 +11,8 @@ export interface RoundOptions {
   readonly client: Client;
   readonly settings: { readonly isolationLevel: number };
   readonly metadata: { leaderOf(topic: string, partition: number): PartitionLeader };
+  /** Names the connections of a loop with `raw`, where a client has several loops. Default: "fetch". */
+  readonly purpose?: string;
   /** A position had to move. */
   warn?(message: string): void;
   /** The loop has given the partition a position: by its reset policy, or where a truncated log diverges. */
@@ -63,7 +65,7 @@ export class Round {
         return [];
       });
       if (queries.length === 0) return;
-      const results = new Map(await sendEpochEnds(client, this.brokerId, queries));
+      const results = new Map(await sendEpochEnds(client, this.brokerId, queries, this.#options.purpose));
       for (const { feed, position, currentLeaderEpoch } of queries) {
         this.handle(feed, results.get(partitionName(feed)), (end) => {
           if (feed.position !== position) return;
@@ -141,7 +143,7 @@ export class Round {
     const queries = times.map(({ feed: { topic, partition, validatedEpoch }, timestamp }) => {
       return { topic, partition, timestamp, leaderEpoch: validatedEpoch };
     });
-    const options = { isolationLevel: settings.isolationLevel, purpose: "fetch" };
+    const options = { isolationLevel: settings.isolationLevel, purpose: this.#options.purpose ?? "fetch" };
     return new Map(await sendListPositions(client, this.brokerId, queries, options));
   }
 }

@@ -22,6 +22,7 @@ export async function sendEpochEnds(
   client: Client,
   brokerId: number,
   queries: readonly EpochQuery[],
+  purpose = "fetch",
 ): Promise<PartitionResults<Position>> {
   const topics = byTopic(queries, (topic, items) => ({
     topic,
@@ -32,7 +33,7 @@ export async function sendEpochEnds(
     })),
   }));
   const response = await client
-    .send(brokerId, OffsetForLeaderEpoch, { replicaId: CONSUMER, topics }, { purpose: "fetch" })
+    .send(brokerId, OffsetForLeaderEpoch, { replicaId: CONSUMER, topics }, { purpose })
     .catch(nullIfUnsupported);
   const results: PartitionResults<Position> = [];
   for (const { topic, partitions } of response?.topics ?? []) {

@@ -52,6 +52,7 @@ const actionsByVerb: Readonly<Record<string, readonly string[]>> = {
   PauseMirror: [`POST ${API}/mirrors/:mirror/pause`],
   ResumeMirror: [`POST ${API}/mirrors/:mirror/resume`],
   PromoteMirror: [`POST ${API}/mirrors/:mirror/promote`],
+  SwitchMirror: [`POST ${API}/mirrors/:mirror/switch`],
   FailoverMirror: [`POST ${API}/mirrors/:mirror/failover`],
   CreateConnector: [`POST ${API}/connectors`, "POST /connectors"],
   AlterConnector: [`PUT ${API}/connectors/:connector/config`, "PUT /connectors/*/config", "PATCH /connectors/*/config"],

@@ -1,14 +1,13 @@
 /** SCRAM users in a backup. Kafka's API lists them, and only Odradek's gives out their keys. */
+
 import { KafkaError } from "../../../protocol/errors.ts";
 import { AlterUserScramCredentials } from "../../../protocol/generated/alter-user-scram-credentials.ts";
 import { DescribeUserScramCredentials } from "../../../protocol/generated/describe-user-scram-credentials.ts";
 import { askAny } from "../../client/admin/cluster.ts";
+import { readScramKeys, upsertionOf } from "../../client/admin/scram-keys.ts";
 import type { Client } from "../../client/client.ts";
 import { check } from "../../client/errors.ts";
-import { ChannelError } from "../../client/network/channel-error.ts";
-import { importedScramKeys } from "../../common/security/sasl/scram-keys.ts";
 import type { ScramUser } from "./archive/format.ts";
-import { ExportScramKeys } from "./broker/scram-keys-api.ts";
 import { BackupError } from "./errors.ts";
 import { listed } from "./wording.ts";
 
@@ -26,13 +25,7 @@ export async function readUsers(client: Client): Promise<ScramUser[]> {
 
 /** @throws BackupError */
 export async function readUsersWithKeys(client: Client): Promise<ScramUser[]> {
-  const send = () =>
-    client.sendToAny(ExportScramKeys, null).catch((failure) => {
-      if (failure instanceof ChannelError && failure.sent && failure.failure !== "timeout") return null;
-      throw failure;
-    });
-  // A broker closes the connection on an API that it does not know. One that is going down does so only once.
-  const response = await client.retry(async () => (await send()) ?? (await send()));
+  const response = await readScramKeys(client);
   if (response === null) {
     throw new BackupError(
       "--credentials needs brokers of a release after Odradek 0.5. Apache Kafka gives out no credentials.",
@@ -59,15 +52,12 @@ export async function planUsers(client: Client, users: readonly ScramUser[], pro
 
 /** @throws BackupError */
 export async function restoreUsers(client: Client, users: readonly ScramUser[]): Promise<void> {
-  const bytes = (text: string): Uint8Array => Buffer.from(text, "base64");
   // A request may name a user only once.
   for (const same of Map.groupBy(users, ({ mechanism }) => mechanism).values()) {
     for (let at = 0; at < same.length; at += USERS_PER_REQUEST) {
-      const upsertions = same.slice(at, at + USERS_PER_REQUEST).flatMap(({ keys, ...user }) => {
-        if (keys === undefined) return [];
-        const saltedPassword = importedScramKeys(bytes(keys.storedKey), bytes(keys.serverKey));
-        return { ...user, salt: bytes(keys.salt), saltedPassword };
-      });
+      const upsertions = same
+        .slice(at, at + USERS_PER_REQUEST)
+        .flatMap(({ keys, ...user }) => (keys === undefined ? [] : upsertionOf({ ...user, keys })));
       const { results } = await askAny(client, AlterUserScramCredentials, { deletions: [], upsertions });
       try {
         results.forEach(check);

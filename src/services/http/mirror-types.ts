@@ -17,6 +17,7 @@ export interface MirrorRoutes {
   "POST /api/v1/mirrors/:mirror/pause": { body: Options<"pause">; response: MirrorDescription };
   "POST /api/v1/mirrors/:mirror/resume": { body: Options<"resume">; response: MirrorDescription };
   "POST /api/v1/mirrors/:mirror/promote": { body: Options<"promote">; response: Promotion };
+  "POST /api/v1/mirrors/:mirror/switch": { body: Options<"switch">; response: Promotion };
   "POST /api/v1/mirrors/:mirror/failover": { body: Options<"failover">; response: Promotion };
 }
 

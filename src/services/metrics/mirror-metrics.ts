@@ -1,9 +1,39 @@
-/** The metrics of the mirror partitions that this broker leads; none without a mirror. */
-import type { Mirrors, TopicLag } from "../../broker/apis/handler/mirrors.ts";
+/** The metrics of the mirror partitions that this broker leads, and of the mirrors that it coordinates; none without a mirror. */
+import type { MirrorHealth, Mirrors, TopicLag } from "../../broker/apis/handler/mirrors.ts";
 import { type Family, sample } from "../../common/http/exposition.ts";
 
 export function mirrorMetrics(mirrors: Mirrors | undefined): Family[] {
-  const lags = mirrors?.lags() ?? [];
+  return [...topicMetrics(mirrors?.lags() ?? []), ...coordinatorMetrics(mirrors?.health() ?? [])];
+}
+
+function coordinatorMetrics(all: readonly MirrorHealth[]): Family[] {
+  if (all.length === 0) return [];
+  const gauge = (name: string, help: string, value: (health: MirrorHealth) => number): Family => ({
+    name: `odradek_mirror_${name}`,
+    type: "gauge",
+    help,
+    samples: all.map((health) => sample(value(health), { mirror: health.mirror })),
+  });
+  return [
+    gauge(
+      "offsets_lag_seconds",
+      "Time since the groups' offsets were last copied without a failure.",
+      (each) => each.offsetsLagSeconds,
+    ),
+    gauge(
+      "unfollowed_groups",
+      "Groups whose offsets are not copied, because they have members here or are further than on the source.",
+      (each) => each.unfollowedGroups,
+    ),
+    gauge(
+      "errors",
+      "Failures of the last round to follow topics, settings, offsets, ACLs, users or quotas.",
+      (each) => each.errors,
+    ),
+  ];
+}
+
+function topicMetrics(lags: readonly TopicLag[]): Family[] {
   if (lags.length === 0) return [];
   const family = (name: string, help: string, value: (lag: TopicLag) => number): Family => ({
     name: `odradek_mirror_${name}`,
@@ -26,6 +56,11 @@ export function mirrorMetrics(mirrors: Mirrors | undefined): Family[] {
       "state_missing",
       "1 while `__odradek_mirrors` is not loaded or lacks the topic, so that nothing is copied.",
       (lag) => Number(lag.lacksState),
+    ),
+    family(
+      "missed_records_total",
+      "Offsets that the source deleted before they were copied.",
+      (lag) => lag.missedRecords,
     ),
     family("copied_bytes_total", "Bytes appended from the source.", (lag) => lag.copiedBytes),
   ];

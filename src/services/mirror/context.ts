@@ -28,6 +28,8 @@ export interface MirrorContext {
   image(): MetadataImage;
 }
 
+/** Requests within this cluster that a command sends together, so that they share commits. */
+export const LOCAL_REQUESTS = 32;
 const POLL_MS = 50;
 
 export function askController<Request, Response>(

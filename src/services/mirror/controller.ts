@@ -4,7 +4,12 @@ import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { errorName, KafkaError } from "../../../protocol/errors.ts";
 import type { CreatableTopic, CreatableTopicResult } from "../../../protocol/generated/create-topics.ts";
 import { isBrokersTopic } from "../../broker/config/own-topics.ts";
-import { MIRROR_SETTING, MIRROR_STOPPED_SETTING, RESTORE_PREFIX } from "../../broker/config/rows/own-topic.ts";
+import {
+  MIRROR_SETTING,
+  MIRROR_STOPPED_SETTING,
+  RESTORE_PREFIX,
+  SWITCH_PREFIX,
+} from "../../broker/config/rows/own-topic.ts";
 import { createPartitions } from "../../broker/metadata/controller/partitions.ts";
 import type { ControllerCall } from "../../broker/metadata/controller/quorum-controller.ts";
 import { atomicResult, type ControllerResult } from "../../broker/metadata/controller/result.ts";
@@ -36,6 +41,16 @@ export type MetadataChange =
 
 export function mirrorOf(image: MetadataImage, topic: string): string | null {
   return configOf(image, configResourceTypes.topic, topic).get(MIRROR_SETTING) ?? null;
+}
+
+/** The owner of the topics that a switch has made read-only. */
+export const demotedBy = (mirror: string): string => `${SWITCH_PREFIX}${mirror}`;
+
+/** Whether any topic is read-only because of this mirror. */
+export function hasTopicsOf(image: MetadataImage, mirror: string): boolean {
+  return [...image.topicsByName.keys()].some((topic) =>
+    [mirror, demotedBy(mirror)].includes(mirrorOf(image, topic) ?? ""),
+  );
 }
 
 export function isStopped(image: MetadataImage, topic: string): boolean {
@@ -111,18 +126,20 @@ function changeTopic(
   if (topic === undefined) throw new KafkaError("UNKNOWN_TOPIC_ID", "The topic was deleted.");
   const { name } = topic;
   const owner = mirrorOf(image, name);
-  if (owner !== null && owner !== mirror) {
+  if (owner !== null && owner !== mirror && !(change === "adopt" && owner === demotedBy(mirror))) {
     throw new KafkaError("POLICY_VIOLATION", `Topic ${name} belongs to mirror ${owner}.`);
   }
   const skipEpochs = (count: number): MetadataRecord[] =>
     [...topic.partitions].flatMap(([id, { leaderEpoch }]) => raised(image, topic, id, leaderEpoch + count));
-  if (change === "adopt") return owner === null ? [setting(name, MIRROR_SETTING, mirror), ...skipEpochs(1)] : [];
+  if (change === "adopt") return owner !== mirror ? [setting(name, MIRROR_SETTING, mirror), ...skipEpochs(1)] : [];
   if (owner === null) return [];
   if (change === "stop") {
     return isStopped(image, name)
       ? []
       : [setting(name, MIRROR_STOPPED_SETTING, "true"), ...skipEpochs(PROMOTION_EPOCHS)];
   }
+  // A demoted topic has only this cluster's own records, so there is nothing to stop or to seal.
+  if (owner.startsWith(SWITCH_PREFIX)) return [setting(name, MIRROR_SETTING, null), ...skipEpochs(1)];
   if (!isStopped(image, name)) throw new KafkaError("POLICY_VIOLATION", `Topic ${name} is still being copied.`);
   return [setting(name, MIRROR_SETTING, null), setting(name, MIRROR_STOPPED_SETTING, null)];
 }

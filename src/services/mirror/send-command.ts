@@ -12,9 +12,10 @@ const RESPONSE_MS = 240_000;
 export async function sendCommand<Command extends MirrorCommand>(
   client: Client,
   command: Command,
+  responseMs: number = RESPONSE_MS,
 ): Promise<MirrorResults[Command["action"]]> {
   const { brokers } = await client.retry(() => client.metadata([]));
-  const timeoutMs = RESPONSE_MS + (("timeoutMs" in command && command.timeoutMs) || 0);
+  const timeoutMs = responseMs + (("timeoutMs" in command && command.timeoutMs) || 0);
   const message = isReadOnly(command) ? DescribeMirrors : AlterMirrors;
   let unreachable: unknown;
   for (const broker of brokers) {

@@ -3,7 +3,7 @@
 import { messageOf } from "../../../base/message-of.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import { CreateTopics } from "../../../protocol/generated/create-topics.ts";
-import type { Mirrors, TopicLag } from "../../broker/apis/handler/mirrors.ts";
+import type { MirrorHealth, Mirrors, TopicLag } from "../../broker/apis/handler/mirrors.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { asNode, nodeClient } from "../../broker/internode/node-client.ts";
 import { MIRROR_STATE } from "../../broker/metadata/topic-names.ts";
@@ -13,7 +13,7 @@ import { ClientProperties } from "../../client/properties.ts";
 import { confirmAbsent } from "../../client/table/current-view.ts";
 import { TopicTable } from "../../client/table/topic-table.ts";
 import { askController, type MirrorContext, policyViolation } from "./context.ts";
-import { mirrorOf } from "./controller.ts";
+import { hasTopicsOf } from "./controller.ts";
 import { MirrorCoordinator } from "./coordinator/coordinator.ts";
 import { TIMEOUT_MS } from "./coordinator/promotion.ts";
 import { MirrorLeaders } from "./leader/leaders.ts";
@@ -59,6 +59,10 @@ export class MirrorService implements Mirrors {
     return this.#leaders.lags();
   }
 
+  health(): readonly MirrorHealth[] {
+    return this.#coordinator?.health() ?? [];
+  }
+
   async command(given: unknown): Promise<unknown> {
     const command = validated(given);
     const { image, client } = this.#context;
@@ -68,8 +72,9 @@ export class MirrorService implements Mirrors {
     });
     if (!hasState()) {
       if (command.action === "list") return { mirrors: [] };
-      const hasTopics = [...image().topicsByName.keys()].some((topic) => mirrorOf(image(), topic) === command.name);
-      if (command.action !== "create" && !(command.action === "failover" && hasTopics)) {
+      if (command.action === "starts") return [];
+      const hasTopics = hasTopicsOf(image(), command.name);
+      if (command.action !== "create" && command.action !== "demote" && !(command.action === "failover" && hasTopics)) {
         const lost = `The state of mirror ${command.name} was lost with ${MIRROR_STATE}. Create it again, or fail it over.`;
         throw new KafkaError("RESOURCE_NOT_FOUND", hasTopics ? lost : `There is no mirror named ${command.name}.`);
       }

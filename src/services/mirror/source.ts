@@ -78,6 +78,8 @@ export async function connect(
   const texts = new Map([
     ["client.id", `odradek-mirror-${clusterId}`],
     ["request.timeout.ms", "15000"],
+    // Before Kafka 3.0 an OffsetFetch has one group, so many must share a round trip.
+    ["max.in.flight.requests.per.connection", "200"],
     ...settings,
     // Every round repeats what failed, and a command waits for the round.
     ["default.api.timeout.ms", "3000"],

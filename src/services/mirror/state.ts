@@ -9,6 +9,20 @@ export interface MirrorRow {
   readonly state: "running" | "paused" | "promoted";
   readonly sourceClusterId: string;
   readonly bootstrapServers: string;
+  /** At the new primary: a switch has promoted all topics, and then has turned the mirror around. */
+  readonly switchStep?: "reversing" | "done";
+  /** At the old primary, whose mirror is paused until the new one is promoted: when the switch made it read-only. */
+  readonly demotedMs?: number | undefined;
+}
+
+/** The settings that a row of 0.6 lacks. */
+export const LATER_SETTINGS = { users: false, quotas: false, onGap: "continue" } as const;
+
+/** The offsets of a partition that the source deleted before they were copied. */
+export interface Missed {
+  readonly count: number;
+  /** The end of the last gap, so that none is counted twice. */
+  readonly endOffset: number;
 }
 
 export interface TopicRow {
@@ -16,9 +30,9 @@ export interface TopicRow {
   readonly topicId: string;
   /** The zero UUID before Kafka 2.8. */
   readonly sourceTopicId: string;
-  /** When the topic was added; null for one that had records already. */
+  /** When the topic was added; null for one that had records already, which the source may lack. */
   readonly addedMs: number | null;
-  /** By partition: the source's log start when it was added. An empty log may begin there. */
+  /** By partition: where an empty log begins. That is the source's log start when it was added, or `startAt`. */
   readonly startOffsets: readonly number[];
   /** By partition: the operator has accepted that tombstones below these offsets may be missing. */
   readonly acceptedOffsets: readonly number[];
@@ -27,6 +41,10 @@ export interface TopicRow {
   readonly pause: Pause | null;
   /** By partition, for a topic that had records already: its leader epoch before it became read-only. */
   readonly adoptedEpochs?: readonly number[];
+  /** By partition, for such a topic: the source never had the records below these offsets, so it has not deleted them. */
+  readonly historyEndOffsets?: readonly number[];
+  /** By partition. */
+  readonly missed?: readonly Missed[];
   readonly isPromoted: boolean;
   /** By partition: where the copy ended at the promotion. */
   readonly promotedEndOffsets?: readonly number[];
@@ -44,6 +62,11 @@ interface RowTypes {
   readonly group: Readonly<Record<string, number>>;
   /** An ACL that the mirror created. */
   readonly acl: Acl;
+  /** A fingerprint of a SCRAM credential, or of an entity's quotas, as the mirror last copied it. */
+  readonly user: string;
+  readonly quota: string;
+  /** By topic id, and without a mirror, which it outlasts: where `startAt` began each partition. */
+  readonly start: readonly number[];
   /** The end of the producer ids that this cluster allocated before it moved to its own range. No mirror, no id. */
   readonly producerIds: number;
 }
@@ -93,7 +116,7 @@ export class MirrorState {
   mirror(name: string): MirrorRow {
     const found = this.get("mirror", name);
     if (found === undefined) throw new KafkaError("RESOURCE_NOT_FOUND", `There is no mirror named ${name}.`);
-    return found;
+    return { ...found, settings: { ...LATER_SETTINGS, ...found.settings } };
   }
 
   /** Resolves when the rows have every earlier write. @throws NOT_LEADER_OR_FOLLOWER on another broker */
@@ -126,7 +149,7 @@ export class MirrorState {
 
   /** The mirror's own row goes last, so that a failed removal can be repeated. */
   async remove(mirror: string): Promise<void> {
-    const kinds = ["topic", "group", "acl", "mirror"] as const;
+    const kinds = ["topic", "group", "acl", "user", "quota", "mirror"] as const;
     await this.write(
       kinds.flatMap((kind) => [...this.all(kind, mirror).keys()].map((id) => row(kind, mirror, id, null))),
     );

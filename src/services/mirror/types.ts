@@ -13,6 +13,11 @@ export interface MirrorSettings {
   /** The same for the groups whose offsets are copied. */
   readonly groups: string;
   readonly acls: boolean;
+  /** SCRAM users, which only an Odradek source gives out. */
+  readonly users: boolean;
+  readonly quotas: boolean;
+  /** What a partition does when the source has deleted records before they were copied. */
+  readonly onGap: "continue" | "pause";
   /** Bytes per second for each target broker; 0 is unlimited. */
   readonly throttle: number;
   /** Of the topics that the mirror creates. */
@@ -25,6 +30,8 @@ export interface MirrorChanges extends Optional<MirrorSettings> {
   readonly source?: SourceConfig | undefined;
   /** Matching topics that exist here become mirror topics. */
   readonly failback?: boolean | undefined;
+  /** Where the copies that this command adds begin: a number is a time in ms. Compacted topics are copied whole. */
+  readonly startAt?: "earliest" | "latest" | number | undefined;
 }
 
 export interface Selection {
@@ -33,7 +40,35 @@ export interface Selection {
   readonly topics?: string | undefined;
 }
 
+export interface SwitchOptions {
+  /** The properties with which the old primary reaches this cluster. */
+  readonly reverse: SourceConfig;
+  /** For the commands to the old primary, if the mirror's own principal may not alter that cluster. */
+  readonly source?: SourceConfig | undefined;
+  readonly timeoutMs?: number | undefined;
+}
+
+/** What a coordinator asks of the other cluster. The first two are the steps of a switch at the old primary. */
+type ClusterCommand =
+  | {
+      readonly action: "demote";
+      readonly name: string;
+      /** The new primary. */
+      readonly source: SourceConfig;
+      readonly sourceClusterId: string;
+      readonly settings: MirrorSettings;
+      readonly topicNames: readonly string[];
+      readonly timeoutMs: number;
+    }
+  | { readonly action: "reverse"; readonly name: string }
+  | { readonly action: "starts" };
+
+/** By topic, and then by partition. */
+export type TopicOffsets = readonly (readonly [topic: string, offsets: readonly number[]])[];
+
 export type MirrorCommand =
+  | ClusterCommand
+  | ({ readonly action: "switch"; readonly name: string } & SwitchOptions)
   | { readonly action: "list" }
   | { readonly action: "describe"; readonly name: string }
   | ({ readonly action: "create" | "alter"; readonly name: string } & MirrorChanges)
@@ -53,6 +88,12 @@ export interface MirrorResults {
   readonly promote: Promotion;
   readonly failover: Promotion;
   readonly delete: Promotion;
+  readonly switch: Promotion;
+  /** Where the logs end, now that nothing can be appended. */
+  readonly demote: TopicOffsets;
+  readonly reverse: MirrorDescription;
+  /** Where the topics begin that a mirror has copied without their history. */
+  readonly starts: TopicOffsets;
 }
 
 /**
@@ -85,6 +126,8 @@ export interface PartitionDescription {
   readonly endOffset: number | null;
   /** The source's high watermark when it was last seen. */
   readonly sourceEndOffset: number | null;
+  /** Offsets that the source deleted before they were copied. */
+  readonly missedRecords: number;
 }
 
 export interface TopicDescription {
@@ -95,6 +138,7 @@ export interface TopicDescription {
   readonly lagRecords: number | null;
   /** How long ago the copy last had everything that the source had. */
   readonly lagSeconds: number | null;
+  readonly missedRecords: number;
   readonly pause: Pause | null;
   readonly error: string | null;
   readonly partitions: readonly PartitionDescription[];

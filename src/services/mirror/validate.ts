@@ -88,16 +88,40 @@ const newSource: Check = (value, field) => {
   if (dropped !== null) throw invalid(`${dropped} Remove them.`);
 };
 
-const changes = {
-  name,
-  source: newSource,
+const onGap: Check = (value, field) => {
+  if (value !== "continue" && value !== "pause") throw invalid(`${field} must be continue or pause.`);
+};
+
+const startAt: Check = (value, field) => {
+  if (value === "earliest" || value === "latest" || (Number.isSafeInteger(value) && (value as number) >= 0)) return;
+  throw invalid(`${field} must be earliest, latest or a time in milliseconds since 1970.`);
+};
+
+const text: Check = (value, field) => {
+  if (typeof value !== "string") throw invalid(`${field} must be a string.`);
+};
+
+const texts: Check = (value, field) => {
+  if (!Array.isArray(value)) throw invalid(`${field} must be a list.`);
+  for (const each of value) text(each, field);
+};
+
+const settingChecks = {
   topics: pattern,
   groups: pattern,
   acls: flag,
-  failback: flag,
+  users: flag,
+  quotas: flag,
+  onGap,
   throttle: integer(0, Number.MAX_SAFE_INTEGER),
   replicationFactor: integer(1, 32_767),
 };
+
+const settings: Check = (value) => {
+  for (const [field, check] of Object.entries(settingChecks)) check(isObject(value) ? value[field] : undefined, field);
+};
+
+const changes = { name, source: newSource, failback: flag, startAt, ...settingChecks };
 const timeoutMs = integer(1, TIMEOUT_MS_MAX);
 
 const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, Check>>>> = {
@@ -110,6 +134,19 @@ const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, C
   promote: { name, topics: pattern, force: flag, timeoutMs },
   failover: { name, topics: pattern, timeoutMs },
   delete: { name, force: flag },
+  switch: { name, reverse: newSource, source: newSource, timeoutMs },
+  demote: { name, source: newSource, sourceClusterId: text, settings, topicNames: texts, timeoutMs },
+  reverse: { name },
+  starts: {},
+};
+
+/** Any other command needs only a name. */
+const requiredFields: Readonly<Record<string, readonly string[]>> = {
+  list: [],
+  starts: [],
+  create: ["name", "source", "topics"],
+  switch: ["name", "reverse"],
+  demote: Object.keys(fields.demote),
 };
 
 /** @throws INVALID_REQUEST */
@@ -117,12 +154,14 @@ export function validated(command: unknown): MirrorCommand {
   const { action, ...given } = isObject(command) ? command : ({} as Record<string, unknown>);
   if (typeof action !== "string" || !Object.hasOwn(fields, action)) throw invalid("Unknown mirror command.");
   const checks = fields[action as MirrorCommand["action"]];
-  const required = action === "list" ? [] : action === "create" ? ["name", "source", "topics"] : ["name"];
+  const required = requiredFields[action] ?? ["name"];
   for (const field of required) if (given[field] === undefined) throw invalid(`${field} is required.`);
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(checks, field)) throw invalid(`${action} has no field ${JSON.stringify(field.slice(0, 64))}.`);
     if (value !== undefined) checks[field]?.(value, field);
   }
   if (given.truncate === true && given.force === true) throw invalid("Give either truncate or force, not both.");
+  if (action === "alter" && given.startAt !== undefined && given.topics === undefined)
+    throw invalid("startAt applies to the topics that a command adds, so it needs topics.");
   return command as MirrorCommand;
 }

@@ -1,8 +1,12 @@
 /** Reads a replica's log directly, to compare the two clusters. */
+
+import { KafkaError } from "../../../protocol/errors.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
+import { sendFetch } from "../../client/requests/fetch.ts";
 import { FetchedRecords } from "../../client/requests/fetched-records.ts";
+import type { Site } from "./site.ts";
 
 const READ_BYTES = 1 << 20;
 
@@ -45,4 +49,28 @@ export function committedIn(replica: Replica, to = replica.lastStableOffset): En
       entries.push({ offset, key: text(key) ?? "", value: text(value) });
   }
   return entries;
+}
+
+/** What a `read_committed` consumer fetches from both tiers: the values by their offsets. */
+export async function consumed(site: Site, topic: string, partition = 0): Promise<Map<number, string>> {
+  const values = new Map<number, string>();
+  let next = 0;
+  const fetchMore = async (): Promise<boolean> => {
+    const leader = site.leader(topic, partition);
+    if (leader === undefined) throw new KafkaError("LEADER_NOT_AVAILABLE");
+    const position = { topic, partition, offset: Math.max(next, leader.log.logStartOffset) };
+    if (position.offset >= leader.lastStableOffset) return false;
+    const options = { maxBytes: READ_BYTES, maxWaitMs: 500, isolationLevel: 1 };
+    for (const [, result] of await sendFetch(site.client, leader.role.leader, [position], options)) {
+      if (result instanceof KafkaError) throw result;
+      while (!result.records.isExhausted) {
+        for (const { offset, value } of result.records.read(Infinity))
+          values.set(offset, new TextDecoder().decode(value ?? undefined));
+      }
+      next = result.records.nextOffset;
+    }
+    return true;
+  };
+  while (await site.client.retry(fetchMore, { when: () => true }));
+  return values;
 }

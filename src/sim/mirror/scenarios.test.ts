@@ -1,80 +1,28 @@
 /** Each behaviour of a mirror once, on two simulated clusters. */
-import { expect, spyOn, test } from "bun:test";
+
+import { expect, spyOn } from "bun:test";
 import { DescribeConfigs } from "../../../protocol/generated/describe-configs.ts";
 import { Fetch } from "../../../protocol/generated/fetch.ts";
 import { Metadata } from "../../../protocol/generated/metadata.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import {
+  advertise,
+  commit,
+  failure,
+  numbered,
+  offsetsOf,
+  ownSettings,
+  scenario,
+  values,
+  write,
+} from "../../../tests/mirror/scenario.ts";
 import * as stateTopics from "../../broker/metadata/state-topics.ts";
 import { createAcls, deleteAcls, describeAcls } from "../../client/admin/acls.ts";
 import { alterConfigs, describeConfigs } from "../../client/admin/configs.ts";
-import { alterOffsets, committedOffsets } from "../../client/admin/groups.ts";
 import { deleteRecords } from "../../client/admin/leaders.ts";
 import { createPartitions, createTopic, deleteTopics } from "../../client/admin/topics.ts";
-import { World } from "../world.ts";
-import { batchesOf, committedIn, fingerprint } from "./logs.ts";
-import { Sites } from "./sites.ts";
+import { committedIn } from "./logs.ts";
 import { Writer } from "./writer.ts";
-
-function scenario(name, sizes, script, settings = {}) {
-  test(name, () => {
-    const world = new World(1, process.env.TRACE ? console.log : null);
-    const sites = new Sites(world, { sizes, settings });
-    sites.run(() => script({ ...sites, ...helpers(sites), separate: (is) => sites.separate(is) }));
-    expect(world.violation?.message).toBeUndefined();
-  }, 120_000);
-}
-
-function helpers(sites) {
-  const { a, b } = sites;
-  const until = (what, holds) => sites.until(what, holds);
-  const topicOf = async (site, topic) =>
-    (await site.mirror({ action: "describe", name: "m" })).topics.find((each) => each.topic === topic);
-  return {
-    until,
-    topicOf,
-    create: (more = {}, to = b, from = a) =>
-      to.mirror({ action: "create", name: "m", source: from.asSource, topics: "t.*", ...more }),
-    /** Every replica of the copy has the bytes of the original. */
-    same: (topic, partition = 0, to = b, from = a) =>
-      until(`${topic}-${partition} is copied`, () => {
-        const original = from.leader(topic, partition);
-        const shape = (replica) =>
-          String([replica.log.logStartOffset, replica.highWatermark, batchesOf(replica).map(fingerprint)]);
-        const copies = to.replicas(topic, partition);
-        return copies.length === to.nodes.length && copies.every((copy) => shape(copy) === shape(original));
-      }),
-    async paused(topic, site = b) {
-      await until(`${topic} pauses`, async () => (await topicOf(site, topic)).state === "paused");
-      return (await topicOf(site, topic)).pause;
-    },
-    async restart(node) {
-      node.end("process");
-      node.start();
-      await until("a node restarts", () => node.isUp);
-    },
-  };
-}
-
-const failure = (promise) =>
-  promise.then(
-    () => "no failure",
-    (cause) => `${cause.error}: ${cause.message}`,
-  );
-const values = (site, topic = "t") => committedIn(site.leader(topic, 0)).map(({ value }) => value);
-const offsetsOf = async (site, group) => (await committedOffsets(site.client, group)).map(({ offset }) => offset);
-const commit = (site, group, offset) => alterOffsets(site.client, group, [{ topic: "t", partition: 0, offset }]);
-const ownSettings = async (site, topic) => {
-  const entries = (await describeConfigs(site.client, "topic", [topic])).get(topic);
-  return Object.fromEntries(
-    entries.filter(({ configSource }) => configSource === 1).map(({ name, value }) => [name, value]),
-  );
-};
-
-async function write(site, texts, topic = "t", partition = 0) {
-  const writer = await new Writer(site.client).init();
-  for (const text of texts) await writer.send(topic, partition, [[text, text]]);
-  return writer;
-}
 
 scenario(
   "copies batches unchanged, rejects producers, and promotes at the next offset",
@@ -283,12 +231,12 @@ scenario("an unrelated topic of the same name is not continued", [1, 1], async (
 });
 
 scenario(
-  "pauses where the source has deleted records, or recreated the topic",
+  "pauses on request where the source has deleted records, and where it has recreated the topic",
   [1, 3],
   async ({ a, b, create, same, paused, until, topicOf }) => {
     for (const topic of ["t", "t-empty"]) await a.createTopic(topic, 1);
     await write(a, ["0"]);
-    await create();
+    await create({ onGap: "pause" });
     await same("t");
     await b.mirror({ action: "pause", name: "m" });
     for (const topic of ["t", "t-empty"]) {
@@ -563,21 +511,11 @@ scenario(
   },
 );
 
-/** New connections to the site see these highest versions, by API key; null hides the API. */
-function advertise(site, highest) {
-  const { services } = site.nodes[0].current.broker;
-  services.apis = services.apis.flatMap((api) => {
-    const max = highest[api.message.key];
-    return max === null ? [] : { ...api, versions: [api.versions[0], max ?? api.versions[1]] };
-  });
-}
-
 const releases = {
   2.7: { [Fetch.key]: 12, [Metadata.key]: 9 },
   2.8: { [Fetch.key]: 12, [Metadata.key]: 11 },
   4.4: {},
 };
-const numbered = (prefix, count) => Array.from({ length: count }, (_, n) => `${prefix}-${n}`);
 
 for (const [release, versions] of Object.entries(releases)) {
   for (const count of [2, 3, 5]) {

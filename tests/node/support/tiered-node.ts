@@ -54,7 +54,9 @@ export async function fill(node: MemoryNode, count: number, firstMs = node.clock
 /** Offsets 0 to 39, of which 0 to 29 exist only in the store. */
 export async function tiered(configs = {}, settings = {}) {
   const store = new MemoryStore();
-  const node = await start(store, new MemoryDisk(), settings);
+  let nowMs = () => 0;
+  const node = await start(store, new MemoryDisk(() => nowMs()), settings);
+  nowMs = () => node.clock.nowMs();
   await createTopic(node, "t", { "internal.segment.bytes": "20000" });
   const firstMs = node.clock.nowMs();
   await fill(node, 40, firstMs);

@@ -12,6 +12,18 @@ export interface TopicLag {
   /** The state of mirrors is not loaded or lacks the topic, so nothing copies it. */
   readonly lacksState: boolean;
   readonly copiedBytes: number;
+  readonly missedRecords: number;
+}
+
+/** What a mirror's coordinator knows. */
+export interface MirrorHealth {
+  readonly mirror: string;
+  /** Since a round last copied the groups' offsets without a failure. */
+  readonly offsetsLagSeconds: number;
+  /** They have members here, or are further here than on the source. */
+  readonly unfollowedGroups: number;
+  /** Of the last round. */
+  readonly errors: number;
 }
 
 /** A broker's mirroring, as handlers and metrics see it. */
@@ -22,4 +34,6 @@ export interface Mirrors {
   fromPeer(request: unknown): Promise<unknown>;
   /** Empty, and loads nothing, on a cluster without mirrors. */
   lags(): readonly TopicLag[];
+  /** Empty on a broker that is not the coordinator. */
+  health(): readonly MirrorHealth[];
 }

@@ -5,6 +5,8 @@ import { CONNECT_OWNER, NO_OWNER, OWNER_SETTING } from "../../../common/config/t
 export const MIRROR_SETTING = "odradek.mirror";
 /** A restore keeps its topics read-only as a mirror does, under a name with this prefix. No mirror can have one. */
 export const RESTORE_PREFIX = "restore:";
+/** Before a mirror's name while a switch keeps the old primary's topic read-only, and nothing is copied into it yet. */
+export const SWITCH_PREFIX = "switch:";
 export const MIRROR_STOPPED_SETTING = "odradek.mirror.stopped";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

@@ -2,7 +2,7 @@
 
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { RecordRules } from "../../../../protocol/records/validate.ts";
-import { RESTORE_PREFIX } from "../../config/rows/own-topic.ts";
+import { RESTORE_PREFIX, SWITCH_PREFIX } from "../../config/rows/own-topic.ts";
 import type { SchemaRules } from "./schema-rules.ts";
 
 /** A snapshot of dynamic configs. Each append gets it once, and must not cache it. */
@@ -31,6 +31,8 @@ export class ReadOnlyTopic extends KafkaError {
   }
 
   static reason(topic: string, mirror: string): string {
+    if (mirror.startsWith(SWITCH_PREFIX))
+      return `Topic ${topic} is read-only: mirror ${mirror.slice(SWITCH_PREFIX.length)} is switching it to another cluster.`;
     return mirror.startsWith(RESTORE_PREFIX)
       ? `Topic ${topic} is read-only until odradek restore has finished.`
       : `Topic ${topic} is read-only: mirror ${mirror} copies it from another cluster until it is promoted.`;

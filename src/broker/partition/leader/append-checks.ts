@@ -1,7 +1,11 @@
 /** What a leader checks before it appends a batch, and the assignment of the batch's offsets. */
+
 import type { RecordScan } from "../../../../base/batch-scanner.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
+import { producerId } from "../../../../protocol/records/batch.ts";
 import type { RecordValidator, ValidatedRecords } from "../../../../protocol/records/validate.ts";
+import type { Log } from "../../../../storage/log/log.ts";
+import { SWITCH_PREFIX } from "../../config/rows/own-topic.ts";
 import { ReadOnlyTopic, type TopicRules } from "../configs/topic-rules.ts";
 import type { PartitionRole } from "../role.ts";
 
@@ -12,6 +16,7 @@ interface AppendTarget {
   readonly rules: TopicRules;
   readonly role: PartitionRole;
   readonly logEndOffset: number;
+  readonly log: Log;
 }
 
 /**
@@ -19,7 +24,7 @@ interface AppendTarget {
  * @throws the errors of validation; NOT_ENOUGH_REPLICAS, RECORD_LIST_TOO_LARGE.
  */
 export function placeBatch(
-  { rules, role, name, topic, logEndOffset }: AppendTarget,
+  { rules, role, name, topic, logEndOffset, log }: AppendTarget,
   validator: RecordValidator,
   bytes: Uint8Array,
   acks: number,
@@ -29,8 +34,10 @@ export function placeBatch(
 ): ValidatedRecords | null {
   if (rules.mirror !== null) {
     if (origin === "client") throw new ReadOnlyTopic(topic, rules.mirror);
-    // The marker of a transaction whose batches were rejected. It would take the offset of a source record.
-    return null;
+    // A transaction that was open when a switch began must still end, or its acknowledged commit would be lost.
+    const isOpen = (log.producers.entry(producerId(bytes, 0))?.currentTxnFirstOffset ?? -1) >= 0;
+    // Any other marker is of a transaction whose batches were rejected. It would take the offset of a source record.
+    if (!isOpen || !rules.mirror.startsWith(SWITCH_PREFIX)) return null;
   }
   const minInsync = Math.min(rules.minInsyncReplicas, role.replicas.length);
   if (acks === -1 && role.isr.length < minInsync) {

@@ -43,8 +43,13 @@ export function listLines(mirrors: readonly MirrorDescription[]): string[] {
   });
 }
 
-function problemLines(mirror: string, { topic, pause, error }: TopicDescription): string[] {
+function problemLines(mirror: string, { topic, pause, error, partitions }: TopicDescription): string[] {
   const lines = error === null ? [] : [`ERROR ${topic}: ${error}`];
+  for (const { partition, missedRecords } of partitions.filter((each) => each.missedRecords > 0)) {
+    lines.push(
+      `MISSED ${topic}-${partition}: the source deleted ${missedRecords} record${plural(missedRecords)} before the copy got there.`,
+    );
+  }
   if (pause === null || pause.reason === "operator") return lines;
   const lost = pause.partitions.filter(({ losesFrom, losesTo }) => losesTo > losesFrom);
   const action = pause.partitions.some(({ recopies }) => recopies) ? "copies the topic again" : "continues";
@@ -63,6 +68,11 @@ function problemLines(mirror: string, { topic, pause, error }: TopicDescription)
 export function descriptionLines(mirror: MirrorDescription): string[] {
   const { name, state, bootstrapServers, sourceClusterId, settings, topics } = mirror;
   const throttle = settings.throttle === 0 ? "none" : `${settings.throttle} bytes/s per broker`;
+  const extras = [
+    settings.users && "  Users: copied",
+    settings.quotas && "  Quotas: copied",
+    settings.onGap === "pause" && "  On a gap: pause",
+  ];
   const problems = [
     ...mirror.errors.map((error) => `ERROR ${error}`),
     ...mirror.warnings.map((warning) => `WARN ${warning}`),
@@ -77,13 +87,16 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
   });
   return [
     `Mirror ${name} is ${state}. Source: ${bootstrapServers} (cluster ${sourceClusterId})`,
-    `Topics: ${settings.topics}  Groups: ${settings.groups}  ACLs: ${settings.acls ? "copied" : "not copied"}  Throttle: ${throttle}`,
+    `Topics: ${settings.topics}  Groups: ${settings.groups}  ACLs: ${settings.acls ? "copied" : "not copied"}  Throttle: ${throttle}${extras.filter(Boolean).join("")}`,
     ...(topics.length === 0 ? [] : ["", ...rows]),
     ...(problems.length === 0 ? [] : ["", ...problems]),
   ];
 }
 
-export function promotionLines({ topics, warnings }: Promotion, action: "promote" | "failover" | "delete"): string[] {
+export function promotionLines(
+  { name, topics, warnings }: Promotion,
+  action: "switch" | "promote" | "failover" | "delete",
+): string[] {
   if (topics.length === 0 && action === "delete") return [];
   const rows = table(topics, {
     TOPIC: ({ topic }) => topic,
@@ -103,6 +116,8 @@ export function promotionLines({ topics, warnings }: Promotion, action: "promote
     ...(topics.length === 0 ? [] : [...rows, ""]),
     ...missing,
     ...warnings.map((warning) => `WARN ${warning}`),
-    `Made ${topics.length} topic${plural(topics.length)} writable.${later}`,
+    action === "switch"
+      ? `This cluster is the primary. The old one is read-only, and its mirror ${name} copies from here.`
+      : `Made ${topics.length} topic${plural(topics.length)} writable.${later}`,
   ];
 }

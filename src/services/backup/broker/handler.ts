@@ -2,6 +2,7 @@
  * The broker's part of a restore. A restored topic is a mirror topic whose batches a client brings: it is created,
  * appended to, stopped, sealed and released by the mirror's own steps (ADR 35). The broker keeps no state of a restore.
  */
+import { sleep } from "../../../../base/sleep.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { lastOffsetOf } from "../../../../storage/segment/batch-facts.ts";
@@ -14,14 +15,16 @@ import type { Replica } from "../../../broker/partition/replica.ts";
 import { PendingOffsets } from "../../../broker/partition/waiters.ts";
 import { isStopped, type MetadataChange, mirrorOf } from "../../mirror/controller.ts";
 import { hasWholeBatch, inspect, lastEpoch } from "../../mirror/leader/batches.ts";
-import { rewrite } from "../../mirror/leader/copied-partition.ts";
 import { seal } from "../../mirror/leader/seal.ts";
+import { rewrite } from "../../mirror/leader/truncation.ts";
 import { AlterMirrorMetadata, resultOf } from "../../mirror/messages.ts";
 import { parseCommand, type RestoreCommand } from "./commands.ts";
-import type { RestoreRequest } from "./message.ts";
+import { HAS_TIERING, type RestoreRequest } from "./message.ts";
 
 /** Below a client's default request timeout. */
 const COMMIT_TIMEOUT_MS = 20_000;
+const UPLOAD_WAIT_MS = 5_000;
+const UPLOAD_POLL_MS = 20;
 const NO_VALUE = -1;
 
 type Command<Action> = Extract<RestoreCommand, { action: Action }>;
@@ -38,7 +41,7 @@ export async function runCommand(
   const command = parseCommand(request.command);
   switch (command.action) {
     case "probe":
-      return NO_VALUE;
+      return services.config.get("remote.log.storage.system.enable") ? HAS_TIERING : NO_VALUE;
     case "begin":
       return begin(services, command);
     case "append":
@@ -143,7 +146,23 @@ async function append(
   const startOffset = Math.min(command.startOffset, endOffset);
   const { log: current } = ownedLeader(services, command);
   if (startOffset > current.logStartOffset && current.advanceLogStart(startOffset, "leader")) replica.mirrorMoved();
+  await awaitUploads(services, replica);
   return endOffset;
+}
+
+/** A tiered topic is restored no faster than it is uploaded, so that it needs only the disk of its local retention. */
+async function awaitUploads({ clock }: Services, replica: Replica): Promise<void> {
+  const { tier, name } = replica;
+  const deadlineMs = clock.ticksMs() + UPLOAD_WAIT_MS;
+  while (tier?.hasUploadBacklog(replica)) {
+    if (clock.ticksMs() >= deadlineMs) {
+      const { error } = tier.status;
+      if (error !== null) throw new KafkaError("KAFKA_STORAGE_ERROR", `Tiered storage is failing: ${error}`);
+      throw new KafkaError("THROTTLING_QUOTA_EXCEEDED", `${name} is waiting for its uploads to tiered storage.`);
+    }
+    tier.keepUp(replica);
+    await sleep(clock, UPLOAD_POLL_MS);
+  }
 }
 
 /** Skips the batches that the log has: the client repeats a request whose response it has not received. */

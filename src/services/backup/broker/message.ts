@@ -38,3 +38,6 @@ export const RestoreTopics: Message<RestoreRequest, RestoreResponse> = {
   readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
   writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
 };
+
+/** The value of a probe's response from a broker that can restore a tiered topic. */
+export const HAS_TIERING = 1;

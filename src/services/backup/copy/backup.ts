@@ -59,7 +59,7 @@ export async function backUp(options: BackupOptions): Promise<Manifest> {
   const problems = parent?.isComplete === false ? [...parent.problems] : [];
   let damage = parent === null ? noDamage : await repairParent(options, parent, problems);
   for (let round = 1; ; round++) {
-    const snapshot = await readSnapshot(client, options, options.transfer, problems);
+    const snapshot = await readSnapshot(client, options, problems);
     const behindMs = (parent?.timeMs ?? 0) - snapshot.cut.timeMs;
     if (behindMs > 0)
       throw new BackupError(`This machine's clock is ${behindMs} ms behind the time of the last backup.`);

@@ -1,15 +1,15 @@
 /** Reads what a backup keeps besides records: topic settings, group offsets, ACLs and quotas. */
+
 import { KafkaError } from "../../../../protocol/errors.ts";
-import { DescribeClientQuotas } from "../../../../protocol/generated/describe-client-quotas.ts";
 import { describeAcls } from "../../../client/admin/acls.ts";
-import { askAny } from "../../../client/admin/cluster.ts";
 import { configSources, describeConfigs } from "../../../client/admin/configs.ts";
 import { committedOffsets, listGroups, nullIfNoGroup } from "../../../client/admin/groups.ts";
+import { committedOffsetsOf } from "../../../client/admin/many-groups.ts";
+import { readQuotas } from "../../../client/admin/quotas.ts";
 import type { Client } from "../../../client/client.ts";
-import { check, nullIfUnsupported } from "../../../client/errors.ts";
-import type { GroupState, Manifest, Quota, TopicState } from "../archive/format.ts";
+import type { CommittedOffset } from "../../../client/requests/group-offsets.ts";
+import type { GroupState, Manifest, TopicState } from "../archive/format.ts";
 import { applicationsAmong } from "../streams-applications.ts";
-import { SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 import { listFromAllCoordinators } from "./coordinators.ts";
 
 const TOPICS_PER_REQUEST = 200;
@@ -27,6 +27,9 @@ export const INHERITED = [
   "compression.type",
 ];
 
+/** The same for a tiered topic, because they decide how much disk it needs. */
+const INHERITED_IF_TIERED = ["local.retention.ms", "local.retention.bytes", "segment.bytes"];
+
 type TopicSettings = Required<Pick<TopicState, "settings" | "defaults">>;
 
 /**
@@ -41,9 +44,11 @@ export async function readTopicSettings(
   for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
     for (const [topic, entries] of await describeConfigs(client, "topic", topics.slice(at, at + TOPICS_PER_REQUEST))) {
       const [settings, defaults]: [Record<string, string>, Record<string, string>] = [{}, {}];
+      const isTiered = entries.some(({ name, value }) => name === "remote.storage.enable" && value === "true");
+      const inherited = isTiered ? [...INHERITED, ...INHERITED_IF_TIERED] : INHERITED;
       for (const { name, value, configSource } of entries) {
         const source = configSources[configSource];
-        if (value === null || (source !== "DYNAMIC_TOPIC_CONFIG" && !INHERITED.includes(name))) continue;
+        if (value === null || (source !== "DYNAMIC_TOPIC_CONFIG" && !inherited.includes(name))) continue;
         (source === "DEFAULT_CONFIG" ? defaults : settings)[name] = value;
       }
       all.set(topic, { settings, defaults });
@@ -61,35 +66,25 @@ export async function readSettings(
 }
 
 export async function readGroup(client: Client, groupId: string, topics: ReadonlySet<string>): Promise<GroupState> {
-  const offsets = ((await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [])
+  return groupStateOf(groupId, (await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [], topics);
+}
+
+function groupStateOf(groupId: string, committed: readonly CommittedOffset[], topics: ReadonlySet<string>): GroupState {
+  const offsets = committed
     .filter(({ topic }) => topics.has(topic))
     .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
   return { groupId, offsets };
 }
 
 /** Those with offsets in the topics, and Streams applications, whose first commit may come before the cut. */
-export async function readGroups(
-  client: Client,
-  topics: ReadonlySet<string>,
-  transfer: Transfer,
-): Promise<GroupState[]> {
+export async function readGroups(client: Client, topics: ReadonlySet<string>): Promise<GroupState[]> {
   const all = await listFromAllCoordinators(client, "__consumer_offsets", () => listGroups(client));
   const ids = all.filter(({ protocolType }) => protocolType !== "share").map(({ groupId }) => groupId);
   const applications = applicationsAmong(ids, topics);
-  const groups: GroupState[] = [];
-  await transfer.each(ids, SMALL_REQUESTS, async (groupId) => {
-    const group = await readGroup(client, groupId, topics);
-    if (group.offsets.length > 0 || applications.has(groupId)) groups.push(group);
-  });
+  const groups = [...(await committedOffsetsOf(client, ids))]
+    .map(([groupId, offsets]) => groupStateOf(groupId, offsets, topics))
+    .filter(({ groupId, offsets }) => offsets.length > 0 || applications.has(groupId));
   return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-}
-
-export async function readQuotas(client: Client): Promise<Quota[]> {
-  const response = await askAny(client, DescribeClientQuotas, { components: [], strict: false }).catch(
-    nullIfUnsupported,
-  );
-  if (response !== null) check(response);
-  return response?.entries ?? [];
 }
 
 /** A principal that may read only topics and groups still gets a backup of those. */

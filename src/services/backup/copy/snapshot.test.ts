@@ -32,6 +32,6 @@ test("groups are read after acknowledged commits have their markers, and end off
     sleep: () => Bun.sleep(5),
     metadata: async () => ({ clusterId: "c", brokers: [], topics: [] }),
   };
-  await readSnapshot(client, { topics: null }, null, []);
+  await readSnapshot(client, { topics: null }, []);
   expect(events).toEqual(["list", "list", "list", "groups", "end offsets"]);
 });

@@ -9,7 +9,6 @@ import type { Manifest, TopicState } from "../archive/format.ts";
 import { readDynamicSettings } from "../dynamic-settings.ts";
 import { applicationsAmong } from "../streams-applications.ts";
 import { backUpPolicies } from "../topic-policies.ts";
-import type { Transfer } from "../transfer.ts";
 import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
 import { readUsers, readUsersWithKeys } from "../users.ts";
 import { listed } from "../wording.ts";
@@ -100,13 +99,7 @@ async function readExtras(client: Client, { users, hasDynamicSettings }: Extras,
   };
 }
 
-async function readOnce(
-  client: Client,
-  found: ClusterTopics,
-  extras: Extras,
-  transfer: Transfer,
-  problems: string[],
-): Promise<Snapshot> {
+async function readOnce(client: Client, found: ClusterTopics, extras: Extras, problems: string[]): Promise<Snapshot> {
   const settings = await readTopicSettings(
     client,
     found.topics.map(({ name }) => name),
@@ -125,7 +118,7 @@ async function readOnce(
   };
   await awaitAcknowledgedCommits(client);
   // Before the end offsets, so that no group is ahead of the records, or of the output that it committed with them.
-  const earlier = await readGroups(client, new Set(names), transfer);
+  const earlier = await readGroups(client, new Set(names));
   const metadata = new TopicMetadata(client, false);
   await client.retry(() => metadata.refresh(names));
   const partitions = topics.flatMap(({ name, partitionCount }) =>
@@ -141,12 +134,11 @@ async function readOnce(
 export async function readSnapshot(
   client: Client,
   filter: TopicFilter & Extras,
-  transfer: Transfer,
   problems: string[],
 ): Promise<Snapshot> {
   let before = await readTopics(client, filter);
   for (let attempt = 1; ; attempt++) {
-    const [result] = await Promise.allSettled([readOnce(client, before, filter, transfer, problems)]);
+    const [result] = await Promise.allSettled([readOnce(client, before, filter, problems)]);
     const after = await readTopics(client, filter);
     const created = changedTopics(before, after);
     if (result.status === "rejected") {

@@ -1,4 +1,5 @@
 /** Restores what a backup keeps besides records. It only adds: nothing that the cluster has is changed or removed. */
+
 import { rankOf } from "../../../../protocol/acl-presets.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { AlterClientQuotas } from "../../../../protocol/generated/alter-client-quotas.ts";
@@ -6,17 +7,19 @@ import { MIRROR_SETTING } from "../../../broker/config/rows/own-topic.ts";
 import { topicConfigs } from "../../../broker/config/table.ts";
 import { createAcls } from "../../../client/admin/acls.ts";
 import { askAny } from "../../../client/admin/cluster.ts";
-import { alterOffsets, committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
+import { alterOffsets } from "../../../client/admin/groups.ts";
+import { committedOffsetsOf } from "../../../client/admin/many-groups.ts";
+import { readQuotas } from "../../../client/admin/quotas.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { parseValue } from "../../../common/config/value.ts";
 import type { GroupState, Manifest, Quota } from "../archive/format.ts";
-import { readQuotas } from "../copy/cluster-state.ts";
 import { SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 
-/** They name the old cluster's brokers, or need its object store. */
-const OF_OLD_CLUSTER = /^(remote\.|local\.retention\.)|\.throttled\.replicas$/;
+/** They name the old cluster's brokers, or would keep all records on the disks. */
+const OF_OLD_CLUSTER = /^remote\.log\.copy\.disable$|\.throttled\.replicas$/;
+const OF_TIERING = /^(remote\.|local\.retention\.)/;
 
 /** Null if a topic can have the setting. */
 export function settingProblem(name: string, value: string): string | null {
@@ -30,13 +33,16 @@ export function settingProblem(name: string, value: string): string | null {
   }
 }
 
-export function usableSettings(settings: Readonly<Record<string, string>>): {
+export function usableSettings(
+  settings: Readonly<Record<string, string>>,
+  hasTiering = false,
+): {
   usable: Record<string, string>;
   skipped: string[];
 } {
   const entries = Object.entries(settings).filter(([name]) => !name.startsWith(MIRROR_SETTING));
   const isUsable = ([name, value]: [string, string]): boolean =>
-    !OF_OLD_CLUSTER.test(name) && settingProblem(name, value) === null;
+    !OF_OLD_CLUSTER.test(name) && (hasTiering || !OF_TIERING.test(name)) && settingProblem(name, value) === null;
   return {
     usable: Object.fromEntries(entries.filter(isUsable)),
     skipped: entries.filter((each) => !isUsable(each)).map(([name]) => name),
@@ -82,18 +88,19 @@ export async function restoreGroups(
  */
 export async function withoutCommitted(
   client: Client,
-  transfer: Transfer,
   groups: readonly GroupState[],
   released: ReadonlySet<string>,
 ): Promise<GroupState[]> {
   if (released.size === 0) return [...groups];
-  const left: GroupState[] = [];
-  await transfer.each(groups, SMALL_REQUESTS, async ({ groupId, offsets: all }) => {
-    const committed = new Set((await committedOffsets(client, groupId).catch(nullIfNoGroup))?.map(partitionName));
+  const existing = await committedOffsetsOf(
+    client,
+    groups.map(({ groupId }) => groupId),
+  );
+  return groups.flatMap(({ groupId, offsets: all }) => {
+    const committed = new Set(existing.get(groupId)?.map(partitionName));
     const offsets = all.filter((each) => !released.has(each.topic) || !committed.has(partitionName(each)));
-    if (offsets.length > 0) left.push({ groupId, offsets });
+    return offsets.length > 0 ? { groupId, offsets } : [];
   });
-  return left;
 }
 
 export async function restoreAccess(client: Client, { acls, quotas }: Manifest, problems: string[]): Promise<void> {

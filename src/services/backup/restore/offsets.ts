@@ -1,13 +1,14 @@
 /** Sets groups back to the offsets that a backup has for them, in topics that exist. No topic is changed. */
-import { committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
+
 import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
+import { committedOffsetsOf } from "../../../client/admin/many-groups.ts";
 import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { PROMOTION_EPOCHS } from "../../mirror/controller.ts";
 import type { Archive } from "../archive/archive.ts";
 import { type GroupState, type Manifest, timeText } from "../archive/format.ts";
 import { BackupError } from "../errors.ts";
-import { SMALL_REQUESTS, type Transfer } from "../transfer.ts";
+import type { Transfer } from "../transfer.ts";
 import { listed } from "../wording.ts";
 import { restoreGroups } from "./cluster-state.ts";
 import { findPoint } from "./plan.ts";
@@ -124,10 +125,12 @@ export async function restoreOffsets(options: OffsetsOptions): Promise<OffsetsRe
   const problems: string[] = [];
   const groups = await fitting(options, backup, wantedGroups(backup, options), problems);
   const committed = new Map<string, Map<string, number>>();
-  await transfer.each(groups, SMALL_REQUESTS, async ({ groupId }) => {
-    const offsets = (await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [];
+  for (const [groupId, offsets] of await committedOffsetsOf(
+    client,
+    groups.map((group) => group.groupId),
+  )) {
     committed.set(groupId, new Map(offsets.map((each) => [partitionName(each), each.offset])));
-  });
+  }
   const reportOf = (skipped: ReadonlySet<string>): OffsetsReport => {
     const restored = groups.filter(({ groupId }) => !skipped.has(groupId));
     const offsets = restored.flatMap(({ groupId: group, offsets: own }) =>

@@ -122,10 +122,11 @@ function adapted(
   topic: TopicPlan,
   { client, transfer, settings: overrides }: RestoreOptions,
   clusterDefaults: Readonly<Record<string, string>> | null,
+  hasTiering: boolean,
 ): Omit<TopicWork, "target" | "stage"> {
   const { name } = topic;
   const { notice } = transfer.events;
-  const choice = chooseSettings(topic, overrides, clusterDefaults);
+  const choice = chooseSettings(topic, overrides, clusterDefaults, hasTiering);
   if (choice.skipped.length > 0) notice(`These settings of ${name} are not restored: ${choice.skipped.join(", ")}.`);
   const replicationFactor = Math.max(1, Math.min(topic.replicationFactor, client.brokers.size));
   if (replicationFactor < topic.replicationFactor) {
@@ -174,7 +175,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   } = await select(client, archive, options);
   const backup = (point.before ?? point.after) as Manifest;
   const target = new Target(client);
-  await target.probe();
+  const { hasTiering } = await target.probe();
   if (hasOtherRegistry) {
     notice(
       "The backup's schemas are not restored, because this cluster has its own _schemas. Unless that is a copy, the schema ids in the restored records mean other schemas here.",
@@ -189,7 +190,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const extras = await planExtras(client, backup, options, { hasOtherTopics, problems, notice });
   const clusterDefaults = unchangedDefaults(await sharedTopicDefaults(client), extras.dynamicSettings);
   const topics = plan.topics.map(
-    (each) => ({ ...adapted(each, options, clusterDefaults), ...selected.get(each.name) }) as TopicWork,
+    (each) => ({ ...adapted(each, options, clusterDefaults, hasTiering), ...selected.get(each.name) }) as TopicWork,
   );
   const unreleased = topics.filter(({ stage }) => stage !== "released");
   const context = { reader, target, transfer, owner };
@@ -206,7 +207,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   );
   await seal(context, unreleased);
   const released = new Set(topics.flatMap(({ stage, target: name }) => (stage === "released" ? name : [])));
-  const groups = await withoutCommitted(client, transfer, groupsOf(point, topics), released);
+  const groups = await withoutCommitted(client, groupsOf(point, topics), released);
   const skippedGroups = await restoreGroups(client, transfer, groups, problems);
   if (options.topics === null) await restoreAccess(client, backup, problems);
   // After the ACLs, so that no user can ever do more than in the backup.

@@ -35,15 +35,17 @@ export function chooseSettings(
   topic: TopicPlan,
   overrides: Settings,
   clusterDefaults: Settings | null,
+  hasTiering: boolean,
 ): SettingsChoice {
-  const { usable, skipped } = usableSettings(topic.settings);
-  const defaults = usableSettings(topic.defaults ?? KAFKA_DEFAULTS).usable;
+  const tiers = hasTiering && !/false/i.test(overrides["remote.storage.enable"] ?? "");
+  const { usable, skipped } = usableSettings(topic.settings, tiers);
+  const defaults = usableSettings(topic.defaults ?? KAFKA_DEFAULTS, tiers).usable;
   const different = Object.entries(defaults).filter(([name, value]) => clusterDefaults?.[name] !== value);
-  return {
-    effective: { ...defaults, ...usable, ...overrides },
-    own: { ...Object.fromEntries(different), ...usable, ...overrides },
-    skipped,
-  };
+  const effective = { ...defaults, ...usable, ...overrides };
+  const own: Record<string, string> = { ...Object.fromEntries(different), ...usable, ...overrides };
+  // --config applies to all topics, and `_schemas` is among those of most backups.
+  if (effective["cleanup.policy"]?.includes("compact")) delete own["remote.storage.enable"];
+  return { effective, own, skipped };
 }
 
 /** Retention deletes from the start of a log, and stops at the first segment that has a younger record. */

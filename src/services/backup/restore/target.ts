@@ -1,12 +1,12 @@
 /** Sends the commands of a restore to the cluster that it writes to. */
-import { KafkaError } from "../../../../protocol/errors.ts";
+import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type { ClusterNode, SocketClient } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { ChannelError } from "../../../client/network/channel-error.ts";
 import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import { DescribeMirrors } from "../../mirror/messages.ts";
 import type { RestoreCommand } from "../broker/commands.ts";
-import { RestoreTopics } from "../broker/message.ts";
+import { HAS_TIERING, RestoreTopics } from "../broker/message.ts";
 import { BackupError } from "../errors.ts";
 
 const NO_RECORDS: Uint8Array = new Uint8Array(0);
@@ -26,17 +26,20 @@ export class Target {
   }
 
   /** Every broker must have the API, because any may lead a partition. @throws BackupError, KafkaError */
-  async probe(): Promise<void> {
+  async probe(): Promise<{ readonly hasTiering: boolean }> {
     const { client } = this;
     const request = { command: JSON.stringify({ action: "probe" }), records: NO_RECORDS };
-    await client.retry(async () => {
+    return client.retry(async () => {
+      let hasTiering = true;
       for (const broker of (await client.metadata([])).brokers) {
         // A broker closes the connection on an API that it does not know. One that is going down does so only once.
         const send = () => client.send(broker, RestoreTopics, request).catch(nullIfClosed);
         const response = (await send()) ?? (await send());
         if (response === null) throw await this.#unsupported(broker);
         check(response);
+        hasTiering &&= response.value === HAS_TIERING;
       }
+      return { hasTiering };
     });
   }
 
@@ -84,7 +87,10 @@ export class Target {
       if (attempts++ > 0 || !this.#metadata.topics.has(topic)) await this.#metadata.refresh([topic]);
       const { leaderId } = this.#metadata.leaderOf(topic, partition);
       if (leaderId < 0) throw new KafkaError("LEADER_NOT_AVAILABLE");
-      const response = await this.client.send(leaderId, RestoreTopics, request, { purpose: `restore-${lane}` });
+      const send = () => this.client.send(leaderId, RestoreTopics, request, { purpose: `restore-${lane}` });
+      let response = await send();
+      // The leader has waited for uploads that are making progress, which may take longer than any retry.
+      while (response.errorCode === code("THROTTLING_QUOTA_EXCEEDED")) response = await send();
       check(response);
       return response.value;
     };

@@ -26,10 +26,16 @@ const topic = object<Mirror.TopicDescription>({
   state: oneOf("copying", "paused", "failed", "promoting", "promoted"),
   lagRecords: known,
   lagSeconds: known,
+  missedRecords: integer,
   pause: nullable(pause),
   error: nullable(text),
   partitions: list(
-    object<Mirror.PartitionDescription>({ partition: integer, endOffset: known, sourceEndOffset: known }),
+    object<Mirror.PartitionDescription>({
+      partition: integer,
+      endOffset: known,
+      sourceEndOffset: known,
+      missedRecords: integer,
+    }),
   ),
 });
 
@@ -42,6 +48,9 @@ const mirror = object<Mirror.MirrorDescription>({
     topics: text,
     groups: text,
     acls: flag,
+    users: flag,
+    quotas: flag,
+    onGap: oneOf("continue", "pause"),
     throttle: integer,
     replicationFactor: integer,
   }),
@@ -75,5 +84,6 @@ export const mirrorResponses: { readonly [Key in keyof MirrorRoutes]: SchemaOf<M
   "POST /api/v1/mirrors/:mirror/pause": mirror,
   "POST /api/v1/mirrors/:mirror/resume": mirror,
   "POST /api/v1/mirrors/:mirror/promote": promotion,
+  "POST /api/v1/mirrors/:mirror/switch": promotion,
   "POST /api/v1/mirrors/:mirror/failover": promotion,
 };

@@ -16,6 +16,10 @@ const changes = {
   topics: text,
   groups: text,
   acls: flag,
+  users: flag,
+  quotas: flag,
+  onGap: { type: "string", enum: ["continue", "pause"] },
+  startAt: { anyOf: [{ type: "string", enum: ["earliest", "latest"] }, integer(0)] },
   failback: flag,
   throttle: integer(0),
   replicationFactor: integer(1),
@@ -100,6 +104,15 @@ export const mirrors: Resource = async (app) => {
   };
   route(app, "POST /api/v1/mirrors/:mirror/promote", promote, (call) =>
     run(call.session, { ...call.body, action: "promote", name: call.name }),
+  );
+
+  const switching = {
+    summary: "Make the source read-only, promote, and mirror back",
+    body: object({ reverse: changes.source, source: changes.source, timeoutMs }, ["reverse"]),
+    authorize,
+  };
+  route(app, "POST /api/v1/mirrors/:mirror/switch", switching, (call) =>
+    run(call.session, { ...call.body, action: "switch", name: call.name }),
   );
 
   const failover = {

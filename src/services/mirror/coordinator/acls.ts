@@ -28,7 +28,7 @@ const keyOf = (acl: Acl): string =>
     acl.permissionType,
   ]);
 
-function chunks<Item>(items: readonly Item[]): Item[][] {
+export function chunks<Item>(items: readonly Item[]): Item[][] {
   const count = Math.ceil(items.length / ACLS_PER_REQUEST);
   return Array.from({ length: count }, (_, n) => items.slice(n * ACLS_PER_REQUEST, (n + 1) * ACLS_PER_REQUEST));
 }
@@ -39,7 +39,8 @@ function appliesTo(topics: ReadonlySet<string>, { resourceType, patternType, res
   return resourceName === "*" || resourceName === EXCEPT_INTERNAL ? topics.size > 0 : topics.has(resourceName);
 }
 
-export async function followAcls(mirror: Mirror, source: Client): Promise<void> {
+/** `adopts`: after a switch, the ACLs that both clusters have count as created here, so that their removal follows. */
+export async function followAcls(mirror: Mirror, source: Client, adopts = false): Promise<void> {
   const { context, name } = mirror;
   const topics = new Set(mirror.topics().map((topic) => topic.name));
   const groups = patternOf(mirror.row.settings.groups, "groups");
@@ -65,7 +66,9 @@ export async function followAcls(mirror: Mirror, source: Client): Promise<void> 
     .filter((acl) => appliesTo(topics, acl) || !appliesTo(promoted, acl))
     .sort((a, b) => rankOf(b) - rankOf(a));
   await context.state.write(
-    added.filter((acl) => !created.has(keyOf(acl))).map((acl) => row("acl", name, keyOf(acl), acl)),
+    (adopts ? theirs.filter(isWanted) : added)
+      .filter((acl) => !created.has(keyOf(acl)))
+      .map((acl) => row("acl", name, keyOf(acl), acl)),
   );
   for (const acls of chunks(added)) {
     const creations = acls.map(({ patternType, ...acl }) => ({ ...acl, resourcePatternType: patternType }));

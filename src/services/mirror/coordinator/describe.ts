@@ -1,7 +1,10 @@
 /** Combines a mirror's rows, its leaders' reports and the coordinator's own view of the source. */
+
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { isStopped } from "../controller.ts";
+import { NONE_MISSED } from "../leader/gaps.ts";
 import type { PartitionStatus } from "../leader/requests.ts";
+import type { Missed } from "../state.ts";
 import type { MirrorDescription, Pause, TopicDescription } from "../types.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 
@@ -13,6 +16,7 @@ export interface Progress {
   /** The oldest of the partitions; null if one was never seen. */
   readonly sourceSeenMs: number | null;
   readonly caughtUpMs: number | null;
+  readonly missed: readonly Missed[];
 }
 
 const oldest = (times: readonly (number | null)[]): number | null =>
@@ -29,14 +33,19 @@ export function progressOf(mirror: Mirror, topic: TopicImage, statuses: Statuses
       { offset: status?.sourceEndOffset ?? null, timeMs: status?.sourceSeenMs ?? null },
     ].filter(({ offset }) => offset !== null);
     const latest = sightings.sort((a, b) => (a.timeMs ?? 0) - (b.timeMs ?? 0)).at(-1) ?? { offset: null, timeMs: null };
-    return { ...latest, caughtUpMs: status?.caughtUpMs ?? row?.caughtUpMs ?? null };
+    const [stored = NONE_MISSED, reported = NONE_MISSED] = [row?.missed?.[partition], status?.missed];
+    const missed = reported.count > stored.count ? reported : stored;
+    return { ...latest, missed, caughtUpMs: status?.caughtUpMs ?? row?.caughtUpMs ?? null };
   });
   return {
     sourceEndOffsets: partitions.map(({ offset }) => offset),
+    missed: partitions.some(({ missed }) => missed.count > 0) ? partitions.map(({ missed }) => missed) : [],
     sourceSeenMs: oldest(partitions.map(({ timeMs }) => timeMs)),
     caughtUpMs: oldest(partitions.map(({ caughtUpMs }) => caughtUpMs)),
   };
 }
+
+export const missedIn = (missed: readonly Missed[] = []): number => missed.reduce((sum, { count }) => sum + count, 0);
 
 /** Null unless a leader has stopped. A new copy of one partition is a new copy of the topic. */
 export function pauseOf(statuses: Statuses): Pause | null {
@@ -64,9 +73,14 @@ export function pauseOf(statuses: Statuses): Pause | null {
 function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statuses): TopicDescription {
   const { context } = mirror;
   const row = mirror.rowOf(topic);
-  const { sourceEndOffsets, caughtUpMs } = progressOf(mirror, topic, statuses);
+  const { sourceEndOffsets, caughtUpMs, missed } = progressOf(mirror, topic, statuses);
   const partitions = sourceEndOffsets.map((sourceEndOffset, partition) => {
-    return { partition, endOffset: statuses[partition]?.highWatermark ?? null, sourceEndOffset };
+    return {
+      partition,
+      endOffset: statuses[partition]?.highWatermark ?? null,
+      sourceEndOffset,
+      missedRecords: missed[partition]?.count ?? 0,
+    };
   });
   const lagRecords = partitions.reduce<number | null>((sum, { endOffset, sourceEndOffset }) => {
     return sum === null || endOffset === null || sourceEndOffset === null
@@ -87,18 +101,36 @@ function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statuses): T
     (leaderless === undefined ? null : `Partition ${leaderless} has no leader in this cluster.`);
   const copying = isPaused ? "paused" : error === null ? "copying" : "failed";
   const state = isStopped(context.image(), topic.name) ? "promoting" : copying;
-  return { topic: topic.name, state, lagRecords, lagSeconds, pause, error, partitions };
+  return {
+    topic: topic.name,
+    state,
+    lagRecords,
+    lagSeconds,
+    missedRecords: missedIn(missed),
+    pause,
+    error,
+    partitions,
+  };
+}
+
+function switchWarnings({ name, row: { demotedMs, switchStep, state } }: Mirror): string[] {
+  const repeat = `Run odradek mirror switch ${name} again`;
+  if (demotedMs !== undefined) return [`An unfinished switch has made the topics read-only. ${repeat}, at the source.`];
+  return switchStep === "reversing" && state !== "promoted"
+    ? [`The source does not mirror this cluster yet. ${repeat}.`]
+    : [];
 }
 
 export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
   const { name, context } = mirror;
   const { state, sourceClusterId, bootstrapServers, settings } = mirror.row;
-  const bare = { lagRecords: null, lagSeconds: null, pause: null, error: null, partitions: [] };
+  const bare = { lagRecords: null, lagSeconds: null, missedRecords: 0, pause: null, error: null, partitions: [] };
   const topics = new Map<string, TopicDescription>();
   for (const [topic, error] of mirror.topicErrors) topics.set(topic, { topic, state: "failed", ...bare, error });
-  for (const [topic, { isPromoted }] of context.state.all("topic", name)) {
-    if (isPromoted) topics.set(topic, { topic, state: "promoted", ...bare });
+  for (const [topic, { isPromoted, missed }] of context.state.all("topic", name)) {
+    if (isPromoted) topics.set(topic, { topic, state: "promoted", ...bare, missedRecords: missedIn(missed) });
   }
+  for (const { name: topic } of mirror.demotedTopics()) topics.set(topic, { topic, state: "paused", ...bare });
   for (const topic of mirror.topics())
     topics.set(topic.name, describeTopic(mirror, topic, survey.get(topic.name) ?? []));
   return {
@@ -108,7 +140,7 @@ export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
     bootstrapServers,
     settings,
     errors: [...mirror.errors.values()],
-    warnings: [...mirror.warnings.values()].flat(),
+    warnings: [...switchWarnings(mirror), ...mirror.warnings.values()].flat(),
     topics: [...topics.values()].sort((a, b) => (a.topic < b.topic ? -1 : 1)),
   };
 }

@@ -2,52 +2,43 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import { inParallel } from "../../../../base/parallel.ts";
-import { code } from "../../../../protocol/errors.ts";
-import { ListGroups } from "../../../../protocol/generated/list-groups.ts";
-import { OffsetFetch } from "../../../../protocol/generated/offset-fetch.ts";
+import { DescribeGroups } from "../../../../protocol/generated/describe-groups.ts";
+import { type ListedGroup, ListGroups } from "../../../../protocol/generated/list-groups.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
 import { alterOffsets } from "../../../client/admin/groups.ts";
+import { committedOffsetsOf, offsetsAtCoordinator } from "../../../client/admin/many-groups.ts";
 import type { Client, ClusterNode } from "../../../client/client.ts";
 import { isError } from "../../../client/consumer/membership.ts";
 import { check } from "../../../client/errors.ts";
-import {
-  BY_NAME,
-  type CommittedOffset,
-  fetchedOffsets,
-  offsetFetchRequest,
-} from "../../../client/requests/group-offsets.ts";
+import type { CommittedOffset } from "../../../client/requests/group-offsets.ts";
 import type { Change } from "../../../client/table/topic-table.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
+import { firstNames, LOCAL_REQUESTS } from "../context.ts";
 import { sourceMetadata } from "../source.ts";
 import { row } from "../state.ts";
 import { patternOf } from "../validate.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 
-const GROUPS_AT_ONCE = 8;
 /** Offsets that have not changed on the source may have expired here. */
 const COMPARE_ALL_MS = 60_000;
 
 export interface GroupsResult {
-  /** Groups with offsets for the topics, by their coordinator on the source. */
-  readonly copied: Map<string, ClusterNode>;
+  /** Only of a final copy: they have offsets for the topics, and members on the source. */
+  readonly running: string[];
   /** They have members here and are behind the source, so their offsets were not written. */
   readonly active: string[];
   /** They have consumed further here than on the source, and keep their offsets. */
   readonly ahead: string[];
 }
 
-async function committed(
-  client: Client,
-  coordinator: ClusterNode,
-  groupId: string,
-  isStable: boolean,
-): Promise<CommittedOffset[]> {
-  const response = await client.send(coordinator, OffsetFetch, offsetFetchRequest(groupId, null, isStable), BY_NAME);
-  const group = response.groups[0] ?? response;
-  if (group.errorCode === code("GROUP_ID_NOT_FOUND")) return [];
-  check(group);
-  for (const { partitions } of group.topics) partitions.forEach(check);
-  return fetchedOffsets(response);
+/** ListGroups has the state from Kafka 2.6 on. */
+async function withMembers(source: Client, broker: ClusterNode, listed: readonly ListedGroup[]): Promise<string[]> {
+  const groups = listed.filter(({ groupState }) => groupState === "").map(({ groupId }) => groupId);
+  const request = { groups, includeAuthorizedOperations: false };
+  const described = groups.length === 0 ? [] : (await source.send(broker, DescribeGroups, request)).groups;
+  return [...listed, ...described].flatMap(({ groupId, groupState }) =>
+    /^(|empty|dead)$/i.test(groupState) ? [] : groupId,
+  );
 }
 
 /** For `catch` of a commit: the group has members. */
@@ -57,8 +48,10 @@ function falseIfActive(failure: unknown): false {
 }
 
 class GroupCopy {
-  readonly result: GroupsResult = { copied: new Map(), active: [], ahead: [] };
+  readonly result: GroupsResult = { running: [], active: [], ahead: [] };
   readonly changes: Change[] = [];
+  /** By group: the offsets that may differ here. */
+  readonly wanted = new Map<string, CommittedOffset[]>();
   readonly #mirror: Mirror;
   readonly #survey: Survey;
   readonly #comparesAll: boolean;
@@ -69,42 +62,45 @@ class GroupCopy {
     this.#comparesAll = comparesAll;
   }
 
-  async copy(groupId: string, from: ClusterNode, offsets: readonly CommittedOffset[]): Promise<void> {
+  /** Notes the source's offsets of a group. Returns whether any is for a topic of the survey. */
+  add(groupId: string, offsets: readonly CommittedOffset[]): boolean {
     const { context, name } = this.#mirror;
-    const { client, state } = context;
-    // An offset beyond the copy would be out of range, and after a failover would skip new records.
+    const { state } = context;
     const wanted = offsets.flatMap((each) => {
       const status = this.#survey.get(each.topic)?.[each.partition];
-      return status === undefined ? [] : { ...each, offset: Math.min(each.offset, status.highWatermark) };
+      if (status === undefined) return [];
+      // An offset outside the copy would be out of range, and the group would skip records after a failover.
+      const first = state.get("start", "", status.topicId)?.[each.partition] ?? 0;
+      return { ...each, offset: Math.min(Math.max(each.offset, first), status.highWatermark) };
     });
-    if (wanted.length === 0) return;
-    this.result.copied.set(groupId, from);
     const written = state.get("group", name, groupId) ?? {};
-    if (!this.#comparesAll && wanted.every((each) => written[partitionName(each)] === each.offset)) return;
-    await client.retry(async () => {
-      const coordinator = await client.coordinator("group", groupId);
-      const here = new Map(
-        (await committed(client, coordinator, groupId, false)).map((each) => [partitionName(each), each.offset]),
-      );
-      const offsetHere = (each: CommittedOffset): number => here.get(partitionName(each)) ?? -1;
-      const hasMovedOn = (each: CommittedOffset): boolean =>
-        offsetHere(each) > each.offset && offsetHere(each) !== (written[partitionName(each)] ?? offsetHere(each));
-      const followed = wanted.filter((each) => !hasMovedOn(each));
-      const changed = followed.filter((each) => offsetHere(each) !== each.offset);
-      if (
-        changed.length > 0 &&
-        (await alterOffsets(client, groupId, changed, coordinator).catch(falseIfActive)) === false
-      ) {
-        this.result[changed.some((each) => offsetHere(each) < each.offset) ? "active" : "ahead"].push(groupId);
-        // From now on its offsets count as its own.
-        this.#note(groupId, { ...Object.fromEntries(changed.map((each) => [partitionName(each), -1])), ...written });
-        return;
-      }
-      if (followed.length < wanted.length) this.result.ahead.push(groupId);
-      this.#note(groupId, {
-        ...written,
-        ...Object.fromEntries(followed.map((each) => [partitionName(each), each.offset])),
-      });
+    const isChanged = (each: CommittedOffset): boolean =>
+      this.#comparesAll || written[partitionName(each)] !== each.offset;
+    if (wanted.some(isChanged) || (wanted.length > 0 && this.#mirror.unfollowedGroups.has(groupId)))
+      this.wanted.set(groupId, wanted);
+    return wanted.length > 0;
+  }
+
+  async commit(groupId: string, own: readonly CommittedOffset[]): Promise<void> {
+    const { context, name } = this.#mirror;
+    const wanted = this.wanted.get(groupId) ?? [];
+    const written = context.state.get("group", name, groupId) ?? {};
+    const here = new Map(own.map((each) => [partitionName(each), each.offset]));
+    const offsetHere = (each: CommittedOffset): number => here.get(partitionName(each)) ?? -1;
+    const hasMovedOn = (each: CommittedOffset): boolean =>
+      offsetHere(each) > each.offset && offsetHere(each) !== (written[partitionName(each)] ?? offsetHere(each));
+    const followed = wanted.filter((each) => !hasMovedOn(each));
+    const changed = followed.filter((each) => offsetHere(each) !== each.offset);
+    if (changed.length > 0 && (await alterOffsets(context.client, groupId, changed).catch(falseIfActive)) === false) {
+      this.result[changed.some((each) => offsetHere(each) < each.offset) ? "active" : "ahead"].push(groupId);
+      // From now on its offsets count as its own.
+      this.#note(groupId, { ...Object.fromEntries(changed.map((each) => [partitionName(each), -1])), ...written });
+      return;
+    }
+    if (followed.length < wanted.length) this.result.ahead.push(groupId);
+    this.#note(groupId, {
+      ...written,
+      ...Object.fromEntries(followed.map((each) => [partitionName(each), each.offset])),
     });
   }
 
@@ -142,19 +138,30 @@ export async function followGroups(
   const copyFrom = async (broker: ClusterNode): Promise<void> => {
     const response = await source.send(broker, ListGroups, { statesFilter: [], typesFilter: [] });
     check(response);
-    const groupIds = response.groups
-      .filter(({ protocolType }) => protocolType !== "share")
-      .map(({ groupId }) => groupId);
-    const matching = groupIds.filter((groupId) => pattern.matches(groupId));
-    await inParallel(matching.reverse(), GROUPS_AT_ONCE, async (id) => {
-      if (source.isClosed) return;
+    const matching = response.groups.filter(
+      ({ protocolType, groupId }) => protocolType !== "share" && pattern.matches(groupId),
+    );
+    const copied = new Set<string>();
+    for (const [id, offsets] of await offsetsAtCoordinator(
+      source,
+      broker,
+      matching.map(({ groupId }) => groupId),
+      isFinal,
+    )) {
       listed.add(id);
-      await committed(source, broker, id, isFinal)
-        .then((offsets) => copy.copy(id, broker, offsets))
-        .catch(failed(`group ${id}`));
-    });
+      if (offsets instanceof Error) failed(`group ${id}`)(offsets);
+      else if (copy.add(id, offsets)) copied.add(id);
+    }
+    const groups = isFinal ? matching.filter(({ groupId }) => copied.has(groupId)) : [];
+    for (const id of await withMembers(source, broker, groups)) copy.result.running.push(id);
   };
   await Promise.all(brokers.map((broker) => copyFrom(broker).catch(failed(`the groups of broker ${broker.nodeId}`))));
+  const here = await committedOffsetsOf(context.client, [...copy.wanted.keys()], (id, cause) =>
+    failed(`group ${id}`)(cause),
+  );
+  await inParallel([...here], LOCAL_REQUESTS, async ([id, own]) => {
+    if (!source.isClosed) await copy.commit(id, own).catch(failed(`group ${id}`));
+  });
   if (source.isClosed) failures.push("all groups: another command has interrupted the copy.");
   const gone =
     failures.length > 0 || !comparesAll
@@ -162,6 +169,10 @@ export async function followGroups(
       : [...context.state.all("group", name).keys()].filter((id) => !listed.has(id));
   await context.state.write([...copy.changes, ...gone.map((id) => row("group", name, id, null))]);
   if (failures.length > 0) throw new Error(`Cannot copy the offsets of ${failures[0]}`);
+  const unfollowed = [...copy.result.active, ...copy.result.ahead].sort();
+  const warning = `The offsets of ${firstNames(unfollowed)} do not follow: the group has members in this cluster, or is further here.`;
+  mirror.unfollowedGroups = new Set(unfollowed);
+  mirror.warnings.set("groups", unfollowed.length === 0 ? [] : [warning]);
   if (comparesAll) mirror.comparedGroupsMs = nowMs;
   return copy.result;
 }

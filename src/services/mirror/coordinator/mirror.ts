@@ -3,12 +3,12 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { SocketClient } from "../../../client/client.ts";
 import type { MirrorContext } from "../context.ts";
-import { mirrorOf } from "../controller.ts";
+import { demotedBy, mirrorOf } from "../controller.ts";
 import type { MirrorLeaders } from "../leader/leaders.ts";
 import type { LeaderRequest, PartitionStatus } from "../leader/requests.ts";
 import { MirrorPeer, resultOf } from "../messages.ts";
 import { SourceConnection } from "../source.ts";
-import type { MirrorRow, TopicRow } from "../state.ts";
+import { type MirrorRow, row, type TopicRow } from "../state.ts";
 
 const LEADER_TIMEOUT_MS = 5_000;
 
@@ -21,7 +21,7 @@ export interface SourceEnds {
   readonly timeMs: number;
 }
 
-export type Step = "source" | "settings" | "groups" | "acls" | "state";
+export type Step = "source" | "settings" | "groups" | "acls" | "users" | "quotas" | "state";
 
 export class Interrupted extends KafkaError {
   constructor() {
@@ -41,6 +41,9 @@ export class Mirror {
   /** When each topic's progress was last written, and when all groups were last compared. */
   readonly checkpointedMs = new Map<string, number>();
   comparedGroupsMs = Number.NEGATIVE_INFINITY;
+  /** When a round last copied the offsets without a failure; at first, when this coordinator began. */
+  followedGroupsMs: number;
+  unfollowedGroups: ReadonlySet<string> = new Set();
   readonly #leaders: MirrorLeaders;
   /** Commands that wait, and for which work at the source is given up. */
   #interrupting = 0;
@@ -50,6 +53,7 @@ export class Mirror {
     this.context = context;
     this.#leaders = leaders;
     this.name = name;
+    this.followedGroupsMs = context.ports.clock.ticksMs();
     this.source = new SourceConnection(context, name);
   }
 
@@ -73,9 +77,14 @@ export class Mirror {
     return result;
   }
 
+  /** @throws Interrupted */
+  checkUninterrupted(): void {
+    if (this.#interrupting > 0) throw new Interrupted();
+  }
+
   /** Explains the failures of connections. */
   async withSource<Result>(work: (client: SocketClient) => Promise<Result>): Promise<Result> {
-    if (this.#interrupting > 0) throw new Interrupted();
+    this.checkUninterrupted();
     const client = await this.source.client();
     return work(client).catch((cause) => {
       throw client.isClosed && !(cause instanceof KafkaError) ? new Interrupted() : client.explain(cause);
@@ -84,8 +93,30 @@ export class Mirror {
 
   /** The topics that are read-only for this mirror, by name. */
   topics(): TopicImage[] {
+    return this.#ownedBy(this.name);
+  }
+
+  /** The topics that a switch has made read-only, and that are not copied yet. */
+  demotedTopics(): TopicImage[] {
+    return this.#ownedBy(demotedBy(this.name));
+  }
+
+  /** Changes some fields of the mirror's row. */
+  patch(fields: Partial<MirrorRow>): Promise<void> {
+    return this.context.state.write([row("mirror", this.name, "", { ...this.row, ...fields })]);
+  }
+
+  /** Drops what the rounds have found. */
+  forget(): void {
+    this.source.close();
+    this.topicErrors = new Map();
+    this.unfollowedGroups = new Set();
+    for (const each of [this.errors, this.warnings, this.sourceEnds, this.checkpointedMs]) each.clear();
+  }
+
+  #ownedBy(owner: string): TopicImage[] {
     const image = this.context.image();
-    const own = [...image.topicsByName.values()].filter(({ name }) => mirrorOf(image, name) === this.name);
+    const own = [...image.topicsByName.values()].filter(({ name }) => mirrorOf(image, name) === owner);
     return own.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 

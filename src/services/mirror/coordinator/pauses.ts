@@ -1,15 +1,18 @@
 /** Pausing and resuming topics, and the truncation that a resume may need. */
+
+import { inParallelUntilFailure } from "../../../../base/parallel.ts";
 import { DeleteTopics } from "../../../../protocol/generated/delete-topics.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
-import { askController, firstNames, policyViolation, published, waitFor } from "../context.ts";
+import { askController, firstNames, LOCAL_REQUESTS, policyViolation, published, waitFor } from "../context.ts";
 import { isStopped } from "../controller.ts";
+import type { LeaderRequest } from "../leader/requests.ts";
 import { sourceMetadata } from "../source.ts";
 import { row, type TopicRow } from "../state.ts";
 import type { MirrorCommand, Pause } from "../types.ts";
 import { invalid, patternOf } from "../validate.ts";
-import { pauseOf, progressOf } from "./describe.ts";
+import { missedIn, pauseOf, progressOf } from "./describe.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 import { followTopics, sourceOffsets } from "./topics.ts";
 
@@ -43,7 +46,8 @@ export async function recordProgress(mirror: Mirror, survey: Survey): Promise<vo
     const progress = progressOf(mirror, topic, statuses);
     const isGrowing = String(progress.sourceEndOffsets) !== String(before.sourceEndOffsets);
     const dueMs = (mirror.checkpointedMs.get(topic.name) ?? -Infinity) + CHECKPOINT_MS[isGrowing ? "growing" : "idle"];
-    if (pause === null && (nowMs < dueMs || progress.sourceSeenMs === before.sourceSeenMs)) continue;
+    const hasNewGap = missedIn(progress.missed) > missedIn(before.missed);
+    if (pause === null && !hasNewGap && (nowMs < dueMs || progress.sourceSeenMs === before.sourceSeenMs)) continue;
     if (pause !== null) context.ports.logger.warn(`Mirror ${name} paused topic ${topic.name}. ${pause.message}`);
     mirror.checkpointedMs.set(topic.name, nowMs);
     patches.push([topic.name, { ...progress, pause: pause ?? before.pause }]);
@@ -84,18 +88,28 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
     throw policyViolation(`Mirror ${name} is paused as a whole; resume it first.`);
   const topics = selected(mirror, pattern).filter((topic) => !isStopped(context.image(), topic.name));
   await recordProgress(mirror, await mirror.survey());
-  for (const topic of topics) {
-    const before = mirror.rowOf(topic);
-    if (before === undefined || before.pause === null) continue;
-    const { reason } = before.pause;
-    let patch: Partial<TopicRow> = {};
-    if (truncate && reason !== "operator")
-      patch = await mirror.withSource((client) => discard(mirror, client, topic, before));
-    else if (force && reason === "expired")
-      patch = { acceptedOffsets: await mirror.withSource((client) => offsetsOf(client, topic, "latest")) };
-    if (mirror.rowOf(topic) === undefined) continue; // created again
-    await context.state.patchTopics(name, [[topic.name, { ...patch, pause: null, generation: before.generation + 1 }]]);
+  const reasonOf = (topic: TopicImage) => mirror.rowOf(topic)?.pause?.reason;
+  const halted = topics.filter((topic) => reasonOf(topic) !== undefined);
+  const discarded = halted.filter((topic) => truncate && reasonOf(topic) !== "operator");
+  const accepted = halted.filter((topic) => force && reasonOf(topic) === "expired");
+  const patches = new Map<string, Partial<TopicRow>>();
+  if (discarded.length + accepted.length > 0) {
+    await mirror.withSource(async (client) => {
+      for (const [topic, acceptedOffsets] of await offsetsOf(client, accepted, "latest"))
+        patches.set(topic, { acceptedOffsets });
+      for (const [topic, startOffsets] of await discard(mirror, client, discarded))
+        patches.set(topic, { startOffsets });
+    });
   }
+  await context.state.patchTopics(
+    name,
+    halted.flatMap((topic) => {
+      const before = mirror.rowOf(topic); // none if the topic was created again
+      return before
+        ? [[topic.name, { ...patches.get(topic.name), pause: null, generation: before.generation + 1 }] as const]
+        : [];
+    }),
+  );
   if (mirror.row.state === "paused")
     await context.state.write([row("mirror", name, "", { ...mirror.row, state: "running" })]);
   const names = new Set(topics.map((topic) => topic.name));
@@ -128,56 +142,86 @@ function lossOf({ reason, partitions }: Pause): string {
   return `With --truncate this cluster loses ${ranges.length === 0 ? "no records" : firstNames(ranges)}${again}.${accept}`;
 }
 
-async function offsetsOf(client: Client, topic: TopicImage, time: "earliest" | "latest"): Promise<number[]> {
-  const offsets = (await sourceOffsets(client, [topic], time)).get(topic.name) ?? [null];
-  if (offsets.includes(null)) throw policyViolation(`The source did not report the offsets of ${topic.name}.`);
-  return offsets as number[];
+async function offsetsOf(
+  client: Client,
+  topics: readonly TopicImage[],
+  time: "earliest" | "latest",
+): Promise<Map<string, number[]>> {
+  const found = await sourceOffsets(client, topics, time);
+  for (const [topic, offsets] of found) {
+    if (offsets.includes(null)) throw policyViolation(`The source did not report the offsets of ${topic}.`);
+  }
+  return found as Map<string, number[]>;
 }
 
-/** Removes what the pause has shown. Nothing is removed while the source cannot supply the topic. */
-async function discard(
-  mirror: Mirror,
-  client: Client,
-  topic: TopicImage,
-  before: TopicRow,
-): Promise<Partial<TopicRow>> {
+/**
+ * Removes what the pauses have shown, and returns the new `startOffsets` of the topics that stay. Nothing is removed
+ * while the source cannot supply the topics.
+ */
+async function discard(mirror: Mirror, client: Client, topics: readonly TopicImage[]): Promise<Map<string, number[]>> {
   const { context, name } = mirror;
-  const { partitions } = before.pause as Pause;
-  (await sourceMetadata(client, mirror.row.sourceClusterId, [topic.name])).topics.forEach(check);
-  context.ports.logger.warn(
-    `Mirror ${name} truncates topic ${topic.name} as requested. ${lossOf({ reason: "diverged", message: "", partitions })}`,
-  );
-  mirror.sourceEnds.delete(topic.name);
-  if (partitions.some(({ recopies }) => recopies)) {
-    if (!patternOf(mirror.row.settings.topics).matches(topic.name))
-      throw policyViolation(`${topic.name} no longer matches the mirror's topics.`);
-    const request = { topics: [{ name: null, topicId: topic.id }], topicNames: [], timeoutMs: 30_000 };
-    (await askController(context, DeleteTopics, request)).responses.forEach(check);
-    await published(context, (image) => image.topicsById.get(topic.id) === undefined);
-    await context.state.write([row("topic", name, topic.name, null)]);
-    await followTopics(mirror, client);
-    return {};
+  const pauseIn = (topic: TopicImage): Pause => mirror.rowOf(topic)?.pause as Pause;
+  const isRecopied = (topic: TopicImage): boolean => pauseIn(topic).partitions.some(({ recopies }) => recopies);
+  const [recopied, truncated] = [topics.filter(isRecopied), topics.filter((topic) => !isRecopied(topic))];
+  (
+    await sourceMetadata(
+      client,
+      mirror.row.sourceClusterId,
+      topics.map((topic) => topic.name),
+    )
+  ).topics.forEach(check);
+  const unwanted = recopied.find((topic) => !patternOf(mirror.row.settings.topics).matches(topic.name));
+  if (unwanted !== undefined) throw policyViolation(`${unwanted.name} no longer matches the mirror's topics.`);
+  const starts = await offsetsOf(client, truncated, "earliest");
+  for (const topic of topics) {
+    const loss = lossOf({ ...pauseIn(topic), reason: "diverged" });
+    context.ports.logger.warn(`Mirror ${name} truncates topic ${topic.name} as requested. ${loss}`);
+    mirror.sourceEnds.delete(topic.name);
   }
-  const starts = await offsetsOf(client, topic, "earliest");
-  const startOffsets = starts.map((_, partition) => before.startOffsets[partition] ?? 0);
-  for (const { partition, reason: own, losesFrom } of partitions) {
-    const restarts = own === "deleted";
-    const offset = restarts ? (starts[partition] as number) : losesFrom;
-    startOffsets[partition] = restarts ? offset : Math.min(offset, startOffsets[partition] as number);
-    const request = {
-      request: "truncate",
-      mirror: name,
-      topicId: topic.id,
-      partition,
-      generation: before.generation,
-      offset,
-      restarts,
-    } as const;
-    await waitFor(context, LEADERS_TIMEOUT_MS, async () => {
-      const leader = context.image().topicsById.get(topic.id)?.partitions.get(partition)?.leader ?? -1;
-      const isDone = await mirror.ask<boolean>(leader, request).catch(() => false);
-      return isDone ? null : `Not all in-sync replicas of ${topic.name}-${partition} have been truncated; try again.`;
-    });
+  const truncations: Truncation[] = [];
+  const result = new Map<string, number[]>();
+  for (const topic of truncated) {
+    const { generation, startOffsets: before } = mirror.rowOf(topic) as TopicRow;
+    const startOffsets = Array.from({ length: topic.partitions.size }, (_, partition) => before[partition] ?? 0);
+    for (const { partition, reason, losesFrom } of pauseIn(topic).partitions) {
+      const restarts = reason === "deleted";
+      const offset = restarts ? (starts.get(topic.name)?.[partition] as number) : losesFrom;
+      startOffsets[partition] = restarts ? offset : Math.min(offset, startOffsets[partition] as number);
+      truncations.push({
+        request: "truncate",
+        mirror: name,
+        topicId: topic.id,
+        partition,
+        generation,
+        offset,
+        restarts,
+      });
+    }
+    result.set(topic.name, startOffsets);
   }
-  return { startOffsets };
+  await inParallelUntilFailure(truncations, LOCAL_REQUESTS, (request) => truncateAtLeader(mirror, request));
+  if (recopied.length > 0) await copyAgain(mirror, client, recopied);
+  return result;
+}
+
+type Truncation = Extract<LeaderRequest, { request: "truncate" }>;
+
+function truncateAtLeader(mirror: Mirror, request: Truncation): Promise<void> {
+  const { topicId, partition } = request;
+  return waitFor(mirror.context, LEADERS_TIMEOUT_MS, async () => {
+    const topic = mirror.context.image().topicsById.get(topicId);
+    const isDone = await mirror
+      .ask<boolean>(topic?.partitions.get(partition)?.leader ?? -1, request)
+      .catch(() => false);
+    return isDone ? null : `Not all in-sync replicas of ${topic?.name}-${partition} have been truncated; try again.`;
+  });
+}
+
+async function copyAgain(mirror: Mirror, client: Client, topics: readonly TopicImage[]): Promise<void> {
+  const { context, name } = mirror;
+  const request = { topics: topics.map(({ id }) => ({ name: null, topicId: id })), topicNames: [], timeoutMs: 30_000 };
+  (await askController(context, DeleteTopics, request)).responses.forEach(check);
+  await published(context, (image) => topics.every(({ id }) => image.topicsById.get(id) === undefined));
+  await context.state.write(topics.map((topic) => row("topic", name, topic.name, null)));
+  await followTopics(mirror, client);
 }

@@ -1,24 +1,23 @@
-/** Promotion and failover: stop the copy, seal the logs, make the topics writable. Each step may be repeated. */
+/** A promotion: checks that the copy has everything that the source has, and then finishes it. */
 
 import { messageOf } from "../../../../base/message-of.ts";
 import { code } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
-import { describeGroup } from "../../../client/admin/groups.ts";
 import { listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
 import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import { changeMetadata, firstNames, policyViolation, published, waitFor } from "../context.ts";
-import { isStopped, mirrorOf } from "../controller.ts";
-import type { SealedPartition } from "../leader/requests.ts";
+import type { Pattern } from "../../../common/regex/patterns.ts";
+import { firstNames, policyViolation, waitFor } from "../context.ts";
+import { isStopped } from "../controller.ts";
 import { sourceMetadata } from "../source.ts";
-import type { MirrorCommand, PromotedTopic, Promotion } from "../types.ts";
+import type { MirrorCommand, Promotion } from "../types.ts";
 import { patternOf } from "../validate.ts";
 import { followAcls } from "./acls.ts";
-import { pauseOf, progressOf } from "./describe.ts";
+import { pauseOf } from "./describe.ts";
+import { FINISH_MS, finish } from "./finish.ts";
 import { followGroups, type GroupsResult } from "./groups.ts";
 import { isVerified, type Mirror, type Survey } from "./mirror.ts";
 import { selected } from "./pauses.ts";
-import { ownProducerIds } from "./producer-ids.ts";
 import { followSettings } from "./settings.ts";
 import {
   followTopics,
@@ -29,12 +28,11 @@ import {
   sourceOffsets,
   wantedTopics,
 } from "./topics.ts";
+import { followQuotas, followUsers } from "./users.ts";
 
 export const TIMEOUT_MS = 60_000;
 /** The source's topics must not grow for this long. */
 const QUIET_MS = 3_000;
-/** Once the copy has stopped, the last steps get at least this long. */
-const FINISH_MS = 15_000;
 const READ_COMMITTED = 1;
 
 type Offsets = ReadonlyMap<string, readonly (number | null)[]>;
@@ -49,19 +47,29 @@ async function endsOf(client: Client, topics: readonly TopicImage[], isolationLe
   throw policyViolation(`The source does not report the end of ${firstNames(unknown)}. If it is gone, use failover.`);
 }
 
+/** Users come last, so that none can log in before its restrictions are there. */
+export async function followAccess(mirror: Mirror, client: Client, adopts = false): Promise<void> {
+  const { acls, quotas, users } = mirror.row.settings;
+  if (acls) await followAcls(mirror, client, adopts);
+  if (quotas) await followQuotas(mirror, client);
+  if (users) await followUsers(mirror, client);
+}
+
+/** In a switch, `demote` makes the source read-only and returns where its topics end. */
 export async function promote(
   mirror: Mirror,
   command: Extract<MirrorCommand, { action: "promote" }>,
+  demote?: (client: Client, timeoutMs: number) => Promise<Offsets>,
 ): Promise<Promotion & { readonly isWhole: boolean }> {
   const { context, name } = mirror;
   const { clock } = context.ports;
   const { force = false, timeoutMs = TIMEOUT_MS } = command;
-  const deadlineMs = clock.ticksMs() + timeoutMs;
+  let deadlineMs = clock.ticksMs() + timeoutMs;
   const leftMs = (): number => deadlineMs - clock.ticksMs();
   if (mirror.row.state === "paused") throw policyViolation(`Mirror ${name} is paused; resume it first.`);
   const warnings: string[] = [];
   const refuseUnlessForced = (problem: string, fix: string): void => {
-    if (!force) throw policyViolation(`${problem} ${fix}, or promote with --force.`);
+    if (!force) throw policyViolation(`${problem} ${fix}${demote ? "" : ", or promote with --force"}.`);
     warnings.push(problem);
   };
   return mirror.withSource(async (client) => {
@@ -73,13 +81,23 @@ export async function promote(
     const chosen = selected(mirror, command.topics);
     const all = await withoutDeleted(mirror, client, chosen, warnings);
     const topics = all.filter((topic) => !isStopped(context.image(), topic.name));
-    const ends = await endsOf(client, topics);
+    const run = { mirror, client, all, topics, pattern, leftMs, refuseUnlessForced };
+    let ends = await endsOf(client, topics);
+    if (demote !== undefined) {
+      // A rehearsal finds what would fail, and does most of the work, while the source still takes writes.
+      if (all.length < chosen.length) throw policyViolation(warnings.join(" "));
+      await catchUp(run, ends, false);
+      await checkComplete(run);
+      const final = await demote(client, Math.max(Math.ceil(leftMs()), FINISH_MS));
+      ends = new Map(topics.map((topic) => [topic.name, final.get(topic.name) ?? []]));
+      deadlineMs = Math.max(deadlineMs, clock.ticksMs() + FINISH_MS);
+    }
     const checkQuiet = async (): Promise<void> => {
       const written = differing(ends, await endsOf(client, topics));
       if (written.length > 0)
         refuseUnlessForced(`The source is still being written: ${firstNames(written)}.`, "Stop its producers");
     };
-    if (!force && topics.length > 0) {
+    if (!force && demote === undefined && topics.length > 0) {
       await client.sleep(QUIET_MS);
       await checkQuiet();
     }
@@ -89,33 +107,56 @@ export async function promote(
         `The source has open transactions or new records in ${firstNames(open)}.`,
         "Wait until they end",
       );
-    const survey = await caughtUp(mirror, client, topics, ends, leftMs());
-    await followSettings(mirror, client, [...survey.keys()]);
-    warnings.push(...(mirror.warnings.get("settings") ?? []));
-    if (mirror.row.settings.acls) await followAcls(mirror, client);
-    const groups = await finalOffsets(mirror, client, survey, leftMs());
-    if (groups.active.length > 0) {
-      refuseUnlessForced(
-        `The offsets of ${firstNames(groups.active)} were not copied: the group has members in this cluster.`,
-        "Stop them",
-      );
-    }
-    warnings.push(...(await groupWarnings(client, groups)));
-    const onSource = (await wantedTopics(mirror, client)).filter((topic) => pattern.matches(topic.name));
-    const added = addedSince(mirror, all, onSource);
-    if (added.length > 0)
-      refuseUnlessForced(`The source has new topics or partitions: ${firstNames(added)}.`, "Try again");
-    const lacking = await writtenSincePromotion(mirror, client, onSource);
-    if (lacking.length > 0) {
-      refuseUnlessForced(
-        `The source has records that the promoted topics lack: ${firstNames(lacking)}.`,
-        "A mirror no longer copies them. Move them with a consumer and select the other topics",
-      );
-    }
+    const groups = await catchUp(run, ends, true);
+    for (const step of ["settings", "users", "quotas"] as const) warnings.push(...(mirror.warnings.get(step) ?? []));
+    warnings.push(...groupWarnings(groups));
+    await checkComplete(run);
     await checkQuiet();
     const promoted = await finish(mirror, all, Math.max(leftMs(), FINISH_MS), () => readEnds(mirror, client, all));
     return { name, topics: promoted, warnings, isWhole: command.topics === undefined && all.length === chosen.length };
   });
+}
+
+interface PromotionRun {
+  readonly mirror: Mirror;
+  readonly client: Client;
+  /** The topics to promote, and those of them that are still being copied. */
+  readonly all: readonly TopicImage[];
+  readonly topics: readonly TopicImage[];
+  readonly pattern: Pattern;
+  leftMs(): number;
+  refuseUnlessForced(problem: string, fix: string): void;
+}
+
+/** Waits for the records up to `ends`, and copies everything else. */
+async function catchUp(run: PromotionRun, ends: Offsets, isFinal: boolean): Promise<GroupsResult> {
+  const { mirror, client, topics, leftMs, refuseUnlessForced } = run;
+  const survey = await caughtUp(mirror, client, topics, ends, leftMs());
+  await followSettings(mirror, client, [...survey.keys()]);
+  await followAccess(mirror, client);
+  const groups = await copyOffsets(mirror, client, survey, leftMs(), isFinal);
+  if (groups.active.length > 0) {
+    refuseUnlessForced(
+      `The offsets of ${firstNames(groups.active)} were not copied: the group has members in this cluster.`,
+      "Stop them",
+    );
+  }
+  return groups;
+}
+
+/** The source must have no topic, partition or record that the promotion does not cover. */
+async function checkComplete({ mirror, client, all, pattern, refuseUnlessForced }: PromotionRun): Promise<void> {
+  const onSource = (await wantedTopics(mirror, client)).filter((topic) => pattern.matches(topic.name));
+  const added = addedSince(mirror, all, onSource);
+  if (added.length > 0)
+    refuseUnlessForced(`The source has new topics or partitions: ${firstNames(added)}.`, "Try again");
+  const lacking = await writtenSincePromotion(mirror, client, onSource);
+  if (lacking.length > 0) {
+    refuseUnlessForced(
+      `The source has records that the promoted topics lack: ${firstNames(lacking)}.`,
+      "A mirror no longer copies them. Move them with a consumer and select the other topics",
+    );
+  }
 }
 
 /**
@@ -199,11 +240,17 @@ async function caughtUp(
   return new Map(topics.map(({ name }) => [name, survey.get(name) ?? []]));
 }
 
-async function finalOffsets(mirror: Mirror, client: Client, survey: Survey, timeoutMs: number): Promise<GroupsResult> {
+async function copyOffsets(
+  mirror: Mirror,
+  client: Client,
+  survey: Survey,
+  timeoutMs: number,
+  isFinal: boolean,
+): Promise<GroupsResult> {
   let result: GroupsResult | undefined;
   await waitFor(mirror.context, Math.min(timeoutMs, FINISH_MS), async () => {
     try {
-      result = await followGroups(mirror, client, survey, true);
+      result = await followGroups(mirror, client, survey, isFinal);
       return null;
     } catch (cause) {
       if (client.isClosed) throw cause;
@@ -213,11 +260,7 @@ async function finalOffsets(mirror: Mirror, client: Client, survey: Survey, time
   return result as GroupsResult;
 }
 
-async function groupWarnings(client: Client, { copied, ahead }: GroupsResult): Promise<string[]> {
-  const hasMembers = async (groupId: string): Promise<string[]> =>
-    (await describeGroup(client, groupId).catch(() => null))?.members.length ? [groupId] : [];
-  const running: string[] = [];
-  for (const groupId of copied.keys()) running.push(...(await hasMembers(groupId)));
+function groupWarnings({ running, ahead }: GroupsResult): string[] {
   return [
     ...(running.length > 0
       ? [
@@ -226,88 +269,4 @@ async function groupWarnings(client: Client, { copied, ahead }: GroupsResult): P
       : []),
     ...(ahead.length > 0 ? [`Further here than on the source, and not moved back: ${firstNames(ahead)}.`] : []),
   ];
-}
-
-/**
- * Needs nothing of the source. `afterStop` may read its end once more.
- * @throws REQUEST_TIMED_OUT; the coordinator's rounds then go on with the topics that are left
- */
-export async function finish(
-  mirror: Mirror,
-  topics: readonly TopicImage[],
-  timeoutMs: number,
-  afterStop?: () => Promise<void>,
-): Promise<PromotedTopic[]> {
-  const { context, name } = mirror;
-  const deadlineMs = context.ports.clock.ticksMs() + timeoutMs;
-  for (const { id: topicId } of topics) await changeMetadata(context, { change: "stop", mirror: name, topicId });
-  await published(context, (image) =>
-    topics.every((topic) => isStopped(image, topic.name) || mirrorOf(image, topic.name) === null),
-  );
-  await afterStop?.().catch(() => {}); // the report has the time at which the source was last seen
-  const survey = await mirror.survey();
-  const sealed = new Map<string, SealedPartition>();
-  const promoted = new Map<string, PromotedTopic>();
-  await waitFor(context, deadlineMs - context.ports.clock.ticksMs(), async () => {
-    const left = topics
-      .filter((topic) => !promoted.has(topic.name))
-      .flatMap(({ id }) => context.image().topicsById.get(id) ?? []);
-    const request = { request: "seal", topicIds: left.map(({ id }) => id), ownIds: ownProducerIds(context) } as const;
-    for (const [, each] of await mirror.askLeaders<SealedPartition>(left, request))
-      sealed.set(`${each.topicId} ${each.partition}`, each);
-    for (const topic of left) {
-      const partitions = Array.from({ length: topic.partitions.size }, (_, n) => sealed.get(`${topic.id} ${n}`));
-      if (!partitions.includes(undefined))
-        promoted.set(topic.name, await release(mirror, topic, partitions as SealedPartition[], survey));
-    }
-    const waiting = left.filter((topic) => !promoted.has(topic.name)).map((topic) => topic.name);
-    const cause = "a partition lacks a leader or in-sync replicas. The promotion goes on when they are back";
-    return waiting.length === 0
-      ? null
-      : `${promoted.size} of ${topics.length} topics are writable. In ${firstNames(waiting)} ${cause}.`;
-  });
-  await awaitWritable(mirror, [...promoted.keys()]);
-  return topics.flatMap((topic) => promoted.get(topic.name) ?? []);
-}
-
-async function release(
-  mirror: Mirror,
-  topic: TopicImage,
-  sealed: readonly SealedPartition[],
-  survey: Survey,
-): Promise<PromotedTopic> {
-  const { context, name } = mirror;
-  const { sourceEndOffsets, sourceSeenMs } = progressOf(mirror, topic, survey.get(topic.name));
-  const partitions = sealed.map(({ partition, endOffset }) => ({
-    partition,
-    endOffset,
-    sourceEndOffset: sourceEndOffsets[partition] ?? null,
-  }));
-  const missing = partitions.reduce(
-    (sum, { endOffset, sourceEndOffset }) => sum + Math.max(0, (sourceEndOffset ?? 0) - endOffset),
-    0,
-  );
-  const abortedTransactions = sealed.reduce((sum, each) => sum + each.abortedTransactions, 0);
-  const promotedEndOffsets = sealed.map(({ endOffset }) => endOffset);
-  await context.state.patchTopics(name, [
-    [topic.name, { isPromoted: true, promotedEndOffsets, pause: null, sourceEndOffsets, sourceSeenMs }],
-  ]);
-  await changeMetadata(context, { change: "release", mirror: name, topicId: topic.id });
-  const missingRecords = sourceSeenMs === null && missing === 0 ? null : missing;
-  context.ports.logger.info(
-    `Mirror ${name} promoted topic ${topic.name}: ${missingRecords ?? "an unknown number of"} records are known to be missing, ` +
-      `and ${abortedTransactions} open transactions were aborted`,
-  );
-  return { topic: topic.name, missingRecords, sourceSeenMs, abortedTransactions, partitions };
-}
-
-/** A leader that has not seen the change would reject a producer, which does not retry that error. */
-function awaitWritable(mirror: Mirror, topics: readonly string[]): Promise<void> {
-  const { context } = mirror;
-  return waitFor(context, FINISH_MS, async () => {
-    const brokers = [...context.image().brokers.values()].filter(({ fenced }) => !fenced);
-    const asked = brokers.map(({ id }) => mirror.ask<boolean>(id, { request: "writable", topics }).catch(() => false));
-    const late = (await Promise.all(asked)).flatMap((isWritable, n) => (isWritable ? [] : String(brokers[n]?.id)));
-    return late.length === 0 ? null : `The topics are promoted, but broker ${firstNames(late)} has not confirmed it.`;
-  });
 }

@@ -1,6 +1,7 @@
 /** Which settings of the source's topics a mirror topic gets. */
 
 import { messageOf } from "../../../../base/message-of.ts";
+import { inParallel } from "../../../../base/parallel.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { DescribeConfigs } from "../../../../protocol/generated/describe-configs.ts";
 import { topicDefaults } from "../../../broker/config/inherit.ts";
@@ -13,13 +14,13 @@ import type { Client } from "../../../client/client.ts";
 import { failureOf, nullIfUnsupported } from "../../../client/errors.ts";
 import { isConnectMark } from "../../../common/config/topic-owner.ts";
 import { parseValue } from "../../../common/config/value.ts";
-import { firstNames, type MirrorContext } from "../context.ts";
+import { firstNames, LOCAL_REQUESTS, type MirrorContext } from "../context.ts";
 import { alterSettings } from "../source.ts";
 import type { Mirror } from "./mirror.ts";
 
 const TOPICS_PER_REQUEST = 200;
 
-/** Where replicas and segments are kept is each cluster's own decision. */
+/** Where replicas and segments are kept is each cluster's own decision, except for `whileTiered`. */
 const isLocal = (name: string): boolean =>
   isOwn(name) ||
   /^(min\.insync\.replicas$|unclean\.leader\.|remote\.|local\.retention\.)|\.throttled\.replicas$/.test(name);
@@ -40,11 +41,23 @@ const inherited: ReadonlySet<string> = new Set([
   "compression.type",
 ]);
 
+const TIERED = "remote.storage.enable";
+/** These decide how much disk a tiered topic needs. They follow, also if inherited, while both clusters tier it. */
+const whileTiered: ReadonlySet<string> = new Set([
+  TIERED,
+  "local.retention.ms",
+  "local.retention.bytes",
+  "segment.bytes",
+]);
+
 export interface SourceSettings {
   readonly followed: ReadonlyMap<string, string>;
   /** Unknown or invalid here. */
   readonly skipped: readonly string[];
   readonly isMirror: boolean;
+  /** These two are of the source's topic. */
+  readonly isTiered: boolean;
+  readonly isCompacted: boolean;
 }
 
 /** The log start follows the source, so this cluster's own retention and compaction could only lose records. */
@@ -56,15 +69,23 @@ const undescribed: SourceSettings = {
   ]),
   skipped: [],
   isMirror: false,
+  isTiered: false,
+  isCompacted: false,
 };
 
-function followedOf({ config }: MirrorContext, entries: readonly ConfigEntry[]): SourceSettings {
+function followedOf({ config, image }: MirrorContext, topic: string, entries: readonly ConfigEntry[]): SourceSettings {
   const defaults = topicDefaults(config.values);
   const followed = new Map<string, string>();
   const skipped: string[] = [];
+  const textOf = (setting: string): string => entries.find(({ name }) => name === setting)?.value ?? "";
+  const isTiered = /true/i.test(textOf(TIERED));
+  const isTurnedOff = /false/i.test(configOf(image(), configResourceTypes.topic, topic).get(TIERED) ?? "");
+  const tiers = isTiered && !isTurnedOff && config.get("remote.log.storage.system.enable");
   for (const { name, value, configSource } of entries) {
     const isExplicit = configSources[configSource] === "DYNAMIC_TOPIC_CONFIG";
-    if (value === null || !isFollowed(name, value) || !(isExplicit || inherited.has(name))) continue;
+    if (value === null) continue;
+    const isWanted = isFollowed(name, value) && (isExplicit || inherited.has(name));
+    if (!isWanted && !(tiers && whileTiered.has(name))) continue;
     const row = topicConfigs.get(name);
     try {
       if (row === undefined) skipped.push(name);
@@ -74,7 +95,13 @@ function followedOf({ config }: MirrorContext, entries: readonly ConfigEntry[]):
       skipped.push(name);
     }
   }
-  return { followed, skipped, isMirror: entries.some(({ name }) => name === MIRROR_SETTING) };
+  return {
+    followed,
+    skipped,
+    isTiered,
+    isCompacted: textOf("cleanup.policy").includes("compact"),
+    isMirror: entries.some(({ name }) => name === MIRROR_SETTING),
+  };
 }
 
 /** Null for a topic where the source does not serve DescribeConfigs, as Azure Event Hubs. */
@@ -109,7 +136,7 @@ export async function sourceSettings(
   for (const [topic, entries] of await describeTopics(client, topics)) {
     found.set(
       topic,
-      entries instanceof Error ? entries : entries === null ? undescribed : followedOf(context, entries),
+      entries instanceof Error ? entries : entries === null ? undescribed : followedOf(context, topic, entries),
     );
   }
   return found;
@@ -131,19 +158,22 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
   const failures: string[] = [];
   const skipped: string[] = [];
   const unknown: string[] = [];
-  for (const [topic, settings] of await sourceSettings(context, client, topics)) {
+  const untiered: string[] = [];
+  await inParallel([...(await sourceSettings(context, client, topics))], LOCAL_REQUESTS, async ([topic, settings]) => {
     if (settings === undescribed) {
       unknown.push(topic);
-      continue;
+      return;
     }
     try {
       if (settings instanceof Error) throw settings;
       skipped.push(...settings.skipped.map((name) => `${name} of ${topic}`));
+      const tiers = settings.followed.has(TIERED);
+      if (settings.isTiered && !tiers) untiered.push(topic);
       const own = configOf(context.image(), configResourceTypes.topic, topic);
       const changes = [...new Set([...own.keys(), ...settings.followed.keys()])]
         .filter(
           (name) =>
-            isFollowed(name, settings.followed.get(name)) &&
+            (isFollowed(name, settings.followed.get(name)) || (tiers && whileTiered.has(name))) &&
             own.get(name) !== settings.followed.get(name) &&
             !settings.skipped.includes(name),
         )
@@ -152,11 +182,16 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
     } catch (cause) {
       failures.push(`${topic}: ${messageOf(cause)}`);
     }
-  }
+  });
   const warnings = skipped.length === 0 ? [] : [`Not copied, as unknown or invalid here: ${firstNames(skipped)}.`];
   if (unknown.length > 0) {
     warnings.push(
       `The source does not describe the settings of ${firstNames(unknown)}. A copy is created with unlimited retention; set its retention and cleanup.policy here.`,
+    );
+  }
+  if (untiered.length > 0) {
+    warnings.push(
+      `The source tiers ${firstNames(untiered)}. Tiered storage is off here, so the whole copy is on local disks.`,
     );
   }
   mirror.warnings.set("settings", warnings);

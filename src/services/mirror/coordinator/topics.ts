@@ -1,21 +1,23 @@
 /** Creates the source's matching topics here, adds their partitions, and reads where they end. */
 
 import { messageOf } from "../../../../base/message-of.ts";
-import { configResourceTypes } from "../../../../protocol/config-resources.ts";
+import { inParallel } from "../../../../base/parallel.ts";
 import type { MetadataResponseTopic } from "../../../../protocol/generated/metadata.ts";
-import { configOf, type TopicImage } from "../../../broker/metadata/image.ts";
-import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
+import type { TopicImage } from "../../../broker/metadata/image.ts";
+import { listOffsets, type OffsetResults, offsetTimes } from "../../../client/admin/leaders.ts";
 import type { TopicPartition } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import { changeMetadata, published } from "../context.ts";
-import { isStopped, mirrorOf } from "../controller.ts";
+import { changeMetadata, LOCAL_REQUESTS, published } from "../context.ts";
+import { demotedBy, isStopped, mirrorOf } from "../controller.ts";
 import { sourceMetadata } from "../source.ts";
 import { row, type TopicRow } from "../state.ts";
+import type { MirrorChanges } from "../types.ts";
 import { patternOf } from "../validate.ts";
 import { Interrupted, type Mirror } from "./mirror.ts";
 import { type SourceSettings, sourceSettings } from "./settings.ts";
+import { lateStartsOfSource, offsetsAt } from "./starts.ts";
 
 export type SourceTopic = MetadataResponseTopic & { readonly name: string };
 
@@ -33,7 +35,8 @@ export const partitionsIn = (topic: string, count: number): TopicPartition[] =>
 /** The source's topics that match, or are copied although they no longer do. */
 export async function wantedTopics(mirror: Mirror, client: Client): Promise<SourceTopic[]> {
   const { topics } = await sourceMetadata(client, mirror.row.sourceClusterId, null);
-  const own = topics.filter((topic) => mirrorOf(mirror.context.image(), topic.name ?? "") === mirror.name);
+  const owners = [mirror.name, demotedBy(mirror.name)];
+  const own = topics.filter((topic) => owners.includes(mirrorOf(mirror.context.image(), topic.name ?? "") ?? ""));
   return [...new Set([...matching(topics, mirror.row.settings.topics), ...(own as SourceTopic[])])];
 }
 
@@ -41,83 +44,140 @@ export async function wantedTopics(mirror: Mirror, client: Client): Promise<Sour
 export const isPromoted = ({ context, name }: Mirror, topic: string): boolean =>
   context.state.get("topic", name, topic)?.isPromoted === true && mirrorOf(context.image(), topic) !== name;
 
-/** `adopts`: existing topics become mirror topics. A topic's failure goes to `topicErrors`. */
-export async function followTopics(mirror: Mirror, client: Client, adopts = false): Promise<void> {
+export interface Adding extends Pick<MirrorChanges, "failback" | "startAt"> {
+  /** The source has been promoted with every record of the topics that were demoted at this time. */
+  readonly switchedMs?: number | undefined;
+}
+
+/** What the source says of the topics that a round creates or adopts, in a few requests for all of them. */
+interface NewTopics extends Adding {
+  readonly addedMs: number;
+  readonly settings: ReadonlyMap<string, SourceSettings | Error>;
+  readonly earliest: OffsetResults;
+  /** For `startAt`. */
+  readonly chosen: OffsetResults;
+  readonly lateStarts: ReadonlyMap<string, readonly number[]> | null;
+}
+
+/** A topic's failure goes to `topicErrors`. */
+export async function followTopics(mirror: Mirror, client: Client, adding: Adding = {}): Promise<void> {
   const errors = new Map<string, string>();
-  for (const topic of await wantedTopics(mirror, client)) {
-    if (isPromoted(mirror, topic.name) || isStopped(mirror.context.image(), topic.name) || client.isClosed) continue;
-    await followTopic(mirror, client, topic, adopts).catch((cause) =>
-      errors.set(topic.name, messageOf(client.explain(cause))),
-    );
-  }
+  const topics = (await wantedTopics(mirror, client)).filter(
+    ({ name }) => !isPromoted(mirror, name) && !isStopped(mirror.context.image(), name),
+  );
+  const facts = await askAboutNew(mirror, client, topics, adding);
+  await inParallel(topics, LOCAL_REQUESTS, async (topic) => {
+    if (client.isClosed) return;
+    await followTopic(mirror, topic, facts).catch((cause) => errors.set(topic.name, messageOf(client.explain(cause))));
+  });
   if (client.isClosed) throw new Interrupted();
   mirror.topicErrors = errors;
 }
 
-async function followTopic(mirror: Mirror, client: Client, source: SourceTopic, adopts: boolean): Promise<void> {
+/** A topic of this mirror without a row counts too: its row was lost, or never written. */
+function isToAdopt(mirror: Mirror, own: TopicImage, { failback = false }: Adding): boolean {
+  const owner = mirrorOf(mirror.context.image(), own.name);
+  if (owner === mirror.name) return mirror.rowOf(own) === undefined;
+  return owner === null ? failback : owner === demotedBy(mirror.name);
+}
+
+async function askAboutNew(
+  mirror: Mirror,
+  client: Client,
+  topics: readonly SourceTopic[],
+  adding: Adding,
+): Promise<NewTopics> {
+  const { context } = mirror;
+  const addedMs = context.ports.clock.nowMs();
+  const [created, adopted]: [SourceTopic[], SourceTopic[]] = [[], []];
+  for (const topic of topics.filter(({ errorCode }) => errorCode === 0)) {
+    const own = context.image().topicsByName.get(topic.name);
+    if (own === undefined) created.push(topic);
+    else if (isToAdopt(mirror, own, adding)) adopted.push(topic);
+  }
+  const partitionsOf = (some: readonly SourceTopic[]): TopicPartition[] =>
+    some.flatMap(({ name, partitions }) => partitionsIn(name, partitions.length));
+  const all = [...created, ...adopted];
+  const [settings, earliest, chosen, lateStarts] = await Promise.all([
+    sourceSettings(
+      context,
+      client,
+      all.map(({ name }) => name),
+    ),
+    listOffsets(client, partitionsOf(all), offsetTimes.earliest),
+    offsetsAt(client, partitionsOf(created), adding.startAt),
+    adopted.length === 0 ? null : lateStartsOfSource(client),
+  ]);
+  return { ...adding, addedMs, settings, earliest, chosen, lateStarts };
+}
+
+function known<Value>(result: Value | Error | undefined): Value {
+  if (result instanceof Error) throw result;
+  if (result === undefined) throw new Error("The topic has just changed in this cluster.");
+  return result;
+}
+
+const offsetsIn = (results: OffsetResults, { name, partitions }: SourceTopic): number[] =>
+  partitionsIn(name, partitions.length).map((partition) => known(results.get(partitionName(partition))));
+
+async function followTopic(mirror: Mirror, source: SourceTopic, facts: NewTopics): Promise<void> {
   const { context, name } = mirror;
   const topic = source.name;
   check(source);
   const own = context.image().topicsByName.get(topic);
-  if (own === undefined) return create(mirror, client, source);
+  if (own === undefined) return create(mirror, source, facts);
   const owner = mirrorOf(context.image(), topic);
-  if (owner !== null && owner !== name) throw new Error(`The topic belongs to mirror ${owner}.`);
-  if (owner === null) {
+  if (isToAdopt(mirror, own, facts)) await adopt(mirror, source, own, facts);
+  else if (owner === null) {
     const fix = `Delete it, or continue it with odradek mirror alter ${name} --failback`;
-    if (!adopts) throw new Error(`The topic exists in this cluster and is not a mirror topic. ${fix}.`);
-    await adopt(mirror, client, own);
-  }
-  const known = mirror.rowOf(own);
-  if (known === undefined) {
-    const adoptedEpochs = Array.from(
-      { length: own.partitions.size },
-      (_, n) => own.partitions.get(n)?.leaderEpoch ?? -1,
-    );
-    await context.state.write([row("topic", name, topic, { ...newRow(own.id, source, null, []), adoptedEpochs })]);
-  } else if (known.pause !== null) return;
+    throw new Error(`The topic exists in this cluster and is not a mirror topic. ${fix}.`);
+  } else if (owner !== name) throw new Error(`The topic belongs to mirror ${owner}.`);
   const count = source.partitions.length;
-  if (count <= own.partitions.size) return;
+  if (count <= own.partitions.size || mirror.rowOf(own)?.pause) return;
   await changeMetadata(context, { change: "grow", topic, count });
   await published(context, (image) => (image.topicsById.get(own.id)?.partitions.size ?? count) >= count);
 }
 
-async function settingsOf({ context }: Mirror, client: Client, topic: string): Promise<SourceSettings> {
-  const settings = (await sourceSettings(context, client, [topic])).get(topic) as SourceSettings | Error;
-  if (settings instanceof Error) throw settings;
-  return settings;
-}
-
-async function create(mirror: Mirror, client: Client, source: SourceTopic): Promise<void> {
+async function create(mirror: Mirror, source: SourceTopic, facts: NewTopics): Promise<void> {
   const { context, name } = mirror;
-  const addedMs = context.ports.clock.nowMs();
-  const { followed } = await settingsOf(mirror, client, source.name);
-  const partitions = partitionsIn(source.name, source.partitions.length);
-  const starts = allOffsets(await listOffsets(client, partitions, offsetTimes.earliest));
+  const { followed, isCompacted } = known(facts.settings.get(source.name));
+  const earliest = offsetsIn(facts.earliest, source);
+  // The end of a compacted topic alone would be a wrong state.
+  const isLate = facts.chosen.size > 0 && !isCompacted;
+  const startOffsets = isLate ? offsetsIn(facts.chosen, source) : earliest;
   const topic = {
     name: source.name,
-    numPartitions: partitions.length,
+    numPartitions: earliest.length,
     replicationFactor: mirror.row.settings.replicationFactor,
     assignments: [],
     configs: [...followed].map(([setting, value]) => ({ name: setting, value })),
   };
   const topicId = await changeMetadata<string>(context, { change: "create", mirror: name, topic });
-  const startOffsets = partitions.map((partition) => starts.get(partitionName(partition)) as number);
-  await context.state.write([row("topic", name, source.name, newRow(topicId, source, addedMs, startOffsets))]);
-  context.ports.logger.info(`Mirror ${name} created topic ${source.name} with ${partitions.length} partitions`);
+  await context.state.write([
+    ...(isLate ? [row("start", "", topicId, startOffsets)] : []),
+    row("topic", name, source.name, newRow(topicId, source, facts.addedMs, startOffsets)),
+  ]);
+  context.ports.logger.info(`Mirror ${name} created topic ${source.name} with ${earliest.length} partitions`);
   await published(context, (image) => image.topicsById.get(topicId) !== undefined);
 }
 
-async function adopt(mirror: Mirror, client: Client, { name: topic, id: topicId }: TopicImage): Promise<void> {
+async function adopt(mirror: Mirror, source: SourceTopic, own: TopicImage, facts: NewTopics): Promise<void> {
   const { context, name } = mirror;
-  if ((await settingsOf(mirror, client, topic)).isMirror) {
+  const { name: topic, id: topicId, partitions } = own;
+  const owner = mirrorOf(context.image(), topic);
+  if (owner !== name && known(facts.settings.get(topic)).isMirror) {
     throw new Error("The source's topic is a mirror topic itself; promote it there first.");
   }
-  if (
-    configOf(context.image(), configResourceTypes.topic, topic).get("remote.storage.enable")?.trim().toLowerCase() ===
-    "true"
-  ) {
-    throw new Error("A topic with tiered storage cannot become a mirror topic.");
-  }
+  // Where the source does not say how it began, only its later deletions are followed.
+  const historyEndOffsets =
+    facts.lateStarts === null ? offsetsIn(facts.earliest, source) : (facts.lateStarts.get(topic) ?? []);
+  const switchedMs = owner === demotedBy(name) ? facts.switchedMs : undefined;
+  const epochs = Array.from({ length: partitions.size }, (_, n) => partitions.get(n)?.leaderEpoch ?? -1);
+  const adoptedEpochs = switchedMs === undefined ? epochs : [];
+  const adopted = { ...newRow(topicId, source, switchedMs ?? null, []), adoptedEpochs, historyEndOffsets };
+  // The row comes first: it has no effect until the topic belongs to the mirror, and is written again until then.
+  await context.state.write([row("topic", name, topic, adopted)]);
+  if (owner === name) return;
   await changeMetadata(context, { change: "adopt", mirror: name, topicId });
   context.ports.logger.info(`Mirror ${name} made topic ${topic} read-only`);
   await published(context, (image) => mirrorOf(image, topic) === name);

@@ -9,7 +9,7 @@ export function hasWholeBatch(bytes: Uint8Array, at: number): boolean {
   return sizeBytes >= smallestBytes(bytes, at) && sizeBytes <= bytes.length - at;
 }
 
-/** Null in an empty log. */
+/** Null if the local log is empty. */
 export function lastBatch(log: Log): Uint8Array | null {
   const { logEndOffset } = log;
   if (logEndOffset <= log.localLogStartOffset) return null;

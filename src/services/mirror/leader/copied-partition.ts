@@ -1,14 +1,21 @@
 /** One mirror partition at its leader: whether the source's batches continue its log, and how far behind it is. */
+
+import { messageOf } from "../../../../base/message-of.ts";
+import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { isIntact, lastOffsetOf, maxTimestampOf } from "../../../../storage/segment/batch-facts.ts";
 import { appendFetched } from "../../../broker/partition/follower/append.ts";
+import { readBatch } from "../../../broker/partition/log-reader.ts";
+import { isRemote } from "../../../broker/partition/remote-tier.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import type { MirrorContext } from "../context.ts";
 import type { TopicRow } from "../state.ts";
 import type { PausedPartition, PauseReason } from "../types.ts";
 import { hasWholeBatch, inspect, isSameBatch, lastBatch, lastEpoch } from "./batches.ts";
+import { Gaps } from "./gaps.ts";
 import type { PartitionStatus } from "./requests.ts";
+import { rewrite } from "./truncation.ts";
 
 /** The leader stops fetching while its ISR or its disk is this far behind. */
 const UNCOMMITTED_BYTES_MAX = 16 << 20;
@@ -37,6 +44,8 @@ export class CopiedPartition {
   readonly replica: Replica;
   row: TopicRow;
   isPaused = false;
+  pausesAtGap = false;
+  readonly gaps: Gaps = new Gaps();
   /** Null until the source's metadata has been read, and again after each failure. */
   source: SourceLeader | null = null;
   /** What is still to be compared with this source leader: the last leader epoch, then the last batch. */
@@ -55,7 +64,13 @@ export class CopiedPartition {
   readonly #leadsSince: number;
   /** The timestamp of the last batch when this leader started. */
   readonly #lastTimestamp: number | null;
-  #isRestarting = false;
+  /** The log is being restarted, or its last batch downloaded. */
+  #busyCount = 0;
+  /** Where the copy continues after the last gap, and when that gap emptied the log. */
+  #gapEndOffset = 0;
+  #emptiedMs = Number.NEGATIVE_INFINITY;
+  /** The last batch, if it was only in tiered storage when the source was located. */
+  #remoteLastBatch: Uint8Array | null = null;
   #caughtUpMs: number | null = null;
   #latest: Sighting | null = null;
   /** The oldest sighting that the high watermark has not reached. */
@@ -94,8 +109,12 @@ export class CopiedPartition {
   }
 
   get isReady(): boolean {
-    const { log } = this.replica;
-    if (this.needsEpoch || this.#isRestarting) return false;
+    const { log, tier } = this.replica;
+    if (this.needsEpoch || this.#busyCount > 0) return false;
+    if (tier?.hasUploadBacklog(this.replica)) {
+      tier.keepUp(this.replica);
+      return false;
+    }
     const isCommitted = log.highWatermark === log.logEndOffset;
     return isCommitted || log.bytesBetween(log.highWatermark, log.logEndOffset) < UNCOMMITTED_BYTES_MAX;
   }
@@ -103,7 +122,8 @@ export class CopiedPartition {
   /** The next offset to copy. */
   get position(): number {
     const { logStartOffset, logEndOffset } = this.replica.log;
-    return Math.max(logEndOffset, logEndOffset === logStartOffset ? (this.row.startOffsets[this.partition] ?? 0) : 0);
+    if (logEndOffset > logStartOffset) return logEndOffset;
+    return Math.max(logEndOffset, this.row.startOffsets[this.partition] ?? 0, this.#gapEndOffset);
   }
 
   get fetchOffset(): number {
@@ -128,6 +148,57 @@ export class CopiedPartition {
     this.unchecked = log.logEndOffset > log.logStartOffset ? "epoch" : null;
     if (log.logEndOffset === log.logStartOffset && this.checkedEpoch >= 0) this.unchecked = "epoch";
     this.highestSourceEpoch = Math.max(this.highestSourceEpoch, source.leaderEpoch);
+    // Elsewhere the topic's id and the epochs are proof enough, and an outage of the store must not stop the copy.
+    const needsBatch = this.#mayHaveOwnRecords || source.topicId === ZERO_UUID;
+    if (needsBatch && this.lastBatch === null && isRemote(this.replica, log.logEndOffset - 1)) {
+      void this.#whileBusy(async () => {
+        const bytes = await readBatch(this.replica, log.logEndOffset - 1);
+        this.#remoteLastBatch = hasWholeBatch(bytes, 0) ? bytes : null;
+      });
+    }
+  }
+
+  get lastBatch(): Uint8Array | null {
+    const { log } = this.replica;
+    const remote = this.#remoteLastBatch;
+    return remote !== null && lastOffsetOf(remote, 0) === log.logEndOffset - 1 ? remote : lastBatch(log);
+  }
+
+  /** In a failback, until the log has been compared with the source or an operator has truncated it. */
+  get #mayHaveOwnRecords(): boolean {
+    const { log } = this.replica;
+    const { addedMs, adoptedEpochs, startOffsets } = this.row;
+    if (addedMs !== null || startOffsets.length > 0 || log.logEndOffset === log.logStartOffset) return false;
+    const hasCopied = lastEpoch(log) > (adoptedEpochs?.[this.partition] ?? -1);
+    return !hasCopied && this.#latest === null && this.caughtUpMs === null;
+  }
+
+  /** False for the start of a source that was itself copied without its history. */
+  #isDeletion(sourceStartOffset: number): boolean {
+    return sourceStartOffset > (this.row.historyEndOffsets?.[this.partition] ?? 0);
+  }
+
+  /** The source's log starts above the copy's end. Following that log start empties the copy. */
+  meetGap(startOffset: number): void {
+    const { position } = this;
+    const { log, name } = this.replica;
+    const gap = `The source has deleted offsets ${position} to ${startOffset - 1}, which were not copied.`;
+    const keepsHistory = log.logEndOffset > log.logStartOffset && !this.#isDeletion(startOffset);
+    if (this.#mayHaveOwnRecords || keepsHistory) {
+      this.stop("deleted", `${gap} This cluster may have records that the source never had.`, log.logStartOffset);
+    } else if (this.pausesAtGap) this.stop("deleted", gap, log.logStartOffset);
+    else {
+      void this.#restartAt(startOffset, () => {
+        const { clock, logger } = this.#context.ports;
+        this.gaps.add(position, startOffset);
+        this.#gapEndOffset = startOffset;
+        this.#emptiedMs = clock.nowMs();
+        this.unchecked = null; // nothing is left to compare
+        logger.warn(
+          `Mirror ${this.#mirror} missed ${startOffset - position} records of ${name}, and continues. ${gap}`,
+        );
+      });
+    }
   }
 
   /** Compares the topic's id and the end of the log with the source again. */
@@ -167,12 +238,18 @@ export class CopiedPartition {
     // The source's log may start inside a batch.
     const first = Math.min(this.position, bytes === null ? Infinity : batch.baseOffset(bytes, 0));
     if (log.logEndOffset === log.logStartOffset && first !== log.logEndOffset) {
-      if (bytes !== null || highWatermark <= first) void this.#restartAt(first);
+      if (bytes === null && highWatermark > first) return;
+      // The response is kept: over a slow link, the source's log start may pass these records before a second fetch.
+      const kept = { records: bytes && new Uint8Array(bytes), highWatermark, logStartOffset };
+      const { source } = this;
+      void this.#restartAt(first, () => {
+        if (this.isActive && this.source === source) this.fetched(kept);
+      });
       return;
     }
     if (bytes !== null) this.#append(bytes);
     if (this.source === null) return;
-    const start = Math.min(logStartOffset, log.highWatermark);
+    const start = this.#isDeletion(logStartOffset) ? Math.min(logStartOffset, log.highWatermark) : 0;
     if (start > log.logStartOffset && log.advanceLogStart(start, "leader")) this.replica.mirrorMoved();
     this.error = null;
   }
@@ -181,7 +258,7 @@ export class CopiedPartition {
   endsWith(bytes: Uint8Array): boolean {
     const { log, rules } = this.replica;
     if (batch.baseOffset(bytes, 0) >= log.logEndOffset) return rules.compacted || batch.magic(bytes, 0) >= 2;
-    const ours = lastBatch(log);
+    const ours = this.lastBatch;
     if (lastOffsetOf(bytes, 0) !== log.logEndOffset - 1) return false;
     return ours === null || isSameBatch(ours, bytes, rules.compacted);
   }
@@ -248,22 +325,27 @@ export class CopiedPartition {
     const { log } = this.replica;
     if (log.logEndOffset === log.logStartOffset) return false;
     const retentionMs = this.#context.config.topic(this.topic).get("delete.retention.ms");
-    return this.#context.ports.clock.nowMs() - this.lagSinceMs > retentionMs;
+    return this.#context.ports.clock.nowMs() - Math.max(this.lagSinceMs, this.#emptiedMs) > retentionMs;
   }
 
-  async #restartAt(offset: number): Promise<void> {
+  /** Empties the log, unless it has changed meanwhile. */
+  #restartAt(offset: number, onRestarted: () => void): Promise<void> {
     const { replica } = this;
-    this.#isRestarting = true;
-    try {
-      await rewrite(this.#context, replica, async () => {
-        const { log } = replica;
-        if (this.isActive && log.logEndOffset === log.logStartOffset) await log.truncateFullyAndStartAt(offset);
-      });
-    } catch (cause) {
-      this.failed((cause as Error).message);
-    } finally {
-      this.#isRestarting = false;
-    }
+    const { logEndOffset } = replica;
+    return this.#whileBusy(() =>
+      rewrite(this.#context, replica, async () => {
+        if (!this.isActive || replica.logEndOffset !== logEndOffset) return;
+        await replica.log.truncateFullyAndStartAt(offset);
+        onRestarted();
+      }),
+    );
+  }
+
+  /** Nothing is fetched for the partition meanwhile. */
+  async #whileBusy(work: () => Promise<void>): Promise<void> {
+    this.#busyCount++;
+    await work().catch((cause) => this.failed(messageOf(cause)));
+    this.#busyCount--;
   }
 
   #saw(endOffset: number): void {
@@ -306,6 +388,7 @@ export class CopiedPartition {
       isMissing,
       caughtUpMs,
       lagSinceMs,
+      missed: this.gaps.addedTo(row.missed?.[partition]),
       startOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
       endOffset: log.logEndOffset,
@@ -314,20 +397,4 @@ export class CopiedPartition {
       isVerified: this.source !== null && this.unchecked === null && this.#latest !== null && error === null,
     };
   }
-}
-
-/** Truncates a leader's log while its role cannot change, so that no fetcher starts on it. */
-export function rewrite(
-  { replicas }: Pick<MirrorContext, "replicas">,
-  replica: Replica,
-  change: () => Promise<unknown>,
-): Promise<void> {
-  return replicas.betweenUpdates(async () => {
-    const moves = replicas.directories.flatMap((directory) => replicas.moves.into(directory));
-    if (moves.some(({ topicId, partition }) => topicId === replica.topicId && partition === replica.partition)) {
-      throw new KafkaError("REPLICA_NOT_AVAILABLE", `${replica.name} is moving to another log directory.`);
-    }
-    await change();
-    replica.mirrorMoved();
-  });
 }

@@ -48,6 +48,7 @@ export class Copier {
         this.partitions.set(replica, copied);
       }
       copied.row = row;
+      copied.pausesAtGap = mirror.settings.onGap === "pause";
       copied.isPaused = mirror.state !== "running" || row.pause !== null;
       if (copied.isPaused) copied.source = null;
       kept.add(replica);

@@ -57,13 +57,8 @@ function diverged(copied: CopiedPartition, source: SourceLeader, common: number)
 /** After OFFSET_OUT_OF_RANGE. @throws KafkaError if the offset turns out to be in range */
 export function checkRange(copied: CopiedPartition, source: SourceLeader, start: number, end: number): void {
   const { position } = copied;
-  if (start > position) {
-    copied.stop(
-      "deleted",
-      `The source has deleted offsets ${position} to ${start - 1}, which were not copied.`,
-      copied.replica.log.logStartOffset,
-    );
-  } else if (end < position) diverged(copied, source, end);
+  if (start > position) copied.meetGap(start);
+  else if (end < position) diverged(copied, source, end);
   else if (start === position && copied.unchecked === "batch")
     copied.unchecked = null; // nothing left to compare
   else throw new KafkaError("OFFSET_OUT_OF_RANGE");

@@ -1,20 +1,23 @@
 /** The mirror partitions that this broker leads, and its responses to the coordinator. */
+
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicLag } from "../../../broker/apis/handler/mirrors.ts";
 import { partitionOf } from "../../../broker/metadata/image.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import type { MirrorContext } from "../context.ts";
-import { isStopped, mirrorOf } from "../controller.ts";
-import { type CopiedPartition, rewrite } from "./copied-partition.ts";
+import { demotedBy, isStopped, mirrorOf } from "../controller.ts";
+import type { CopiedPartition } from "./copied-partition.ts";
 import { Copier } from "./copier.ts";
-import type { IdRanges, LeaderRequest, PartitionStatus, SealedPartition } from "./requests.ts";
+import type { DrainedPartition, IdRanges, LeaderRequest, PartitionStatus, SealedPartition } from "./requests.ts";
 import { isReplicated, seal } from "./seal.ts";
 import { StatelessTopics } from "./stateless.ts";
+import { rewrite, truncateBothTiers } from "./truncation.ts";
 
 export class MirrorLeaders {
   readonly #context: MirrorContext;
   readonly #copiers = new Map<string, Copier>();
   readonly #stateless: StatelessTopics;
+  readonly #truncating = new Set<Replica>();
   #mirrorTopics: { readonly from: unknown; readonly names: readonly string[] } = { from: null, names: [] };
 
   constructor(context: MirrorContext) {
@@ -55,6 +58,8 @@ export class MirrorLeaders {
         return this.#status(request.mirror, new Set(request.recheck));
       case "seal":
         return this.#seal(new Set(request.topicIds), request.ownIds);
+      case "drained":
+        return this.#drained(request.mirror);
       case "writable":
         return request.topics.every((topic) => mirrorOf(this.#context.image(), topic) === null);
       case "truncate":
@@ -77,10 +82,12 @@ export class MirrorLeaders {
           isMissing: false,
           lacksState: false,
           copiedBytes: 0,
+          missedRecords: 0,
         };
         for (const copied of partitions) {
           const { sourceEndOffset, highWatermark, lagSinceMs, isPaused, halt } = copied.status();
           lag.copiedBytes += copied.copiedBytes;
+          lag.missedRecords += copied.gaps.count;
           lag.isPaused ||= isPaused || halt !== null;
           lag.isMissing ||= copied.isMissing;
           lag.lagRecords += Math.max(0, (sourceEndOffset ?? 0) - highWatermark);
@@ -117,6 +124,15 @@ export class MirrorLeaders {
     );
   }
 
+  #drained(mirror: string): DrainedPartition[] {
+    const image = this.#context.image();
+    return this.#led()
+      .filter(({ rules }) => rules.mirror === demotedBy(mirror))
+      .filter(({ topic, partition, leaderEpoch }) => partitionOf(image, topic, partition)?.leaderEpoch === leaderEpoch)
+      .filter((replica) => replica.lastStableOffset === replica.logEndOffset && isReplicated(replica))
+      .map(({ topicId, partition, logEndOffset }) => ({ topicId, partition, endOffset: logEndOffset }));
+  }
+
   async #seal(topicIds: ReadonlySet<string>, ownIds: IdRanges): Promise<SealedPartition[]> {
     const { replicas, ports } = this.#context;
     let sealed: SealedPartition[] = [];
@@ -138,18 +154,26 @@ export class MirrorLeaders {
     const copied = this.#copied(mirror).find(
       ({ replica }) => replica.topicId === topicId && replica.partition === partition,
     );
-    if (copied === undefined) return false;
+    if (copied === undefined || this.#truncating.has(copied.replica)) return false;
     const { replica } = copied;
     const isAllowed = (): boolean =>
       copied.isLed &&
+      this.#copiers.get(mirror)?.partitions.get(replica) === copied &&
       copied.row.pause !== null &&
       copied.row.generation === generation &&
       !replica.rules.isMirrorStopped;
-    await rewrite(this.#context, replica, async () => {
-      if (!isAllowed()) return;
-      if (!restarts) await replica.log.truncateTo(offset);
-      else if (replica.logEndOffset < offset) await replica.log.truncateFullyAndStartAt(offset);
-    });
+    const restart = async (): Promise<void> => {
+      if (isAllowed() && replica.logEndOffset < offset) await replica.log.truncateFullyAndStartAt(offset);
+    };
+    if (!isAllowed()) return false;
+    this.#truncating.add(replica);
+    try {
+      await (restarts
+        ? rewrite(this.#context, replica, restart)
+        : truncateBothTiers(this.#context, replica, offset, isAllowed));
+    } finally {
+      this.#truncating.delete(replica);
+    }
     return isAllowed() && isReplicated(replica);
   }
 }

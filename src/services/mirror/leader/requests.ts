@@ -1,4 +1,5 @@
 /** The coordinator's requests to the leaders of mirror partitions, and their responses. */
+import type { Missed } from "../state.ts";
 import type { PausedPartition } from "../types.ts";
 
 export interface PartitionStatus {
@@ -14,6 +15,8 @@ export interface PartitionStatus {
   readonly sourceSeenMs: number | null;
   readonly caughtUpMs: number | null;
   readonly lagSinceMs: number;
+  /** Absent from a leader of 0.6. */
+  readonly missed?: Missed;
   readonly isPaused: boolean;
   /** The source says that the topic does not exist. */
   readonly isMissing: boolean;
@@ -32,6 +35,8 @@ export interface SealedPartition {
   readonly abortedTransactions: number;
 }
 
+export type DrainedPartition = Omit<SealedPartition, "abortedTransactions">;
+
 /** Ranges of producer ids, each without its end. */
 export type IdRanges = readonly (readonly [from: number, to: number])[];
 
@@ -40,6 +45,8 @@ export type LeaderRequest =
   | { readonly request: "status"; readonly mirror: string; readonly recheck?: readonly string[] }
   /** Results in the `SealedPartition[]` that the whole ISR has. */
   | { readonly request: "seal"; readonly topicIds: readonly string[]; readonly ownIds: IdRanges }
+  /** Results in the `DrainedPartition[]` of a switch: read-only, without an open transaction, and on the whole ISR. */
+  | { readonly request: "drained"; readonly mirror: string }
   /** Results in whether the broker has seen the promotion of all these topics. */
   | { readonly request: "writable"; readonly topics: readonly string[] }
   /** Results in whether the whole ISR ends at or below the offset, or with `restarts` begins there. */

@@ -7,7 +7,7 @@ import { Metadata } from "../../../../protocol/generated/metadata.ts";
 import type { Client } from "../../../client/client.ts";
 import { sendRawFetch } from "../../../client/requests/raw-fetch.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import { hasWholeBatch, lastBatch } from "./batches.ts";
+import { hasWholeBatch } from "./batches.ts";
 import type { CopiedPartition, Fetched, SourceLeader } from "./copied-partition.ts";
 
 interface Located {
@@ -36,13 +36,14 @@ export async function confirmedOf(
   client: Client,
   brokerId: number,
   held: readonly Held[],
+  purpose: string,
   received: (sizeBytes: number) => void,
 ): Promise<ReadonlySet<CopiedPartition>> {
   const withId = held.filter(({ source }) => source.topicId !== ZERO_UUID);
   const withoutId = held.filter(({ source }) => source.topicId === ZERO_UUID);
   return new Set([
     ...(await withSameId(client, brokerId, withId)),
-    ...(await withSameLastBatch(client, brokerId, withoutId, received)),
+    ...(await withSameLastBatch(client, brokerId, withoutId, purpose, received)),
   ]);
 }
 
@@ -63,6 +64,7 @@ async function withSameLastBatch(
   client: Client,
   brokerId: number,
   held: readonly Held[],
+  purpose: string,
   received: (sizeBytes: number) => void,
 ): Promise<CopiedPartition[]> {
   const byName = new Map(held.filter(isCurrent).map((each) => [partitionName(each.copied), each]));
@@ -72,9 +74,9 @@ async function withSameLastBatch(
   for (const { copied, source } of byName.values()) {
     const { topic, partition, position } = copied;
     positions.push({ topic, partition, offset: position - 1, leaderEpoch: source.leaderEpoch });
-    partitionMaxBytes = Math.max(partitionMaxBytes, lastBatch(copied.replica.log)?.length ?? 0);
+    partitionMaxBytes = Math.max(partitionMaxBytes, copied.lastBatch?.length ?? 0);
   }
-  const options = { maxBytes: Math.min(partitionMaxBytes * positions.length, 0x7fff_ffff), partitionMaxBytes };
+  const options = { maxBytes: Math.min(partitionMaxBytes * positions.length, 0x7fff_ffff), partitionMaxBytes, purpose };
   const same: CopiedPartition[] = [];
   await sendRawFetch(client, brokerId, positions, options, (name, { errorCode, records }) => {
     const located = byName.get(name);

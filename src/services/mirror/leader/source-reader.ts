@@ -1,11 +1,19 @@
 /** Reads the source's batches for the partitions of one mirror: the client's fetch loop, at `read_uncommitted`. */
+
 import { messageOf } from "../../../../base/message-of.ts";
 import type { Cancel } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicPartition } from "../../../client/admin/topics.ts";
-import type { Client } from "../../../client/client.ts";
+import type { SocketClient } from "../../../client/client.ts";
 import { FetchLoop, type FetchSummary } from "../../../client/consumer/fetch-loop.ts";
 import type { PartitionFeed, Position, PositionOwner } from "../../../client/consumer/partition-feed.ts";
+import {
+  BACKLOG_BYTES,
+  connectionOf,
+  DISTANT_CONNECTIONS,
+  isDistant,
+  ResponseSize,
+} from "../../../client/network/long-links.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { MirrorContext } from "../context.ts";
 import type { CopiedPartition, Fetched, SourceLeader } from "./copied-partition.ts";
@@ -14,7 +22,11 @@ import { locate } from "./locate.ts";
 import { confirmedOf, type Held, isCurrent, needsConfirmation } from "./same-topic.ts";
 import type { Throttle } from "./throttle.ts";
 
-const PARTITION_BYTES = 4 << 20;
+/**
+ * On a slow link a response takes about this long, so that all partitions advance and the lag is known. A much smaller
+ * one would waste the link on the part of a batch with which it ends.
+ */
+const RESPONSE_MS = 10_000;
 const WAIT_MS = 500;
 /** While a partition waits for its ISR, its disk or its epoch. */
 const BUSY_WAIT_MS = 10;
@@ -22,7 +34,7 @@ const NO_LEADER = { leaderId: -1, leaderEpoch: -1 };
 
 export interface SourceReaderOptions {
   readonly context: MirrorContext;
-  readonly client: Client;
+  readonly client: SocketClient;
   readonly sourceClusterId: string;
   readonly throttle: Throttle;
   /** All partitions of the mirror that this broker leads. */
@@ -32,12 +44,14 @@ export interface SourceReaderOptions {
 /** A copy as the fetch loop sees it. One without a source has no leader, so the loop asks for metadata. */
 class SourceFollower implements PositionOwner {
   readonly copied: CopiedPartition;
+  readonly loop: FetchLoop;
   readonly feed: PartitionFeed;
   isThrottled = false;
   epochCheck: EpochCheck | null = null;
 
   constructor(loop: FetchLoop, copied: CopiedPartition) {
     this.copied = copied;
+    this.loop = loop;
     this.feed = loop.add(copied, "none", { reset: "none", topicId: copied.row.sourceTopicId, owner: this });
     copied.recheck();
   }
@@ -72,31 +86,42 @@ class SourceFollower implements PositionOwner {
 }
 
 export class SourceReader {
-  readonly client: Client;
+  readonly client: SocketClient;
   readonly #options: SourceReaderOptions;
-  readonly #loop: FetchLoop;
+  /** Each has its own connection to each broker. A distant source gets several once it has had a backlog. */
+  readonly #loops: FetchLoop[] = [];
+  /** The followers that belong to another loop, and move when they have no request in flight. */
+  readonly #misplaced = new Set<SourceFollower>();
   /** By partition name. */
   readonly #followers = new Map<string, SourceFollower>();
-  /** By the source's broker id: the parts of its response that wait for a confirmation. */
-  readonly #held = new Map<number, Held[]>();
   #cancelTimer: Cancel = () => {};
 
   /** It ends when the client is closed. */
   constructor(options: SourceReaderOptions) {
-    const { context, client, throttle } = options;
-    this.client = client;
+    this.client = options.client;
     this.#options = options;
-    this.#loop = new FetchLoop({
+    this.#loops.push(this.#newLoop());
+  }
+
+  #newLoop(): FetchLoop {
+    const { context, client, throttle } = this.#options;
+    const { clock } = context.ports;
+    const purpose = `fetch-${this.#loops.length}`;
+    const size = new ResponseSize(RESPONSE_MS);
+    /** By the source's broker id: the parts of its response that wait for a confirmation. */
+    const held = new Map<number, Held[]>();
+    return new FetchLoop({
       client,
+      purpose,
       settings: {
         isolationLevel: 0,
         maxWaitMs: WAIT_MS,
         retryBackoffMs: 50,
         get maxBytes() {
-          return throttle.responseBytes;
+          return Math.min(throttle.responseBytes, size.bytes);
         },
         get partitionMaxBytes() {
-          return Math.min(throttle.responseBytes, PARTITION_BYTES);
+          return Math.min(throttle.responseBytes, size.bytes);
         },
       },
       retryBackoffMaxMs: 2_000,
@@ -106,13 +131,33 @@ export class SourceReader {
       },
       outages: { failed: (name, cause) => this.#failed(this.#followers.get(name), cause), ended: () => {} },
       watch: (task) => void task.then(() => this.step()),
-      raw: (feed, data, isByName) => this.#received(this.#followerOf(feed) as SourceFollower, data, isByName),
+      raw: (feed, data, isByName) => this.#received(this.#followerOf(feed) as SourceFollower, data, isByName, held),
       onFetch: (brokerId) => {
-        const sentMs = context.ports.clock.ticksMs();
-        this.#held.set(brokerId, []);
-        return (response) => this.#afterResponse(brokerId, response, sentMs);
+        const sentMs = clock.ticksMs();
+        held.set(brokerId, []);
+        return (response) => {
+          size.received(response.sizeBytes, clock.ticksMs() - sentMs);
+          // More connections do not help where one needs that long for a full response.
+          if (response.sizeBytes >= BACKLOG_BYTES && size.bytes >= throttle.responseBytes)
+            this.#spreadIfDistant(brokerId, purpose);
+          return this.#afterResponse(brokerId, response, sentMs, held.get(brokerId)?.splice(0) ?? [], purpose);
+        };
       },
     });
+  }
+
+  #spreadIfDistant(brokerId: number, purpose: string): void {
+    const broker = this.client.brokers.get(brokerId);
+    if (this.#loops.length > 1 || broker === undefined || this.client.isClosed) return;
+    if (!isDistant(this.client.transport.channel(broker, purpose).roundTripMs)) return;
+    while (this.#loops.length < DISTANT_CONNECTIONS) this.#loops.push(this.#newLoop());
+    for (const follower of this.#followers.values()) {
+      if (follower.loop !== this.#loopOf(follower.copied)) this.#misplaced.add(follower);
+    }
+  }
+
+  #loopOf(copied: CopiedPartition): FetchLoop {
+    return this.#loops[connectionOf(copied, this.#loops.length)] as FetchLoop;
   }
 
   /** Follows the copies, and starts the requests that are due. */
@@ -122,12 +167,16 @@ export class SourceReader {
     this.#cancelTimer();
     if (client.isClosed) return;
     const current = new Set(partitions());
-    for (const [name, { copied, feed }] of this.#followers) {
-      if (current.delete(copied)) continue;
-      this.#loop.remove(feed);
+    for (const [name, follower] of this.#followers) {
+      const { copied, feed, loop } = follower;
+      const moves = !feed.isBusy && this.#misplaced.has(follower);
+      if (!moves && current.delete(copied)) continue;
+      loop.remove(feed);
+      this.#misplaced.delete(follower);
       this.#followers.delete(name);
     }
-    for (const copied of current) this.#followers.set(partitionName(copied), new SourceFollower(this.#loop, copied));
+    for (const copied of current)
+      this.#followers.set(partitionName(copied), new SourceFollower(this.#loopOf(copied), copied));
     const throttleMs = throttle.waitMs(clock.ticksMs());
     let isWaiting = false;
     for (const follower of this.#followers.values()) {
@@ -135,7 +184,7 @@ export class SourceReader {
       follower.followCopy();
       isWaiting ||= !follower.isReady;
     }
-    this.#loop.fetch(true);
+    for (const loop of this.#loops) loop.fetch(true);
     if (!isWaiting) return;
     this.#cancelTimer = clock.after(throttleMs > 0 ? Math.min(throttleMs, WAIT_MS) : BUSY_WAIT_MS, () => this.step());
   }
@@ -153,7 +202,7 @@ export class SourceReader {
       if (follower?.copied !== copied) return;
       follower.feed.topicId = source.topicId;
       follower.epochCheck = new EpochCheck(copied, source);
-      this.#loop.release(follower.feed);
+      follower.loop.release(follower.feed);
     });
   }
 
@@ -162,22 +211,31 @@ export class SourceReader {
     if (follower?.source && !this.client.isClosed) follower.copied.failed(messageOf(this.client.explain(cause)));
   }
 
-  #received({ copied, source }: SourceFollower, data: Fetched, isByName: boolean): void {
+  #received(
+    { copied, source }: SourceFollower,
+    data: Fetched,
+    isByName: boolean,
+    held: ReadonlyMap<number, Held[]>,
+  ): void {
     if (source === null) return;
     if (data.highWatermark < 0) throw new KafkaError("OFFSET_NOT_AVAILABLE");
     if (!isByName || !needsConfirmation({ copied, source }, data)) copied.fetched(data);
     else {
       const records = data.records && new Uint8Array(data.records);
-      this.#held.get(source.leaderId)?.push({ copied, source, data: { ...data, records } });
+      held.get(source.leaderId)?.push({ copied, source, data: { ...data, records } });
     }
   }
 
-  async #afterResponse(brokerId: number, { sizeBytes }: FetchSummary, sentMs: number): Promise<void> {
+  async #afterResponse(
+    brokerId: number,
+    { sizeBytes }: FetchSummary,
+    sentMs: number,
+    held: readonly Held[],
+    purpose: string,
+  ): Promise<void> {
     const { context, client, throttle } = this.#options;
-    const held = this.#held.get(brokerId) ?? [];
-    this.#held.delete(brokerId);
     throttle.received(sizeBytes, sentMs);
-    const confirmed = await confirmedOf(client, brokerId, held, (bytes) => throttle.received(bytes, sentMs));
+    const confirmed = await confirmedOf(client, brokerId, held, purpose, (bytes) => throttle.received(bytes, sentMs));
     for (const { copied, data } of held.filter(isCurrent)) {
       try {
         if (confirmed.has(copied)) copied.fetched(data);

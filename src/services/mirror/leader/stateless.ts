@@ -1,7 +1,7 @@
 /** Reports the mirror topics that nothing copies because their state is missing, so that the fault is not silent. */
 import { ThrottledWarnings } from "../../../../base/throttled-warnings.ts";
 import type { TopicLag } from "../../../broker/apis/handler/mirrors.ts";
-import { RESTORE_PREFIX } from "../../../broker/config/rows/own-topic.ts";
+import { RESTORE_PREFIX, SWITCH_PREFIX } from "../../../broker/config/rows/own-topic.ts";
 import { MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import { firstNames, type MirrorContext } from "../context.ts";
@@ -25,7 +25,8 @@ export class StatelessTopics {
     this.#topics = new Map();
     for (const { topic, rules } of replicas) {
       const mirror = rules.mirror as string;
-      if (!mirror.startsWith(RESTORE_PREFIX)) this.#topics.set(topic, before.get(topic) ?? { mirror, sinceMs });
+      if (!mirror.startsWith(RESTORE_PREFIX) && !mirror.startsWith(SWITCH_PREFIX))
+        this.#topics.set(topic, before.get(topic) ?? { mirror, sinceMs });
     }
     if (this.#topics.size === 0) this.#warnings.resolved(SUBJECT);
     else {
@@ -48,6 +49,7 @@ export class StatelessTopics {
         isMissing: false,
         lacksState: true,
         copiedBytes: 0,
+        missedRecords: 0,
       };
     });
   }

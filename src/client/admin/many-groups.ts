@@ -1,0 +1,111 @@
+/** The coordinators and the committed offsets of many groups, in a few round trips. */
+import { inParallel } from "../../../base/parallel.ts";
+import { groupBy } from "../../../base/portable.ts";
+import { code, KafkaError } from "../../../protocol/errors.ts";
+import { FindCoordinator } from "../../../protocol/generated/find-coordinator.ts";
+import { OffsetFetch, type OffsetFetchResponse } from "../../../protocol/generated/offset-fetch.ts";
+import type { Client, ClusterNode } from "../client.ts";
+import { failureOf, nullIfUnsupported } from "../errors.ts";
+import { BY_NAME, type CommittedOffset, fetchedOffsets, offsetFetchRequest } from "../requests/group-offsets.ts";
+
+const GROUPS_PER_REQUEST = 250;
+const REQUESTS_AT_ONCE = 4;
+/** Before Kafka 3.0 a request has one group, and only pipelining saves round trips. */
+const SINGLES_AT_ONCE = 50;
+const FindCoordinators: typeof FindCoordinator = { ...FindCoordinator, versions: [4, FindCoordinator.versions[1]] };
+const OffsetFetchOfMany: typeof OffsetFetch = { ...OffsetFetch, versions: [8, BY_NAME.versionMax] };
+
+function inChunks(groupIds: readonly string[], ask: (some: string[]) => Promise<void>): Promise<void> {
+  const chunks: string[][] = [];
+  for (let at = 0; at < groupIds.length; at += GROUPS_PER_REQUEST)
+    chunks.push(groupIds.slice(at, at + GROUPS_PER_REQUEST));
+  return inParallel(chunks, REQUESTS_AT_ONCE, ask);
+}
+
+function resultOf(response: OffsetFetchResponse): CommittedOffset[] | KafkaError {
+  const group = response.groups[0] ?? response;
+  if (group.errorCode === code("GROUP_ID_NOT_FOUND")) return [];
+  const failed = [group, ...group.topics.flatMap(({ partitions }) => partitions)].find(
+    ({ errorCode }) => errorCode !== 0,
+  );
+  return (failed && failureOf(failed)) ?? fetchedOffsets(response);
+}
+
+/** One attempt, with a result for each group. `isStable`: an offset that an open transaction holds is an error. */
+export async function offsetsAtCoordinator(
+  client: Client,
+  coordinator: ClusterNode,
+  groupIds: readonly string[],
+  isStable: boolean,
+): Promise<Map<string, CommittedOffset[] | KafkaError>> {
+  const omitted = new KafkaError("UNKNOWN_SERVER_ERROR", "The coordinator left the group out of its response.");
+  const results = new Map<string, CommittedOffset[] | KafkaError>(groupIds.map((groupId) => [groupId, omitted]));
+  await inChunks(groupIds, async (some) => {
+    const groups = some.map((groupId) => ({ groupId, memberId: null, memberEpoch: -1, topics: null }));
+    const request = { groupId: "", topics: [], groups, requireStable: isStable };
+    const response = await client.send(coordinator, OffsetFetchOfMany, request, BY_NAME).catch(nullIfUnsupported);
+    if (response !== null) {
+      for (const group of response.groups) results.set(group.groupId, resultOf({ ...response, groups: [group] }));
+      return;
+    }
+    await inParallel(some, SINGLES_AT_ONCE, async (groupId) => {
+      const single = offsetFetchRequest(groupId, null, isStable);
+      results.set(groupId, resultOf(await client.send(coordinator, OffsetFetch, single, BY_NAME)));
+    });
+  });
+  return results;
+}
+
+/** One attempt, with a result for each group. */
+async function coordinatorsOf(client: Client, groupIds: readonly string[]): Promise<Map<string, ClusterNode | Error>> {
+  const found = new Map<string, ClusterNode | Error>();
+  await inChunks(groupIds, async (coordinatorKeys) => {
+    const request = { key: "", keyType: 0, coordinatorKeys };
+    const response = await client.sendToAny(FindCoordinators, request, { isLookup: true }).catch(nullIfUnsupported);
+    for (const each of response?.coordinators ?? []) found.set(each.key, failureOf(each) ?? each);
+    const left = coordinatorKeys.filter((key) => !found.has(key));
+    await inParallel(left, SINGLES_AT_ONCE, async (key) => {
+      found.set(key, await client.coordinator("group", key).catch((failure: Error) => failure));
+    });
+  });
+  return found;
+}
+
+/**
+ * By group, with retries. A group that does not exist has no offsets.
+ * @throws the first lasting failure, unless `onFailure` takes the groups that are left
+ */
+export async function committedOffsetsOf(
+  client: Client,
+  groupIds: readonly string[],
+  onFailure?: (groupId: string, failure: unknown) => void,
+): Promise<Map<string, CommittedOffset[]>> {
+  const found = new Map<string, CommittedOffset[]>();
+  const left = (): string[] => groupIds.filter((groupId) => !found.has(groupId));
+  const attempt = async (): Promise<void> => {
+    const failures: unknown[] = [];
+    const ask = async (own: readonly [string, ClusterNode | Error][]): Promise<void> => {
+      const coordinator = own[0]?.[1] as ClusterNode | Error;
+      if (coordinator instanceof Error) throw coordinator;
+      for (const [groupId, result] of await offsetsAtCoordinator(
+        client,
+        coordinator,
+        own.map(([id]) => id),
+        false,
+      )) {
+        if (result instanceof KafkaError) failures.push(result);
+        else found.set(groupId, result);
+      }
+    };
+    const byNode = groupBy([...(await coordinatorsOf(client, left()))], ([, node]) =>
+      node instanceof Error ? -1 : node.nodeId,
+    );
+    await Promise.all([...byNode.values()].map((own) => ask(own).catch((failure) => failures.push(failure))));
+    if (failures.length > 0) throw failures[0];
+  };
+  await client.retry(attempt).catch((failure) => {
+    if (onFailure === undefined) throw failure;
+    for (const groupId of left()) onFailure(groupId, failure);
+  });
+  return found;
+}

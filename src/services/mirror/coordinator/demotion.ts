@@ -1,0 +1,125 @@
+/** A planned switch at the old primary: its topics become read-only, and then copies of the new primary's (ADR 63). */
+
+import { inParallelUntilFailure } from "../../../../base/parallel.ts";
+import type { TopicImage } from "../../../broker/metadata/image.ts";
+import { changeMetadata, firstNames, LOCAL_REQUESTS, policyViolation, published, waitFor } from "../context.ts";
+import { demotedBy, mirrorOf } from "../controller.ts";
+import type { DrainedPartition } from "../leader/requests.ts";
+import type { MirrorCommand, PromotedTopic, TopicOffsets } from "../types.ts";
+import { checkedRow, store } from "./definition.ts";
+import { awaitWritable } from "./finish.ts";
+import type { Mirror } from "./mirror.ts";
+import { awaitVerdicts } from "./pauses.ts";
+import { followAccess } from "./promotion.ts";
+import { followTopics } from "./topics.ts";
+
+type Demote = Extract<MirrorCommand, { action: "demote" }>;
+
+/** Everything is checked before the first topic becomes read-only. */
+export async function demote(mirror: Mirror, command: Demote): Promise<TopicOffsets> {
+  const { context, name } = mirror;
+  const owner = demotedBy(name);
+  const topics = command.topicNames.map((topic) => {
+    const found = topic.startsWith("__") ? undefined : context.image().topicsByName.get(topic);
+    if (found === undefined) throw policyViolation(`There is no topic ${topic} to switch.`);
+    const other = mirrorOf(context.image(), topic) ?? owner;
+    if (other !== owner) throw policyViolation(`Topic ${topic} belongs to mirror ${other}.`);
+    return found;
+  });
+  await checkBrokers(mirror);
+  await storePaused(mirror, command);
+  await inParallelUntilFailure(topics, LOCAL_REQUESTS, ({ id: topicId }) =>
+    changeMetadata(context, { change: "adopt", mirror: owner, topicId }),
+  );
+  await published(context, (image) => topics.every((topic) => mirrorOf(image, topic.name) === owner));
+  context.ports.logger.info(`Mirror ${name} made ${topics.length} topics read-only for a switch`);
+  return drained(mirror, command.timeoutMs);
+}
+
+/** A leader of 0.6 would drop the markers of the transactions that are still open. It rejects this request. */
+async function checkBrokers(mirror: Mirror): Promise<void> {
+  const brokers = [...mirror.context.image().brokers.values()].filter(({ fenced }) => !fenced);
+  await inParallelUntilFailure(brokers, LOCAL_REQUESTS, async ({ id }) => {
+    await mirror.ask(id, { request: "drained", mirror: mirror.name }).catch(() => {
+      throw policyViolation(`Broker ${id} does not respond, or is of a release that cannot switch.`);
+    });
+  });
+}
+
+/** The mirror back replaces a promoted one of its name, as the switch in the other direction has left. */
+async function storePaused(mirror: Mirror, { source, sourceClusterId, settings }: Demote): Promise<void> {
+  const { context, name } = mirror;
+  const before = context.state.get("mirror", name);
+  const isOver = before?.state === "promoted" || before?.switchStep !== undefined;
+  const isRepeated = before?.demotedMs !== undefined && before.sourceClusterId === sourceClusterId;
+  if (before !== undefined && !isOver && !isRepeated)
+    throw policyViolation(`Another mirror named ${name} exists already.`);
+  const changes = { ...settings, replicationFactor: before?.settings.replicationFactor, source, failback: true };
+  const defined = await checkedRow(mirror, changes, undefined);
+  if (defined.sourceClusterId !== sourceClusterId) {
+    throw policyViolation(
+      `The reverse properties lead to cluster ${defined.sourceClusterId}, not to ${sourceClusterId}.`,
+    );
+  }
+  if (isOver) await context.state.remove(name);
+  mirror.forget();
+  await store(
+    mirror,
+    { ...defined, state: "paused", demotedMs: before?.demotedMs ?? context.ports.clock.nowMs() },
+    source,
+  );
+}
+
+/** Waits until every leader rejects producers, and the open transactions have ended. */
+async function drained(mirror: Mirror, timeoutMs: number): Promise<TopicOffsets> {
+  let result: TopicOffsets = [];
+  await waitFor(mirror.context, timeoutMs, async () => {
+    mirror.checkUninterrupted();
+    const topics = mirror.demotedTopics();
+    const responses = await mirror.askLeaders<DrainedPartition>(topics, { request: "drained", mirror: mirror.name });
+    const ends = new Map(responses.map(([id, each]) => [`${id} ${each.topicId} ${each.partition}`, each.endOffset]));
+    const endsOf = ({ id, partitions }: TopicImage): number[] =>
+      Array.from({ length: partitions.size }, (_, n) => ends.get(`${partitions.get(n)?.leader} ${id} ${n}`) ?? -1);
+    result = topics.map((topic) => [topic.name, endsOf(topic)]);
+    const waiting = result.flatMap(([topic, offsets]) => (offsets.includes(-1) ? topic : []));
+    const cause = "a transaction is still open, or a partition lacks a leader or in-sync replicas";
+    return waiting.length === 0 ? null : `In ${firstNames(waiting)} ${cause}.`;
+  });
+  return result;
+}
+
+/** `isComplete`: the source has every record, and not only what a failover has left it with. */
+export async function reverse(mirror: Mirror, isComplete: boolean): Promise<void> {
+  const { demotedMs } = mirror.row;
+  if (demotedMs === undefined) return;
+  await mirror.withSource(async (client) => {
+    await followTopics(mirror, client, { switchedMs: isComplete ? demotedMs : undefined });
+    for (const { name } of mirror.demotedTopics()) {
+      const cause = mirror.topicErrors.get(name) ?? "The source does not have it, or its ACLs hide it.";
+      throw policyViolation(`Topic ${name} cannot be mirrored back. ${cause}`);
+    }
+    await followAccess(mirror, client, true);
+  });
+  await mirror.patch({ state: "running", demotedMs: undefined });
+  await awaitVerdicts(mirror, mirror.topics());
+}
+
+/** Makes the demoted topics writable again, as they are. */
+export async function undoDemotion(mirror: Mirror): Promise<PromotedTopic[]> {
+  const topics = mirror.demotedTopics();
+  if (topics.length === 0) return [];
+  await inParallelUntilFailure(topics, LOCAL_REQUESTS, ({ id: topicId }) =>
+    changeMetadata(mirror.context, { change: "release", mirror: demotedBy(mirror.name), topicId }),
+  );
+  await awaitWritable(
+    mirror,
+    topics.map(({ name }) => name),
+  );
+  return topics.map(({ name }) => ({
+    topic: name,
+    missingRecords: null,
+    sourceSeenMs: null,
+    abortedTransactions: 0,
+    partitions: [],
+  }));
+}

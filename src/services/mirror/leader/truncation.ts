@@ -1,0 +1,51 @@
+/** Truncates the log of a mirror topic's leader, which no other leader ever does. */
+import { KafkaError } from "../../../../protocol/errors.ts";
+import { appendFetched } from "../../../broker/partition/follower/append.ts";
+import type { Replica } from "../../../broker/partition/replica.ts";
+import type { MirrorContext } from "../context.ts";
+
+const STORE_RETRY_MS = 1_000;
+
+/** Changes the log while the replica's role cannot change, so that no fetcher starts on it. */
+export function rewrite(
+  { replicas }: Pick<MirrorContext, "replicas">,
+  replica: Replica,
+  change: () => Promise<unknown>,
+): Promise<void> {
+  return replicas.betweenUpdates(async () => {
+    const moves = replicas.directories.flatMap((directory) => replicas.moves.into(directory));
+    if (moves.some(({ topicId, partition }) => topicId === replica.topicId && partition === replica.partition)) {
+      throw new KafkaError("REPLICA_NOT_AVAILABLE", `${replica.name} is moving to another log directory.`);
+    }
+    await change();
+    replica.mirrorMoved();
+  });
+}
+
+/**
+ * Removes the records from `offset` on, and keeps all earlier ones in either tier. If the leader changes while a remote
+ * segment is being read back, the log ends below `offset`, and the mirror copies the rest from the source.
+ */
+export async function truncateBothTiers(
+  context: MirrorContext,
+  replica: Replica,
+  offset: number,
+  isAllowed: () => boolean,
+): Promise<void> {
+  const { tier } = replica;
+  const rewind = tier !== null && offset < replica.logEndOffset ? await tier.planRewind(replica, offset) : null;
+  const { localLogStartOffset } = replica.log;
+  await rewrite(context, replica, async () => {
+    if (!isAllowed()) return;
+    if (rewind !== null) await rewind.restart();
+    else if (replica.log.localLogStartOffset === localLogStartOffset) await replica.log.truncateTo(offset);
+    else throw new KafkaError("REPLICA_NOT_AVAILABLE", `Retention has changed ${replica.name} meanwhile.`);
+  });
+  while (rewind !== null && replica.logEndOffset < offset && isAllowed() && !context.client.isClosed) {
+    const bytes = await rewind.read(replica.logEndOffset).catch(() => null); // the store logs its failures
+    if (bytes?.length === 0 || !isAllowed()) return;
+    if (bytes === null) await context.client.sleep(STORE_RETRY_MS);
+    else replica.mirrored(appendFetched(replica.log, bytes, replica.leaderEpoch, 0, replica.flushesBeforeAck));
+    await context.replicas.pressure.relief();
+  }
+}

@@ -1,0 +1,15 @@
+/** Fixed seeds of two distant sites. TRACE=1 prints a seed's events. */
+import { expect, test } from "bun:test";
+import { isLong } from "../../../base/testing/long.ts";
+import { runTwoSites } from "./two-sites.ts";
+
+test.each(Array.from({ length: isLong ? 30 : 1 }, (_, n) => 1 + n))(
+  "seed %d of two sites holds",
+  (seed) => {
+    const { violation, counts } = runTwoSites(seed, process.env.TRACE ? console.log : null);
+    expect(violation).toBeNull();
+    expect(counts.checked).toBeGreaterThan(100);
+    expect(counts.rejected).toBeGreaterThan(0);
+  },
+  300_000,
+);
