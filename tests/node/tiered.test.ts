@@ -7,7 +7,9 @@ import { DeleteTopics } from "../../protocol/generated/delete-topics.ts";
 import { Fetch } from "../../protocol/generated/fetch.ts";
 import { ShareFetch } from "../../protocol/generated/share-fetch.ts";
 import * as batch from "../../protocol/records/batch.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
 import { consumerFetch, consumerPartition } from "../../protocol/testing/consumer-fetch.ts";
+import { buildDeadLetters } from "../../src/broker/share/partition/dead-letter-batch.ts";
 import { startBroker } from "../../src/node/broker.ts";
 import {
   alterTopic,
@@ -395,4 +397,44 @@ test("without remote.log.storage.system.enable, a node has no tier and a topic c
   await createTopic(node, "t");
   const altered = await alterTopic(node, "t", TIERED).catch(({ message }) => message);
   expect(altered).toContain("Tiered Storage functionality is disabled in the broker");
+});
+
+test("dead letters copy records from both tiers, and wait while the store is down", async () => {
+  const { node, store } = await tiered();
+  const source = { clock: node.clock, groupId: "g", replica: node.broker.services.replicas.get("t", 0) };
+  const letters = [{ first: 22, last: 31, deliveryCount: 1, isRejected: true }];
+  const build = () =>
+    node.until(
+      buildDeadLetters(source, letters, { copiesRecords: true, batchBytesMax: 1 << 20 }).catch((cause) => cause),
+    );
+  store.before = fail;
+  expect((await build()).error).toBe("KAFKA_STORAGE_ERROR");
+  store.before = () => {};
+  await node.clock.run(1_000);
+  const cursor = new RecordCursor();
+  cursor.open((await build()).bytes, 0);
+  const copied = [];
+  while (cursor.next()) copied.push(cursor.value()?.[2_999]);
+  expect(copied).toEqual([22, 23, 24, 25, 26, 27, 28, 29, 30, 31]);
+});
+
+test.each([{}, { "remote.copy.lag.ms": "1000", "remote.copy.lag.bytes": "-1" }])(
+  "a timestamp in the future keeps no segment on the disk, and is found as the largest: %o",
+  async (lag) => {
+    const { node } = await tiered();
+    await alterTopic(node, "t", { ...TIERED, "local.retention.bytes": "-2", "local.retention.ms": "2000", ...lag });
+    await fill(node, 1, node.clock.nowMs() + 3_000_000);
+    await fill(node, 20);
+    await node.clock.run(500);
+    expect(logOf(node).localLogStartOffset).toBeLessThanOrEqual(40);
+    await until(node, () => logOf(node).localLogStartOffset === 61);
+    expect(await offsetAt(node, -3)).toBe(40);
+  },
+);
+
+test("the latest tiered offset stays when every remote segment has been deleted", async () => {
+  const { node, store } = await tiered();
+  await deleteRecords(node, "t", 38);
+  await until(node, () => logsIn(store).length === 0);
+  expect([await offsetAt(node, -5), await offsetAt(node, -6)]).toEqual([35, 38]);
 });

@@ -27,6 +27,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A batch gets MESSAGE_TOO_LARGE if it decompresses to more than 128 MiB, or has over a million records at more than four per byte. A request with over 500,000 array elements closes the connection ([other limits](adr/0010-what-one-request-may-cost.md)).",
     "`max.decompressed.message.bytes` applies to Produce only. Apache also applies it in compaction and timestamp lookups.",
     "DeleteTopics and DeleteRecords fail with POLICY_VIOLATION for `__remote_log_metadata` while a topic is tiered. Apache allows both, and the remote segments become unreadable.",
+    "The offset of the largest timestamp comes from both tiers. Apache looks only in the local log.",
     "After DeleteRecords, a timestamp lookup before the deletion returns the first remaining record. Apache returns none until the files are deleted, which can take five minutes.",
     "Producer state expires `producer.id.expiration.ms` after the last write. Apache goes by record timestamps, so it can forget a backfilling producer and accept duplicates.",
   ],

@@ -202,6 +202,7 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     mirroring: "copy or replicate topics to another cluster; MirrorMaker",
     "leave-a-managed-service": "migrate from Confluent Cloud, Amazon MSK or Aiven",
     "disaster-recovery": "second data center or region",
+    "switch-sites": "planned switchover; reverse a mirror",
   },
   "docs/migration.md": {
     "migrating-from-and-back-to-apache-kafka": "replace an existing cluster; drop-in replacement",

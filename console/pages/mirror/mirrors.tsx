@@ -109,6 +109,7 @@ function topicColumns(mirror: MirrorDescription): Column<TopicDescription>[] {
     { title: "State", cell: ({ state }) => <State state={state} /> },
     { title: "Lag", class: "number", cell: ({ lagRecords }) => count(lagRecords) },
     { title: "Behind by", class: "number", cell: ({ lagSeconds }) => seconds(lagSeconds) },
+    { title: "Missed", class: "number", cell: ({ missedRecords }) => count(missedRecords ?? null) },
     { title: "Reason", class: "wrap fill", cell: ({ pause, error }) => pause?.message ?? error },
     { title: "", class: "number", cell: actions },
   ];

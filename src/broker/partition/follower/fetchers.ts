@@ -45,8 +45,8 @@ export class Fetchers {
   private readonly held = new Map<Replica, number>();
   /** Replicas whose previous fetcher is still truncating. */
   private readonly leaving = new Map<Replica, Promise<void>>();
-  /** The leaders that are distant, and have had a backlog. */
-  private readonly distant = new Set<number>();
+  /** By leader, while it has fetchers. One fast connection proves it near; it is distant only after a backlog. */
+  private readonly distances = new Map<number, "near" | "distant">();
 
   constructor(options: FetchersOptions) {
     this.options = options;
@@ -75,14 +75,14 @@ export class Fetchers {
   private countFor(leaderId: number): number {
     const { fetcherCount } = this.options.settings;
     if (fetcherCount > 1) return fetcherCount;
-    return this.distant.has(leaderId) ? DISTANT_CONNECTIONS : 1;
+    return this.distances.get(leaderId) === "distant" ? DISTANT_CONNECTIONS : 1;
   }
 
   /** Moves replicas to other fetchers when their number has changed. This one has no fetch in flight. */
   private rebalance(running: Running, hasBacklog: boolean): void {
     const { fetcher, leaderId, endpoint } = running;
-    if (!fetcher.isDistant) this.distant.delete(leaderId);
-    else if (hasBacklog) this.distant.add(leaderId);
+    if (!fetcher.isDistant) this.distances.set(leaderId, "near");
+    else if (hasBacklog) this.distances.getOrInsert(leaderId, "distant");
     const count = this.countFor(leaderId);
     if (running.placedFor === count) return;
     running.placedFor = count;
@@ -142,6 +142,7 @@ export class Fetchers {
       if (endpoint !== undefined && isSameEndpoint(endpoint, running.endpoint)) continue;
       for (const replica of [...running.replicas]) (this.unfollow(replica) === null ? ready : truncating).push(replica);
       this.running.delete(key);
+      this.distances.delete(running.leaderId);
       void running.fetcher.close();
     }
     for (const replica of ready) this.follow(replica, image);
@@ -165,6 +166,8 @@ export class Fetchers {
       this.running.delete(key);
       void fetcher.close();
     }
+    const leaders = new Set([...this.running.values()].map(({ leaderId }) => leaderId));
+    for (const leaderId of this.distances.keys()) if (!leaders.has(leaderId)) this.distances.delete(leaderId);
   }
 
   async close(): Promise<void> {

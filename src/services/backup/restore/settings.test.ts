@@ -5,7 +5,7 @@ import { Archive } from "../archive/archive.ts";
 import { draftBackup, MemoryStore, quietTransfer } from "../testing/memory-archive.ts";
 import { restoredGroups, usableSettings } from "./cluster-state.ts";
 import { planRestore } from "./plan.ts";
-import { deletingRetention } from "./settings.ts";
+import { chooseSettings, deletingRetention } from "./settings.ts";
 
 /** With this `retention.ms`, a record from before the time 1000 expires within the margin. */
 const SHORT = { "retention.ms": String(15 * 60_000) };
@@ -67,4 +67,11 @@ test("a group gets offsets only in restored partitions, under their new names, a
   expect(restoredGroups(groups, new Map(Object.entries({ "a-0": end, "a-1": end })))).toEqual([
     { groupId: "g", offsets: [at("copy", 0, 3), at("copy", 1, 5)] },
   ]);
+});
+
+test("a topic stays tiered where the cluster can tier it, within the retention of --config", () => {
+  const topic = { settings: { "remote.storage.enable": "true", "local.retention.ms": "9000" }, defaults: {} };
+  expect(chooseSettings(topic, {}, null, true).own).toEqual(topic.settings);
+  expect(chooseSettings(topic, {}, null, false).skipped).toEqual(Object.keys(topic.settings));
+  expect(chooseSettings(topic, { "retention.ms": "5000" }, null, true).own["local.retention.ms"]).toBe("5000");
 });

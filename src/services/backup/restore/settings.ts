@@ -45,6 +45,11 @@ export function chooseSettings(
   const own: Record<string, string> = { ...Object.fromEntries(different), ...usable, ...overrides };
   // --config applies to all topics, and `_schemas` is among those of most backups.
   if (effective["cleanup.policy"]?.includes("compact")) delete own["remote.storage.enable"];
+  // A shorter retention from --config also limits what stays local.
+  for (const name of ["retention.ms", "retention.bytes"].filter((each) => Number(overrides[each]) >= 0)) {
+    const local = Number(effective[`local.${name}`]);
+    if (local === -1 || local > Number(overrides[name])) own[`local.${name}`] = overrides[name] as string;
+  }
   return { effective, own, skipped };
 }
 

@@ -373,6 +373,12 @@ export class CopiedPartition {
     return Math.min(nowMs, this.caughtUpMs ?? this.row.addedMs ?? this.#lastTimestamp ?? nowMs);
   }
 
+  get #uploadFailure(): string | null {
+    const { tier } = this.replica;
+    const isStuck = tier !== null && tier.status.error !== null && tier.hasUploadBacklog(this.replica);
+    return isStuck ? `The copy waits for this cluster's tiered storage: ${tier.status.error}` : null;
+  }
+
   status(): PartitionStatus {
     const { topic, partition, row, halt, error, isPaused, isMissing, caughtUpMs, lagSinceMs } = this;
     const { topicId, log } = this.replica;
@@ -383,7 +389,7 @@ export class CopiedPartition {
       partition,
       generation: row.generation,
       halt,
-      error,
+      error: error ?? this.#uploadFailure,
       isPaused,
       isMissing,
       caughtUpMs,
