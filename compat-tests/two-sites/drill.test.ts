@@ -1,7 +1,7 @@
 /**
- * The disaster recovery of docs/mirroring.md, with that page's own commands, over a round trip of 60 ms: a first copy, an
- * outage of the link, a switch and back, a lost primary, a failover and a failback. Every acknowledged record must be in
- * both clusters, unless retention has deleted it or the failover has lost it, and the failback has listed it.
+ * The disaster recovery of docs/mirroring.md, with that page's own commands, over a round trip of 60 ms: a first copy,
+ * an outage of the link, a switch and back, a lost primary, a failover and a failback. Every acknowledged record must
+ * be in both clusters, unless retention has deleted it or the failover has lost it, and the failback has listed it.
  */
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -20,8 +20,8 @@ export function openRead(clock: Clock, replica: Replica, request: ReadRequest, w
 }
 
 /**
- * A copy of the committed batch that has the offset, or of the next one; empty if there is none. It waits for the disk or
- * the store. @throws KAFKA_STORAGE_ERROR while the store fails; OFFSET_OUT_OF_RANGE; DiskError
+ * A copy of the committed batch that has the offset, or of the next one; empty if there is none. It waits for the disk
+ * or the store. @throws KAFKA_STORAGE_ERROR while the store fails; OFFSET_OUT_OF_RANGE; DiskError
  */
 export async function readBatch(replica: Replica, offset: number): Promise<Uint8Array> {
   for (let isPrepared = false; ; isPrepared = true) {

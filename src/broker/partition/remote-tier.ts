@@ -29,7 +29,10 @@ export interface RemoteWait {
 /** Whether the leader's log has records of this epoch up to and including the offset. */
 export type LineageCheck = (epoch: number, offset: number) => Promise<boolean>;
 
-/** How a leader truncates into the remote tier: it restarts its local log at the segment that is cut, and refills it. */
+/**
+ * How a leader truncates into the remote tier: it restarts its local log at the segment that is cut, and refills
+ * it.
+ */
 export interface Rewind {
   restart(): Promise<void>;
   /** The next batches of that segment below the truncation offset; empty at the end. */

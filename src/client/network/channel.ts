@@ -6,8 +6,9 @@
  * never retries: on a disconnect it rejects all in-flight requests, and the caller decides. The next request
  * reconnects, after a backoff that doubles with each failed attempt. The backoff counts toward a request's timeout.
  *
- * A request that times out in flight closes the connection, because later responses would be queued behind it. On a slow
- * link a large request or response may take longer than the timeout, which therefore restarts while its bytes move.
+ * A request that times out in flight closes the connection, because later responses would be queued behind it. On a
+ * slow link a large request or response may take longer than the timeout, which therefore restarts while its bytes
+ * move.
  */
 
 import { assert } from "../../../base/assert.ts";

@@ -11,7 +11,6 @@ export const DISTANT_CONNECTIONS = 8;
 const DISTANT_ROUND_TRIP_MS = 8;
 /** A response of this size shows a backlog. */
 export const BACKLOG_BYTES: number = 512 << 10;
-const RESPONSE_BYTES_MIN = 16 << 10;
 
 export const isDistant = (roundTripMs: number): boolean => roundTripMs >= DISTANT_ROUND_TRIP_MS;
 
@@ -22,26 +21,4 @@ export const isDistant = (roundTripMs: number): boolean => roundTripMs >= DISTAN
 export function connectionOf({ topic, partition }: TopicPartition, count: number): number {
   if (count === 1) return 0;
   return (portableXxHash32(new TextEncoder().encode(topic)) + partition + Math.floor(partition / count)) % count;
-}
-
-/** The size of a response that a connection carries in a given time, judged by its last large response. */
-export class ResponseSize {
-  private readonly targetMs: number;
-  private sizeBytes = 1 << 20;
-
-  constructor(targetMs: number) {
-    this.targetMs = targetMs;
-  }
-
-  get bytes(): number {
-    return this.sizeBytes;
-  }
-
-  /** `elapsedMs` counts from the request. A small response says nothing, because its long poll may have waited. */
-  received(sizeBytes: number, elapsedMs: number): void {
-    const isLate = elapsedMs > 2 * this.targetMs && sizeBytes >= RESPONSE_BYTES_MIN;
-    if (sizeBytes < this.sizeBytes / 2 && !isLate) return;
-    const carried = Math.floor((sizeBytes * this.targetMs) / Math.max(1, elapsedMs));
-    this.sizeBytes = Math.max(RESPONSE_BYTES_MIN, carried);
-  }
 }

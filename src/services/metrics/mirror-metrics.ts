@@ -1,4 +1,7 @@
-/** The metrics of the mirror partitions that this broker leads, and of the mirrors that it coordinates; none without a mirror. */
+/**
+ * The metrics of the mirror partitions that this broker leads, and of the mirrors that it coordinates; none without
+ * a mirror.
+ */
 import type { MirrorHealth, Mirrors, TopicLag } from "../../broker/apis/handler/mirrors.ts";
 import { type Family, sample } from "../../common/http/exposition.ts";
 

@@ -25,6 +25,8 @@ export interface Missed {
   readonly endOffset: number;
 }
 
+export const NONE_MISSED: Missed = { count: 0, endOffset: 0 };
+
 export interface TopicRow {
   /** In this cluster. Leaders copy nothing into a topic with another id. */
   readonly topicId: string;
@@ -41,7 +43,10 @@ export interface TopicRow {
   readonly pause: Pause | null;
   /** By partition, for a topic that had records already: its leader epoch before it became read-only. */
   readonly adoptedEpochs?: readonly number[];
-  /** By partition, for such a topic: the source never had the records below these offsets, so it has not deleted them. */
+  /**
+   * By partition, for such a topic: the source never had the records below these offsets, so it has not deleted
+   * them.
+   */
   readonly historyEndOffsets?: readonly number[];
   /** By partition. */
   readonly missed?: readonly Missed[];

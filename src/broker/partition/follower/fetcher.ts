@@ -9,6 +9,7 @@
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
+import { ResponseSize } from "../../../../base/response-size.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import { ApiVersions } from "../../../../protocol/generated/api-versions.ts";
 import {
@@ -20,7 +21,7 @@ import {
 import type { Message } from "../../../../protocol/message.ts";
 import { ownVersionsRequest } from "../../../../protocol/versions-request.ts";
 import type { CommitListener } from "../../../../storage/log/commit-ticket.ts";
-import { BACKLOG_BYTES, isDistant, ResponseSize } from "../../../client/network/long-links.ts";
+import { BACKLOG_BYTES, isDistant } from "../../../client/network/long-links.ts";
 import type { ChangeWatcher } from "../change-watchers.ts";
 import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
@@ -81,7 +82,10 @@ export interface FetcherOptions {
   readonly traffic: { replicationBytesIn: number };
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called after each response and before the next request, when moving a partition to another fetcher loses nothing. */
+  /**
+   * Called after each response and before the next request, when moving a partition to another fetcher loses
+   * nothing.
+   */
   readonly betweenFetches?: (hasBacklog: boolean) => void;
 }
 

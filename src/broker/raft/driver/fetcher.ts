@@ -7,12 +7,12 @@
 
 import { AssertionError } from "../../../../base/assert.ts";
 import { type Cancel, DiskError } from "../../../../base/ports.ts";
+import { ResponseSize } from "../../../../base/response-size.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import { Fetch, type FetchResponse, type PartitionData } from "../../../../protocol/generated/fetch.ts";
 import { FetchSnapshot, type FetchSnapshotResponse } from "../../../../protocol/generated/fetch-snapshot.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { isDiskFull } from "../../../../storage/files/disk-full.ts";
-import { ResponseSize } from "../../../client/network/long-links.ts";
 import type { Since, VoterSet } from "../state.ts";
 import { decodeBatches, decodeControl, wholeBatches } from "./batches.ts";
 import type { RaftClient } from "./client.ts";

@@ -7,7 +7,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { api } from "../../../broker/apis/handler/api.ts";
 import { onCluster } from "../../../broker/apis/security/access.ts";
-import { ExportScramKeys, type ScramKeysResponse, scramKeysOf } from "../../../client/admin/scram-keys.ts";
+import { ExportScramKeys, type ScramKeysResponse, scramKeysOf } from "../../../client/network/scram-keys.ts";
 
 const WHO_MAY =
   "Only a super user may read them, without a delegation token. A cluster without an authorizer gives them out only on its inter-broker listener.";

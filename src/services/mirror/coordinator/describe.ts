@@ -2,9 +2,8 @@
 
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { isStopped } from "../controller.ts";
-import { NONE_MISSED } from "../leader/gaps.ts";
 import type { PartitionStatus } from "../leader/requests.ts";
-import type { Missed } from "../state.ts";
+import { type Missed, NONE_MISSED } from "../state.ts";
 import type { MirrorDescription, Pause, TopicDescription } from "../types.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 

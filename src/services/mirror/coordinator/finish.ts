@@ -1,3 +1,4 @@
+/** Ends a promotion or failover: stop the copy, seal the logs, make the topics writable. Each step may be repeated. */
 import { inParallelUntilFailure } from "../../../../base/parallel.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { changeMetadata, firstNames, LOCAL_REQUESTS, published, waitFor } from "../context.ts";

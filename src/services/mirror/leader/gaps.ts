@@ -1,8 +1,6 @@
 /** Counts the offsets that the source deleted before they were copied. The coordinator stores the sum in each round. */
 import { assert } from "../../../../base/assert.ts";
-import type { Missed } from "../state.ts";
-
-export const NONE_MISSED: Missed = { count: 0, endOffset: 0 };
+import { type Missed, NONE_MISSED } from "../state.ts";
 
 export class Gaps {
   /** Of this leader. */

@@ -2,18 +2,13 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import type { Cancel } from "../../../../base/ports.ts";
+import { ResponseSize } from "../../../../base/response-size.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicPartition } from "../../../client/admin/topics.ts";
 import type { SocketClient } from "../../../client/client.ts";
 import { FetchLoop, type FetchSummary } from "../../../client/consumer/fetch-loop.ts";
 import type { PartitionFeed, Position, PositionOwner } from "../../../client/consumer/partition-feed.ts";
-import {
-  BACKLOG_BYTES,
-  connectionOf,
-  DISTANT_CONNECTIONS,
-  isDistant,
-  ResponseSize,
-} from "../../../client/network/long-links.ts";
+import { BACKLOG_BYTES, connectionOf, DISTANT_CONNECTIONS, isDistant } from "../../../client/network/long-links.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { MirrorContext } from "../context.ts";
 import type { CopiedPartition, Fetched, SourceLeader } from "./copied-partition.ts";

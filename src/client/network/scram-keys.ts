@@ -3,8 +3,8 @@ import type { ScramCredentialUpsertion } from "../../../protocol/generated/alter
 import type { Message } from "../../../protocol/message.ts";
 import { importedScramKeys } from "../../common/security/sasl/scram-keys.ts";
 import type { Client } from "../client.ts";
-import { OWN_KEYS_FROM } from "../network/api-versions.ts";
-import { ChannelError } from "../network/channel-error.ts";
+import { OWN_KEYS_FROM } from "./api-versions.ts";
+import { ChannelError } from "./channel-error.ts";
 
 type Keys<Form> = { readonly salt: Form; readonly storedKey: Form; readonly serverKey: Form };
 
