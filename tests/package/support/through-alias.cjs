@@ -66,7 +66,10 @@ async function instrumented() {
   await producer.send({ topic: "patched", messages: [{ value: "v" }] });
   await producer.disconnect();
   const subscription = { topics: ["patched"], fromBeginning: true };
-  const [consumer, worker] = [new Kafka(client).consumer({ groupId: "loop" }), new Kafka(client).shareConsumer({ groupId: "queue" })];
+  const [consumer, worker] = [
+    new Kafka(client).consumer({ groupId: "loop" }),
+    new Kafka(client).shareConsumer({ groupId: "queue" }),
+  ];
   await Promise.all([consumer.subscribe(subscription), worker.subscribe(subscription)]);
   const stop = new AbortController();
   for await (const _ of consumer.messages({ signal: stop.signal })) stop.abort();
