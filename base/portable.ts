@@ -33,3 +33,8 @@ export function withResolvers<Value>(): Resolvers<Value> {
   });
   return { promise, resolve, reject };
 }
+
+/** As `RegExp.escape`, for text outside of a character class. */
+export function escapeRegExp(text: string): string {
+  return text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
+}

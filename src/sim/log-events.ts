@@ -1,4 +1,5 @@
 /** The log lines from which the checkers learn what a node did. A test checks that they match the source. */
+import { escapeRegExp } from "../../base/portable.ts";
 
 export interface LogEvent {
   readonly file: string;
@@ -8,7 +9,7 @@ export interface LogEvent {
 }
 
 function event(file: string, template: string): LogEvent {
-  const literals = template.split(/\$\{[^}]*\}/).map((text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
+  const literals = template.split(/\$\{[^}]*\}/).map(escapeRegExp);
   const pattern = new RegExp(literals.join("([^\\s,]+)"));
   return { file, template, match: (message) => pattern.exec(message)?.slice(1) ?? null };
 }
