@@ -161,6 +161,7 @@ const inputs = {
   "PUT /api/v1/connectors/{connector}/config": { config: {} },
   "POST /api/v1/groups/{group}/reset-offsets": { to: "earliest" },
   "POST /api/v1/mirrors": { name: "m", topics: "x" },
+  "POST /api/v1/mirrors/{mirror}/switch": { reverse: { properties: {} } },
   "PATCH /api/v1/quotas": { entity: { user: "x" }, values: { producer_byte_rate: 1000 } },
   "POST /api/v1/topics": { name: "made" },
   "POST /api/v1/topics/{topic}/partitions": { count: 2 },
