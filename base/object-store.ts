@@ -31,9 +31,9 @@ export interface ObjectStore {
 export interface ExclusiveStore extends ObjectStore {
   /**
    * The object appears whole or not at all, and is durable once this resolves. False if the key exists, which may be
-   * the work of this call's own first attempt. In a directory, only the owner may read an object that `isSecret`.
+   * the work of this call's own first attempt.
    */
-  create(key: string, bytes: Uint8Array, isSecret?: boolean): Promise<boolean>;
+  create(key: string, bytes: Uint8Array): Promise<boolean>;
 }
 
 /** A store in which one listing shows whether objects are lost or truncated. */

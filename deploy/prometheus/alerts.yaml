@@ -295,6 +295,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Listener {{ $labels.listener }} on {{ $labels.instance }} cannot use its new certificates; the node's log says why."
+      - alert: OdradekFailedLogins
+        expr: sum by (job, instance, listener) (increase(kafka_server_socket_server_metrics_failed_authentication_total[10m])) > 20
+        labels: { severity: warning }
+        annotations:
+          summary: "Listener {{ $labels.listener }} on {{ $labels.instance }} rejects many logins; the node's log says why."
+      - alert: OdradekFailedHttpLogins
+        expr: sum by (job, instance) (increase(odradek_http_failed_authentication_total[10m])) > 20
+        labels: { severity: warning }
+        annotations:
+          summary: "The HTTP listener of {{ $labels.instance }} rejects many logins; the node's log says why."
       - alert: OdradekAuditEventsLost
         expr: sum by (job, instance) (increase(odradek_audit_events_lost_total[1h])) > 0
         labels: { severity: warning }

@@ -150,7 +150,7 @@ function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<numbe
     const accept = server.adopt(spec, { port: listener.port, close });
     return ingress?.before(spec.name, accept) ?? accept;
   };
-  boundPorts.serveWith({ adopt }, loginRules(config, services, loggingAs("security", ports)));
+  boundPorts.serveWith({ adopt }, loginRules(config, services, loggingAs("security", ports), cleanup));
 }
 
 const loadIngress = (): typeof import("./ingress.ts") => require("./ingress.ts");

@@ -3,6 +3,7 @@
  * the quorum must be told the bound ones. Connections wait at the gate until the node is ready.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import type { Address, Link, LinkEvents, Listener, Net } from "../../base/ports.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
@@ -30,6 +31,8 @@ export interface BoundPorts {
   tlsOf(listener: string): ListenerTls | null;
   /** As bound; null if this node has no such listener. */
   addressOf(listener: string): Address | null;
+  /** The SASL rules that `serveWith` was given; undefined for a listener without SASL. */
+  loginOf(listener: string): ListenerSpec["login"];
   /** Hands the ports to the server, which accepts their connections once the gate opens. */
   serveWith(server: Pick<Server, "adopt">, loginOf: (listener: string) => ListenerSpec["login"]): void;
 }
@@ -72,7 +75,12 @@ export async function bindListeners(
     const listener = await gate.listen(address, (link) => (bound.get(name)?.accept ?? drop)(link), spec.tls);
     bound.set(name, { spec, listener, accept: drop });
   }
+  let servedLoginOf: BoundPorts["loginOf"] | null = null;
   return {
+    loginOf: (name) => {
+      assert(servedLoginOf !== null, "the Kafka listeners are served before any other");
+      return servedLoginOf(name);
+    },
     advertised: await advertise(config, gate, (name) => bound.get(name)?.listener.port ?? 0),
     tlsOf,
     addressOf: (name) => {
@@ -80,6 +88,7 @@ export async function bindListeners(
       return port === undefined ? null : { host: port.spec.host, port: port.listener.port };
     },
     serveWith: (server, loginOf) => {
+      servedLoginOf = loginOf;
       for (const [name, port] of bound)
         port.accept = server.adopt({ ...port.spec, login: loginOf(name) }, port.listener);
     },

@@ -21,6 +21,7 @@ import type { Lifecycle } from "../broker/lifecycle/lifecycle.ts";
 import { isDiskFault } from "../broker/metadata/broker-health.ts";
 import { changesBetween } from "../broker/metadata/changes.ts";
 import { configOf, type MetadataImage } from "../broker/metadata/image.ts";
+import { holdsPasswords } from "../broker/metadata/state-topics.ts";
 import { topicRules } from "../broker/partition/configs/topic-settings.ts";
 import { FetchSessions } from "../broker/partition/fetch/sessions.ts";
 import { LocalPartitions } from "../broker/partition/local-partitions.ts";
@@ -111,6 +112,9 @@ function createPartitions(
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
     isCordoned: (path) => isCordoned(config, path),
     rulesFor: (topic) => topicRules(config.topic(topic), nodeId),
+    logOpened: ({ topic, directory }) => {
+      if (holdsPasswords(foundation.metadata.publisher.image, topic)) ports.disk.makePrivate?.(directory);
+    },
     flushBeforeAck: config.get("odradek.flush.before.ack") ? () => true : () => false, // it is not dynamic
     ...taskTimes(config),
     cleaner: cleanerSettings(config),

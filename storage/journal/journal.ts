@@ -159,6 +159,7 @@ export class Journal {
     const { disk, path } = this.options;
     for (const name of JOURNAL_FILES) {
       const file = disk.open(`${path}/${name}`, { direct: true });
+      disk.makePrivate?.(`${path}/${name}`); // it has records of every topic, also of those with passwords
       const lap = this.files.length;
       this.files.push({ file, logs: new Set(), lap, id: new Uint8Array(0), position: 0, sizeBytes: ALIGNMENT });
     }

@@ -237,7 +237,7 @@ test("one restore brings back users and settings too, after an interruption; cre
     [false, false, true],
   ]);
   const modesOf = (name) => manifestsOf(name).map((path) => statSync(path).mode & 0o777);
-  expect([modesOf("names"), modesOf("keys")]).toEqual([[0o666 & ~process.umask()], [0o600, 0o600]]);
+  expect([modesOf("names"), modesOf("keys")]).toEqual([[0o600], [0o600, 0o600]]);
 
   await using fresh = await site(2, authorizer);
   const run = (location, ...args) => fresh.run("restore", "--from", location, ...args);

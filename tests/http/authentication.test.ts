@@ -44,6 +44,9 @@ test("it takes the security of the strictest broker listener, unless one is name
   expect(chosen({})).toBe("SASL_PLAINTEXT");
   expect(chosen({ "ssl.client.auth": "required" })).toBe("SSL");
   expect(chosen({ "odradek.http.security.listener": "ssl" })).toBe("SSL");
+  const between = { "inter.broker.listener.name": "SASL_SSL", "odradek.http.listener": ":0" };
+  for (const host of ["", "broker.example"])
+    expect(chosen({ listeners: `SASL_PLAINTEXT://:1,SASL_SSL://${host}:2`, ...between })).toBe("SASL_SSL");
   expect(() => chosen({ "odradek.http.security.listener": "OTHER" })).toThrow("expected one of");
 });
 
@@ -93,12 +96,35 @@ test("Basic takes PLAIN and SCRAM credentials, and a deleted one stops working a
     "User:admin",
     "User:sam",
   ]);
+  await client.sendToAny(AlterUserScramCredentials, { deletions: [], upsertions: [{ ...credential, name: "jürgen" }] });
+  for (const encoding of ["utf8", "latin1"]) {
+    const authorization = `Basic ${Buffer.from("jürgen:a:b", encoding).toString("base64")}`;
+    expect(await principalWith({ authorization })).toBe("User:jürgen");
+  }
   const wrong = [basic("admin", "x"), basic("admin", ""), basic("sam", "a"), basic("admin\0admin", "admin-secret")];
   for (const headers of [...wrong, { authorization: "Basic !" }, { authorization: "Bearer a.b.c" }])
     expect(await principalWith(headers)).toBe(401);
   expect((await cluster.http[0]("GET /session")).headers.get("www-authenticate")).toStartWith("Basic ");
   await client.sendToAny(AlterUserScramCredentials, { deletions: [credential], upsertions: [] });
   expect(await principalWith(basic("sam", "a:b"))).toBe(401);
+});
+
+test("a failed login is counted, and logged with its reason but without secrets", async () => {
+  cluster = await startCluster(1, { ...withUsers(["alice"]), "odradek.log.level": "info" });
+  const jaas = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="hush";';
+  const client = await cluster.client("alice", { "sasl.jaas.config": jaas });
+  await expect(client.metadata(null)).rejects.toThrow("Invalid username or password");
+  for (const user of ["alice", "alice", "hush"]) expect(await principalWith(basic(user, "hush"))).toBe(401);
+  const lines = cluster.errors.filter((line) => line.includes("Failed authentication"));
+  expect(lines).toEqual([
+    expect.stringMatching(/Closing .*wrong password for user "alice"/),
+    expect.stringContaining('HTTP listener: wrong password for user "alice"'),
+    expect.stringContaining("HTTP listener: unknown user"),
+  ]);
+  expect(cluster.errors.join()).not.toContain("hush");
+  const { text } = await cluster.http[0]("GET //metrics", undefined, basic("admin"));
+  expect(text).toMatch(/_failed_authentication_total\{listener="CLIENT",networkProcessor="0"\} [1-9]/);
+  expect(text).toContain("odradek_http_failed_authentication_total 3");
 });
 
 test("Bearer takes a signed token, and a tail ends with its session", async () => {

@@ -42,7 +42,7 @@ beforeAll(async () => {
   };
   cluster = await startCluster(2, settings, [{}, byEmail]);
   for (const { services } of cluster.nodes)
-    spyOn(services.logger, "info").mockImplementation((line) => logged.push(line));
+    spyOn(services.failedLogins.http, "log").mockImplementation((...parts) => logged.push(parts.join(": ")));
   await cluster.http[0]("PUT /users/scram", { mechanism: "SCRAM-SHA-512", password: "x" }, admin);
   await grant("staff", "viewer");
 });

@@ -58,7 +58,7 @@ function standIn(): Services {
   const activity = counters({ rebalances: counters({}) });
   const services = {
     clock: { loop, nowMs: () => 0 },
-    config: { static: { isBroker: true, isController: true }, get: () => [] },
+    config: { static: { isBroker: true, isController: true, listeners: [{ name: "" }] }, get: () => [] },
     image: emptyImage,
     quorum: () => counters({ voters: [counters({ endpoints: [] })], progress: [counters({})] }),
     routing: { faults: () => ({ blocked: [{ listener: "l", target: 1 }], nameless: [] }) },

@@ -29,6 +29,7 @@ export interface ReplicaManagerOptions {
   readonly onLateReplica?: (topic: string, partition: number) => void;
   /** The live settings of a topic's partitions. */
   readonly rulesFor: (topic: string) => () => TopicRules;
+  readonly logOpened?: (log: { readonly topic: string; readonly directory: string }) => void;
   /** `odradek.flush.before.ack` */
   readonly flushBeforeAck: () => boolean;
   /** `log.initial.task.delay.ms`: the delay from startup to the first retention check and log checkpoints. */

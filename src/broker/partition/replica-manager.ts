@@ -448,6 +448,7 @@ export class ReplicaManager {
     const hosted = this.hostedTopic(topic);
     try {
       const log = await this.placement.open(topic, partition, this.started);
+      this.options.logOpened?.(log);
       const replica = new Replica(log, topic.id, this.options.nodeId, hosted.rules, this.shared);
       if (!this.image.topicsById.has(topic.id)) return await this.deleteLog({ topic, partition, replica });
       hosted.partitions.set(partition, replica);

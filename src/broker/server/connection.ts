@@ -56,7 +56,7 @@ export interface ConnectionContext {
   closed(connection: Connection): void;
   /** Logs invalid client input, rate-limited. */
   reportBadInput(connection: Connection, reason: string): void;
-  reportFailedLogin?(connection: Connection, method: string): void;
+  reportFailedLogin?(connection: Connection, method: string, reason?: string): void;
 }
 
 /** The listener that accepted the connection. */
@@ -333,8 +333,8 @@ export class Connection
     this.#context.reportBadInput(this, reason);
   }
 
-  reportFailedLogin(method: string): void {
-    this.#context.reportFailedLogin?.(this, method);
+  reportFailedLogin(method: string, reason?: string): void {
+    this.#context.reportFailedLogin?.(this, method, reason);
   }
 
   resume(): void {

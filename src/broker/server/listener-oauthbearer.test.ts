@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { CleanupStack } from "../../../base/cleanup-stack.ts";
 import type { HttpQuestion } from "../../../base/ports.ts";
 import { Prng } from "../../../base/prng.ts";
 import { FakeClock } from "../../../base/testing/fake-clock.ts";
@@ -47,7 +48,7 @@ function tokenOf(claims: Claims = {}, by: { kid: string; privateKey: KeyObject }
 }
 
 /** Takes the identity provider's responses. The last one repeats; null means no response. */
-function listener(changed: Given = {}, responses: (string | null)[] = [keySet(first)]) {
+function listener(changed: Given = {}, responses: (string | null)[] = [keySet(first)], cleanup?: CleanupStack) {
   const clock = new FakeClock(NOW_S * 1000);
   const requests: string[] = [];
   const warnings: string[] = [];
@@ -61,7 +62,7 @@ function listener(changed: Given = {}, responses: (string | null)[] = [keySet(fi
   };
   const logger = { warn: (line: string) => void warnings.push(line), debug: () => {} };
   const ports = { clock, random: new Prng(1), net: { ask }, logger } as unknown as Parameters<typeof loginRules>[2];
-  const rules = loginRules(configWith(changed), {} as Services, ports)("SASL_PLAINTEXT");
+  const rules = loginRules(configWith(changed), {} as Services, ports, cleanup)("SASL_PLAINTEXT");
   if (rules === undefined) throw new Error("the listener has no SASL rules");
   /** The user, or "rejected". */
   const logIn = async (token: string) => {
@@ -72,7 +73,7 @@ function listener(changed: Given = {}, responses: (string | null)[] = [keySet(fi
   const hang = () => {
     hangs = true;
   };
-  return { clock, requests, warnings, logIn, hang };
+  return { clock, requests, warnings, logIn, hang, rules };
 }
 
 test.each<[string, Given, Claims, string]>([
@@ -131,6 +132,45 @@ test("old keys are refreshed, and a removed key is no longer valid", async () =>
   expect(await logIn(tokenOf())).toBe("alice");
   clock.advance(1);
   expect(await logIn(tokenOf())).toBe("rejected");
+});
+
+test("keys are refreshed without a login, so that an outage does not bring back a withdrawn one", async () => {
+  const cleanup = new CleanupStack();
+  const refresh = { "sasl.oauthbearer.jwks.endpoint.refresh.ms": "20000" };
+  const { clock, logIn, requests } = listener(refresh, [keySet(first), null, keySet(second), null], cleanup);
+  const pass = async (seconds: number) => {
+    for (let n = 0; n < seconds; n++) {
+      await new Promise(setImmediate);
+      clock.advance(1_000);
+    }
+  };
+  await pass(240);
+  const claims = { exp: NOW_S + 9_000 };
+  expect([await logIn(tokenOf(claims)), await logIn(tokenOf(claims, second))]).toEqual(["rejected", "alice"]);
+  await cleanup.unwind();
+  const count = requests.length;
+  await pass(60);
+  expect(requests.length).toBe(count);
+});
+
+test.each<[Given, Claims, string]>([
+  [
+    { "sasl.oauthbearer.expected.audience": "kafka" },
+    { aud: "account" },
+    'aud claim is "account", but sasl.oauthbearer.expected.audience is kafka',
+  ],
+  [{}, { aud: "account" }, 'aud claim is "account", but sasl.oauthbearer.expected.audience is not set'],
+  [
+    { "sasl.oauthbearer.expected.issuer": "us" },
+    {},
+    "iss claim is missing, but sasl.oauthbearer.expected.issuer is us",
+  ],
+  [{}, { exp: 2, iat: 1 }, "has expired"],
+])("a rejected token has its reason: %j %j", async (changed, claims, reason) => {
+  const step = await listener(changed).rules.begin("OAUTHBEARER")(
+    Buffer.from(`n,,\x01auth=Bearer ${tokenOf(claims)}\x01\x01`),
+  );
+  expect(step).toMatchObject({ type: "challenge", rejection: expect.stringContaining(reason) });
 });
 
 test("cached keys stay valid while the provider hangs", async () => {

@@ -86,7 +86,7 @@ test("a delegation token authenticates as its owner if the node has the token se
   });
   const [known, unknown] = await Promise.all(outcomes);
   expect(known).toMatchObject({ type: "authenticated", user: "a:b", expiresAtMs: 77, isByToken: true });
-  expect(unknown).toEqual({ type: "refused", message: null });
+  expect(unknown).toMatchObject({ type: "refused", message: null });
 });
 
 test("a PLAINTEXT listener does not authenticate", () => {

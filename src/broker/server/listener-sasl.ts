@@ -1,4 +1,6 @@
 /** The SASL rules of a listener. PLAIN users come from its JAAS configuration, SCRAM users from the metadata. */
+import type { CleanupStack } from "../../../base/cleanup-stack.ts";
+import { messageOf } from "../../../base/message-of.ts";
 import type { Ports, Random } from "../../../base/ports.ts";
 import { principalOf, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
 import { tokenSettings } from "../../common/config/oauthbearer.ts";
@@ -26,18 +28,23 @@ import type { LoginRules } from "./login.ts";
 type SaslPorts = Pick<Ports, "clock" | "disk" | "logger" | "net" | "random">;
 type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId">;
 
-/** Undefined for a listener without SASL. As in Apache, a listener keeps the settings that it had at startup. */
+/**
+ * Undefined for a listener without SASL. As in Apache, a listener keeps the settings that it had at startup. Its rules
+ * are made once, and shared with the HTTP listeners. Background work runs only with a `cleanup` that ends it.
+ */
 export function loginRules(
   { static: config }: LiveConfig,
   services: Credentials,
   ports: SaslPorts,
+  cleanup?: CleanupStack,
 ): (listener: string) => LoginRules | undefined {
-  return (listener) => {
+  const made = new Map<string, LoginRules | undefined>();
+  const make = (listener: string): LoginRules | undefined => {
     if (!asksForLogin(config, listener)) return undefined;
     const get = listenerConfig(config.originals, listener);
     const enabled = enabledMechanisms(config, listener);
     const passwords = enabled.includes("PLAIN") ? plainPasswords(loginOf(config, listener, "PLAIN")) : new Map();
-    const check = enabled.includes("OAUTHBEARER") ? tokenCheck(config, listener, ports) : async () => null;
+    const check = enabled.includes("OAUTHBEARER") ? tokenCheck(config, listener, ports, cleanup) : async () => null;
     const kerberos = enabled.includes("GSSAPI") ? kerberosExchanges(config, listener, ports.net) : null;
     const begin = (mechanism: Mechanism): ServerExchange => {
       if (mechanism === "PLAIN") return plainServer(passwords);
@@ -57,6 +64,7 @@ export function loginRules(
       failureDelayMs: get("connection.failed.authentication.delay.ms"),
     };
   };
+  return (listener) => made.getOrInsertComputed(listener, make);
 }
 
 function acceptsOAuth(config: StaticConfig): boolean {
@@ -66,17 +74,17 @@ function acceptsOAuth(config: StaticConfig): boolean {
 }
 
 /** The reason for rejecting a token is logged, and never sent to the client. */
-function tokenCheck(config: StaticConfig, listener: string, ports: SaslPorts): TokenCheck {
+function tokenCheck(config: StaticConfig, listener: string, ports: SaslPorts, cleanup?: CleanupStack): TokenCheck {
   const { jwks, rules } = tokenSettings(config, listener);
   const keys = new Jwks(jwks, ports);
   const groupsClaim = config.values.get("odradek.oauth.groups.claim")?.text?.trim() ?? "";
   void keys.current(); // fetched now, so that a wrong URL is logged at startup
+  cleanup?.defer(keys.keepFresh());
   return async (token) => {
     try {
       return await bearerOf(token, { ...rules, groupsClaim }, keys, ports.clock);
     } catch (failure) {
-      ports.logger.debug(`Rejected an OAUTHBEARER token on listener ${listener}: ${(failure as Error).message}`);
-      return null;
+      return messageOf(failure);
     }
   };
 }

@@ -39,8 +39,8 @@ export interface LoginRules {
 export interface LoginConnection extends ConnectionFacts {
   /** Closes the connection after the current response. */
   endAfterReply(): void;
-  reportBadInput(reason: string): void;
-  reportFailedLogin(method: string): void;
+  /** Counts and audits the failure, and logs its reason. */
+  reportFailedLogin(method: string, reason: string): void;
 }
 
 export interface LoginOptions {
@@ -65,8 +65,6 @@ type State =
 const REAUTH_INTERVAL_MS = 1_000;
 const REPLY_BYTES = 512;
 const TEXT_MAX = 60;
-/** A cause may quote client input. */
-const CAUSE_MAX = 500;
 
 export class Login {
   readonly #options: LoginOptions;
@@ -77,6 +75,8 @@ export class Login {
   #groups: TokenGroups | undefined;
   #isByToken = false;
   #isReauthentication = false;
+  /** A rejected OAUTHBEARER token is reported at once, because the client may close instead of acknowledging it. */
+  #isFailureReported = false;
   #expiresAtMs = Infinity;
   /** The lifetime sent to the client; 0 if the session does not expire. */
   #sessionMs = 0;
@@ -174,10 +174,11 @@ export class Login {
   #rawToken(frame: Uint8Array): Outcome | Promise<Outcome> {
     return this.#next(frame, (step) => {
       if (step.type !== "refused") return sized(step.token);
+      const reason = withCause(step.message ?? this.#defaultFailureMessage(), step.cause);
       // Kafka does not delay the close for a failure that has no client message.
-      if (step.message !== null) return this.#fail(null, step.message);
-      this.#options.connection.reportFailedLogin(`SASL ${this.#mechanism}`);
-      throw new BadRequest(withCause(this.#defaultFailureMessage(), step.cause));
+      if (step.message !== null) return this.#fail(null, reason);
+      this.#report(reason);
+      return null;
     });
   }
 
@@ -218,7 +219,12 @@ export class Login {
   }
 
   #applyStep(step: ServerStep): ServerStep {
+    if (step.type === "challenge" && step.rejection !== undefined) {
+      this.#isFailureReported = false;
+      this.#report(`invalid ${this.#mechanism} token (${step.rejection})`);
+    }
     if (step.type !== "authenticated") return step;
+    this.#isFailureReported = false;
     const { user } = step;
     if (this.#isReauthentication && user !== this.#user) {
       const message = `Cannot change principals during re-authentication from User.${this.#user}: User.${user}`;
@@ -244,12 +250,17 @@ export class Login {
     return `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanism}`;
   }
 
+  #report(reason: string): void {
+    if (this.#isFailureReported) return;
+    this.#isFailureReported = true;
+    this.#options.connection.reportFailedLogin(`SASL ${this.#mechanism ?? "handshake"}`, reason);
+  }
+
   /** Delays the response, if any, and the close. This slows down password guessing. */
   #fail(response: Outcome, reason: string): Promise<Outcome> {
     const { connection, rules, clock } = this.#options;
     connection.endAfterReply();
-    connection.reportFailedLogin(`SASL ${this.#mechanism ?? "handshake"}`);
-    connection.reportBadInput(`Failed authentication: ${reason.replace(/\p{Cc}/gu, "?")}`);
+    this.#report(reason);
     return new Promise((resolve) => {
       let unsubscribe = () => {};
       const cancel = clock.after(rules.failureDelayMs, () => {
@@ -262,7 +273,7 @@ export class Login {
 }
 
 function withCause(message: string, cause: string | undefined): string {
-  return cause === undefined ? message : `${message} (${cause.slice(0, CAUSE_MAX).replace(/\p{Cc}/gu, "?")})`;
+  return cause === undefined ? message : `${message} (${cause})`;
 }
 
 /** In every ApiVersions version, the error code follows the size and the correlation id (KIP-511). */

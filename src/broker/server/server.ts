@@ -4,6 +4,7 @@ import { free } from "../../../base/free-buffer.ts";
 import type { Cancel, Clock, Link, LinkEvents, Listener, Logger, Net, TlsServer, Work } from "../../../base/ports.ts";
 import { FrameBuffers } from "../../../protocol/frame-cutter.ts";
 import { failedLogin } from "../../common/audit/event.ts";
+import { FailedLogins } from "../../common/security/failed-logins.ts";
 import type { AnyApi, ListenerKind } from "../apis/handler/api.ts";
 import type { Services } from "../apis/handler/services.ts";
 import type { Arrival } from "../quota/connection-rates.ts";
@@ -76,6 +77,8 @@ export class Server {
     this.#limits = { broker: new ConnectionLimits(settings), controller: new ConnectionLimits(settings) };
     this.#badInput = new RateLimitedLog(clock, (line) => logger.warn(line));
     this.#rejections = new RateLimitedLog(clock, (line) => logger.info(line));
+    const failedLogins = new FailedLogins(clock, (line) => logger.warn(line));
+    parts.services.failedLogins = { kafka: failedLogins, http: new FailedLogins(clock, (line) => logger.warn(line)) };
     const garbage = new Garbage(parts.work);
     const turn = new Turn(clock);
     this.#context = {
@@ -91,8 +94,11 @@ export class Server {
       scanner: parts.work.scanner,
       closed: (connection) => this.#closed(connection),
       reportBadInput: (connection, reason) => this.#badInput.log(`Closing ${connection.id}: ${reason}`),
-      reportFailedLogin: ({ clientHost: host, listener }, method) =>
-        parts.services.audit?.noted(failedLogin({ host, interface: "kafka", listener }, method)),
+      reportFailedLogin: ({ id, clientHost: host, listener }, method, reason) => {
+        failedLogins.count(listener);
+        if (reason !== undefined) failedLogins.log(`Closing ${id}: Failed authentication`, reason);
+        parts.services.audit?.noted(failedLogin({ host, interface: "kafka", listener }, method));
+      },
     };
     this.#checkIdleLater();
   }

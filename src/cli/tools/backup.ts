@@ -1,6 +1,8 @@
 /** `odradek backup`: copies a running cluster to S3 or a directory, and lists and verifies the backups there. */
+
 import { StoreError } from "../../../base/object-store.ts";
 import type { Address } from "../../../base/ports.ts";
+import { ownerOf } from "../../broker/config/own-topics.ts";
 import type { SocketClient } from "../../client/client.ts";
 import { parseMetricsListener } from "../../common/config/endpoints.ts";
 import type { Archive } from "../../services/backup/archive/archive.ts";
@@ -84,6 +86,7 @@ async function write(given: Options, context: ToolContext, archive: Archive): Pr
   if (intervalMs > INTERVAL_MS_MAX) throw new ToolError("--interval should be at most 7d.");
   const metricsListener = listenerOf(given["metrics-listener"]);
   const connect = (): Promise<SocketClient> => context.connect(given, CLIENT_DEFAULTS);
+  let hasNotedSecrets = false;
   const run = async (
     client: SocketClient,
     committed?: (manifest: Manifest, copiedBytes: number) => void,
@@ -110,6 +113,16 @@ async function write(given: Options, context: ToolContext, archive: Archive): Pr
     committed?.(manifest, transfer.sizeBytes);
     const contents = `${counted(manifest.topics.length, "topic")} and ${counted(manifest.groups.length, "group")}`;
     context.print(`Backed up ${contents} as of ${timeText(manifest.timeMs)}; copied ${bytesText(transfer.sizeBytes)}.`);
+    const secret = manifest.topics.filter(
+      ({ name, settings }) => ownerOf(name, new Map(Object.entries(settings))) === "connect",
+    );
+    if (secret.length > 0 && !hasNotedSecrets) {
+      hasNotedSecrets = true;
+      const names = printable(secret.map(({ name }) => name).join(", "));
+      context.printError(
+        `Note: this backup has Connect's topics (${names}), and with them the connectors' passwords in the clear. Keep its location private, or leave them out with --exclude.`,
+      );
+    }
     const exitCode = reportProblems(manifest.problems, context);
     await removeOld();
     return exitCode;

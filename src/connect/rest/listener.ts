@@ -11,6 +11,7 @@ import { type HttpResponse, rejectionIn, serveHttp } from "../../common/http/ser
 import { type SharedResources, socketOf } from "../../common/http/socket.ts";
 import { type JsonValue, parseJsonInput } from "../../common/schemas/codec/json-value.ts";
 import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
+import { FailedLogins } from "../../common/security/failed-logins.ts";
 import { ConfigError } from "../api/errors.ts";
 import { HerderError } from "../herder/herder.ts";
 import type { Log } from "../worker/types.ts";
@@ -48,6 +49,7 @@ export async function listen(
   parts: ListenerParts,
 ): Promise<BoundListener> {
   const { net, shared, basicAuth, log } = parts;
+  const failedLogins = new FailedLogins({ ticksMs: () => performance.now() }, (line) => log("info", line));
   const scheme = tls === null ? "http" : "https";
   const checkOrigin = originCheckOf(parts.allowedHosts, tls !== null);
 
@@ -59,7 +61,8 @@ export async function listen(
       checkOrigin(headers);
       if (basicAuth !== null && !basicAuth(headers.authorization)) {
         if (headers.authorization === undefined) return UNAUTHORIZED;
-        log("info", `Failed authentication with ${socketOf(request).link.remote.host} on the REST API`);
+        const client = `Failed authentication with ${socketOf(request).link.remote.host} on the REST API`;
+        failedLogins.log(client, "unknown user or wrong password");
         parts.audit?.noted(failedLogin(restActor(request, false), "Basic"));
         await Bun.sleep(FAILED_AUTHENTICATION_DELAY_MS);
         return UNAUTHORIZED;

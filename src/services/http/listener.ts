@@ -27,7 +27,10 @@ export interface NodeFoundation {
   readonly ports: Ports;
   /** As advertised. */
   readonly listeners: Readonly<Record<"broker" | "controller", readonly Address[]>>;
-  readonly boundPorts: { tlsOf(listener: string): Pick<ListenerSpec, "tls" | "principalOf"> | null };
+  readonly boundPorts: {
+    tlsOf(listener: string): Pick<ListenerSpec, "tls" | "principalOf"> | null;
+    loginOf(listener: string): ListenerSpec["login"];
+  };
 }
 
 export interface ListenerParts {

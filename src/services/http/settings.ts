@@ -112,7 +112,8 @@ function isAsReachable({ host }: Endpoint, httpHost: string): boolean {
 function securityListener(config: StaticConfig, name: string, httpHost: string): Endpoint {
   const candidates = config.isBroker ? config.brokerListeners : config.listeners;
   const strictness = (each: Endpoint): number =>
-    (authenticates(config, each) ? 8 : 0) +
+    (authenticates(config, each) ? 16 : 0) +
+    (authenticates(config, each) && each.protocol.endsWith("SSL") ? 8 : 0) + // credentials never travel in the clear
     (isAsReachable(each, httpHost) ? 4 : 0) +
     (each.name === config.interBrokerListenerName ? 0 : 2) +
     (each.protocol.endsWith("SSL") ? 1 : 0);

@@ -18,6 +18,7 @@ import { balancerMetrics } from "./balancer-metrics.ts";
 import { eventLoopMetrics } from "./event-loop-metrics.ts";
 import { groupMetrics } from "./group-metrics.ts";
 import { healthMetrics } from "./health-metrics.ts";
+import { loginMetrics } from "./login-metrics.ts";
 import { mirrorMetrics } from "./mirror-metrics.ts";
 import { quorumMetrics } from "./quorum-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
@@ -41,6 +42,7 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
     ...(isController ? balancerMetrics(services) : []),
     ...quorumMetrics(services),
     ...auditMetrics(services.audit?.queue),
+    ...loginMetrics(services),
     ...tlsMetrics(services.certificates?.()),
     ...eventLoopMetrics(services.clock.loop),
     ...(services.requestMetrics === null ? [] : requestMetrics(services.requestMetrics)),

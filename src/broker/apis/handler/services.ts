@@ -20,6 +20,7 @@ import type {
 import type { VoteRequest, VoteResponse } from "../../../../protocol/generated/vote.ts";
 import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
 import type { AuditTrail } from "../../../common/audit/trail.ts";
+import type { FailedLogins } from "../../../common/security/failed-logins.ts";
 import type { LiveConfig } from "../../config/live.ts";
 import type { GroupCoordinator } from "../../groups/group-coordinator.ts";
 import type { NodeHealth } from "../../lifecycle/health/node-health.ts";
@@ -101,6 +102,8 @@ export interface Services {
   apis: readonly AnyApi[];
   /** The open connections of the Kafka listeners. Set by the server. */
   connections?: Iterable<ClientConnection>;
+  /** On the Kafka listeners, and on the HTTP ones. Set by the server. */
+  failedLogins?: { readonly kafka: FailedLogins; readonly http: FailedLogins };
   /** Set at startup with `odradek.telemetry.enable`. */
   telemetry?: ClientTelemetry;
   /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */

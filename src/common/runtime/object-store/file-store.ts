@@ -2,7 +2,7 @@
  * An object store in a directory, with the layout of Apache's LocalTieredStorage. All I/O is asynchronous: the
  * directory may be a slow network mount.
  */
-import { link, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/promises";
+import { chmod, link, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../../../base/message-of.ts";
 import { type BackupStore, type ObjectStore, StoreError } from "../../../../base/object-store.ts";
@@ -12,14 +12,21 @@ const ROOT = "kafka-tiered-storage";
 export class FileStore implements BackupStore {
   private readonly root: string;
 
+  /** A backup may hold connectors' passwords, SCRAM keys and anybody's records. Brokers share a tiered store. */
+  private readonly isPrivate: boolean;
+
   constructor(path: string, folder: string = ROOT) {
     this.root = join(path, folder);
+    this.isPrivate = folder !== ROOT;
   }
 
-  async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2], mode = 0o666): Promise<void> {
+  async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2]): Promise<void> {
     const path = join(this.root, key);
     const created = await mkdir(dirname(path), { recursive: true }).catch(fail);
-    const file = await open(path, "w", mode).catch(fail);
+    // Closing the top folder also covers the files of release 0.6 and earlier. Some file systems have no modes.
+    if (this.isPrivate && key.includes("/"))
+      await chmod(join(this.root, key.split("/")[0] as string), 0o700).catch(() => {});
+    const file = await open(path, "w", this.isPrivate ? 0o600 : 0o666).catch(fail);
     try {
       for await (const chunk of content()) await file.writeFile(chunk).catch(fail);
       await file.sync().catch(fail);
@@ -34,11 +41,11 @@ export class FileStore implements BackupStore {
   }
 
   /** Unlike a rename, a link fails if its name exists. */
-  async create(key: string, bytes: Uint8Array, isSecret = false): Promise<boolean> {
+  async create(key: string, bytes: Uint8Array): Promise<boolean> {
     const path = join(this.root, key);
     const suffix = `.${crypto.randomUUID().slice(0, 8)}.tmp`;
     try {
-      await this.put(key + suffix, bytes.length, () => [bytes], isSecret ? 0o600 : 0o666);
+      await this.put(key + suffix, bytes.length, () => [bytes]);
       await link(path + suffix, path);
       await syncDirectory(dirname(path));
       return true;

@@ -1,13 +1,13 @@
 /**
- * The public keys of an identity provider (a JWK set, RFC 7517), from a file or over HTTP. They are fetched during an
- * authentication: on first use, after the refresh interval, and when a token has an unknown key id. The cached keys
- * stay in use while the provider is unavailable.
+ * The public keys of an identity provider (a JWK set, RFC 7517), from a file or over HTTP. They are fetched at
+ * startup, after each refresh interval, and when a token has an unknown key id. The cached keys stay in use while the
+ * provider is unavailable.
  */
 
 import { createLocalJWKSet, type JWK, type JWTVerifyGetKey } from "jose";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { messageOf } from "../../../../base/message-of.ts";
-import type { Clock, Disk, Logger, Net } from "../../../../base/ports.ts";
+import type { Cancel, Clock, Disk, Logger, Net } from "../../../../base/ports.ts";
 import { filePath, fileText } from "./file-text.ts";
 
 export interface JwksSettings {
@@ -52,6 +52,25 @@ export class Jwks {
   constructor(settings: JwksSettings, ports: JwksPorts) {
     this.#settings = settings;
     this.#ports = ports;
+  }
+
+  /** Refreshes the keys without a login too. Otherwise a withdrawn key would be trusted again in the next outage. */
+  keepFresh(): Cancel {
+    const { clock } = this.#ports;
+    let cancel: Cancel | null = () => {};
+    const refreshLater = (): void => {
+      if (cancel === null || this.#isFile) return;
+      const dueMs = Math.max(this.#fetchedAtMs + this.#settings.refreshMs, this.#retryAtMs) - clock.ticksMs();
+      cancel = clock.after(Math.max(dueMs, UNKNOWN_KEY_MS), () => {
+        if (this.#ageMs < this.#settings.refreshMs) refreshLater();
+        else void this.#refresh().then(refreshLater);
+      });
+    };
+    refreshLater();
+    return () => {
+      cancel?.();
+      cancel = null;
+    };
   }
 
   /** Null until the first successful load. */

@@ -42,13 +42,26 @@ export async function bearerOf(token: string, rules: JwtRules, jwks: Jwks, clock
   const keys = await jwks.current();
   if (keys === null) throw new Error("the identity provider's JWKS has not been loaded");
   const check = (by: JWTVerifyGetKey) => claimsOf(token, by, rules, clock.nowMs());
-  const claims = await check(keys).catch(async (failure) => {
-    const newer = failure instanceof errors.JWKSNoMatchingKey ? await jwks.newer() : null;
-    if (newer === null) throw failure;
-    return check(newer);
-  });
+  const claims = await check(keys)
+    .catch(async (failure) => {
+      const newer = failure instanceof errors.JWKSNoMatchingKey ? await jwks.newer() : null;
+      if (newer === null) throw failure;
+      return check(newer);
+    })
+    .catch((failure) => {
+      throw explained(failure, rules);
+    });
   const groups = rules.groupsClaim === undefined ? undefined : groupsIn(claims, rules.groupsClaim);
   return { ...checkClaims(claims, rules), ...(groups && { groups }) };
+}
+
+/** The library says only which claim is wrong. It checks the claims after the signature, so they are the provider's. */
+function explained(failure: unknown, { audiences, issuer }: JwtRules): unknown {
+  if (failure instanceof errors.JWTExpired) return new Error("the token has expired");
+  if (!(failure instanceof errors.JWTClaimValidationFailed)) return failure;
+  const has = `the token's ${failure.claim} claim is ${JSON.stringify(failure.payload[failure.claim]) ?? "missing"}`;
+  if (failure.claim === "aud") return new Error(`${has}, but sasl.oauthbearer.expected.audience is ${audiences}`);
+  return failure.claim === "iss" ? new Error(`${has}, but sasl.oauthbearer.expected.issuer is ${issuer}`) : failure;
 }
 
 async function claimsOf(token: string, keys: JWTVerifyGetKey, rules: JwtRules, nowMs: number): Promise<JWTPayload> {
@@ -80,7 +93,9 @@ async function claimsOf(token: string, keys: JWTVerifyGetKey, rules: JwtRules, n
 function checkClaims(claims: JWTPayload, { audiences, allowsAnyAudience, subjectClaim, scopeClaim }: JwtRules): Bearer {
   const { exp = 0, iat = 0, nbf = 0, aud } = claims;
   if (aud !== undefined && audiences.length === 0 && !allowsAnyAudience) {
-    throw new Error("the token has an aud claim, but sasl.oauthbearer.expected.audience is not set");
+    throw new Error(
+      `the token's aud claim is ${JSON.stringify(aud)}, but sasl.oauthbearer.expected.audience is not set`,
+    );
   }
   if (iat < 0 || exp < iat || exp < nbf)
     throw new Error("the token's iat claim is negative, or its exp claim is before iat or nbf");

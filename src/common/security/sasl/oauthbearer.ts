@@ -14,8 +14,8 @@ export interface Bearer {
   readonly expiresAtMs: number;
 }
 
-/** Null for an invalid token. The reason is not disclosed to the client. */
-export type TokenCheck = (token: string) => Promise<Bearer | null>;
+/** Null or the reason for an invalid token. The reason is not disclosed to the client. */
+export type TokenCheck = (token: string) => Promise<Bearer | string | null>;
 
 const END = "\x01";
 /** Matches what an authorization id must not contain. A comma ends the id, so it cannot occur. */
@@ -39,9 +39,13 @@ export function oauthBearerServer(check: TokenCheck): ServerExchange {
     const first = readFirst(text);
     if (first === null) return authenticationFailure();
     const bearer = await check(first.token);
-    if (bearer !== null) return authenticated(bearer, first.authorizationId);
+    if (bearer !== null && typeof bearer !== "string") return authenticated(bearer, first.authorizationId);
     isErrorSent = true;
-    return { type: "challenge", token: new Uint8Array(Buffer.from(INVALID_TOKEN)) };
+    return {
+      type: "challenge",
+      token: new Uint8Array(Buffer.from(INVALID_TOKEN)),
+      ...(bearer && { rejection: bearer }),
+    };
   };
 }
 

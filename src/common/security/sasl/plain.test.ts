@@ -29,5 +29,5 @@ test.each([
   ["one part", "alice", "Invalid SASL/PLAIN response: expected 3 tokens, got 1"],
   ["many parts", "\0a\0b\0c\0d\0e", "Invalid SASL/PLAIN response: expected 3 tokens, got 4"],
 ])("%s is rejected", (_, text, message) => {
-  expect(login(text)).toEqual({ type: "refused", message });
+  expect(login(text)).toMatchObject({ type: "refused", message });
 });

@@ -1,6 +1,16 @@
 /** PLAIN (RFC 4616): [authorization id] NUL user NUL password, in one token. The error messages are Apache's. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { authenticationFailure, type DirectClient, type DirectExchange, noToken, type ServerStep } from "./sasl.ts";
+import {
+  authenticationFailure,
+  type DirectClient,
+  type DirectExchange,
+  noToken,
+  type ServerStep,
+  UNKNOWN_USER,
+  wrongPassword,
+} from "./sasl.ts";
+
+const INVALID_PASSWORD = "Authentication failed: Invalid username or password";
 
 /** Passwords by user. */
 export function plainServer(passwords: ReadonlyMap<string, string>): DirectExchange {
@@ -17,7 +27,7 @@ function check(text: string, passwords: ReadonlyMap<string, string>): ServerStep
   const expected = passwords.get(user);
   const isValid = isSame(password, expected ?? "");
   if (!isValid || expected === undefined)
-    return authenticationFailure("Authentication failed: Invalid username or password");
+    return authenticationFailure(INVALID_PASSWORD, expected === undefined ? UNKNOWN_USER : wrongPassword(user));
   if (authorizationId !== "" && authorizationId !== user) {
     return authenticationFailure(
       "Authentication failed: Client requested an authorization id that is different from username",

@@ -11,7 +11,8 @@ export const mechanisms: readonly Mechanism[] = ["PLAIN", "SCRAM-SHA-512", "GSSA
 
 /** The server's result for one client token. */
 export type ServerStep =
-  | { readonly type: "challenge"; readonly token: Uint8Array }
+  /** With `rejection`, the challenge tells the client that it has failed. The text is for the log only. */
+  | { readonly type: "challenge"; readonly token: Uint8Array; readonly rejection?: string }
   | {
       readonly type: "authenticated";
       readonly user: string;
@@ -59,6 +60,10 @@ export class TokenUnavailableError extends SaslError {}
 
 export const noToken = new Uint8Array(0);
 
-export function authenticationFailure(message: string | null = null): ServerStep {
-  return { type: "refused", message };
+export function authenticationFailure(message: string | null = null, cause?: string): ServerStep {
+  return { type: "refused", message, ...(cause !== undefined && { cause }) };
 }
+
+/** An unknown name is not logged: it may be a password that was typed into the wrong field. */
+export const UNKNOWN_USER = "unknown user";
+export const wrongPassword = (user: string): string => `wrong password for user ${JSON.stringify(user)}`;

@@ -64,7 +64,7 @@ test.each(mutations)("the server rejects a changed %s message: %s", (of, _, from
   const changed = (message: string) => bytes(message.replace(from, () => to));
   expect(text(changed(example[of]))).not.toBe(example[of]);
   if (of === "final") exchange(bytes(example.first));
-  expect(exchange(changed(example[of]))).toEqual({ type: "refused", message: null });
+  expect(exchange(changed(example[of]))).toMatchObject({ type: "refused", message: null });
 });
 
 /** A final message with any binding and nonce, signed with the correct password. */
@@ -93,7 +93,7 @@ test.each([
 
 test("an authorization id must be the user's own", () => {
   const message = "Authentication failed: Client requested an authorization id that is different from username";
-  expect(server()(bytes("n,a=admin,n=user,r=abc"))).toEqual({ type: "refused", message });
+  expect(server()(bytes("n,a=admin,n=user,r=abc"))).toMatchObject({ type: "refused", message });
   expect(server()(bytes("n,a=user,n=user,r=abc"))).toMatchObject({ type: "challenge" });
 });
 
@@ -105,7 +105,8 @@ test("an unknown user fails at the same step as a wrong password, and has a stab
     return [text(step.token).replace(/.*,s/, "s"), theirs((await ours.next(step.token)) as Uint8Array)] as const;
   };
   const [salt, refusal] = await tried("nobody", "pencil");
-  expect(refusal).toEqual((await tried("user", "pen"))[1]);
+  // The cause goes only to the log.
+  expect({ ...refusal, cause: null }).toEqual({ ...(await tried("user", "pen"))[1], cause: null });
   expect((await tried("nobody", "other"))[0]).toBe(salt);
   expect((await tried("nobody2", "pencil"))[0]).not.toBe(salt);
   expect(salt).toMatch(/^s=[A-Za-z0-9+/]{33,36}=*,i=4096$/);
@@ -113,7 +114,7 @@ test("an unknown user fails at the same step as a wrong password, and has a stab
 
 test("both sides reject too few iterations, and the client also too many", async () => {
   const weak = new Map([["user", stored("SCRAM-SHA-256", "pencil", 1000)]]);
-  expect(server("SCRAM-SHA-256", weak)(bytes(example.first))).toEqual({ type: "refused", message: null });
+  expect(server("SCRAM-SHA-256", weak)(bytes(example.first))).toMatchObject({ type: "refused", message: null });
   for (const iterations of [0, 4095, 2_000_000_000]) {
     const challenge = bytes(example.challenge.replace("4096", String(iterations)));
     await expect(client("pencil").next(challenge)).rejects.toThrow(SaslError);

@@ -6,7 +6,14 @@
  * same step as a wrong password, which prevents user enumeration.
  */
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
-import { authenticationFailure, type Mechanism, type ServerExchange, type ServerStep } from "./sasl.ts";
+import {
+  authenticationFailure,
+  type Mechanism,
+  type ServerExchange,
+  type ServerStep,
+  UNKNOWN_USER,
+  wrongPassword,
+} from "./sasl.ts";
 
 export type ScramName = Exclude<Mechanism, "PLAIN" | "OAUTHBEARER" | "GSSAPI">;
 
@@ -115,7 +122,8 @@ async function tokenCredential(tokenId: string, { tokenOf }: ScramServerOptions)
   return { login: { user: owner, expiresAtMs, isByToken: true }, keys };
 }
 
-const saslName = "(?:[^\\x00,=\\x80-\\uffff]|=2C|=3D)+";
+/** UTF-8, as in RFC 5802. Apache takes only ASCII here, although it creates a user with any name. */
+const saslName = "(?:[^\\x00,=]|=2C|=3D)+";
 const nonceText = "[\\x21-\\x2b\\x2d-\\x7e]+";
 const extensions = "(?:,[A-Za-z]+=[^\\x00,\\x80-\\uffff]+)*";
 const base64 = "[A-Za-z0-9+/]*={0,2}";
@@ -124,7 +132,7 @@ const finalMessage = new RegExp(`^(c=(${base64}),r=(${nonceText})${extensions}),
 
 function readFirst(text: string): ClientFirst | ServerStep {
   const match = firstMessage.exec(text);
-  if (match === null) return authenticationFailure();
+  if (match === null) return authenticationFailure(null, "malformed SCRAM message");
   const [, header, authorizationId, bare, name, nonce, extra] = match as unknown as [string, string, ...string[]];
   const user = plainName(name as string);
   if (authorizationId !== undefined && plainName(authorizationId) !== user) {
@@ -144,7 +152,7 @@ function hasTokenAuth(extensions: string): boolean {
 
 function verifyProof(text: string, first: First, hash: ScramFacts["hash"]): ServerStep {
   const match = finalMessage.exec(text);
-  if (match === null) return authenticationFailure();
+  if (match === null) return authenticationFailure(null, "malformed SCRAM message");
   const [, withoutProof, binding, nonce, proofText] = match as unknown as [string, string, string, string, string];
   // librdkafka before 2.6.1 prepends the client nonce again. Apache accepts that, and the proof covers it.
   if (binding !== first.clientFirst.binding || !nonce.endsWith(first.nonce)) return authenticationFailure();
@@ -155,9 +163,16 @@ function verifyProof(text: string, first: First, hash: ScramFacts["hash"]): Serv
   if (proof.length !== signature.length || storedKey.length !== signature.length) return authenticationFailure();
   const clientKey = signature.map((byte, at) => byte ^ (proof[at] as number));
   const isValid = timingSafeEqual(createHash(hash).update(clientKey).digest(), storedKey);
-  if (!isValid || first.login === null) return authenticationFailure();
+  const { login, clientFirst } = first;
+  if (login === null)
+    return authenticationFailure(null, clientFirst.isToken ? "unknown delegation token" : UNKNOWN_USER);
+  if (!isValid)
+    return authenticationFailure(
+      null,
+      clientFirst.isToken ? "wrong HMAC for a delegation token" : wrongPassword(login.user),
+    );
   const verifier = createHmac(hash, serverKey).update(signed).digest("base64");
-  return { type: "authenticated", ...first.login, token: bytesOf(`v=${verifier}`) };
+  return { type: "authenticated", ...login, token: bytesOf(`v=${verifier}`) };
 }
 
 /** Keys for an unknown user, which match no password. */

@@ -100,8 +100,7 @@ export class Draft {
     // If it is not the next, the process that won has removed the objects.
     if (isNext && lost !== undefined) throw new DamagedObject(lost.key, "was written, but the store does not have it");
     this.#mayBeCommitted = isNext;
-    const hasCredentials = content.users?.some(({ keys }) => keys !== undefined);
-    const isCreated = isNext && (await store.create(manifestKey(sequence), bytes, hasCredentials));
+    const isCreated = isNext && (await store.create(manifestKey(sequence), bytes));
     if (isCreated || (await this.#archive.findManifest(sequence))?.writer === this.#writer) {
       await store.delete(`pending/${this.#name}`).catch((failure) => {
         if (!(failure instanceof StoreError)) throw failure; // `removeDeadDrafts` tries again, and reports it

@@ -3,12 +3,12 @@
  * the cookie of single sign-on.
  */
 
+import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Link } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { ANONYMOUS, type TokenGroups } from "../../../../protocol/principals.ts";
-import { loginRules } from "../../../broker/server/listener-sasl.ts";
 import type { LoginRules } from "../../../broker/server/login.ts";
 import { type Actor, failedLogin } from "../../../common/audit/event.ts";
 import { HttpError } from "../../../common/http/errors.ts";
@@ -16,7 +16,7 @@ import { Capacity, limits } from "../../../common/http/limits.ts";
 import { socketOf } from "../../../common/http/socket.ts";
 import { randomNonce } from "../../../common/security/sasl/nonce.ts";
 import { plainClient } from "../../../common/security/sasl/plain.ts";
-import { type DirectClient, type Mechanism, SaslError } from "../../../common/security/sasl/sasl.ts";
+import { type DirectClient, type Mechanism, SaslError, UNKNOWN_USER } from "../../../common/security/sasl/sasl.ts";
 import { scramClient } from "../../../common/security/sasl/scram-client.ts";
 import type { ListenerParts } from "../listener.ts";
 import { loginUrl } from "../sso/return-url.ts";
@@ -34,6 +34,11 @@ export interface Identity {
   readonly groupCount?: number | undefined;
 }
 
+/** Why credentials were not accepted, for the log. */
+interface Rejection {
+  readonly cause: string;
+}
+
 const CACHED_MAX = 1_000;
 
 export class Authenticator {
@@ -43,7 +48,7 @@ export class Authenticator {
   readonly #sessions: Sessions | null;
   readonly #checks = new Capacity(limits.passwordChecks, "concurrent password checks");
   /** By the hash of the credentials, because SCRAM's key derivation is too slow for every request. */
-  readonly #passwords = new Map<string, Promise<Identity | null>>();
+  readonly #passwords = new Map<string, Promise<Identity | Rejection>>();
   /** The SCRAM credentials for which `#passwords` holds. */
   #credentials: unknown = null;
 
@@ -51,7 +56,7 @@ export class Authenticator {
     const { foundation, services, settings } = parts;
     this.#parts = parts;
     this.#sessions = settings.sso && new Sessions(settings.sso, services);
-    this.#rules = loginRules(foundation.config, services, foundation.ports)(settings.listener.name);
+    this.#rules = foundation.boundPorts.loginOf(settings.listener.name);
     this.#principalOf = foundation.boundPorts.tlsOf(settings.listener.name)?.principalOf;
   }
 
@@ -72,15 +77,20 @@ export class Authenticator {
       return this.#signedIn(request, this.#sessions, rules);
     if (header === undefined) throw unauthorized(rules, "Authentication is required.");
     const [, scheme = "", credentials = ""] = /^(\w+) +([\w.~+/-]+=*)$/.exec(header) ?? [];
-    let identity: Identity | null = null;
+    let identity: Identity | Rejection = { cause: "the Authorization header is neither Basic nor Bearer" };
     if (scheme.toLowerCase() === "basic") identity = await this.#basic(rules, credentials);
     if (scheme.toLowerCase() === "bearer") identity = await this.#exchange(rules, "OAUTHBEARER", bearer(credentials));
-    if (identity !== null) return identity;
-    const { logger, clock, audit } = this.#parts.services;
-    audit?.noted(failedLogin(origin, scheme.toLowerCase() === "bearer" ? "Bearer" : "Basic"));
-    logger.info(`Failed authentication with ${link.remote.host} on the HTTP listener`);
-    await sleep(clock, rules.failureDelayMs);
+    if ("principal" in identity) return identity;
+    this.#report(origin, scheme.toLowerCase() === "bearer" ? "Bearer" : "Basic", identity.cause);
+    await sleep(this.#parts.services.clock, rules.failureDelayMs);
     throw unauthorized(rules, "Authentication failed: invalid credentials.");
+  }
+
+  #report(origin: Omit<Actor, "principal">, method: string, cause: string): void {
+    const { services, settings } = this.#parts;
+    services.audit?.noted(failedLogin(origin, method));
+    services.failedLogins?.http.count(settings.listener.name);
+    services.failedLogins?.http.log(`Failed authentication with ${origin.host} on the HTTP listener`, cause);
   }
 
   async #signedIn(
@@ -111,50 +121,56 @@ export class Authenticator {
     try {
       return this.#principalOf?.(link.tls?.subject ?? null) ?? ANONYMOUS;
     } catch {
-      this.#parts.services.audit?.noted(failedLogin(origin, "certificate"));
+      this.#report(origin, "certificate", `no principal mapping rule applies to ${link.tls?.subject}`);
       throw new HttpError(401, "SASL_AUTHENTICATION_FAILED", "No principal mapping rule applies to the certificate.");
     }
   }
 
-  async #basic(rules: LoginRules, encoded: string): Promise<Identity | null> {
+  async #basic(rules: LoginRules, encoded: string): Promise<Identity | Rejection> {
     const { services } = this.#parts;
     const { scramCredentials } = services.image();
     if (this.#credentials !== scramCredentials || this.#passwords.size >= CACHED_MAX) this.#passwords.clear();
     this.#credentials = scramCredentials;
     const key = createHash("sha256").update(encoded).digest("base64");
     const check = () => this.#checks.during(() => this.#checkPassword(rules, encoded));
-    let identity: Identity | null = null;
+    let identity: Identity | Rejection | null = null;
     try {
       identity = await this.#passwords.getOrInsertComputed(key, check);
     } finally {
-      if (identity === null) this.#passwords.delete(key);
+      if (identity === null || "cause" in identity) this.#passwords.delete(key);
     }
-    if (identity === null || identity.expiresAtMs > services.clock.nowMs()) return identity;
+    if ("cause" in identity || identity.expiresAtMs > services.clock.nowMs()) return identity;
     this.#passwords.delete(key);
     return check();
   }
 
-  async #checkPassword(rules: LoginRules, encoded: string): Promise<Identity | null> {
-    const [, user, password] = /^([^:\0]+):([^\0]+)$/.exec(Buffer.from(encoded, "base64").toString()) ?? [];
-    if (user === undefined || password === undefined) return null;
+  async #checkPassword(rules: LoginRules, encoded: string): Promise<Identity | Rejection> {
+    const bytes = Buffer.from(encoded, "base64");
+    // Some clients, such as Python's requests, ignore the charset of the challenge.
+    const [, user, password] = /^([^:\0]+):([^\0]+)$/.exec(bytes.toString(isUtf8(bytes) ? "utf8" : "latin1")) ?? [];
+    if (user === undefined || password === undefined) return { cause: "the user name or the password is empty" };
+    let rejection: Rejection | null = null;
     for (const mechanism of rules.mechanisms) {
       if (mechanism === "OAUTHBEARER" || mechanism === "GSSAPI") continue;
       const nonce = randomNonce(this.#parts.services.random);
       const client =
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });
       const identity = await this.#exchange(rules, mechanism, client);
-      if (identity !== null) return identity;
+      if ("principal" in identity) return identity;
+      if (rejection === null || rejection.cause === UNKNOWN_USER) rejection = identity;
     }
-    return null;
+    return rejection ?? { cause: "the listener has no mechanism with passwords" };
   }
 
-  async #exchange(rules: LoginRules, mechanism: Mechanism, client: DirectClient): Promise<Identity | null> {
-    if (!rules.mechanisms.includes(mechanism) || client.first.length > rules.requestBytesMax) return null;
+  async #exchange(rules: LoginRules, mechanism: Mechanism, client: DirectClient): Promise<Identity | Rejection> {
+    if (!rules.mechanisms.includes(mechanism)) return { cause: `the listener does not enable ${mechanism}` };
+    if (client.first.length > rules.requestBytesMax) return { cause: "the credentials are too long" };
     const server = rules.begin(mechanism);
     try {
       for (let token: Uint8Array | null = client.first; token !== null; ) {
         const step = await server(token);
-        if (step.type === "refused") return null;
+        if (step.type === "refused") return { cause: step.cause ?? step.message ?? "invalid credentials" };
+        if (step.type === "challenge" && step.rejection !== undefined) return { cause: step.rejection };
         if (step.type === "authenticated") {
           const sessionEndMs = this.#parts.services.clock.nowMs() + (rules.sessionMs(mechanism) || Infinity);
           return {
@@ -168,7 +184,7 @@ export class Authenticator {
     } catch (failure) {
       if (!(failure instanceof SaslError)) throw failure;
     }
-    return null;
+    return { cause: "invalid credentials" };
   }
 }
 

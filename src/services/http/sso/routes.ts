@@ -117,7 +117,8 @@ class SignInFlow {
     const isKnown = cause instanceof SignInError;
     const principal = (isKnown && cause.principal) || null;
     services.audit?.noted({ ...failedLogin(actor, "OpenID Connect"), principal });
-    services.logger.info(`Failed single sign-on from ${actor.host}: ${causeOf(cause)}`);
+    services.failedLogins?.http.count(settings.listener.name);
+    services.failedLogins?.http.log(`Failed single sign-on from ${actor.host}`, causeOf(cause).replace(/\.$/, ""));
     const text = isKnown
       ? cause.message
       : "The identity provider refused, or did not respond. The node's log has the cause.";

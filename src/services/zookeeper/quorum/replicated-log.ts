@@ -70,6 +70,7 @@ export class ReplicatedLog<Result> implements RaftListener {
     const settings = { ...raftSettings, ...options.raft };
     const peers = new Peers(ports, self.id, members, settings.requestTimeoutMs);
     ports.disk.makeDirectory(directory);
+    ports.disk.makePrivate?.(directory); // Kafka's znodes hold SCRAM keys and passwords
     const driver = await RaftDriver.open({
       ...ports,
       logger: znodeLogger(ports.logger),
