@@ -12,6 +12,7 @@ import { HELM, isInstalled, KUBERNETES, type ProgramSet } from "../deploy/progra
 import { createClassArchive } from "./class-archive.ts";
 import { PREVIOUS_RELEASE, RELEASE } from "./java.ts";
 import { fetchKeycloak } from "./keycloak.ts";
+import { SAMBA_PACKAGES, SLAPD } from "./ldap.ts";
 import { isMinioInstalled, MINIO_PREFIX } from "./minio.ts";
 import { MARIADB, MYSQL_PREFIX } from "./mysql.ts";
 import { NGINX } from "./nginx.ts";
@@ -218,6 +219,10 @@ const systemPackages: Readonly<Record<string, boolean>> = {
   "percona-toolkit": has("pt-online-schema-change") || !canUseApt,
   pgbouncer: existsSync(PGBOUNCER) || !canUseApt,
   postgresql: findPostgres() !== null || !canUseApt,
+  slapd: existsSync(SLAPD) || !canUseApt,
+  ...Object.fromEntries(
+    isLong && canUseApt ? SAMBA_PACKAGES.map((name) => [name, existsSync(`/usr/share/doc/${name}`)]) : [],
+  ),
   ...(needsImages ? { buildah: has("buildah"), mmdebstrap: has("mmdebstrap") } : {}),
 };
 
@@ -236,7 +241,9 @@ async function fetchSystemPackages(): Promise<boolean> {
   const done = missing.length === 0 || (isUpdated && (await install(...missing)));
   if (isUpdated && !has(HEADLESS_SHELL)) await install(HEADLESS_SHELL);
   // The tests start servers of their own, so the services that these packages enable are not needed.
-  const services = missing.flatMap((name) => /^(krb5-.*|postgresql|pgbouncer|nginx|haproxy)/.exec(name)?.[0] ?? []);
+  const services = missing.flatMap(
+    (name) => /^(krb5-.*|postgresql|pgbouncer|nginx|haproxy|slapd)/.exec(name)?.[0] ?? [],
+  );
   if (done && services.length > 0 && has("systemctl")) await run(["systemctl", "disable", "--now", ...services]);
   return done;
 }

@@ -24,6 +24,7 @@ const describeEventLoop = api({
       report: clock.loop?.report(),
       audit: audit?.queue?.status() ?? null,
       faults: faultsOf(services),
+      hasDirectory: services.directory !== undefined,
       nowMs: clock.nowMs(),
       listener: context.listener,
       restoring: unfinishedRestores(image()).filter((topic) => allows(services, context, "DESCRIBE", "TOPIC", topic)),

@@ -39,6 +39,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
   "long ingress": ["compat-tests/ingress/one-port.test.ts"],
   "long http": ["tests/http/"],
   "long sign-on": ["compat-tests/console-ui/keycloak.test.ts"],
+  "long active-directory": ["compat-tests/ldap/samba.test.ts"],
   "long sites": ["src/sim/mirror/two-sites.test.ts", "compat-tests/two-sites/"],
   "long mirror": ["src/sim/mirror/", "compat-tests/mirror/"],
   "long jobs": ["compat-tests/share/jobs.test.ts", "src/sim/client/share-model.test.ts"],

@@ -8,7 +8,7 @@ import { Jwks } from "../../common/security/sasl/jwks.ts";
 import { bearerOf } from "../../common/security/sasl/jwt.ts";
 import { randomNonce } from "../../common/security/sasl/nonce.ts";
 import { oauthBearerServer, type TokenCheck } from "../../common/security/sasl/oauthbearer.ts";
-import { plainServer } from "../../common/security/sasl/plain.ts";
+import { plainServer, plainServerWith } from "../../common/security/sasl/plain.ts";
 import {
   authenticationFailure,
   type Mechanism,
@@ -26,7 +26,7 @@ import { kerberosExchanges } from "./listener-kerberos.ts";
 import type { LoginRules } from "./login.ts";
 
 type SaslPorts = Pick<Ports, "clock" | "disk" | "logger" | "net" | "random">;
-type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId">;
+type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId" | "directory">;
 
 /**
  * Undefined for a listener without SASL. As in Apache, a listener keeps the settings that it had at startup. Its rules
@@ -46,16 +46,17 @@ export function loginRules(
     const passwords = enabled.includes("PLAIN") ? plainPasswords(loginOf(config, listener, "PLAIN")) : new Map();
     const check = enabled.includes("OAUTHBEARER") ? tokenCheck(config, listener, ports, cleanup) : async () => null;
     const kerberos = enabled.includes("GSSAPI") ? kerberosExchanges(config, listener, ports.net) : null;
+    const directory = services.directory?.serves(listener) ? services.directory : null;
     const begin = (mechanism: Mechanism): ServerExchange => {
-      if (mechanism === "PLAIN") return plainServer(passwords);
+      if (mechanism === "PLAIN") return directory ? plainServerWith(passwords, directory) : plainServer(passwords);
       if (mechanism === "GSSAPI") return kerberos?.() ?? (() => authenticationFailure());
       return mechanism === "OAUTHBEARER" ? oauthBearerServer(check) : scram(mechanism, services, ports.random);
     };
     return {
       mechanisms: mechanisms.filter((each) => enabled.includes(each)),
       begin,
-      // A delegation token does not record the groups that its owner's OAuth token had.
-      delegatedGroups: acceptsOAuth(config) ? [UNKNOWN_GROUPS] : undefined,
+      // A delegation token does not record the groups that its owner had in an OAuth token or in the directory.
+      delegatedGroups: acceptsOAuth(config) || services.directory ? [UNKNOWN_GROUPS] : undefined,
       sessionMs: (mechanism) => {
         const get = listenerConfig(config.originals, listener, mechanism);
         return get("connections.max.reauth.ms");

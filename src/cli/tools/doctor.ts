@@ -3,7 +3,9 @@
 import type { MetadataResponse, MetadataResponseBroker } from "../../../protocol/generated/metadata.ts";
 import type { ClockReading } from "../../broker/lifecycle/health/clocks.ts";
 import { formatAddress } from "../../client/errors.ts";
+import type { CheckDirectoryRequest } from "../../client/network/check-directory.ts";
 import { checkAudit } from "./doctor/audit.ts";
+import { checkDirectory } from "./doctor/directory.ts";
 import { checkEventLoops } from "./doctor/event-loop.ts";
 import { askForFaults, faultFindings, restoreFindings } from "./doctor/faults.ts";
 import { counted, type Finding, isRequestFailure, isUnavailableToUser, problem } from "./doctor/finding.ts";
@@ -35,6 +37,10 @@ export const command = tool({
       default: 15,
       help: "An open transaction counts as hanging only when its last write is older than this.",
     },
+    "ldap-user": {
+      value: "name",
+      help: "Also look this user up in the LDAP directory, and show its principal and groups.",
+    },
     ...jsonOption(),
   },
   async run(options, context) {
@@ -54,7 +60,8 @@ export const command = tool({
     };
     const findings: Finding[] = [];
     context.progress("Checking...");
-    for await (const finding of examine(probes, options["max-transaction-timeout"] * 60_000, findings)) {
+    const ldap = { user: options["ldap-user"] ?? null, timeoutMs };
+    for await (const finding of examine(probes, options["max-transaction-timeout"] * 60_000, ldap, findings)) {
       findings.push(finding);
       if (options.json) continue;
       context.print(`${labels[finding.status].padEnd(LABEL_WIDTH)}${printable(finding.message)}`);
@@ -78,6 +85,7 @@ function verdictOf(findings: readonly Finding[]): string {
 async function* examine(
   probes: Probes,
   transactionAgeMinMs: number,
+  ldap: CheckDirectoryRequest,
   earlier: readonly Finding[],
 ): AsyncGenerator<Finding> {
   const { client } = probes;
@@ -129,11 +137,13 @@ async function* examine(
   yield* await orSkipped("policies", earlier, () => checkTopicPolicies(client));
   yield* await ofAllBrokers("event-loop", () => checkEventLoops(client, ids));
   yield* await ofAllBrokers("audit", () => checkAudit(client, ids));
+  yield* await orSkipped("ldap", earlier, () => checkDirectory(client, ids, ldap));
 }
 
 const subjects: Readonly<Record<string, string>> = {
   clients: "whether clients can produce, join groups and start transactions",
   audit: "the audit log",
+  ldap: "the LDAP directory",
   quorum: "the metadata quorum",
   "event-loop": "the event loop delay",
 };

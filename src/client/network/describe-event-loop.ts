@@ -38,6 +38,8 @@ export interface DescribeEventLoopResponse {
   readonly listener?: string;
   /** The topics that a restore has not finished, as far as the caller may describe them. */
   readonly restoring?: readonly string[];
+  /** The broker serves CheckDirectory. Missing up to release 0.6. */
+  readonly hasDirectory?: boolean;
 }
 
 export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {

@@ -50,6 +50,7 @@ import type { ClientConnection } from "./client-connection.ts";
 import type { Mirrors } from "./mirrors.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 import type { SchemaAccess } from "./schema-registry.ts";
+import type { UserDirectory } from "./user-directory.ts";
 
 /** The progress of one replica of the metadata log. */
 export interface QuorumReplica {
@@ -104,6 +105,8 @@ export interface Services {
   connections?: Iterable<ClientConnection>;
   /** On the Kafka listeners, and on the HTTP ones. Set by the server. */
   failedLogins?: { readonly kafka: FailedLogins; readonly http: FailedLogins };
+  /** Set at the startup of a broker with `odradek.ldap.urls`. */
+  directory?: UserDirectory;
   /** Set at startup with `odradek.telemetry.enable`. */
   telemetry?: ClientTelemetry;
   /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */

@@ -22,6 +22,8 @@ export type ServerStep =
       readonly expiresAtMs?: number;
       /** The client authenticated with a delegation token, and `user` is the token's owner. */
       readonly isByToken?: boolean;
+      /** The directory may change the password or the groups at any time, so the caller must not cache this result. */
+      readonly isFromDirectory?: boolean;
     }
   /** `message` may be sent to the client. It is null if details would leak information; a generic one is sent then. */
   | {
@@ -29,6 +31,8 @@ export type ServerStep =
       readonly message: string | null;
       /** For the log only. */
       readonly cause?: string;
+      /** The credentials could not be checked, and may be right. */
+      readonly isUnavailable?: boolean;
     };
 
 /** The server side of one authentication: called for each client token until the result is not a challenge. */

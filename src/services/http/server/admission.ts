@@ -68,7 +68,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
       clientId: CLIENT_ID,
     } as const;
     request.session = openSession(caller);
-    request.hasExpired = hasEnded ?? (() => services.clock.nowMs() >= expiresAtMs);
+    request.hasExpired = hasEnded ?? (() => services.clock.nowMs() >= expiresAtMs || identity.hasChanged?.() === true);
     request.isSignedIn = hasEnded !== undefined;
     request.groupCount = identity.groupCount;
     if (request.is404) throw noSuchRoute();

@@ -32,12 +32,20 @@ export interface Identity {
   readonly hasEnded?: () => boolean;
   /** Set for a session with too many groups to keep all their names. */
   readonly groupCount?: number | undefined;
+  readonly isFromDirectory?: boolean | undefined;
+  /** Set for a user of the directory: whether its password or its groups have changed since the request began. */
+  readonly hasChanged?: () => boolean;
 }
 
 /** Why credentials were not accepted, for the log. */
 interface Rejection {
   readonly cause: string;
+  /** For the caller, if the credentials could not be checked. */
+  readonly unavailable?: string | undefined;
 }
+
+/** How often a long response checks a user of the directory again. Most checks end in the directory's cache. */
+const RECHECK_MS = 1_000;
 
 const CACHED_MAX = 1_000;
 
@@ -82,6 +90,9 @@ export class Authenticator {
     if (scheme.toLowerCase() === "bearer") identity = await this.#exchange(rules, "OAUTHBEARER", bearer(credentials));
     if ("principal" in identity) return identity;
     this.#report(origin, scheme.toLowerCase() === "bearer" ? "Bearer" : "Basic", identity.cause);
+    // A 401 would make the browser forget a password that may be right.
+    if (identity.unavailable !== undefined)
+      throw new HttpError(503, "SASL_AUTHENTICATION_FAILED", `${identity.unavailable}.`);
     await sleep(this.#parts.services.clock, rules.failureDelayMs);
     throw unauthorized(rules, "Authentication failed: invalid credentials.");
   }
@@ -132,16 +143,36 @@ export class Authenticator {
     if (this.#credentials !== scramCredentials || this.#passwords.size >= CACHED_MAX) this.#passwords.clear();
     this.#credentials = scramCredentials;
     const key = createHash("sha256").update(encoded).digest("base64");
-    const check = () => this.#checks.during(() => this.#checkPassword(rules, encoded));
+    const check = () => this.#checkPassword(rules, encoded);
     let identity: Identity | Rejection | null = null;
     try {
       identity = await this.#passwords.getOrInsertComputed(key, check);
     } finally {
-      if (identity === null || "cause" in identity) this.#passwords.delete(key);
+      if (identity === null || "cause" in identity || identity.isFromDirectory) this.#passwords.delete(key);
     }
+    if ("principal" in identity && identity.isFromDirectory)
+      return { ...identity, hasChanged: this.#watch(identity, check) };
     if ("cause" in identity || identity.expiresAtMs > services.clock.nowMs()) return identity;
     this.#passwords.delete(key);
     return check();
+  }
+
+  /** A live tail or a search asks between its steps. A check that fails counts as a change. */
+  #watch(identity: Identity, check: () => Promise<Identity | Rejection>): () => boolean {
+    const { clock } = this.#parts.services;
+    const textOf = ({ principal, tokenGroups }: Identity): string => JSON.stringify([principal, tokenGroups]);
+    let dueMs = clock.ticksMs() + RECHECK_MS;
+    let hasChanged = false;
+    const recheck = async (): Promise<void> => {
+      dueMs = Infinity;
+      const current = await check().catch(() => null);
+      hasChanged = current === null || "cause" in current || textOf(current) !== textOf(identity);
+      dueMs = clock.ticksMs() + RECHECK_MS;
+    };
+    return () => {
+      if (!hasChanged && clock.ticksMs() >= dueMs) void recheck();
+      return hasChanged;
+    };
   }
 
   async #checkPassword(rules: LoginRules, encoded: string): Promise<Identity | Rejection> {
@@ -155,9 +186,12 @@ export class Authenticator {
       const nonce = randomNonce(this.#parts.services.random);
       const client =
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });
-      const identity = await this.#exchange(rules, mechanism, client);
+      const exchange = () => this.#exchange(rules, mechanism, client);
+      // Only SCRAM costs CPU time. Logins that wait for a directory must not take the places of local users.
+      const identity = await (mechanism === "PLAIN" ? exchange() : this.#checks.during(exchange));
       if ("principal" in identity) return identity;
-      if (rejection === null || rejection.cause === UNKNOWN_USER) rejection = identity;
+      // The log gets the reason of the mechanism that knows the user.
+      if (rejection === null || (identity.cause !== UNKNOWN_USER && !rejection.unavailable)) rejection = identity;
     }
     return rejection ?? { cause: "the listener has no mechanism with passwords" };
   }
@@ -169,13 +203,18 @@ export class Authenticator {
     try {
       for (let token: Uint8Array | null = client.first; token !== null; ) {
         const step = await server(token);
-        if (step.type === "refused") return { cause: step.cause ?? step.message ?? "invalid credentials" };
+        if (step.type === "refused")
+          return {
+            cause: step.cause ?? step.message ?? "invalid credentials",
+            unavailable: (step.isUnavailable && step.message) || undefined,
+          };
         if (step.type === "challenge" && step.rejection !== undefined) return { cause: step.rejection };
         if (step.type === "authenticated") {
           const sessionEndMs = this.#parts.services.clock.nowMs() + (rules.sessionMs(mechanism) || Infinity);
           return {
             principal: `User:${step.user}`,
             tokenGroups: step.groups,
+            isFromDirectory: step.isFromDirectory,
             expiresAtMs: Math.min(step.expiresAtMs ?? Infinity, sessionEndMs),
           };
         }

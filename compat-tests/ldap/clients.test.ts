@@ -1,0 +1,39 @@
+/** Stock clients log in with a password of the directory, and get the rights of a nested group. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { blocksOf, startNode } from "../../tests/ldap/support.ts";
+import { java } from "../lib/java.ts";
+import { groupDn, hasOpenLdap, startOpenLdap, userDn } from "../lib/ldap.ts";
+import { apacheAvailable, available, has } from "../lib/place.ts";
+import { run } from "../lib/process.ts";
+
+describe.skipIf(!hasOpenLdap())("with OpenLDAP", () => {
+  let [ldap, node] = [null, null];
+  beforeAll(async () => {
+    ldap = await startOpenLdap();
+    await ldap.addUser("sam", "hush");
+    await ldap.addGroup("tier1", [userDn("sam")]);
+    await ldap.addGroup("support", [groupDn("tier1")]);
+    node = await startNode({ "odradek.ldap.urls": ldap.url, "odradek.ldap.ca.location": ldap.caFile });
+    await node.call("admin", "admin-secret", "POST /topics", { name: "orders" });
+    expect((await node.odradek(blocksOf("ldap.md", "sh")[1])).exitCode).toBe(0);
+  }, 120_000);
+  afterAll(async () => {
+    await node?.[Symbol.asyncDispose]();
+    await ldap?.dispose();
+  });
+
+  test.skipIf(!available("kcat", has("kcat")))("librdkafka logs in, and has its group's rights", async () => {
+    const settings = ["security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", `ssl.ca.location=${node.caFile}`];
+    const options = [...settings, "sasl.username=SAM", "sasl.password=hush"].flatMap((each) => ["-X", each]);
+    expect((await run(["kcat", "-b", node.bootstrap, ...options, "-L", "-m", "50"])).stdout).toContain(
+      'topic "orders"',
+    );
+  });
+
+  test.skipIf(!apacheAvailable())("Java logs in, and has its group's rights", async () => {
+    const options = ["--bootstrap-server", node.bootstrap, "--command-config", node.propertiesOf("sam", "hush")];
+    expect((await run([...java("org.apache.kafka.tools.TopicCommand"), ...options, "--list"])).stdout).toContain(
+      "orders",
+    );
+  });
+});

@@ -1,0 +1,45 @@
+/** Gives a broker its LDAP directory, and the API through which `odradek doctor` tests it. */
+import type { Ports } from "../../base/ports.ts";
+import { type AnyApi, api } from "../broker/apis/handler/api.ts";
+import type { Services } from "../broker/apis/handler/services.ts";
+import { onCluster } from "../broker/apis/security/access.ts";
+import type { LdapSettings } from "../broker/config/ldap.ts";
+import { readNamedFile } from "../broker/config/named-files.ts";
+import { CheckDirectory, type CheckDirectoryResponse } from "../client/network/check-directory.ts";
+import { ConfigError } from "../common/files/config-error.ts";
+import { absolutePath } from "../common/files/paths.ts";
+import { LdapDirectory } from "../services/ldap/directory.ts";
+
+/** @throws ConfigError */
+export function serveDirectory(
+  settings: LdapSettings,
+  services: Services,
+  { clock, disk, logger }: Ports,
+  apis: ReadonlyMap<number, AnyApi>,
+): ReadonlyMap<number, AnyApi> {
+  const readCa = (): string | undefined => {
+    if (settings.caLocation === "") return undefined;
+    const bytes = readNamedFile(disk, absolutePath(settings.caLocation, services.config.static.workingDirectory));
+    const text = new TextDecoder().decode(bytes ?? undefined);
+    if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
+    const problem = bytes === null ? "does not exist" : "has no PEM certificate";
+    throw new ConfigError(`The file ${settings.caLocation} of odradek.ldap.ca.location ${problem}.`);
+  };
+  const directory = new LdapDirectory({ settings, clock, readCa, image: () => services.image() });
+  services.directory = directory;
+  if (!settings.usesStartTls && settings.urls.some((url) => url.startsWith("ldap:")))
+    logger.warn("odradek.ldap.start.tls is false: users' passwords reach the directory in the clear");
+  const check = api({
+    message: CheckDirectory,
+    versions: [0, 0],
+    listeners: ["broker"],
+    advertised: false,
+    access: [onCluster("ALTER")], // it shows any user's groups
+    errorResponse: (_, errorCode): CheckDirectoryResponse => ({ errorCode, servers: [] }),
+    handle: async (_, { user, timeoutMs }): Promise<CheckDirectoryResponse> => ({
+      errorCode: 0,
+      servers: await directory.check(user, Math.max(1, timeoutMs)),
+    }),
+  });
+  return new Map<number, AnyApi>([...apis, [CheckDirectory.key, check]]);
+}

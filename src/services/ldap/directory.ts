@@ -1,0 +1,167 @@
+/** Checks passwords against a directory: tries its servers in turn, and remembers a successful login briefly. */
+import { createHmac, randomBytes } from "node:crypto";
+import type { TokenGroups } from "../../../protocol/principals.ts";
+import type { UserDirectory } from "../../broker/apis/handler/user-directory.ts";
+import type { MetadataImage } from "../../broker/metadata/image.ts";
+import { scramKey } from "../../broker/metadata/image.ts";
+import type { ServerCheck } from "../../client/network/check-directory.ts";
+import { INVALID_PASSWORD } from "../../common/security/sasl/plain.ts";
+import { authenticationFailure, noToken, type ServerStep, UNKNOWN_USER } from "../../common/security/sasl/sasl.ts";
+import { scramFacts } from "../../common/security/sasl/scram.ts";
+import { type ConnectionParts, LdapConnection, LdapFailure, type LdapUser } from "./connection.ts";
+import { checkSearch } from "./filters.ts";
+
+export interface DirectoryParts extends ConnectionParts {
+  image(): Pick<MetadataImage, "scramCredentials">;
+}
+
+interface Accepted {
+  readonly user: string;
+  readonly groups: TokenGroups;
+}
+
+const CACHED_MAX = 10_000;
+/** Each has a socket. While the directory hangs, further logins are rejected at once. */
+const LOGINS_MAX = 256;
+const NAME_LENGTH_MAX = 255;
+const RESERVED: readonly string[] = ["anonymous", "*"];
+
+const isValidName = (name: string): boolean =>
+  name.trim() !== "" && name.length <= NAME_LENGTH_MAX && !/\p{Cc}/u.test(name);
+
+const rejected = (cause: string): ServerStep => authenticationFailure(INVALID_PASSWORD, cause);
+
+function unavailable(why: string, cause?: string): ServerStep {
+  const message = `Authentication failed: the LDAP directory is unavailable (${why})`;
+  return { type: "refused", message, isUnavailable: true, cause: cause === undefined ? message : `LDAP: ${cause}` };
+}
+
+export class LdapDirectory implements UserDirectory {
+  readonly #parts: DirectoryParts;
+  /** The keys of both maps are hashes of a name and a password under this secret. */
+  readonly #secret = randomBytes(32);
+  /** The oldest first. */
+  readonly #cache = new Map<string, Accepted & { readonly untilMs: number }>();
+  readonly #running = new Map<string, Promise<Accepted | ServerStep>>();
+  /** The server that responded last, so that one which hangs delays only the logins that find that out. */
+  #preferred = 0;
+
+  /** Sends no request: a broker starts while its directory is down. @throws ConfigError */
+  constructor(parts: DirectoryParts) {
+    checkSearch("user", parts.settings.users);
+    checkSearch("group", parts.settings.groups);
+    parts.readCa();
+    this.#parts = parts;
+  }
+
+  serves(listener: string): boolean {
+    return this.#parts.settings.listeners.includes(listener);
+  }
+
+  isLocal(name: string): boolean {
+    const { settings, image } = this.#parts;
+    const lowerCase = name.toLowerCase();
+    if (RESERVED.includes(lowerCase)) return true;
+    if (settings.sharedNames.has(lowerCase)) return false;
+    const hasScram = Object.values(scramFacts).some(({ id }) => image().scramCredentials.has(scramKey(id, name)));
+    return hasScram || settings.localNames.has(lowerCase);
+  }
+
+  async logIn(typed: string, password: string): Promise<ServerStep> {
+    if (!isValidName(typed) || password === "") return rejected(UNKNOWN_USER);
+    const result = await this.#cached(typed, password);
+    if ("type" in result) return result;
+    const { user, groups } = result;
+    // Also for a cached login: the local user may be new.
+    if (this.isLocal(user)) return rejected(clashOf(user));
+    return { type: "authenticated", user, groups, token: noToken, isFromDirectory: true };
+  }
+
+  check(name: string | null, timeoutMs: number): Promise<ServerCheck[]> {
+    const { urls, timeoutMs: ownMs } = this.#parts.settings;
+    const examine = async (connection: LdapConnection): Promise<Omit<ServerCheck, "url">> => {
+      await connection.probe("users");
+      await connection.probe("groups");
+      if (name === null) return {};
+      const found = await this.#find(connection, name);
+      if (typeof found === "string") return { failure: { step: "user search", reason: found } };
+      const user = found.name.toLowerCase();
+      if (this.isLocal(user)) return { failure: { step: "user search", reason: clashOf(user) } };
+      return { user: { name: user, dn: found.dn, groups: await connection.groupsOf(found) } };
+    };
+    return Promise.all(
+      urls.map((url) =>
+        LdapConnection.with(url, this.#parts, Math.min(timeoutMs, ownMs), examine).then(
+          (result) => ({ url, ...result }),
+          ({ step, message }: LdapFailure) => ({ url, failure: { step, reason: message } }),
+        ),
+      ),
+    );
+  }
+
+  /** Equal logins share one request, so that the requests of one page count as one attempt toward a lockout. */
+  async #cached(typed: string, password: string): Promise<Accepted | ServerStep> {
+    const { clock, settings } = this.#parts;
+    const nowMs = clock.ticksMs();
+    for (const [key, { untilMs }] of this.#cache) {
+      if (untilMs > nowMs && this.#cache.size < CACHED_MAX) break;
+      this.#cache.delete(key);
+    }
+    const key = createHmac("sha256", this.#secret).update(`${typed}\0${password}`).digest("base64");
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && cached.untilMs > nowMs) return cached;
+    const running = this.#running.get(key);
+    if (running !== undefined) return running;
+    if (this.#running.size >= LOGINS_MAX) return unavailable(`${LOGINS_MAX} logins are waiting for it`);
+    const asked = this.#ask(typed, password).finally(() => this.#running.delete(key));
+    this.#running.set(key, asked);
+    const result = await asked;
+    this.#cache.delete(key);
+    if (!("type" in result)) this.#cache.set(key, { ...result, untilMs: nowMs + settings.cacheMs });
+    return result;
+  }
+
+  async #ask(typed: string, password: string): Promise<Accepted | ServerStep> {
+    const { urls, timeoutMs } = this.#parts.settings;
+    const logIn = async (connection: LdapConnection): Promise<Accepted | ServerStep> => {
+      const found = await this.#find(connection, typed);
+      if (typeof found === "string") return rejected(found);
+      const user = found.name.toLowerCase();
+      const problem = await connection.verify(found, password);
+      if (problem !== null) return rejected(`${problem} for user ${JSON.stringify(user)} of the directory`);
+      return { user, groups: await connection.groupsOf(found) };
+    };
+    const failures: string[] = [];
+    let lastStep = "";
+    const first = this.#preferred;
+    for (let n = 0; n < urls.length; n++) {
+      const index = (first + n) % urls.length;
+      try {
+        const result = await LdapConnection.with(urls[index] as string, this.#parts, timeoutMs, logIn);
+        this.#preferred = index;
+        return result;
+      } catch (failure) {
+        if (!(failure instanceof LdapFailure)) throw failure;
+        lastStep = failure.step;
+        failures.push(`${urls[index]} failed at step "${failure.step}": ${failure.message}`);
+      }
+    }
+    return unavailable(`step "${lastStep}" failed`, failures.join("; "));
+  }
+
+  /** The one entry for a typed name, or why there is none. */
+  async #find(connection: LdapConnection, typed: string): Promise<LdapUser | string> {
+    const { attribute } = this.#parts.settings.users;
+    const [user, other] = await connection.findUsers(typed);
+    if (user === undefined) return `${UNKNOWN_USER}, also in the directory`;
+    if (other !== undefined) return `the name matches both ${user.dn} and ${other.dn}`;
+    if (!isValidName(user.name)) return `${user.dn} has no readable attribute ${attribute}`;
+    if (user.name === typed) return user;
+    // The filter may have matched another attribute, or another value. The principal must still be this entry's alone.
+    const twin = (await connection.findUsers(user.name, `(${attribute}={0})`)).find(({ dn }) => dn !== user.dn);
+    return twin === undefined ? user : `${user.dn} and ${twin.dn} have the same ${attribute}`;
+  }
+}
+
+const clashOf = (user: string): string =>
+  `User:${user} of the directory is also a super user or a local user, and is not in odradek.ldap.shared.users`;
