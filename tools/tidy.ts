@@ -39,7 +39,7 @@ const platformAllowed: readonly RegExp[] = [
   /^src\/client\/(msk-iam|api\/(logger|platform|tracing|producer\/partitioners|types\/config))\.ts$/,
   /^src\/broker\/(groups\/topic-hash|security\/(delegation-tokens|listener-tls))\.ts$/,
   /^src\/services\/(registry\/(guid|parsing\/jobs)|zookeeper\/tree\/acl)\.ts$/,
-  /^src\/services\/(backup|http|ldap|search)\//,
+  /^src\/services\/(backup|http|ldap|masking|search)\//,
   /^src\/cli\/(container|demo|tools)\//,
   /^src\/(connect|streams|test-broker)\//,
   /^src\/sim\/microtasks\.ts$/,

@@ -9,7 +9,8 @@ import { withQuery } from "./router.ts";
 import { session } from "./session.ts";
 import { useStore } from "./store.ts";
 
-export type Allows = (operation: Operation) => boolean;
+/** READ_MASKED: the user has a masked view of a topic, and no READ. */
+export type Allows = (operation: Operation | "READ_MASKED") => boolean;
 
 const POLL_MS = 15_000;
 

@@ -1,4 +1,5 @@
 /** The lines of an export, which are also those of `odradek search`, as records to produce. */
+import { isMaskHeader } from "../../src/services/masking/marks.ts";
 import { fromBase64, toBase64 } from "./content.ts";
 
 /** With everything in base64. */
@@ -41,6 +42,7 @@ export function replayed(record: unknown): Replayed {
     value: base64Of("value", record.value, record.valueEncoding),
     headers: headers.map((header: unknown) => {
       if (!isObject(header) || typeof header.key !== "string") throw new Error("a header has no key");
+      if (isMaskHeader({ key: header.key })) throw new Error("the record comes from a masked view");
       return { key: header.key, value: base64Of("header", header.value, header.encoding) };
     }),
     ...(typeof record.topic === "string" && { topic: record.topic }),

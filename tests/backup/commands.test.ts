@@ -593,7 +593,7 @@ test("a principal that may only read gets a backup that says what it lacks, and 
     expect(problems.map((each) => each.split(":")[0])).toEqual([
       "The ACLs are missing",
       "The quotas are missing",
-      "The topic policies are missing",
+      "The topic policies and masking rules are missing",
     ]);
     await expect(runRestore({ ...options, renames: new Map([["t", "u"]]), settings: {} })).rejects.toThrow(
       "needs ALTER permission",

@@ -89,6 +89,7 @@ const navigation: Manual["navigation"] = {
   Secure: {
     "SECURITY.md": "What is open by default",
     "docs/security.md": "TLS, SASL and ACLs",
+    "docs/masking.md": "Masking personal data",
     "docs/ldap.md": "LDAP and Active Directory",
     "docs/single-sign-on.md": "Single sign-on",
     "docs/identity-providers.md": "Identity providers",

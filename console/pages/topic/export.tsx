@@ -1,6 +1,7 @@
 /** Saves the records of the current query, uncut, as JSON Lines or CSV. */
 
 import type { JSX } from "preact";
+import { isMaskHeader } from "../../../src/services/masking/marks.ts";
 import { plural } from "../../lib/format.ts";
 import { csvLines } from "../../lib/record-fields.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -57,7 +58,8 @@ async function download(
     : records.map(({ truncated: _, ...record }) => `${JSON.stringify(record)}\n`);
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(lines, { type: csvFields ? "text/csv" : "application/jsonl" }));
-  link.download = `${query.topic}.${csvFields ? "csv" : "jsonl"}`;
+  const isMasked = records.some(({ headers }) => headers.some(isMaskHeader));
+  link.download = `${query.topic}${isMasked ? ".masked" : ""}.${csvFields ? "csv" : "jsonl"}`;
   link.click();
   URL.revokeObjectURL(link.href);
   return `Exported ${plural(records.length, "record")}${gap === null ? limitNote(isAtLimit) : `, but not all: ${gap}`}`;

@@ -1,6 +1,7 @@
 /** The parts that the list and the drawer show of a record. */
 import type { JSX } from "preact";
 import type { StoredRecord } from "../../../src/services/http/api-types.ts";
+import { isMaskHeader, MASKED_HEADER, WITHHELD_HEADER } from "../../../src/services/masking/marks.ts";
 import type { Decoded } from "../../../src/services/search/types.ts";
 import { asText, fromBase64, hex, withEscapes } from "../../lib/content.ts";
 import { Badge } from "../../ui/layout.tsx";
@@ -59,3 +60,21 @@ export function TransactionMark({
     <span title={explanation}>{badge} </span>
   );
 }
+
+/** For a record of a masked view. In a list, the explanation is the badge's title. */
+export function MaskMark({ record, isExplained }: { record: StoredRecord; isExplained?: boolean }): JSX.Element | null {
+  const mark = record.headers.findLast(isMaskHeader);
+  if (mark === undefined) return null;
+  const text = new TextDecoder().decode(fromBase64(mark.value ?? ""));
+  const [label, explanation] = mark.key === MASKED_HEADER ? ["masked", `Masked fields: ${text}`] : ["withheld", text];
+  const badge = <Badge tone="warn">{label}</Badge>;
+  return isExplained ? (
+    <p>
+      {badge} {explanation}
+    </p>
+  ) : (
+    <span title={explanation}>{badge} </span>
+  );
+}
+
+export const isWithheld = ({ headers }: StoredRecord): boolean => headers.some(({ key }) => key === WITHHELD_HEADER);

@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
+import { isMaskHeader } from "../../../src/services/masking/marks.ts";
 import type { Decoded } from "../../../src/services/search/types.ts";
 import { asText, fromBase64, hex, hexDump, indentJson, isJson, withEscapes } from "../../lib/content.ts";
 import { bytes, timestamp } from "../../lib/format.ts";
@@ -16,7 +17,7 @@ import { Badge, CopyButton, Empty } from "../../ui/layout.tsx";
 import { Table } from "../../ui/table.tsx";
 import { DeleteKey } from "./delete-key.tsx";
 import { Produce } from "./produce.tsx";
-import { formatName, TransactionMark } from "./record-cells.tsx";
+import { formatName, isWithheld, MaskMark, TransactionMark } from "./record-cells.tsx";
 
 /** More than this is shown on request, and without colors: laying out a megabyte takes the browser seconds. */
 const SHOWN_MAX = 32 << 10;
@@ -50,6 +51,7 @@ export function RecordDrawer({ topic, position }: { topic: TopicSummary; positio
 const close = (): void => setQuery({ record: null });
 
 function Details({ topic, record }: { topic: TopicSummary; record: StoredRecord }): JSX.Element {
+  if (isWithheld(record)) return <MaskMark record={record} isExplained />;
   const resend = (): void => {
     close();
     openDialog(<Produce topic={topic} original={record} />);
@@ -63,18 +65,21 @@ function Details({ topic, record }: { topic: TopicSummary; record: StoredRecord 
       <div class="row">
         <span class="muted grow">{timestamp(record.timestamp)}</span>
         <CopyButton label="Copy link" text={() => location.href} />
-        <May do="WRITE" on="topic">
-          <button type="button" onClick={resend}>
-            Edit and resend
-          </button>
-          {record.key !== null && !topic.internal && topic.readOnly === undefined && (
-            <button type="button" class="danger" onClick={deleteKey}>
-              Delete key
+        {!record.headers.some(isMaskHeader) && (
+          <May do="WRITE" on="topic">
+            <button type="button" onClick={resend}>
+              Edit and resend
             </button>
-          )}
-        </May>
+            {record.key !== null && !topic.internal && topic.readOnly === undefined && (
+              <button type="button" class="danger" onClick={deleteKey}>
+                Delete key
+              </button>
+            )}
+          </May>
+        )}
       </div>
       <TransactionMark record={record} isExplained />
+      <MaskMark record={record} isExplained />
       <Content title="Key" base64={record.key as string | null} decoded={record.keyDecoded} />
       <Content title="Value" base64={record.value as string | null} decoded={record.valueDecoded} />
       {record.headers.length > 0 && (

@@ -1,10 +1,10 @@
 /** The record browser: the search, the live tail, the list and what can be done with its records. */
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import type { StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
 import { bytes, timestamp } from "../../lib/format.ts";
-import { May } from "../../lib/permissions.tsx";
+import { AllowedOnTopic, May } from "../../lib/permissions.tsx";
 import { changedUrl, navigate, setQuery, useQuery } from "../../lib/router.ts";
 import { openDialog } from "../../ui/dialog.tsx";
 import { Failure } from "../../ui/failure.tsx";
@@ -15,7 +15,7 @@ import { Card } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
 import { Export } from "./export.tsx";
 import { RecordDrawer } from "./record.tsx";
-import { positionOf, preview, TransactionMark } from "./record-cells.tsx";
+import { isWithheld, MaskMark, positionOf, preview, TransactionMark } from "./record-cells.tsx";
 import { formParameters, RecordFilters } from "./record-filters.tsx";
 import { type RecordQuery, recordQueryOf } from "./record-query.ts";
 import { Import, SendRecords } from "./replay.tsx";
@@ -26,6 +26,7 @@ import { ChooseColumns, fieldColumn, fieldsIn, SavedSearches, WITH_FIELDS_BYTES 
 export function RecordBrowser({ topic }: { topic: TopicSummary }): JSX.Element {
   const parameters = useQuery();
   const query = recordQueryOf(topic.name, parameters);
+  const isMasked = useContext(AllowedOnTopic)("READ_MASKED");
   const isLive = parameters.live === "true";
   const fields = fieldsIn(parameters.columns);
   const found = useRecords(query, isLive, fields.length > 0 ? WITH_FIELDS_BYTES : undefined);
@@ -47,7 +48,7 @@ export function RecordBrowser({ topic }: { topic: TopicSummary }): JSX.Element {
           </button>
           <Tools topic={topic} query={query} fields={fields} />
           <May do="WRITE" on="topics">
-            <button type="button" onClick={() => openDialog(send)}>
+            <button type="button" disabled={isMasked} onClick={() => openDialog(send)}>
               {selected.length === 0 ? "Send to topic" : `Send ${selected.length} to topic`}
             </button>
           </May>
@@ -162,14 +163,23 @@ const columns: Column<StoredRecord>[] = [
     cell: (record) => (
       <>
         <TransactionMark record={record} />
-        {preview(record.value, record.valueBytes, record.valueDecoded, "null (tombstone)")}
+        <MaskMark record={record} />
+        {!isWithheld(record) && preview(record.value, record.valueBytes, record.valueDecoded, "null (tombstone)")}
       </>
     ),
   },
   { title: "Size", class: "number muted optional", cell: ({ valueBytes }) => bytes(valueBytes) },
 ];
 
-const markColumn: Column<StoredRecord> = { title: "", cell: (record) => <TransactionMark record={record} /> };
+const markColumn: Column<StoredRecord> = {
+  title: "",
+  cell: (record) => (
+    <>
+      <TransactionMark record={record} />
+      <MaskMark record={record} />
+    </>
+  ),
+};
 
 function columnsWith(fields: readonly string[]): Column<StoredRecord>[] {
   if (fields.length === 0) return columns;

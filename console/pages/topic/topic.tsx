@@ -60,8 +60,11 @@ export function TopicPage({ name }: { name: string }): JSX.Element {
   const { data: topic } = resource;
   const { tab: wanted = "" } = useQuery();
   const allows = useAllowsOn("TOPIC", name);
+  const isMasked = allows?.("READ_MASKED") === true;
   const mayDelete = allows?.("DELETE") && name !== AUDIT_TOPIC;
-  const offered = (Object.keys(tabs) as TabName[]).filter((each) => allows?.(tabNeeds[each] ?? "DESCRIBE"));
+  const offered = (Object.keys(tabs) as TabName[]).filter(
+    (each) => allows?.(tabNeeds[each] ?? "DESCRIBE") || (each === "records" && isMasked),
+  );
   const tab = offered.find((each) => each === wanted) ?? offered[0] ?? "partitions";
   const Tab = tabs[tab];
   const remove = async (): Promise<string> => {
@@ -124,7 +127,12 @@ export function TopicPage({ name }: { name: string }): JSX.Element {
             {allows !== null && (
               <AllowedOnTopic.Provider value={allows}>
                 <Tabs names={offered} current={tab} urlOf={(each) => topicUrl(name, { tab: each })} />
-                {!allows("READ") && <p class="muted">You may not read this topic's records.</p>}
+                {isMasked && tab === "records" && (
+                  <Notice tone="neutral" title="Masked view.">
+                    Some fields are hidden, also from searches and exports. These records cannot be sent on.
+                  </Notice>
+                )}
+                {!allows("READ") && !isMasked && <p class="muted">You may not read this topic's records.</p>}
                 <Tab topic={loaded} />
               </AllowedOnTopic.Provider>
             )}

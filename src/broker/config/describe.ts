@@ -11,7 +11,7 @@ import { defaultValue, type Parsed, parseValue } from "../../common/config/value
 import { isDynamic } from "./dynamic.ts";
 import type { LiveConfig } from "./live.ts";
 import { isProvided } from "./node-providers.ts";
-import { TOPIC_POLICY_PREFIX } from "./rows/own.ts";
+import { MASKING_RULE_PREFIX, TOPIC_POLICY_PREFIX } from "./rows/own.ts";
 import { brokerSynonyms } from "./synonyms.ts";
 import { brokerConfigs, clientMetricsConfigs, documentation, groupConfigs, isOwn, topicConfigs } from "./table.ts";
 
@@ -82,7 +82,7 @@ function textOf(live: LiveConfig, name: string): string | null {
   return live.dynamicBroker.get(name) ?? live.dynamicCluster.get(name) ?? live.static.originals.get(name) ?? null;
 }
 
-/** Gives policies a type. A setting without one is taken for a secret. */
+/** Gives policies and masking rules a type. A setting without one is taken for a secret. */
 const topicPolicyRow: AnyRow = {
   name: TOPIC_POLICY_PREFIX,
   type: "string",
@@ -100,9 +100,10 @@ function brokerEntry(
   counts: (from: number) => boolean,
 ): DescribeConfigsResourceResult {
   const names = brokerSynonyms(name, true);
-  const row = name.startsWith(TOPIC_POLICY_PREFIX)
-    ? topicPolicyRow
-    : (brokerConfigs.get(name) ?? names.map((synonym) => brokerConfigs.get(synonym)).find((found) => found));
+  const row =
+    name.startsWith(TOPIC_POLICY_PREFIX) || name.startsWith(MASKING_RULE_PREFIX)
+      ? topicPolicyRow
+      : (brokerConfigs.get(name) ?? names.map((synonym) => brokerConfigs.get(synonym)).find((found) => found));
   const hasProvider = names.some(
     (synonym) => live.static.secretNames.has(synonym) || isProvided(synonym, textOf(live, synonym) ?? ""),
   );

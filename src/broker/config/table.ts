@@ -11,7 +11,7 @@ import { groupLevelRows } from "./rows/group-level.ts";
 import { logRows } from "./rows/log.ts";
 import { networkRows } from "./rows/network.ts";
 import { nodeRows } from "./rows/node.ts";
-import { ownRows, TOPIC_POLICY_PREFIX } from "./rows/own.ts";
+import { MASKING_RULE_PREFIX, ownRows, TOPIC_POLICY_PREFIX } from "./rows/own.ts";
 import { ownTopicRows } from "./rows/own-topic.ts";
 import { remoteRows } from "./rows/remote.ts";
 import { replicationRows } from "./rows/replication.ts";
@@ -64,7 +64,7 @@ const everywhere = [brokerConfigs, topicConfigs, groupConfigs, clientMetricsConf
 
 /** Never to be shown; a setting of unknown type could be a secret too. */
 export function isSecret(name: string): boolean {
-  if (name.startsWith(TOPIC_POLICY_PREFIX)) return false;
+  if (name.startsWith(TOPIC_POLICY_PREFIX) || name.startsWith(MASKING_RULE_PREFIX)) return false;
   const row = everywhere.map((rows) => rows.get(name)).find((each) => each !== undefined);
   return row === undefined || row.type === "password";
 }

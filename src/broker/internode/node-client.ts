@@ -5,6 +5,7 @@
  */
 import type { Address } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import type { FetchRequest, FetchResponse } from "../../../protocol/generated/fetch.ts";
 import { type Message, type RequestOf, requestIn } from "../../../protocol/message.ts";
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import { Client, type ClusterNode } from "../../client/client.ts";
@@ -35,6 +36,8 @@ export interface NodeClientOptions {
   /** "exempt": the node calls for itself, so no quota applies and other brokers see the caller's client id. */
   readonly throttle: Throttle | "exempt";
   readonly properties?: ClientProperties | undefined;
+  /** May change each Fetch response before the client gets it, or reject it. */
+  readonly afterFetch?: (request: FetchRequest, response: FetchResponse) => Promise<void>;
 }
 
 export function nodeClient(options: NodeClientOptions): Client {
@@ -70,7 +73,7 @@ class NodeTransport implements Transport {
     requestOf: RequestOf<Request>,
     options: SendOptions,
   ): Promise<Response> {
-    const { services, caller, throttle } = this.#options;
+    const { services, caller, throttle, afterFetch } = this.#options;
     const nodeId = typeof to === "number" ? to : (to as Partial<ClusterNode>).nodeId;
     const served: AnyApi | undefined = apiByKey.get(message.key);
     if (this.#closing.signal.aborted) throw new ClientError("The client is closed.");
@@ -91,12 +94,15 @@ class NodeTransport implements Transport {
       return response;
     };
     const signal = options.signal ?? this.#closing.signal;
-    return invokeAs(services, api, request, caller, use, {
+    const response = await invokeAs(services, api, request, caller, use, {
       version,
       isFree,
       signal,
       requestBytes: producedBytes(served, request),
     });
+    if (afterFetch !== undefined && message.name === "Fetch")
+      await afterFetch(request as FetchRequest, response as FetchResponse);
+    return response;
   }
 
   /** This node; a controller request travels on in an Envelope with the caller's principal. */

@@ -11,7 +11,8 @@ const critical: Readonly<Record<string, RegExp>> = {
   security: namePattern(`
     security* ssl.* sasl.* authorizer.* principal.* delegation.token.* config.providers* *.policy.class.name
     super.users allow.everyone.if.no.acl.found connections.max.reauth.ms
-    odradek.audit.* odradek.ldap.* odradek.oauth.* odradek.sso.* odradek.proxy.* odradek.topic.policy.*`),
+    odradek.audit.* odradek.ldap.* odradek.masking.* odradek.oauth.*
+    odradek.sso.* odradek.proxy.* odradek.topic.policy.*`),
   "the listeners": namePattern("*listener* host.name port advertised.host.name advertised.port"),
   "the data location": namePattern("log.dir log.dirs metadata.log.dir odradek.format.empty.directories"),
   "the cluster identity": namePattern(

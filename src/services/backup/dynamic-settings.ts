@@ -4,7 +4,12 @@ import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { DescribeConfigs } from "../../../protocol/generated/describe-configs.ts";
 import { inheritedText } from "../../broker/config/inherit.ts";
-import { BROKER_HEALTH_PREFIX, SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX } from "../../broker/config/rows/own.ts";
+import {
+  BROKER_HEALTH_PREFIX,
+  MASKING_RULE_PREFIX,
+  SESSIONS_ENDED_PREFIX,
+  TOPIC_POLICY_PREFIX,
+} from "../../broker/config/rows/own.ts";
 import { brokerConfigs, topicConfigs } from "../../broker/config/table.ts";
 import { MIRROR_SOURCE_PREFIX } from "../../broker/metadata/state-topics.ts";
 import { askNode, describeCluster } from "../../client/admin/cluster.ts";
@@ -16,11 +21,12 @@ import type { DynamicSettings } from "./archive/format.ts";
 
 type Resource = Pick<DynamicSettings, "type" | "name">;
 
-/** The cluster keeps its own state under these names. Topic policies have their own place in a backup. */
+/** The cluster keeps its own state under these names. Policies and masks have their own place in a backup. */
 const STATE_PREFIXES = [
   BROKER_HEALTH_PREFIX,
   SESSIONS_ENDED_PREFIX,
   TOPIC_POLICY_PREFIX,
+  MASKING_RULE_PREFIX,
   MIRROR_SOURCE_PREFIX,
   "odradek.balancer.request",
   "odradek.balancer.status",

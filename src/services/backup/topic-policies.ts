@@ -19,7 +19,9 @@ const isDenied = (failure: unknown): boolean =>
 export async function backUpPolicies(client: Client, problems: string[]): Promise<Pick<Manifest, "topicPolicies">> {
   const stored = await readPolicies(client).catch((failure) => {
     if (!isDenied(failure)) throw failure;
-    problems.push("The topic policies are missing: reading them needs DescribeConfigs on the cluster.");
+    problems.push(
+      "The topic policies and masking rules are missing: reading them needs DescribeConfigs on the cluster.",
+    );
     return [];
   });
   const topicPolicies: { name: string; text: string }[] = [];

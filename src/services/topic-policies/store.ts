@@ -1,4 +1,7 @@
-/** Reads and writes a cluster's topic policies as a client, for `apply`, `export`, `doctor` and backups. */
+/**
+ * Reads and writes a cluster's topic policies as a client, for `apply`, `export`, `doctor` and backups. Masking rules
+ * are stored in the same way, under another prefix.
+ */
 import { compareText } from "../../../base/compare-text.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
@@ -21,28 +24,28 @@ const clusterWide = { resourceType: configResourceTypes.broker, resourceName: ""
 const operations = { set: 0, delete: 1 } as const;
 
 /** Needs DescribeConfigs on the cluster. */
-export async function readPolicies(client: Client): Promise<StoredPolicies> {
+export async function readPolicies(client: Client, prefix: string = TOPIC_POLICY_PREFIX): Promise<StoredPolicies> {
   const resources = [{ ...clusterWide, configurationKeys: null }];
   const request = { resources, includeSynonyms: false, includeDocumentation: false };
   const isHidden = (policies: StoredPolicies): boolean => policies.values().some((text) => text === null);
-  let policies = policiesIn(await askAny(client, DescribeConfigs, request).catch(nullIfUnsupported));
+  let policies = policiesIn(prefix, await askAny(client, DescribeConfigs, request).catch(nullIfUnsupported));
   // During an upgrade, another broker may be able to show them.
   for (const { nodeId } of isHidden(policies) ? (await describeCluster(client)).nodes : []) {
-    if (isHidden(policies)) policies = policiesIn(await askNode(client, nodeId, DescribeConfigs, request));
+    if (isHidden(policies)) policies = policiesIn(prefix, await askNode(client, nodeId, DescribeConfigs, request));
   }
   return policies;
 }
 
-function policiesIn(response: DescribeConfigsResponse | null): StoredPolicies {
+function policiesIn(prefix: string, response: DescribeConfigsResponse | null): StoredPolicies {
   const [result] = response?.results ?? [];
   // Brokers before 1.1 and some managed services have no settings for all brokers.
   if (result === undefined || failureOf(result)?.error === "INVALID_REQUEST") return new Map();
   check(result);
   return new Map(
     result.configs
-      .filter(({ name }) => name.startsWith(TOPIC_POLICY_PREFIX))
+      .filter(({ name }) => name.startsWith(prefix))
       .sort((a, b) => compareText(a.name, b.name))
-      .map(({ name, value }) => [name.slice(TOPIC_POLICY_PREFIX.length), value]),
+      .map(({ name, value }) => [name.slice(prefix.length), value]),
   );
 }
 
@@ -62,9 +65,10 @@ export function writePolicies(
   client: Client,
   changes: Iterable<readonly [name: string, text: string | null]>,
   validateOnly = false,
+  prefix: string = TOPIC_POLICY_PREFIX,
 ): Promise<void> {
   const configs = [...changes].map(([name, value]) => ({
-    name: TOPIC_POLICY_PREFIX + name,
+    name: prefix + name,
     value,
     configOperation: value === null ? operations.delete : operations.set,
   }));
@@ -76,9 +80,9 @@ export function writePolicies(
  * Whether the active controller enforces policies: only such a controller rejects an invalid one. Nothing is stored.
  * It needs the same ACLs as a change.
  */
-export async function isEnforced(client: Client): Promise<boolean> {
+export async function isEnforced(client: Client, prefix: string = TOPIC_POLICY_PREFIX): Promise<boolean> {
   try {
-    await writePolicies(client, [["probe", "not a policy"]], true).catch(nullIfUnsupported);
+    await writePolicies(client, [["probe", "not a policy"]], true, prefix).catch(nullIfUnsupported);
     return false;
   } catch (failure) {
     if (failure instanceof KafkaError && failure.error === "INVALID_CONFIG") return true;

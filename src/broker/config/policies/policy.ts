@@ -88,21 +88,23 @@ export function policyOf(name: string, value: unknown): TopicPolicy {
 }
 
 /** @throws PolicyError */
-export function parsePolicy(name: string, text: string): TopicPolicy {
-  let value: unknown;
+export const parsePolicy = (name: string, text: string): TopicPolicy => policyOf(name, jsonOf(text));
+
+/** @throws PolicyError */
+export function jsonOf(text: string): unknown {
   try {
-    value = JSON.parse(text);
+    return JSON.parse(text);
   } catch {
     throw new PolicyError([], "is not valid JSON");
   }
-  return policyOf(name, value);
 }
 
 /** A `$` is escaped, so that no pattern looks like the placeholder of a config provider. */
-export const policyText = ({ spec }: TopicPolicy): string => JSON.stringify(spec).replaceAll("$", "\\u0024");
+export const policyText = ({ spec }: { readonly spec: object }): string =>
+  JSON.stringify(spec).replaceAll("$", "\\u0024");
 
 /** As in Kubernetes, a known field without a value counts as absent. With `known` null, any field is allowed. */
-function fieldsOf(value: unknown, path: Path, known: readonly string[] | null): Record<string, unknown> {
+export function fieldsOf(value: unknown, path: Path, known: readonly string[] | null): Record<string, unknown> {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new PolicyError(path, `must be a mapping${known === null ? "" : ` with some of ${known.join(", ")}`}`);
   }
@@ -117,7 +119,7 @@ function fieldsOf(value: unknown, path: Path, known: readonly string[] | null): 
   return Object.fromEntries(Object.entries(value).filter(([, each]) => each !== null));
 }
 
-function patternOf(text: unknown, field: string): Pattern {
+export function patternOf(text: unknown, field: string): Pattern {
   const pattern = typeof text === "string" && text !== "" ? compilePattern(text) : null;
   if (pattern === null) throw new PolicyError([field], 'must be a regular expression, such as "prod[.].*" or ".*"');
   if (typeof pattern === "string") throw new PolicyError([field], `is not a valid regular expression: ${pattern}`);

@@ -5,6 +5,8 @@ import type { BrokerRow } from "../../../common/config/row.ts";
 export const SESSIONS_ENDED_PREFIX = "odradek.sessions.ended.";
 /** Of the cluster-wide settings that each hold one topic policy, as JSON. */
 export const TOPIC_POLICY_PREFIX = "odradek.topic.policy.";
+/** Of the cluster-wide settings that each hold one masking rule, as JSON. */
+export const MASKING_RULE_PREFIX = "odradek.masking.rule.";
 /** Of the cluster-wide settings in which the controller records the faults of each broker's disks and links. */
 export const BROKER_HEALTH_PREFIX = "odradek.broker.health.";
 export const SESSION_MS_MAX = 604_800_000;

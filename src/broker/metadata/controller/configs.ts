@@ -14,7 +14,12 @@ import type {
 } from "../../../../protocol/generated/incremental-alter-configs.ts";
 import { isConnectMark } from "../../../common/config/topic-owner.ts";
 import { defaultValue } from "../../../common/config/value.ts";
-import { BROKER_HEALTH_PREFIX, SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX } from "../../config/rows/own.ts";
+import {
+  BROKER_HEALTH_PREFIX,
+  MASKING_RULE_PREFIX,
+  SESSIONS_ENDED_PREFIX,
+  TOPIC_POLICY_PREFIX,
+} from "../../config/rows/own.ts";
 import { brokerConfigs, topicConfigs } from "../../config/table.ts";
 import { supports } from "../features.ts";
 import { configKey, configOf, type MetadataImage } from "../image.ts";
@@ -37,10 +42,12 @@ const VALUE_LENGTH_MAX = 32_767;
 const BALANCER_PREFIX = "odradek.balancer.";
 /** The state of a balancer job. AlterConfigs deletes the configs that a request omits, but keeps these. */
 const BALANCER_STATE = ["odradek.balancer.request", "odradek.balancer.status"];
-/** It also keeps the endings of console sessions, which would otherwise be valid again, topic policies and health. */
+/** It also keeps the endings of console sessions, which would otherwise be valid again, policies, masks and health. */
 const isState = (name: string): boolean =>
   BALANCER_STATE.includes(name) ||
-  [SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX, BROKER_HEALTH_PREFIX].some((prefix) => name.startsWith(prefix));
+  [SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX, MASKING_RULE_PREFIX, BROKER_HEALTH_PREFIX].some((prefix) =>
+    name.startsWith(prefix),
+  );
 
 /** The state that both operations read. */
 export interface ConfigsView {

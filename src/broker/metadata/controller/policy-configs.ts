@@ -1,12 +1,13 @@
 /**
- * Topic policies in one AlterConfigs or IncrementalAlterConfigs request: validates changes of the policies themselves,
- * and judges changes of topic settings and of the brokers' defaults.
+ * Topic policies in one AlterConfigs or IncrementalAlterConfigs request: validates changes of the policies themselves
+ * and of masking rules, and judges changes of topic settings and of the brokers' defaults.
  */
 import { CLUSTER_NAME } from "../../../../protocol/acls.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
+import { MASKING_RULES_MAX, parseMaskingRule } from "../../config/policies/masking-rule.ts";
 import { isThrottleSetting, POLICIES_MAX, PolicyError, parsePolicy } from "../../config/policies/policy.ts";
-import { TOPIC_POLICY_PREFIX } from "../../config/rows/own.ts";
+import { MASKING_RULE_PREFIX, TOPIC_POLICY_PREFIX } from "../../config/rows/own.ts";
 import { applyRecords } from "../apply.ts";
 import { configOf, type MetadataImage, type TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records/record.ts";
@@ -25,7 +26,19 @@ interface Change {
   readonly value: string | null;
 }
 
-const isPolicySetting = (name: string): boolean => name.startsWith(TOPIC_POLICY_PREFIX);
+/** The documents that are stored as cluster-wide settings. */
+const documentKinds = [
+  { prefix: TOPIC_POLICY_PREFIX, one: "topic policy", many: "topic policies", max: POLICIES_MAX, parse: parsePolicy },
+  {
+    prefix: MASKING_RULE_PREFIX,
+    one: "masking rule",
+    many: "masking rules",
+    max: MASKING_RULES_MAX,
+    parse: parseMaskingRule,
+  },
+] as const;
+
+const isPolicySetting = (name: string): boolean => documentKinds.some(({ prefix }) => name.startsWith(prefix));
 
 /**
  * Each resource is judged after those before it in the request. Otherwise one could lower a default while another
@@ -59,7 +72,10 @@ export class PolicyConfigCheck {
     }
     const before = this.#unapplied.length === 0 ? this.#image : applyRecords(this.#image, this.#unapplied);
     const after = applyRecords(before, records);
-    if (ofPolicies.length > 0) this.#checkPolicies(resourceName, ofPolicies, after);
+    for (const kind of documentKinds) {
+      const own = ofPolicies.filter(({ name }) => name.startsWith(kind.prefix));
+      if (own.length > 0) this.#checkDocuments(kind, resourceName, own, after);
+    }
     if (isBroker) this.#checkDefaults(resourceName, before, after);
     else if (resourceType === configResourceTypes.topic && !changes.every(({ name }) => isThrottleSetting(name))) {
       const violations = this.#violations(before.topicsByName.get(resourceName) as TopicImage, before, after);
@@ -69,22 +85,30 @@ export class PolicyConfigCheck {
     this.#unapplied = [];
   }
 
-  #checkPolicies(resourceName: string, changes: readonly Change[], after: MetadataImage): void {
+  #checkDocuments(
+    { prefix, one, many, max, parse }: (typeof documentKinds)[number],
+    resourceName: string,
+    changes: readonly Change[],
+    after: MetadataImage,
+  ): void {
     // AlterConfigs alone is what changes the defaults that policies limit.
+    // A masking rule grants access, as an ACL does.
     if (!this.#access.allows("ALTER", "CLUSTER", CLUSTER_NAME)) {
-      throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED", "Changing a topic policy needs Alter on the cluster.");
+      throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED", `Changing a ${one} needs Alter on the cluster.`);
     }
     const written = changes.filter(({ value }) => value !== null);
     if (written.length === 0) return;
     if (resourceName !== "") {
-      throw new KafkaError("INVALID_CONFIG", "A topic policy is a setting of all brokers, not of one.");
+      throw new KafkaError("INVALID_CONFIG", `A ${one} is a setting of all brokers, not of one.`);
     }
-    if ([...configOf(after, configResourceTypes.broker, "").keys()].filter(isPolicySetting).length > POLICIES_MAX) {
-      throw new KafkaError("INVALID_CONFIG", `A cluster can have at most ${POLICIES_MAX} topic policies.`);
+    if (
+      [...configOf(after, configResourceTypes.broker, "").keys()].filter((name) => name.startsWith(prefix)).length > max
+    ) {
+      throw new KafkaError("INVALID_CONFIG", `A cluster can have at most ${max} ${many}.`);
     }
     for (const { name, value } of written) {
       try {
-        parsePolicy(name.slice(TOPIC_POLICY_PREFIX.length), value as string);
+        parse(name.slice(prefix.length), value as string);
       } catch (failure) {
         if (!(failure instanceof PolicyError)) throw failure;
         throw new KafkaError("INVALID_CONFIG", `Invalid value for configuration ${name}: ${failure.message}`);

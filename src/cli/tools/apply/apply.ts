@@ -37,7 +37,7 @@ const applyOptions = {
     value: "kind:pattern",
     repeatable: true,
     needs: ["prune"],
-    help: "Also delete each topic, user, connector, schema or policy that matches and is not declared. * stands for any text.",
+    help: "Also delete each topic, user, connector, schema, policy or mask that matches and is not declared. * stands for any text.",
   },
   force: { help: "Do not ask before a change that deletes records, empties a scope or may lock this user out." },
   "update-passwords": { help: "Set all passwords again, without comparing them." },

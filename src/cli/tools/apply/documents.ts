@@ -1,7 +1,8 @@
-/** The documents of a cluster: Strimzi's KafkaTopic, KafkaUser and KafkaConnector, and our Schema and TopicPolicy. */
+/** The documents of a cluster: Strimzi's KafkaTopic, KafkaUser and KafkaConnector, and those of our own. */
 import * as v from "valibot";
 import { Network } from "../../../../base/cidr.ts";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
+import { maskingRuleOf } from "../../../broker/config/policies/masking-rule.ts";
 import { isPolicyName, POLICY_NAME_RULE, PolicyError, policyOf } from "../../../broker/config/policies/policy.ts";
 import { nearest } from "../../../common/config/spelling.ts";
 import { shownKey } from "../../../common/files/shown-key.ts";
@@ -222,39 +223,44 @@ const schemaSpec = fields({
 });
 
 /** The controller's own parser decides. */
-const policySpec = v.pipe(
-  mapping,
-  v.rawCheck(({ dataset, addIssue }) => {
-    try {
-      if (dataset.typed) policyOf("name", dataset.value);
-    } catch (failure) {
-      if (!(failure instanceof PolicyError)) throw failure;
-      const path = failure.path.map((key) => ({ type: "unknown", origin: "value", input: null, key, value: null }));
-      addIssue({ message: failure.problem, path: path as [v.UnknownPathItem] });
-    }
-  }),
-);
+const specParsedBy = (parse: (name: string, value: unknown) => unknown) =>
+  v.pipe(
+    mapping,
+    v.rawCheck(({ dataset, addIssue }) => {
+      try {
+        if (dataset.typed) parse("name", dataset.value);
+      } catch (failure) {
+        if (!(failure instanceof PolicyError)) throw failure;
+        const path = failure.path.map((key) => ({ type: "unknown", origin: "value", input: null, key, value: null }));
+        addIssue({ message: failure.problem, path: path as [v.UnknownPathItem] });
+      }
+    }),
+  );
 
 const documentWith = <Spec extends v.GenericSchema>(spec: Spec) =>
   fields({ apiVersion: text, kind: text, metadata, spec, status: ignored });
+
+/** Its name becomes part of a setting's. */
+const storedDocument = (parse: (name: string, value: unknown) => unknown) =>
+  v.pipe(
+    documentWith(specParsedBy(parse)),
+    v.forward(
+      v.check(({ metadata }) => isPolicyName(metadata.name), `must have ${POLICY_NAME_RULE}`),
+      ["metadata", "name"],
+    ),
+  );
 
 export const documentSchemas = {
   KafkaTopic: documentWith(v.optional(topicSpec, {})),
   KafkaUser: documentWith(v.optional(userSpec, {})),
   KafkaConnector: documentWith(connectorSpec),
   Schema: documentWith(schemaSpec),
-  TopicPolicy: v.pipe(
-    documentWith(policySpec),
-    v.forward(
-      v.check(({ metadata }) => isPolicyName(metadata.name), `must have ${POLICY_NAME_RULE}`),
-      ["metadata", "name"],
-    ),
-  ),
+  TopicPolicy: storedDocument(policyOf),
+  MaskingRule: storedDocument(maskingRuleOf),
 };
 
 export type Kind = keyof typeof documentSchemas;
-export const groupOf = (kind: Kind): string =>
-  kind === "Schema" || kind === "TopicPolicy" ? OWN_GROUP : STRIMZI_GROUP;
+export const groupOf = (kind: Kind): string => (kind.startsWith("Kafka") ? STRIMZI_GROUP : OWN_GROUP);
 
 export type DocumentOf<K extends Kind> = v.InferOutput<(typeof documentSchemas)[K]>;
 export type AclRule = v.InferOutput<typeof aclRule>;

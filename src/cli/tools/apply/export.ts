@@ -6,6 +6,7 @@ import { printable } from "../schemas/common.ts";
 import { exportConnectors } from "./connectors.ts";
 import { groupOf } from "./documents.ts";
 import { asCommandFailure, connect, endpointOptions } from "./endpoints.ts";
+import { exportMaskingRules } from "./masking.ts";
 import { exportPolicies } from "./policies.ts";
 import { exportSchemas } from "./schemas.ts";
 import { exportTopics } from "./topics.ts";
@@ -23,6 +24,7 @@ async function printAll(options: OptionValues<typeof endpointOptions>, context: 
   const documents = [
     ...(await exportTopics(client)),
     ...(await exportPolicies(client, leaveOut)),
+    ...(await exportMaskingRules(client, leaveOut)),
     ...(await exportUsers(client, leaveOut)),
     ...(registry === null ? [] : await exportSchemas(registry, leaveOut)),
     ...(workers === null ? [] : await exportConnectors(workers, leaveOut)),

@@ -33,6 +33,7 @@ export interface Change {
 export const PHASES = [
   "Registering schemas",
   "Setting topic policies",
+  "Setting masking rules",
   "Creating topics",
   "Altering topics",
   "Setting quotas",

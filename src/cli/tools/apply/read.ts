@@ -73,6 +73,7 @@ class Reader {
     KafkaConnector: [],
     Schema: [],
     TopicPolicy: [],
+    MaskingRule: [],
   };
   readonly #names = new Set<string>();
   readonly #problems: string[] = [];
@@ -186,8 +187,8 @@ class Reader {
 }
 
 function nameInCluster(document: DocumentOf<Kind>): string {
-  if (document.kind === "TopicPolicy") return document.metadata.name;
-  const { metadata, spec } = document as DocumentOf<Exclude<Kind, "TopicPolicy">>;
+  if (document.kind === "TopicPolicy" || document.kind === "MaskingRule") return document.metadata.name;
+  const { metadata, spec } = document as DocumentOf<Exclude<Kind, "TopicPolicy" | "MaskingRule">>;
   if ("topicName" in spec && spec.topicName !== undefined) return spec.topicName;
   if ("subject" in spec && spec.subject !== undefined) return spec.subject;
   const usesTls = "authentication" in spec && spec.authentication?.type.startsWith("tls");

@@ -4,6 +4,7 @@ import type { RegistryClient } from "../../../common/schemas/codec/registry-clie
 import type { Workers } from "../../../services/http/connect/workers.ts";
 import { CommandFailed } from "../frame/tool.ts";
 import type { Declarations, Declared, Kind } from "./documents.ts";
+import { planMaskingRules } from "./masking.ts";
 import { PHASES, type Phase, Plan, type PlanOptions } from "./plan.ts";
 import { judgeTopics, planPolicies } from "./policies.ts";
 import { planTopics } from "./topics.ts";
@@ -34,6 +35,7 @@ export async function planAll(target: Target, declarations: Declarations, option
   const policies = await planPolicies(client, declarations.TopicPolicy, plan);
   await planTopics(client, declarations.KafkaTopic, plan);
   await judgeTopics(client, policies, declarations.KafkaTopic, plan);
+  if (isNeeded("MaskingRule")) await planMaskingRules(client, declarations.MaskingRule, plan);
   await planUsers(client, declarations.KafkaUser, passwords, plan);
   if (isNeeded("KafkaConnector")) {
     if (workers === null) needs("KafkaConnector", "--connect-url");
@@ -75,6 +77,7 @@ export async function awaitResult(target: Target, declarations: Declarations, pl
     KafkaUser: only("KafkaUser"),
     KafkaConnector: only("KafkaConnector"),
     TopicPolicy: only("TopicPolicy"),
+    MaskingRule: only("MaskingRule"),
     // They refer to each other.
     Schema: only("Schema").length === 0 ? [] : declarations.Schema,
   };

@@ -9,6 +9,7 @@ const kinds: ReadonlyMap<string, Kind> = new Map([
   ["connector", "KafkaConnector"],
   ["schema", "Schema"],
   ["policy", "TopicPolicy"],
+  ["mask", "MaskingRule"],
 ]);
 
 /** `declared` has KIND/NAME of every document. @throws ToolError */

@@ -162,6 +162,7 @@ export const manifestSchema = v.object({
   quotas: v.array(quota),
   /** Each with its JSON. Missing if there are none. */
   topicPolicies: v.optional(v.array(v.object({ name: v.string(), text: v.string() }))),
+  maskingRules: v.optional(v.array(v.object({ name: v.string(), text: v.string() }))),
   /** These two are there only if the operator has asked for them. */
   users: v.optional(v.array(user)),
   dynamicSettings: v.optional(v.array(dynamicSettings)),

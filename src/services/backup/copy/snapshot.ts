@@ -7,6 +7,7 @@ import type { Pattern } from "../../../common/regex/patterns.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Manifest, TopicState } from "../archive/format.ts";
 import { readDynamicSettings } from "../dynamic-settings.ts";
+import { backUpMaskingRules } from "../masking-rules.ts";
 import { applicationsAmong } from "../streams-applications.ts";
 import { backUpPolicies } from "../topic-policies.ts";
 import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
@@ -113,6 +114,7 @@ async function readOnce(client: Client, found: ClusterTopics, extras: Extras, pr
   const state = {
     ...(await readAccess(client, problems)),
     ...(await backUpPolicies(client, problems)),
+    ...(await backUpMaskingRules(client, problems)),
     ...(await readExtras(client, extras, problems)),
     ...(beingRestored.length > 0 && { beingRestored }),
   };

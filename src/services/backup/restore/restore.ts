@@ -10,6 +10,7 @@ import { type DynamicSettings, type GroupState, type Manifest, timeText } from "
 import { lossText } from "../archive/losses.ts";
 import { restoreDynamicSettings, unchangedDefaults } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
+import { restoreMaskingRules } from "../masking-rules.ts";
 import { applicationsToReset } from "../streams-applications.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
@@ -209,6 +210,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const released = new Set(topics.flatMap(({ stage, target: name }) => (stage === "released" ? name : [])));
   const groups = await withoutCommitted(client, groupsOf(point, topics), released);
   const skippedGroups = await restoreGroups(client, transfer, groups, problems);
+  if (options.topics === null) await restoreMaskingRules(client, backup, problems);
   if (options.topics === null) await restoreAccess(client, backup, problems);
   // After the ACLs, so that no user can ever do more than in the backup.
   await restoreUsers(client, extras.users);

@@ -39,7 +39,7 @@ export class Session {
   readonly peers: Peers;
   /** Its requests throw TooManyRequests while the caller is throttled. */
   readonly client: Client;
-  readonly #options: NodeClientOptions;
+  readonly #options: NodeClientOptions & { readonly peers: Peers };
   readonly #writer: BatchWriter;
 
   constructor(options: NodeClientOptions & { readonly peers: Peers }, writer: BatchWriter) {
@@ -54,6 +54,16 @@ export class Session {
   /** The node itself: without ACLs, quotas and metrics. */
   static own(services: Services, peers: Peers): Session {
     return new Session({ ...asNode(services, LAG_MONITOR_CLIENT_ID), peers }, new BatchWriter());
+  }
+
+  /** The same caller under another authorizer, with fetches that `afterFetch` masks. */
+  masked(authorizer: Services["authorizer"], afterFetch: NonNullable<NodeClientOptions["afterFetch"]>): Session {
+    return new Session({ ...this.#options, services: { ...this.services, authorizer }, afterFetch }, this.#writer);
+  }
+
+  /** Only this session's client masks, so its records must not be scanned on another thread or broker. */
+  get isMasked(): boolean {
+    return this.#options.afterFetch !== undefined;
   }
 
   /** Another client of this caller, with the same quotas. The caller closes it. */

@@ -9,6 +9,7 @@ import { limits } from "../../../common/http/limits.ts";
 import { OPEN_ARRAY, OPEN_OBJECT } from "../../../common/json/characters.ts";
 import { JsonReader, type Span } from "../../../common/json/reader.ts";
 import { JsonWriter } from "../../../common/json/writer.ts";
+import { isMaskHeader } from "../../masking/marks.ts";
 import type { RecordFormat } from "../api-types.ts";
 
 export interface DecodedRecord {
@@ -129,6 +130,7 @@ export class RecordDecoder {
     for (let name = reader.firstName(); name !== null; name = reader.nextName()) {
       if (name === "headers" && !isProxy) {
         record.headers = yield* this.#headers();
+        if (record.headers.some(isMaskHeader)) throw badRequest(" comes from a masked view, and is not the original");
         continue;
       }
       const span = reader.skipScalar() ?? (yield* reader.skip());

@@ -4,6 +4,7 @@ import type { Operation, ResourceType } from "../../../../protocol/acls.ts";
 import { GROUP_PREFIX, isGroup, UNKNOWN_GROUPS } from "../../../../protocol/principals.ts";
 import { namedGroupsIn } from "../../../broker/metadata/acl-groups.ts";
 import { AUDIT_TOPIC } from "../../../common/audit/event.ts";
+import { readsMasked } from "../../masking/views.ts";
 import { hasRight } from "../../registry/access.ts";
 import type { Permissions, PermissionsQuery } from "../admin-types.ts";
 import type { Session } from "../kafka/session.ts";
@@ -20,8 +21,10 @@ const candidates = {
 const subjectRights = { DESCRIBE: "read", WRITE: "register", DELETE: "delete", ALTER_CONFIGS: "configure" } as const;
 
 export function operationsOn(session: Session, { resourceType, resourceName }: PermissionsQuery): string[] {
-  if (resourceType !== "SUBJECT")
-    return candidates[resourceType].filter((each) => session.may(each, resourceType, resourceName));
+  if (resourceType !== "SUBJECT") {
+    const operations = candidates[resourceType].filter((each) => session.may(each, resourceType, resourceName));
+    return resourceType === "TOPIC" && readsMasked(session, resourceName) ? [...operations, "READ_MASKED"] : operations;
+  }
   return Object.entries(subjectRights).flatMap(([each, right]) => (hasRight(session, right, resourceName) ? each : []));
 }
 

@@ -5,6 +5,7 @@ import type { KafkaError } from "../../../../protocol/errors.ts";
 import { badRequest, bodyOf, statusOf } from "../../../common/http/errors.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
 import { listJson, sendPieces } from "../../../common/http/response.ts";
+import { readsMasked } from "../../masking/views.ts";
 import { CURSOR_PATTERN } from "../../search/cursor.ts";
 import { decodeAsChoices } from "../../search/decode/choices.ts";
 import type { Produced, RecordsQuery } from "../api-types.ts";
@@ -110,8 +111,9 @@ export const records: Resource = async (app) => {
     return sendPieces(reply.type("application/json; charset=utf-8"), offsets);
   });
 
-  route(app, `GET ${RECORDS_PATH}`, read, async ({ session, work, name, query, request, reply }) => {
-    if (isTail(request)) return tails.during(() => tail(name, query, request, reply));
+  route(app, `GET ${RECORDS_PATH}`, read, async ({ work, name, query, request, reply }) => {
+    const session = await readerOf(request, name);
+    if (isTail(request)) return tails.during(() => tail(session, name, query, request, reply));
     const scanner = new Scanner(session, work, query);
     try {
       const page = await reads.during(() => readRecords(scanner, name));
@@ -124,9 +126,16 @@ export const records: Resource = async (app) => {
 
   route(app, "GET /api/v1/topics/:topic/search", search, async ({ name, query, request, reply }) => {
     const { streamSearch } = await import("../search/stream.ts");
-    return searches.during(() => streamSearch(name, query, scanSupport, request, reply));
+    const session = await readerOf(request, name);
+    return searches.during(() => streamSearch(session, name, query, scanSupport, request, reply));
   });
 };
+
+/** The caller's own session, unless it has only a masked view of the topic. */
+async function readerOf({ session, work }: FastifyRequest, topic: string): Promise<Session> {
+  if (!readsMasked(session, topic)) return session;
+  return (await import("../records/masked-session.ts")).maskedSession(session, work, topic);
+}
 
 function offsetOf(result: RecordResult): Produced["offsets"][number] {
   return "offset" in result ? result : { partition: result.partition, error: result.error, message: result.message };
@@ -155,12 +164,13 @@ export function askToReconnect(failure: KafkaError, request: FastifyRequest, rep
 }
 
 async function tail(
+  session: Session,
   name: string,
   query: RecordsQuery,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const { session, work, hasExpired } = request;
+  const { work, hasExpired } = request;
   const cursor = String(request.headers["last-event-id"] ?? "") || query.cursor;
   if (cursor && !cursorPattern.test(cursor)) throw badRequest("Last-Event-ID is not an id of this stream.");
   const scanner = new Scanner(session, work, { ...query, ...(cursor && { cursor }) });

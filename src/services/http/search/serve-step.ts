@@ -33,7 +33,7 @@ export function scannerOf(
   signal: AbortSignal,
 ): Promise<Pick<Scanner, "step">> {
   const { clock, logger, startThread } = session.services;
-  if (startThread === undefined) {
+  if (startThread === undefined || session.isMasked) {
     return Scanner.create(topic, query, { clock, schemas: schemaDecodersOf(session), sliceMs: SLICE_MS, signal });
   }
   const thread =

@@ -30,10 +30,11 @@ export type ScanSupport = Map<number, { readonly epoch: number | undefined; read
 
 /** @throws KafkaError, but only before the response begins */
 export async function streamSearch(
+  session: Session,
   topic: string,
   given: SearchQuery,
   support: ScanSupport,
-  { session, work, hasExpired }: FastifyRequest,
+  { work, hasExpired }: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const { clock, logger, nodeId } = session.services;
@@ -49,8 +50,9 @@ export async function streamSearch(
   const { cursor: _, ...scanQuery } = query;
   const scanner = await scannerOf(session, topic, scanQuery, signal);
   const step = async (source: Source, request: StepRequest): Promise<Step> =>
-    (source.leaderId === nodeId ? null : await stepAtLeader(session, support, source, scanQuery, request)) ??
-    scanner.step(source, request);
+    (source.leaderId === nodeId || session.isMasked
+      ? null
+      : await stepAtLeader(session, support, source, scanQuery, request)) ?? scanner.step(source, request);
   const search = await Search.open({ client, topic, topicId: id, partitionCount, query, signal, step, isRecreated });
 
   const response = reply.hijack().raw;

@@ -5,6 +5,7 @@ import { actorOf } from "../../../broker/security/acl/access-log.ts";
 import { OK, type Outcome } from "../../../common/audit/event.ts";
 import { verbOfRoute } from "../../../common/audit/verbs.ts";
 import { expectedFailure } from "../../../common/http/errors.ts";
+import { readsMasked } from "../../masking/views.ts";
 import type { ProduceResults } from "../records/produce-results.ts";
 import { nameIn } from "../requests/parameters.ts";
 import { isProxyUrl } from "../rest-proxy/urls.ts";
@@ -77,8 +78,10 @@ function recordRead(request: FastifyRequest, action: string): void {
   if (!session.services.audit?.queue) return;
   const resourceType = "subject" in (params as object) ? "subject" : "topic";
   const resource = nameIn(request) || String((query as { readonly topic?: unknown }).topic ?? "");
-  if (resourceType === "topic" && !session.may("READ", "TOPIC", resource)) return;
-  const details = purposeOf(request) ?? (headers.accept?.includes("text/event-stream") ? "tail" : undefined);
+  const isMasked = verbOfRoute(action) === "Fetch" && readsMasked(session, resource);
+  if (resourceType === "topic" && !isMasked && !session.may("READ", "TOPIC", resource)) return;
+  const purpose = purposeOf(request) ?? (headers.accept?.includes("text/event-stream") ? "tail" : undefined);
+  const details = [isMasked && "masked", purpose].filter(Boolean).join(", ") || undefined;
   const read = { category: "read", action, resourceType, resource, details, result: OK } as const;
   session.services.audit.noted({ ...actorOf(session.caller), ...read });
 }

@@ -1,0 +1,31 @@
+/** Reads and writes a cluster's masking rules as a client, for `apply`, `export` and backups. */
+import { KafkaError } from "../../../protocol/errors.ts";
+import { MASKING_RULE_PREFIX } from "../../broker/config/rows/own.ts";
+import type { Client } from "../../client/client.ts";
+import { isEnforced, readPolicies, type StoredPolicies, writePolicies } from "../topic-policies/store.ts";
+
+export const HIDDEN_REASON = "only brokers newer than Odradek 0.6 show it";
+
+export const readMaskingRules = (client: Client): Promise<StoredPolicies> => readPolicies(client, MASKING_RULE_PREFIX);
+
+/**
+ * All changes or none: a rule that grants a view must not be stored without another one that hides a field of it. A
+ * null text deletes the rule. @throws KafkaError
+ */
+export async function writeMaskingRules(
+  client: Client,
+  changes: ReadonlyMap<string, string | null>,
+  validateOnly = false,
+): Promise<void> {
+  if (changes.values().some((text) => text !== null) && !(await isEnforced(client, MASKING_RULE_PREFIX)))
+    throw new KafkaError("INVALID_CONFIG", "Masking rules need an active controller that is newer than Odradek 0.6.");
+  await writePolicies(client, changes, validateOnly, MASKING_RULE_PREFIX);
+}
+
+/** Why `writeMaskingRules` failed, as a sentence. @throws any other failure */
+export function reasonOfRejection(failure: unknown): string {
+  if (failure instanceof KafkaError && failure.error === "INVALID_CONFIG") return failure.message;
+  if (failure instanceof KafkaError && failure.error === "CLUSTER_AUTHORIZATION_FAILED")
+    return "Changing a masking rule needs Alter and AlterConfigs on the cluster.";
+  throw failure;
+}
