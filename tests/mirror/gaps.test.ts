@@ -63,6 +63,29 @@ scenario(
   },
 );
 
+for (const start of [2, 3]) {
+  scenario(
+    `a failback lists its own offsets 1 and 2 although the standby starts at ${start}`,
+    [3, 1],
+    async (sites) => {
+      const { a, b, create, same, paused } = sites;
+      await a.createTopic("t", 1);
+      await write(a, ["0"]);
+      await create();
+      await same("t");
+      await b.mirror({ action: "failover", name: "m" });
+      await write(a, ["own 1", "own 2"]);
+      await write(b, [..."1234"]);
+      await purge(b, start);
+      await create({ failback: true }, a, b);
+      expect((await paused("t", a)).partitions).toMatchObject([{ losesFrom: 0, losesTo: 3, recopies: false }]);
+      expect(values(a)).toEqual(["0", "own 1", "own 2"]);
+      await a.mirror({ action: "resume", name: "m", truncate: true });
+      await same("t", 0, a, b);
+    },
+  );
+}
+
 scenario("a failback follows what the standby has deleted meanwhile", [1, 1], async ({ a, b, create, same }) => {
   await a.createTopic("t", 1);
   await write(a, [..."012"]);

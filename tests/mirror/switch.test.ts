@@ -1,11 +1,14 @@
 /** A planned switch, and what follows besides records. */
 import { expect } from "bun:test";
+import { KafkaError } from "../../protocol/errors.ts";
 import { AlterClientQuotas } from "../../protocol/generated/alter-client-quotas.ts";
 import { AlterUserScramCredentials } from "../../protocol/generated/alter-user-scram-credentials.ts";
+import { DeleteTopics } from "../../protocol/generated/delete-topics.ts";
+import { ShareGroupHeartbeat } from "../../protocol/generated/share-group-heartbeat.ts";
 import { createAcls, deleteAcls, describeAcls } from "../../src/client/admin/acls.ts";
 import { readQuotas } from "../../src/client/admin/quotas.ts";
 import { Writer } from "../../src/sim/mirror/writer.ts";
-import { commit, failure, offsetsOf, scenario, servicesOf, switchTo, values, write } from "./scenario.ts";
+import { commit, failure, offsetsOf, purge, scenario, servicesOf, switchTo, values, write } from "./scenario.ts";
 
 scenario(
   "a switch lets an open transaction commit, rejects a forgotten producer, and can be reversed",
@@ -26,7 +29,10 @@ scenario(
     await open.end(true);
     expect(await switched).toMatchObject({ topics: [{ missingRecords: 0, abortedTransactions: 0 }], warnings: [] });
     expect(await offsetsOf(b, "g")).toEqual([1]);
-    expect(await switchTo(b)).toMatchObject({ topics: [] });
+    expect(await switchTo(b)).toMatchObject({
+      topics: [],
+      warnings: [expect.stringMatching(/completed earlier, so nothing was changed or checked/)],
+    });
     await write(b, ["b"]);
     await same("t", 0, a, b);
     expect(await failure(write(a, ["late"]))).toMatch(/read-only/);
@@ -91,6 +97,92 @@ scenario(
     await until("the mirror goes on", () => String(values(b)) === "0,1");
   },
 );
+
+/** Starts a switch, and kills the old primary at that step. Returns what starts it again. */
+async function losePrimaryWhen(step, { a, b, world, until }) {
+  const killed = failure(switchTo(b));
+  while (!steps[step](a, b)) await world.sleep(0.1);
+  a.nodes[0].end("process");
+  await killed;
+  return async () => {
+    a.start();
+    await until("the old primary is back", () => a.mirror({ action: "list" }));
+  };
+}
+
+scenario("a primary that is lost during a switch is failed back with the usual command", [1, 1], async (sites) => {
+  const { a, b, create, same, separate, world } = sites;
+  await a.createTopic("t", 1);
+  await write(a, ["0"]);
+  await create();
+  await same("t");
+  const startPrimary = await losePrimaryWhen("the old primary is read-only", sites);
+  await startPrimary();
+  expect(await failure(create({ failback: true }, a, b))).toMatch(/promote it there first/);
+  separate(true);
+  await b.mirror({ action: "failover", name: "m" });
+  await write(b, ["1"]);
+  separate(false);
+  await world.sleep(1_000);
+  expect(await create({ failback: true }, a, b)).toMatchObject({ state: "running", warnings: [] });
+  await same("t", 0, a, b);
+  await switchTo(a);
+  expect(values(a)).toEqual(["0", "1"]);
+});
+
+scenario("a topic that is created again before the mirror back does not empty the old one", [1, 1], async (sites) => {
+  const { a, b, create, same, paused } = sites;
+  await a.createTopic("t", 1);
+  await write(a, ["0", "1"]);
+  await create();
+  await same("t");
+  const startPrimary = await losePrimaryWhen("the new primary is writable", sites);
+  const topics = [{ name: null, topicId: b.leader("t", 0).topicId }];
+  await b.client.sendToAny(DeleteTopics, { topics, topicNames: [], timeoutMs: 5_000 });
+  await startPrimary();
+  expect(await failure(switchTo(b))).toMatch(/delete it at the old primary too/);
+  await b.createTopic("t", 1);
+  await write(b, [..."abcde"]);
+  await purge(b, 4);
+  expect((await switchTo(b)).warnings).toEqual([expect.stringMatching(/does not copy t yet/)]);
+  expect((await paused("t", a)).partitions).toMatchObject([{ losesFrom: 0, losesTo: 2 }]);
+  expect(values(a)).toEqual(["0", "1"]);
+});
+
+scenario("a switch that is given up while it runs promotes nothing", [1, 1], async (sites) => {
+  const { a, b, create, until, world, setDistance } = sites;
+  await a.createTopic("t", 1);
+  setDistance({ roundTripMs: 400, bytesPerSecond: 1e7 });
+  await create();
+  const switched = failure(switchTo(b));
+  await until("the primary is read-only", () => a.leader("t", 0).rules.mirror !== null);
+  await world.sleep(1_000);
+  await a.mirror({ action: "delete", name: "m", force: true });
+  expect(await switched).toMatch(/has made t writable again. Nothing was promoted/);
+  await write(a, ["0"]);
+  await until("the mirror goes on", () => String(values(b)) === "0");
+});
+
+scenario("a switch names the share groups, whose state it does not copy", [1, 1], async ({ a, b, create, until }) => {
+  await a.createTopic("t", 1);
+  const join = { groupId: "jobs", memberId: "m", memberEpoch: 0, rackId: null, subscribedTopicNames: ["t"] };
+  await until("the group exists", async () => {
+    const coordinator = await a.client.coordinator("group", "jobs");
+    return (await a.client.send(coordinator, ShareGroupHeartbeat, join)).errorCode === 0;
+  });
+  await create();
+  expect((await switchTo(b)).warnings).toEqual([expect.stringMatching(/share groups is not copied: jobs/)]);
+});
+
+scenario("a switch says what to do with a source that cannot switch", [1, 1], async ({ a, b, create }) => {
+  await a.createTopic("t", 1);
+  await create();
+  // The response of 0.6.
+  servicesOf(a).mirrors.command = () => Promise.reject(new KafkaError("INVALID_REQUEST", "Unknown mirror command."));
+  const message = await failure(switchTo(b));
+  expect(message).toMatch(/changed nothing. If the source is not Odradek.* use promote/);
+  expect(message).not.toMatch(/may have taken effect|--force/);
+});
 
 const authorized = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -3,7 +3,7 @@ import { expect } from "bun:test";
 import { alterConfigs } from "../../src/client/admin/configs.ts";
 import { consumed } from "../../src/sim/mirror/logs.ts";
 import { TIERING } from "../../src/sim/mirror/site.ts";
-import { numbered, ownSettings, scenario, switchTo, write } from "./scenario.ts";
+import { numbered, ownSettings, purge, scenario, switchTo, write } from "./scenario.ts";
 
 const TIERED = { "remote.storage.enable": "true", "internal.segment.bytes": "2000", "local.retention.bytes": "1" };
 const both = { a: TIERING, b: TIERING };
@@ -107,4 +107,43 @@ scenario(
     expect((await paused("t")).reason).toBe("recreated");
   },
   both,
+);
+
+scenario(
+  "a failback empties both tiers where the standby has deleted the offset at which they parted",
+  [3, 1],
+  async ({ a, b, create, paused, until, world }) => {
+    await a.createTopic("t", 1, TIERED);
+    await write(a, padded("a", 12));
+    await create();
+    await b.mirror({ action: "promote", name: "m" });
+    await write(a, padded("lost", 12));
+    const after = padded("b", 20);
+    await write(b, after);
+    await purge(b, 17);
+    await until("it is uploaded", () => a.replicas("t", 0).every(({ log }) => log.localLogStartOffset >= 20));
+    await create({ failback: true }, a, b);
+    expect((await paused("t", a)).partitions).toMatchObject([{ losesFrom: 0, losesTo: 24 }]);
+    await a.mirror({ action: "resume", name: "m", truncate: true });
+    await switchTo(a);
+    expect(await all(a)).toEqual(after.slice(5));
+    await a.nodes[a.leader("t", 0).role.leader - 1].stop();
+    await world.sleep(3_000);
+    expect(await all(a)).toEqual(after.slice(5));
+  },
+  both,
+);
+
+scenario(
+  "a topic that only its copy tiers follows a retention below the local one",
+  [1, 1],
+  async ({ a, b, create }) => {
+    await a.createTopic("t", 1, { "remote.storage.enable": "true", "local.retention.ms": "86400000" });
+    await create();
+    await switchTo(b);
+    await alterConfigs(b.client, "topic", "t", [["retention.ms", "3600000"]]);
+    await switchTo(a);
+    expect(await ownSettings(a, "t")).toMatchObject({ "retention.ms": "3600000", "local.retention.ms": "3600000" });
+  },
+  { a: TIERING },
 );

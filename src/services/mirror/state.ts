@@ -48,6 +48,8 @@ export interface TopicRow {
    * them.
    */
   readonly historyEndOffsets?: readonly number[];
+  /** By partition, for such a topic: the source's log start when it was adopted. */
+  readonly sourceStartOffsets?: readonly number[];
   /** By partition. */
   readonly missed?: readonly Missed[];
   readonly isPromoted: boolean;

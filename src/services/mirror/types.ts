@@ -60,7 +60,8 @@ type ClusterCommand =
       readonly topicNames: readonly string[];
       readonly timeoutMs: number;
     }
-  | { readonly action: "reverse"; readonly name: string }
+  /** `topicNames`: those that were promoted with every record of the old primary. */
+  | { readonly action: "reverse"; readonly name: string; readonly topicNames: readonly string[] }
   | { readonly action: "starts" };
 
 /** By topic, and then by partition. */

@@ -136,7 +136,7 @@ const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, C
   delete: { name, force: flag },
   switch: { name, reverse: newSource, source: newSource, timeoutMs },
   demote: { name, source: newSource, sourceClusterId: text, settings, topicNames: texts, timeoutMs },
-  reverse: { name },
+  reverse: { name, topicNames: texts },
   starts: {},
 };
 
@@ -147,6 +147,7 @@ const requiredFields: Readonly<Record<string, readonly string[]>> = {
   create: ["name", "source", "topics"],
   switch: ["name", "reverse"],
   demote: Object.keys(fields.demote),
+  reverse: Object.keys(fields.reverse),
 };
 
 /** @throws INVALID_REQUEST */

@@ -112,12 +112,13 @@ export function promotionLines(
     ),
   );
   const later = action === "promote" ? "" : " What the source accepted after it was last seen is missing too.";
+  const mirroredBack = `The old one is read-only, and its mirror ${name} copies from here.`;
   return [
     ...(topics.length === 0 ? [] : [...rows, ""]),
     ...missing,
     ...warnings.map((warning) => `WARN ${warning}`),
     action === "switch"
-      ? `This cluster is the primary. The old one is read-only, and its mirror ${name} copies from here.`
+      ? `This cluster is the primary.${warnings.length === 0 ? ` ${mirroredBack}` : ""}`
       : `Made ${topics.length} topic${plural(topics.length)} writable.${later}`,
   ];
 }

@@ -108,7 +108,7 @@ export class MirrorCoordinator {
       case "demote":
         return demote(mirror, command);
       case "reverse":
-        await reverse(mirror, true);
+        await reverse(mirror, command.topicNames);
         return null;
       case "promote": {
         const { isWhole, ...promotion } = await promote(mirror, command);
@@ -134,12 +134,16 @@ export class MirrorCoordinator {
         await pause(mirror, command.topics);
         return null;
       case "resume":
-        if (demotedMs !== undefined) await reverse(mirror, false);
+        if (demotedMs !== undefined) await reverse(mirror, []);
         await resume(mirror, command);
         return null;
-      default:
-        await define(mirror, command, command.action === "create");
+      default: {
+        // A failback after a failover in the middle of a switch continues the mirror back that the switch has stored.
+        const continues = command.action === "create" && command.failback === true && demotedMs !== undefined;
+        await define(mirror, command, command.action === "create" && !continues);
+        if (continues) await reverse(mirror, []);
         return null;
+      }
     }
   }
 

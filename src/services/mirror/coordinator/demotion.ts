@@ -88,14 +88,16 @@ async function drained(mirror: Mirror, timeoutMs: number): Promise<TopicOffsets>
   return result;
 }
 
-/** `isComplete`: the source has every record, and not only what a failover has left it with. */
-export async function reverse(mirror: Mirror, isComplete: boolean): Promise<void> {
+/** The source has every record of `completeTopics`. The other topics are compared with it as in a failback. */
+export async function reverse(mirror: Mirror, completeTopics: readonly string[]): Promise<void> {
   const { demotedMs } = mirror.row;
   if (demotedMs === undefined) return;
   await mirror.withSource(async (client) => {
-    await followTopics(mirror, client, { switchedMs: isComplete ? demotedMs : undefined });
+    await followTopics(mirror, client, { switched: { topics: new Set(completeTopics), timeMs: demotedMs } });
     for (const { name } of mirror.demotedTopics()) {
-      const cause = mirror.topicErrors.get(name) ?? "The source does not have it, or its ACLs hide it.";
+      const cause =
+        mirror.topicErrors.get(name) ??
+        "The new primary has deleted it, or its ACLs hide it. If it was deleted, delete it at the old primary too.";
       throw policyViolation(`Topic ${name} cannot be mirrored back. ${cause}`);
     }
     await followAccess(mirror, client, true);

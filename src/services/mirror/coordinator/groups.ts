@@ -29,6 +29,8 @@ export interface GroupsResult {
   readonly active: string[];
   /** They have consumed further here than on the source, and keep their offsets. */
   readonly ahead: string[];
+  /** The source's share groups that match. Nothing of them is copied. */
+  readonly shareGroups: string[];
 }
 
 /** ListGroups has the state from Kafka 2.6 on. */
@@ -48,7 +50,7 @@ function falseIfActive(failure: unknown): false {
 }
 
 class GroupCopy {
-  readonly result: GroupsResult = { running: [], active: [], ahead: [] };
+  readonly result: GroupsResult = { running: [], active: [], ahead: [], shareGroups: [] };
   readonly changes: Change[] = [];
   /** By group: the offsets that may differ here. */
   readonly wanted = new Map<string, CommittedOffset[]>();
@@ -138,9 +140,11 @@ export async function followGroups(
   const copyFrom = async (broker: ClusterNode): Promise<void> => {
     const response = await source.send(broker, ListGroups, { statesFilter: [], typesFilter: [] });
     check(response);
-    const matching = response.groups.filter(
-      ({ protocolType, groupId }) => protocolType !== "share" && pattern.matches(groupId),
-    );
+    const matching: ListedGroup[] = [];
+    for (const group of response.groups.filter(({ groupId }) => pattern.matches(groupId))) {
+      if (group.protocolType === "share") copy.result.shareGroups.push(group.groupId);
+      else matching.push(group);
+    }
     const copied = new Set<string>();
     for (const [id, offsets] of await offsetsAtCoordinator(
       source,

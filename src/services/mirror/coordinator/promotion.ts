@@ -18,7 +18,7 @@ import { FINISH_MS, finish } from "./finish.ts";
 import { followGroups, type GroupsResult } from "./groups.ts";
 import { isVerified, type Mirror, type Survey } from "./mirror.ts";
 import { selected } from "./pauses.ts";
-import { followSettings } from "./settings.ts";
+import { followSettings, sourceSettings } from "./settings.ts";
 import {
   followTopics,
   isPromoted,
@@ -112,6 +112,7 @@ export async function promote(
     warnings.push(...groupWarnings(groups));
     await checkComplete(run);
     await checkQuiet();
+    if (demote !== undefined) await checkDemoted(run);
     const promoted = await finish(mirror, all, Math.max(leftMs(), FINISH_MS), () => readEnds(mirror, client, all));
     return { name, topics: promoted, warnings, isWhole: command.topics === undefined && all.length === chosen.length };
   });
@@ -142,6 +143,18 @@ async function catchUp(run: PromotionRun, ends: Offsets, isFinal: boolean): Prom
     );
   }
   return groups;
+}
+
+/** An operator may have given the switch up at the source, while this cluster was still catching up. */
+async function checkDemoted({ mirror, client, topics }: PromotionRun): Promise<void> {
+  const names = topics.map(({ name }) => name);
+  const writable: string[] = [];
+  for (const [topic, settings] of await sourceSettings(mirror.context, client, names)) {
+    if (settings instanceof Error) throw settings;
+    if (!settings.isMirror) writable.push(topic);
+  }
+  if (writable.length > 0)
+    throw policyViolation(`The source has made ${firstNames(writable)} writable again. Nothing was promoted.`);
 }
 
 /** The source must have no topic, partition or record that the promotion does not cover. */
@@ -260,7 +273,7 @@ async function copyOffsets(
   return result as GroupsResult;
 }
 
-function groupWarnings({ running, ahead }: GroupsResult): string[] {
+function groupWarnings({ running, ahead, shareGroups }: GroupsResult): string[] {
   return [
     ...(running.length > 0
       ? [
@@ -268,5 +281,10 @@ function groupWarnings({ running, ahead }: GroupsResult): string[] {
         ]
       : []),
     ...(ahead.length > 0 ? [`Further here than on the source, and not moved back: ${firstNames(ahead)}.`] : []),
+    ...(shareGroups.length > 0
+      ? [
+          `The state of share groups is not copied: ${firstNames(shareGroups)}. Before their consumers start here, set their offsets with kafka-share-groups.sh --reset-offsets, or they may skip or repeat records.`,
+        ]
+      : []),
   ];
 }

@@ -152,6 +152,19 @@ export async function compactedTopics(client: Client, topics: readonly string[])
   return found;
 }
 
+/** A topic that only this cluster tiers would reject a retention of the source that is below its local one. */
+function shortenedLocalRetention(
+  own: ReadonlyMap<string, string>,
+  followed: ReadonlyMap<string, string>,
+): (readonly [name: string, value: string])[] {
+  return ["retention.ms", "retention.bytes"].flatMap((name) => {
+    const [local, total] = [Number(own.get(`local.${name}`)), Number(followed.get(name))];
+    return total >= 0 && (local === -1 || local > total)
+      ? [[`local.${name}`, followed.get(name) as string] as const]
+      : [];
+  });
+}
+
 /** @throws the first failure, after the other topics have been altered */
 export async function followSettings(mirror: Mirror, client: Client, topics: readonly string[]): Promise<void> {
   const { context } = mirror;
@@ -178,6 +191,7 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
             !settings.skipped.includes(name),
         )
         .map((name) => [name, settings.followed.get(name) ?? null] as const);
+      if (!tiers) changes.push(...shortenedLocalRetention(own, settings.followed));
       if (changes.length > 0) await alterSettings(context, "topic", topic, changes);
     } catch (cause) {
       failures.push(`${topic}: ${messageOf(cause)}`);

@@ -18,17 +18,25 @@ import { wantedTopics } from "./topics.ts";
 /** What a step at the source may take beyond its own timeout. */
 const STEP_MS = 45_000;
 const INTERRUPT_POLL_MS = 200;
+/** The credentials of the other cluster are gone by then, so it cannot be asked. */
+const COMPLETED_EARLIER =
+  "This switch was completed earlier, so nothing was changed or checked. If the other cluster has been promoted or " +
+  "failed over since, both are writable: create this mirror again with --failback.";
+const NEEDS_ODRADEK =
+  "This attempt changed nothing. If the source is not Odradek, or is of a release without switch, use promote.";
 
 type Switch = Extract<MirrorCommand, { action: "switch" }>;
 
 export async function switchOver(mirror: Mirror, command: Switch): Promise<Promotion> {
   const { name } = mirror;
+  if (mirror.row.switchStep === "done") return { name, topics: [], warnings: [COMPLETED_EARLIER] };
   const promotion =
     mirror.row.switchStep === undefined ? await demoteAndPromote(mirror, command) : { name, topics: [], warnings: [] };
-  if (mirror.row.switchStep === "done") return promotion;
   await mirror.patch({ switchStep: "reversing" });
   const back = await mirror
-    .withSource((client) => atSource(mirror, client, command, { action: "reverse", name }))
+    .withSource((client) =>
+      atSource(mirror, client, command, { action: "reverse", name, topicNames: promotedTopics(mirror) }),
+    )
     .catch((cause) => {
       throw policyViolation(
         `${messageOf(cause)} The topics are writable here, but not mirrored back yet. Run the switch again.`,
@@ -42,8 +50,21 @@ export async function switchOver(mirror: Mirror, command: Switch): Promise<Promo
   return { name, topics: promotion.topics, warnings: [...promotion.warnings, ...stuck] };
 }
 
+/** Without those that were deleted and created again since, which lack the old primary's records. */
+function promotedTopics({ context, name }: Mirror): string[] {
+  return [...context.state.all("topic", name)].flatMap(([topic, { topicId }]) =>
+    context.image().topicsByName.get(topic)?.id === topicId ? topic : [],
+  );
+}
+
 async function demoteAndPromote(mirror: Mirror, command: Switch): Promise<Promotion> {
   const { context, name } = mirror;
+  // A read-only command finds a source that cannot switch, without leaving it open whether that has been demoted.
+  await mirror
+    .withSource((client) => atSource(mirror, client, command, { action: "starts" }))
+    .catch((cause) => {
+      throw policyViolation(`${messageOf(cause)} ${NEEDS_ODRADEK}`);
+    });
   let hasAsked = false;
   const demote = async (client: Client, timeoutMs: number): Promise<Map<string, readonly number[]>> => {
     const topicNames = (await wantedTopics(mirror, client)).map((topic) => topic.name);

@@ -45,8 +45,8 @@ export const isPromoted = ({ context, name }: Mirror, topic: string): boolean =>
   context.state.get("topic", name, topic)?.isPromoted === true && mirrorOf(context.image(), topic) !== name;
 
 export interface Adding extends Pick<MirrorChanges, "failback" | "startAt"> {
-  /** The source has been promoted with every record of the topics that were demoted at this time. */
-  readonly switchedMs?: number | undefined;
+  /** The source has been promoted with every record of these topics, which were demoted at this time. */
+  readonly switched?: { readonly topics: ReadonlySet<string>; readonly timeMs: number };
 }
 
 /** What the source says of the topics that a round creates or adopts, in a few requests for all of them. */
@@ -168,13 +168,18 @@ async function adopt(mirror: Mirror, source: SourceTopic, own: TopicImage, facts
   if (owner !== name && known(facts.settings.get(topic)).isMirror) {
     throw new Error("The source's topic is a mirror topic itself; promote it there first.");
   }
+  const sourceStartOffsets = offsetsIn(facts.earliest, source);
   // Where the source does not say how it began, only its later deletions are followed.
-  const historyEndOffsets =
-    facts.lateStarts === null ? offsetsIn(facts.earliest, source) : (facts.lateStarts.get(topic) ?? []);
-  const switchedMs = owner === demotedBy(name) ? facts.switchedMs : undefined;
+  const historyEndOffsets = facts.lateStarts === null ? sourceStartOffsets : (facts.lateStarts.get(topic) ?? []);
+  const switchedMs = owner === demotedBy(name) && facts.switched?.topics.has(topic) ? facts.switched.timeMs : undefined;
   const epochs = Array.from({ length: partitions.size }, (_, n) => partitions.get(n)?.leaderEpoch ?? -1);
   const adoptedEpochs = switchedMs === undefined ? epochs : [];
-  const adopted = { ...newRow(topicId, source, switchedMs ?? null, []), adoptedEpochs, historyEndOffsets };
+  const adopted = {
+    ...newRow(topicId, source, switchedMs ?? null, []),
+    adoptedEpochs,
+    historyEndOffsets,
+    sourceStartOffsets,
+  };
   // The row comes first: it has no effect until the topic belongs to the mirror, and is written again until then.
   await context.state.write([row("topic", name, topic, adopted)]);
   if (owner === name) return;

@@ -178,6 +178,21 @@ export class CopiedPartition {
     return sourceStartOffset > (this.row.historyEndOffsets?.[this.partition] ?? 0);
   }
 
+  /**
+   * Pauses a failback if the source has deleted everything below `offset`, where the logs seem to part. A source
+   * reports its log start as the end of a leader epoch that it no longer has, so they may have parted earlier.
+   * Following that log start would then remove records that only this cluster has.
+   */
+  stopIfIncomparable(offset: number, sourceStartOffset = this.row.sourceStartOffsets?.[this.partition] ?? 0): boolean {
+    const { logStartOffset, logEndOffset } = this.replica.log;
+    const isDeleted = logStartOffset < offset && offset <= sourceStartOffset && this.#isDeletion(sourceStartOffset);
+    if (!isDeleted || !this.#mayHaveOwnRecords) return false;
+    const cause = `The source has deleted its records below offset ${sourceStartOffset}`;
+    const message = `${cause}, so they cannot be compared. This cluster may have records that the source never had.`;
+    this.stop(offset < logEndOffset ? "diverged" : "deleted", message, logStartOffset);
+    return true;
+  }
+
   /** The source's log starts above the copy's end. Following that log start empties the copy. */
   meetGap(startOffset: number): void {
     const { position } = this;

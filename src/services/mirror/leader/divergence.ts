@@ -45,12 +45,12 @@ function diverged(copied: CopiedPartition, source: SourceLeader, common: number)
   const { log, rules } = copied.replica;
   const lost = `The source does not have the records at offsets ${common} to ${copied.position - 1}`;
   if (source.leaderEpoch > lastEpoch(log) && common >= log.logStartOffset && log.logEndOffset > 0) {
-    if (!rules.compacted) copied.stop("diverged", `${lost}.`, common);
-    else
+    if (rules.compacted) {
       copied.stop(
         "diverged",
         `${lost}. Compaction may have removed older records for them, so truncating is not enough.`,
       );
+    } else if (!copied.stopIfIncomparable(common)) copied.stop("diverged", `${lost}.`, common);
   } else copied.stop("recreated", `${lost}, and its log does not continue the copy.`);
 }
 
@@ -59,7 +59,7 @@ export function checkRange(copied: CopiedPartition, source: SourceLeader, start:
   const { position } = copied;
   if (start > position) copied.meetGap(start);
   else if (end < position) diverged(copied, source, end);
-  else if (start === position && copied.unchecked === "batch")
-    copied.unchecked = null; // nothing left to compare
-  else throw new KafkaError("OFFSET_OUT_OF_RANGE");
+  else if (start === position && copied.unchecked === "batch") {
+    if (!copied.stopIfIncomparable(position, start)) copied.unchecked = null; // nothing left to compare
+  } else throw new KafkaError("OFFSET_OUT_OF_RANGE");
 }
