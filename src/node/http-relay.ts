@@ -1,8 +1,10 @@
 /** A broker in a container serves RelayHttp, for the containers that stand in for a schema registry or REST Proxy. */
 
 import { CleanupStack } from "../../base/cleanup-stack.ts";
+import { KafkaError } from "../../protocol/errors.ts";
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { apiByKey } from "../broker/apis/registry.ts";
+import { allows, inHandler } from "../broker/apis/security/access.ts";
 import { Peers } from "../broker/internode/peers.ts";
 import { type RelayedResponse, RelayHttp } from "../services/http/relay/message.ts";
 import type { RelayServer } from "../services/http/relay/serve.ts";
@@ -18,11 +20,15 @@ export function withHttpRelay(options: BrokerOptions): BrokerOptions {
     versions: [0, 0],
     listeners: ["broker"],
     advertised: false,
-    // Each route checks its own ACLs too. This one keeps the API from giving a client more than it has without it,
-    // since both services can register schemas.
-    access: [{ resource: "TOPIC", operations: ["WRITE"], nameOf: () => SCHEMAS_TOPIC }],
+    // Each route checks the caller's ACLs. The registry's routes are only for a user who could keep a registry itself.
+    access: [inHandler("TOPIC", "READ"), inHandler("TOPIC", "WRITE")],
     errorResponse: (_, errorCode): RelayedResponse => ({ errorCode, status: 0, headers: {}, body: new Uint8Array() }),
-    async handle(_, request, context): Promise<RelayedResponse> {
+    async handle(services, request, context): Promise<RelayedResponse> {
+      const may = (operation: "READ" | "WRITE"): boolean =>
+        allows(services, context, operation, "TOPIC", SCHEMAS_TOPIC);
+      if (request.service === "schema-registry" && !(may("READ") && may("WRITE"))) {
+        throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
+      }
       server ??= attached.promise.then((load) => load());
       return (await server).serve(request, context);
     },

@@ -27,7 +27,7 @@ async function start(name: string, wrap = withHttpRelay) {
     ["log.dirs", `${place.path}/${name}`],
     ["listeners", "PLAINTEXT://localhost:0,SASL_PLAINTEXT://localhost:0"],
     ["sasl.enabled.mechanisms", "PLAIN"],
-    ["listener.name.sasl_plaintext.plain.sasl.jaas.config", `${MODULE} user_shop="s" user_guest="g";`],
+    ["listener.name.sasl_plaintext.plain.sasl.jaas.config", `${MODULE} user_shop="s" user_guest="g" user_proxy="p";`],
     ["authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"],
     ["super.users", "User:ANONYMOUS"],
     ["offsets.topic.replication.factor", "1"],
@@ -119,12 +119,78 @@ test.each([
   expect(status).toBe(statuses[2] === 403 ? 403 : 404);
 });
 
-test("requests have the ACLs of the service's Kafka user", async () => {
-  await expect(registryAs("guest")).rejects.toThrow("needs the ACL Write on the topic _schemas");
-  await command("acls", "--add --allow-principal User:shop --operation Write --topic _schemas --topic orders");
+test("the registry serves with the ACLs that Confluent documents, and names those that it lacks", async () => {
+  const lacks = "needs the ACLs Read and Write on the topic _schemas";
+  await expect(registryAs("guest")).rejects.toThrow(lacks);
+  await command("acls", "--add --allow-principal User:shop --producer --topic _schemas");
+  await expect(registryAs("shop")).rejects.toThrow(lacks);
+  await command("acls", "--add --allow-principal User:shop --consumer --topic _schemas --group schema-registry");
   const call = await registryAs("shop");
-  expect((await call("/subjects/orders-value/versions", schema)).status).toBe(200);
-  expect((await call("/subjects/other-value/versions", schema)).status).toBe(403);
+  for (const subject of ["orders-value", "org.example.Order"]) {
+    expect((await call(`/subjects/${subject}/versions`, schema)).status).toBe(200);
+    expect(await (await call("/subjects")).json()).toContain(subject);
+    expect((await call(`/subjects/${subject}`, { method: "DELETE" })).status).toBe(200);
+  }
+});
+
+test("REST Proxy runs with Write on its topics, and gives its callers no more", async () => {
+  for (const name of ["clicks", "private"]) await command("topics", `--create --topic ${name} --partitions 1`);
+  await command("acls", "--add --allow-principal User:proxy --operation Write --topic clicks");
+  const call = await relay("rest-proxy", {
+    KAFKA_REST_BOOTSTRAP_SERVERS: secured,
+    KAFKA_REST_CLIENT_SECURITY_PROTOCOL: "SASL_PLAINTEXT",
+    KAFKA_REST_CLIENT_SASL_MECHANISM: "PLAIN",
+    KAFKA_REST_CLIENT_SASL_JAAS_CONFIG: `${MODULE} username="proxy" password="p";`,
+  });
+  const record = post(JSON_V2, { records: [{ value: 1 }] });
+  const avro = post("application/vnd.kafka.avro.v2+json", { value_schema: '"int"', records: [{ value: 1 }] });
+  expect(await (await call("/topics")).json()).toEqual(["clicks"]);
+  expect(await (await call("/topics/clicks", record)).json()).toMatchObject({ offsets: [{ offset: 0 }] });
+  expect(await (await call("/topics/clicks", avro)).json()).toMatchObject({ offsets: [{ offset: 1 }] });
+  for (const name of ["private", "_schemas"]) expect((await call(`/topics/${name}`, record)).status).toBe(403);
+  expect((await call("/consumers/g", post(V2, {}))).status).toBe(403);
+});
+
+test("REST Proxy never produces to _schemas, although its user may", async () => {
+  const call = await relay("rest-proxy", { KAFKA_REST_BOOTSTRAP_SERVERS: open });
+  const [{ cluster_id: id }] = (await (await call("/v3/clusters")).json()).data;
+  const record = post(JSON_V2, { records: [{ key: "k" }] });
+  for (const path of ["/topics/_schemas", "/topics/%5Fschemas/partitions/0"]) {
+    expect((await call(path, record)).status).toBe(403);
+  }
+  expect((await call(`/v3/clusters/${id}/topics/_schemas/records`, post("application/json", {}))).status).toBe(403);
+});
+
+test("variables that turn routes off are obeyed, in any spelling of the path", async () => {
+  const statuses = async (variable: string) => {
+    const call = await relay("rest-proxy", { KAFKA_REST_BOOTSTRAP_SERVERS: open, [variable]: "false" });
+    const paths = ["/topics", "/v3/clusters", "/%763/clusters", "/kafka/v3/clusters"];
+    return Promise.all(paths.map(async (path) => (await call(path)).status));
+  };
+  expect(await statuses("KAFKA_REST_API_V3_ENABLE")).toEqual([200, 404, 404, 404]);
+  expect(await statuses("KAFKA_REST_API_V2_ENABLE")).toEqual([404, 200, 200, 200]);
+  const call = await registry({ SCHEMA_REGISTRY_MODE_MUTABILITY: "false" });
+  const change = { ...post("application/json", { mode: "READONLY" }), method: "PUT" };
+  for (const path of ["/mode", "/mode/a", "/contexts/.c/mode", "/m%6Fde"]) {
+    expect(await (await call(path, change)).text()).toContain("mode.mutability=false");
+  }
+  expect(await (await call("/mode")).json()).toEqual({ mode: "READWRITE" });
+});
+
+test("a service whose routes fail is not ready", async () => {
+  const failing = (options) => {
+    const relaying = withHttpRelay(options);
+    const handle = async (_, { url }) => ({
+      errorCode: 0,
+      status: url === "/" ? 200 : 403,
+      headers: {},
+      body: Buffer.of(),
+    });
+    const apis = new Map(relaying.apis);
+    return { ...relaying, apis: apis.set(RelayHttp.key, { ...apis.get(RelayHttp.key), handle }) };
+  };
+  const [other] = await start("failing", failing);
+  await expect(relay("rest-proxy", { KAFKA_REST_BOOTSTRAP_SERVERS: other })).rejects.toThrow("GET /topics: 403");
 });
 
 test("REST Proxy takes a large body, and a long poll holds up no other request", async () => {

@@ -38,6 +38,18 @@ export function notHonoured(setting: string, problem: string, warnings: string[]
   warnings.push(`${problem} It is ignored.`);
 }
 
+const TURNED_OFF = "Turned off ";
+
+/**
+ * The warning for a feature that the input asks for and that the node starts without, because its absence lets no
+ * client in and loses no data. `odradek doctor` repeats these warnings.
+ */
+export function turnedOff(feature: string, reason: string): string {
+  return `${TURNED_OFF}${feature}: ${reason}.`;
+}
+
+export const isTurnedOff = (warning: string): boolean => warning.startsWith(TURNED_OFF);
+
 /** `critical` has the critical keys by their bare spelling. */
 export function misspelledCritical(
   name: string,

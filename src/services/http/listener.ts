@@ -41,6 +41,8 @@ export interface ListenerParts {
   isReady(): boolean;
   /** Set if the requests arrive on Kafka connections (relay/). Returns the connection's principal. */
   readonly relayedBy?: (link: Link) => Pick<RequestContext, "principal" | "tokenGroups">;
+  /** Set if every caller may read and write `_schemas`, and so has every right on every subject. */
+  readonly ownsRegistry?: boolean;
 }
 
 export interface GatewayParts extends ListenerParts {

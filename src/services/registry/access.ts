@@ -11,6 +11,8 @@ import { splitSubject, topicOfSubject } from "./subjects.ts";
 
 /** The part of an HTTP session that is needed here. Without a name the resource is the cluster. */
 export interface Permissions {
+  /** The container that stands in for Confluent's registry. Its user could make any change in `_schemas` itself. */
+  readonly ownsRegistry?: boolean;
   may(operation: Operation, resource: ResourceType, name?: string): boolean;
   /** @throws KafkaError */
   require(operation: Operation, resource: ResourceType, name?: string): void;
@@ -37,7 +39,7 @@ function checksOf(right: Right, subject: string): Check[] {
 }
 
 export function hasRight(caller: Permissions, right: Right, subject: string): boolean {
-  return checksOf(right, subject).some((check) => caller.may(...check));
+  return caller.ownsRegistry === true || checksOf(right, subject).some((check) => caller.may(...check));
 }
 
 /** @throws KafkaError */

@@ -79,5 +79,24 @@ export function workerFromVariables(host: ContainerHost): WorkerInput {
   if (!settings.has("listeners")) {
     settings.set("listeners", `http://${settings.get("rest.host.name") ?? ""}:${settings.get("rest.port") ?? 8083}`);
   }
-  return { properties: Object.fromEntries(settings), warnings: withoutEffect(ignored) };
+  const opened = openProviders(settings);
+  return { properties: Object.fromEntries(settings), warnings: [...opened, ...withoutEffect(ignored)] };
+}
+
+/**
+ * In the replaced images, a declared config provider without a limit serves every connector. `odradek connect` would
+ * give it to none that comes from the REST API. Returns a warning for each such provider.
+ */
+function openProviders(settings: Map<string, string>): string[] {
+  return (settings.get("config.providers") ?? "").split(",").flatMap((alias) => {
+    const prefix = `config.providers.${alias.trim()}`;
+    const provider = settings.get(`${prefix}.class`);
+    const isEnvironment = provider?.trim().endsWith(".EnvVarConfigProvider");
+    const limit = `${prefix}.param.${isEnvironment ? "allowlist.pattern" : "allowed.paths"}`;
+    if (provider === undefined || settings.get(limit)?.trim()) return [];
+    settings.set(limit, isEnvironment ? ".*" : "/");
+    return [
+      `Any caller of the REST API can read this container's ${isEnvironment ? "variables" : "files"}. To limit that, set ${limit}.`,
+    ];
+  });
 }

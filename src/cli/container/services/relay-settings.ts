@@ -1,9 +1,11 @@
 /** The variables of Confluent's schema registry and REST Proxy, for the server that relays their requests. */
 import type { Address } from "../../../../base/ports.ts";
+import { turnedOff } from "../../../common/config/fail-closed.ts";
 import type { Environment } from "../../../common/config/sources.ts";
 import { namePattern } from "../../../common/config/spelling.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { SCHEMAS_TOPIC } from "../../../services/registry/records.ts";
+import { isRouteSwitch, type RouteSwitch } from "./relay-switches.ts";
 import {
   type Given,
   isOff,
@@ -30,6 +32,7 @@ export interface RelaySettings {
   readonly allowedMethods: readonly string[];
   /** The registry's default compatibility level. */
   readonly compatibility: string | null;
+  readonly switchedOff: readonly RouteSwitch[];
   readonly warnings: readonly string[];
 }
 
@@ -54,7 +57,7 @@ const images = {
 
 /** They protect the HTTP API, or give some of the Kafka clients other credentials than the rest. */
 const security = namePattern(`
-  authentication.method *extension.class* rest.servlet.* websocket.servlet.* ssl.client.auth* *authorizer* *.acl
+  authentication.method *extension.class* rest.servlet.* websocket.servlet.* *authorizer* *.acl
   api.endpoints.* csrf.prevention.enable *.auth.* confluent.*security* client.authentication kafka.sasl.* kafka.*store.*
   producer.s*l.* consumer.s*l.* admin.s*l.* producer.security.* consumer.security.* admin.security.*`);
 /** Read by name, or they concern the JVM, log4j, or an election that does not exist here. */
@@ -63,6 +66,10 @@ const quiet = namePattern(`
   schema.registry.url kafkastore.topic* debug log4j.* *opts jmx.* *.eligibility inter.instance.protocol
   authentication.*`);
 
+/** With `false`, the original would not do something that this service does, and that it cannot leave out. */
+const fixedOn = namePattern("*auto.register.schemas *allow.auto.create.topics *enable.auto.commit *auto.commit.enable");
+
+const NO_HTTPS = "only the broker's own listener (odradek.http.listener) has TLS";
 const LEVEL = /^(NONE|(BACKWARD|FORWARD|FULL)(_TRANSITIVE)?)$/;
 const listOf = (given: Given | undefined): string[] => given?.value.split(/\s*,\s*/).filter(Boolean) ?? [];
 
@@ -77,12 +84,17 @@ export function relaySettings(service: RelayedService, environment: Environment)
   for (const given of all) {
     const { variable, name, value } = given;
     const ofClient = image.client.exec(name)?.[1];
+    if (isRouteSwitch(name)) continue;
     if (ofClient !== undefined) client.set(ofClient, get(`client.${ofClient}`)?.value ?? value);
     else if (!quiet.test(name) && ![...image.servers, image.zooKeeper].some((each) => each === name)) {
       ignored.push(variable);
     }
-    if (ofClient === undefined && !isOff(value)) checkSupported(given);
-    if (name === "api.v2.enable" && isOff(value)) throw unsupportedSecurity(variable, "the v2 API is always served");
+    // Files often repeat the credentials for the producer, the consumer and the admin client.
+    const repeated = /^(?:producer|consumer|admin)\.(.*)/.exec(name)?.[1];
+    const isRepeated = repeated !== undefined && get(`client.${repeated}`, repeated)?.value === value;
+    if (ofClient === undefined && !isOff(value) && !(isRepeated && security.test(name))) checkSupported(given);
+    if (fixedOn.test(name) && isOff(value))
+      throw new ConfigError(`${variable}=${value} cannot be obeyed by this service.`);
   }
   const servers = get(...image.servers);
   const zooKeeper = get(image.zooKeeper)?.value ?? null;
@@ -92,10 +104,11 @@ export function relaySettings(service: RelayedService, environment: Environment)
   }
   const listeners = get("listeners");
   const port = get("port");
-  const addresses =
-    listeners === undefined
-      ? [addressOf(`http://:${port?.value ?? image.port}`, port?.variable ?? "")]
-      : listOf(listeners).map((url) => addressOf(url, listeners.variable));
+  const urls = listeners === undefined ? [`http://:${port?.value ?? image.port}`] : listOf(listeners);
+  // Callers of a plain listener are anonymous in the original too. Without one, `addressOf` stops the service.
+  const plain = urls.filter((url) => !/^https:/i.test(url));
+  const addresses = (plain.length > 0 ? plain : urls).map((url) => addressOf(url, (listeners ?? port)?.variable ?? ""));
+  const closed = urls.filter((url) => !plain.includes(url)).map((url) => turnedOff(`the listener ${url}`, NO_HTTPS));
   const level = get("schema.compatibility.level", "avro.compatibility.level");
   if (level !== undefined && !LEVEL.test(level.value.toUpperCase())) {
     throw new ConfigError(`${level.variable}: ${level.value} is not a compatibility level.`);
@@ -115,7 +128,8 @@ export function relaySettings(service: RelayedService, environment: Environment)
     allowedOrigins: listOf(get("access.control.allow.origin")),
     allowedMethods: methods.length === 0 ? ["POST"] : methods, // Jetty's default
     compatibility: service === "schema-registry" ? (level?.value.toUpperCase() ?? null) : null,
-    warnings: withoutEffect(ignored),
+    switchedOff: all.flatMap(({ name, value }) => (isRouteSwitch(name) && isOff(value) ? [name] : [])),
+    warnings: [...closed, ...withoutEffect(ignored)],
   };
 }
 
@@ -155,7 +169,7 @@ function addressOf(url: string, variable: string): Address {
     throw new ConfigError(`${variable}: expected http://HOST:PORT, but got ${url}.`);
   }
   if (scheme.toLowerCase() === "https") {
-    throw unsupportedSecurity(`HTTPS in ${variable}`, "only the broker's own listener (odradek.http.listener) has TLS");
+    throw unsupportedSecurity(`HTTPS in ${variable}`, NO_HTTPS);
   }
   const host = bracketed ?? plain ?? "";
   // Java binds IPv6 too, and a health check's localhost may be ::1.

@@ -17,6 +17,7 @@ import { type HttpResponse, rejectionIn, serveHttp, sharedResources } from "../.
 import { type RelayedRequest, RelayHttp, relayedHeaders } from "../../../services/http/relay/message.ts";
 import { SCHEMAS_TOPIC } from "../../../services/registry/records.ts";
 import type { RelaySettings } from "./relay-settings.ts";
+import { checkSwitches } from "./relay-switches.ts";
 import { PRIVATE_HOST_NAMES } from "./variables.ts";
 
 /** Each has a Kafka connection of its own, so that a consumer's long poll holds up no other request. */
@@ -82,6 +83,7 @@ export async function startRelay(
   const upstream = new Upstream(client, settings.service);
   await client.retry(() => client.metadata([]));
   await probe(upstream, client);
+  await tryRoutes(upstream, client, settings.service);
   if (settings.compatibility !== null) await setCompatibility(upstream, client, settings.compatibility);
 
   const { allowedOrigins } = settings;
@@ -121,6 +123,7 @@ export async function startRelay(
 
   async function respond(request: IncomingMessage, readBody: (max: number) => Promise<Buffer>): Promise<HttpResponse> {
     const isListed = checkOrigin(request.headers) === "listed";
+    checkSwitches(settings.switchedOff, request.method ?? "GET", request.url ?? "/");
     if (isListed) checkMethod(request, settings.allowedMethods);
     const cors = isListed ? corsHeaders(request) : {};
     if (isListed && request.method === "OPTIONS") return { status: 204, headers: cors };
@@ -167,7 +170,7 @@ async function probe(upstream: Upstream, client: Client): Promise<void> {
       return;
     } catch (failure) {
       if (failure instanceof KafkaError && failure.error === "TOPIC_AUTHORIZATION_FAILED") {
-        throw new ConfigError(`This service's Kafka user needs the ACL Write on the topic ${SCHEMAS_TOPIC}.`);
+        throw new ConfigError(`This service's Kafka user needs the ACLs Read and Write on the topic ${SCHEMAS_TOPIC}.`);
       }
       if (!(failure instanceof ChannelError)) throw failure;
       if (failures < PROBE_RETRIES) await client.sleep(500);
@@ -178,6 +181,26 @@ async function probe(upstream: Upstream, client: Client): Promise<void> {
         );
       }
     }
+  }
+}
+
+/** Requests that read what the service's callers will: the stored schemas, and the cluster's topics. */
+const firstRoutes: Readonly<Record<RelaySettings["service"], readonly string[]>> = {
+  "schema-registry": ["/subjects?limit=1", "/config"],
+  "rest-proxy": ["/topics"],
+};
+
+/** @throws ConfigError, or the last failure once the client has stopped retrying */
+async function tryRoutes(upstream: Upstream, client: Client, service: RelaySettings["service"]): Promise<void> {
+  for (const url of firstRoutes[service]) {
+    await client.retry(async () => {
+      const { status, body } = await upstream.send({ method: "GET", url, headers: {}, body: NO_BODY });
+      if (status === 200) return;
+      const message = `This service cannot serve GET ${url}: ${status} ${Buffer.from(body ?? "").toString()}`;
+      throw status >= 500 || status === 429
+        ? new KafkaError("LEADER_NOT_AVAILABLE", message)
+        : new ConfigError(message);
+    });
   }
 }
 

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { MemoryDisk } from "../../../../base/testing/memory-disk.ts";
 import { parseStatic } from "../../../broker/config/static.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
+import { Variables } from "../../../connect/worker/config/variables.ts";
 import { confluentHub } from "./confluent-hub.ts";
 import { workerFromVariables } from "./connect.ts";
 import { serviceOf } from "./detect.ts";
@@ -186,6 +187,22 @@ describe("a Connect worker", () => {
     });
   });
 
+  test.each([
+    [{}, "db"],
+    [{ CONNECT_CONFIG_PROVIDERS_ENV_PARAM_ALLOWLIST_PATTERN: "OTHER" }, `\${env:DB_HOST}`],
+  ])("with a declared provider and %j gives a connector of the REST API %s", (limit, host) => {
+    const { properties } = read({
+      ...debezium,
+      ...limit,
+      CONNECT_CONFIG_PROVIDERS: "env,file",
+      CONNECT_CONFIG_PROVIDERS_ENV_CLASS: "org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+      CONNECT_CONFIG_PROVIDERS_FILE_CLASS: "org.apache.kafka.common.config.provider.FileConfigProvider",
+    });
+    const variables = new Variables(properties, hostWith({ DB_HOST: "db" }));
+    const port = `\${file:${resolve("config/zookeeper.properties")}:clientPort}`;
+    expect(variables.resolve({ host: `\${env:DB_HOST}`, port }, false).config).toEqual({ host, port: "2181" });
+  });
+
   test("refuses the authentication of Confluent's worker", () => {
     const handler = { CONNECT_REST_SERVLET_INITIALIZOR_CLASSES: "org.example.InstallSecurityHandler" };
     expect(() => read({ ...debezium, ...handler })).toThrow("affects security");
@@ -241,10 +258,9 @@ describe("the schema registry and REST Proxy", () => {
 
   test.each([
     ["AUTHENTICATION_METHOD", "BASIC", "affects security"],
-    ["LISTENERS", "http://:8081,https://:8085", "affects security"],
+    ["LISTENERS", "https://:8085", "affects security"],
     ["RESOURCE_EXTENSION_CLASS", "org.example.Auth", "affects security"],
     ["SCHEMA_REGISTRY_RESOURCE_EXTENSION_CLASS", "org.example.Auth", "affects security"],
-    ["SSL_CLIENT_AUTH", "true", "affects security"],
     ["KAFKASTORE_TOPIC", "schemas", "one registry"],
     ["KAFKASTORE_BOOTSTRAP_SERVERS", "SSL://kafka:9093", "no address with the security protocol PLAINTEXT"],
     ["SCHEMA_COMPATIBILITY_LEVEL", "strict", "not a compatibility level"],
@@ -253,10 +269,26 @@ describe("the schema registry and REST Proxy", () => {
     expect(() => registry({ [`SCHEMA_REGISTRY_${name}`]: value })).toThrow(message);
   });
 
+  test("turn off an HTTPS listener beside a plain one", () => {
+    const { addresses, warnings } = registry({
+      SCHEMA_REGISTRY_LISTENERS: "http://:8081,https://:8085",
+      SCHEMA_REGISTRY_SSL_CLIENT_AUTH: "true",
+    });
+    expect([addresses, warnings[0]]).toEqual([[{ host: "", port: 8081 }], expect.stringMatching(/^Turned off .*8085/)]);
+  });
+
+  test("accept a producer's credentials that are those of all clients", () => {
+    const { client } = proxy({
+      KAFKA_REST_CLIENT_SASL_MECHANISM: "PLAIN",
+      KAFKA_REST_PRODUCER_SASL_MECHANISM: "PLAIN",
+    });
+    expect(client.get("sasl.mechanism")).toBe("PLAIN");
+  });
+
   test("refuse settings of REST Proxy that would change what callers may do or read", () => {
     expect(() => proxy({ KAFKA_REST_API_ENDPOINTS_BLOCKLIST: "api.v2.produce" })).toThrow("affects security");
     expect(() => proxy({ KAFKA_REST_PRODUCER_SASL_MECHANISM: "PLAIN" })).toThrow("affects security");
-    expect(() => proxy({ KAFKA_REST_API_V2_ENABLE: "false" })).toThrow("affects security");
+    expect(() => proxy({ KAFKA_REST_PRODUCER_AUTO_REGISTER_SCHEMAS: "false" })).toThrow("cannot be obeyed");
     expect(() => proxy({ KAFKA_REST_PRODUCER_INTERCEPTOR_CLASSES: "org.example.Encrypt" })).toThrow("no Java classes");
     const monitoring = "io.confluent.monitoring.clients.interceptor.MonitoringProducerInterceptor";
     expect(proxy({ KAFKA_REST_PRODUCER_INTERCEPTOR_CLASSES: monitoring }).warnings).toHaveLength(1);

@@ -27,10 +27,11 @@ const properties = new ClientProperties([
 const writeOptions = { retryMs: 5_000, graceMs: 10_000 };
 
 /** Opens the sessions of one gateway, which share their throttle times and producer ids. */
-export function sessionsOf(services: Services, peers: Peers): (caller: Caller) => Session {
+export function sessionsOf(services: Services, peers: Peers, ownsRegistry = false): (caller: Caller) => Session {
   const throttles = new Throttles(services.clock);
   const writer = new BatchWriter();
-  return (caller) => new Session({ services, peers, caller, throttle: throttles.of(caller.principal) }, writer);
+  return (caller) =>
+    new Session({ services, peers, caller, throttle: throttles.of(caller.principal) }, writer, ownsRegistry);
 }
 
 export class Session {
@@ -40,9 +41,11 @@ export class Session {
   /** Its requests throw TooManyRequests while the caller is throttled. */
   readonly client: Client;
   readonly #options: NodeClientOptions & { readonly peers: Peers };
+  readonly ownsRegistry: boolean;
   readonly #writer: BatchWriter;
 
-  constructor(options: NodeClientOptions & { readonly peers: Peers }, writer: BatchWriter) {
+  constructor(options: NodeClientOptions & { readonly peers: Peers }, writer: BatchWriter, ownsRegistry = false) {
+    this.ownsRegistry = ownsRegistry;
     this.services = options.services;
     this.peers = options.peers;
     this.caller = options.caller;
@@ -58,7 +61,7 @@ export class Session {
 
   /** The same caller under another authorizer, with fetches that `afterFetch` masks. */
   masked(authorizer: Services["authorizer"], afterFetch: NonNullable<NodeClientOptions["afterFetch"]>): Session {
-    return new Session({ ...this.#options, services: { ...this.services, authorizer }, afterFetch }, this.#writer);
+    return new Session({ ...this.#options, services: { ...this.services, authorizer }, afterFetch }, this.#writer, this.ownsRegistry);
   }
 
   /** Only this session's client masks, so its records must not be scanned on another thread or broker. */

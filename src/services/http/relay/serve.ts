@@ -74,7 +74,7 @@ export class RelayServer {
       sso: null,
     };
     const relayedBy = (link: Link): RequestContext => this.#callers.get(link) as RequestContext;
-    const parts = { ...this.#parts, settings, relayedBy };
+    const parts = { ...this.#parts, settings, relayedBy, ownsRegistry: service === "schema-registry" };
     this.#parts.services.clock.loop?.working("loading the HTTP gateway");
     const connections = new Connections(
       service === "schema-registry"

@@ -27,7 +27,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
   const { services, peers, settings } = parts;
   const checkOrigin = originCheck(parts);
   const authenticator = new Authenticator(parts);
-  const openSession = sessionsOf(services, peers);
+  const openSession = sessionsOf(services, peers, parts.ownsRegistry);
   const waitingToContinue = new WeakSet<IncomingMessage>();
   app.server.on("checkContinue", (request, response) => {
     waitingToContinue.add(request);
