@@ -14,6 +14,8 @@ export const SWAP_SUFFIX = ".swap";
 
 /** Apache's tiered storage cache. It is inside a log directory, but is not a log. */
 export const REMOTE_INDEX_DIRECTORY = "remote-log-index-cache";
+/** At the root of every new ext4 volume. Only root can list it, and no partition has such a name. */
+export const LOST_AND_FOUND = "lost+found";
 
 export const DELETE_DIRECTORY_SUFFIX = "-delete";
 export const FUTURE_DIRECTORY_SUFFIX = "-future";

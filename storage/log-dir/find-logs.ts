@@ -1,5 +1,5 @@
 /** Lists the partition directories of a log directory at startup. */
-import { parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
+import { LOST_AND_FOUND, parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 
 const METADATA_TOPIC = "__cluster_metadata";
@@ -18,7 +18,7 @@ export function findLogs(options: LogDirectoryOptions): Record<"current" | "dele
   const deleted: FoundLog[] = [];
   const strays: FoundLog[] = [];
   for (const { name, directory } of disk.list(path)) {
-    if (!directory || name === REMOTE_INDEX_DIRECTORY) continue;
+    if (!directory || name === REMOTE_INDEX_DIRECTORY || name === LOST_AND_FOUND) continue;
     const parsed = parseLogDirectoryName(name);
     if (parsed === null) {
       throw new Error(

@@ -445,9 +445,15 @@ describe("a log directory", () => {
     expect((await open()).corruptLogs.get("orders-0")?.message).toContain("corrupt at byte");
   });
 
-  test("fails to start if it contains a directory that is not a partition's", async () => {
+  test("starts beside the lost+found of a new volume", async () => {
     const { disk, open } = made();
     disk.makeDirectory("/data/lost+found");
+    expect(await (await open()).create("orders", 0, topicId)).toBeDefined();
+  });
+
+  test("fails to start if it contains a directory that is not a partition's", async () => {
+    const { disk, open } = made();
+    disk.makeDirectory("/data/backups");
     await expect(open()).rejects.toThrow("not the directory of a partition");
   });
 });

@@ -395,6 +395,7 @@ export class LogDirectory {
     } catch (error) {
       if (!(error instanceof DiskError)) {
         this.lock?.release();
+        this.lock = null;
         throw error;
       }
       this.fail(error);

@@ -10,7 +10,7 @@ import {
   LOG_STARTS_FILE,
   RECOVERY_POINTS_FILE,
 } from "../files/checkpoint.ts";
-import { parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
+import { LOST_AND_FOUND, parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
 import { CLEAN_SHUTDOWN_FILE } from "../log-dir/clean-shutdown.ts";
 import { LOCK_FILE } from "../log-dir/log-dir.ts";
 import type { RecordCheck } from "./batches.ts";
@@ -112,7 +112,7 @@ export async function verifyPartitions(given: DirectoryToVerify, checkpoints: Ch
   const leftByApache = isLeftByApache(disk, path);
   const highWatermarkIsFsynced = checkpoints.clean || !leftByApache;
   for (const { name, directory } of disk.list(path).sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    if (!directory || name === REMOTE_INDEX_DIRECTORY) continue;
+    if (!directory || name === REMOTE_INDEX_DIRECTORY || name === LOST_AND_FOUND) continue;
     const parsed = parseLogDirectoryName(name);
     const where = `${path}/${name}`;
     if (parsed === null) report.damage(where, "the name is not in the form of topic-partition, which prevents startup");

@@ -265,7 +265,7 @@ describe("a log directory", () => {
       { isAlone: () => true, leaderEpoch: () => 1, topicId: () => "another" },
     ],
     "whose metadata may be older after a crash": [crashed, { leaderEpoch: () => 1 }],
-    "with a foreign directory": [{ "/data/lost+found/x": "" }],
+    "with a foreign directory": [{ "/data/backups/x": "" }],
     "with corrupt logs that were deleted, stray or moving": [
       { ...copy(`orders-0.${id}-delete`), ...copy(`orders-0.${id}-stray`), ...copy(`orders-0.${id}-future`) },
     ],
