@@ -4,7 +4,7 @@ import { parseJaas } from "../common/config/jaas.ts";
 import { clientLoginFromJaasFile, krb5ConfOf } from "../common/config/jaas-file.ts";
 import { KERBEROS_MODULE, kerberosIdentity, kerberosService } from "../common/config/kerberos.ts";
 import { isMskIamHandler, usesMskIam } from "../common/config/msk-iam.ts";
-import { nodeTokenSettings } from "../common/config/oauthbearer.ts";
+import { makesUnsignedTokens, nodeTokenSettings } from "../common/config/oauthbearer.ts";
 import { listenerPrefix, securityConfig } from "../common/config/security-config.ts";
 import type { ExternalSources } from "../common/config/sources.ts";
 import { oauthBearerClient } from "../common/security/sasl/bearer-client.ts";
@@ -63,6 +63,11 @@ export async function clientLogin(
     const identity = kerberosIdentity(entry, "sasl.jaas.config", files);
     const service = kerberosService(entry, properties.string("sasl.kerberos.service.name") ?? null);
     return (host) => ({ mechanism, exchange: gssapiClient(gssapiOf(ports.net), identity, service, host) });
+  }
+  if (mechanism === "OAUTHBEARER" && makesUnsignedTokens({ originals: properties.texts }, NO_LISTENER, options)) {
+    const { unsignedTokenSource } = await import("../common/security/sasl/unsigned-token.ts");
+    const source = unsignedTokenSource(options, ports.clock);
+    return () => ({ mechanism, exchange: oauthBearerClient(source) });
   }
   if (mechanism === "OAUTHBEARER") {
     const { TokenSource } = await import("../common/security/sasl/token-source.ts");

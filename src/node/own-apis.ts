@@ -5,6 +5,7 @@ import { allows, onCluster } from "../broker/apis/security/access.ts";
 import { faultsOf } from "../broker/lifecycle/health/faults.ts";
 import { unfinishedRestores } from "../broker/metadata/state-topics.ts";
 import { DescribeEventLoop, type DescribeEventLoopResponse } from "../client/network/describe-event-loop.ts";
+import { isTurnedOff } from "../common/config/fail-closed.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
 import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
 import { writeSchemas } from "../services/registry/write-api.ts";
@@ -25,6 +26,7 @@ const describeEventLoop = api({
       audit: audit?.queue?.status() ?? null,
       faults: faultsOf(services),
       hasDirectory: services.directory !== undefined,
+      turnedOff: services.config.static.notes.filter(isTurnedOff),
       nowMs: clock.nowMs(),
       listener: context.listener,
       restoring: unfinishedRestores(image()).filter((topic) => allows(services, context, "DESCRIBE", "TOPIC", topic)),

@@ -59,7 +59,7 @@ const supported = [
 const unsupported = [
   "Apache ZooKeeper as the metadata store (there is a [bridge](zookeeper.md) for old tools) and [JMX](monitoring.md).",
   "Java plugins, such as remote storage managers ([tiered storage](tiered-storage.md) is built in), policy classes ([topic policies](topic-policies.md) are built in), custom authorizers, login modules and metric reporters.",
-  "OAUTHBEARER with unsigned tokens or assertions (`sasl.oauthbearer.assertion.*`).",
+  "OAUTHBEARER with assertions (`sasl.oauthbearer.assertion.*`).",
   "TLS keys of type RSA-PSS, DSA or Ed448, which Bun's TLS library cannot use. RSA-PSS signatures on certificates work.",
   "PKCS11 and BCFKS key stores, and stores protected with scrypt or PBMAC1.",
 ];

@@ -101,7 +101,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "An expired certificate in the trust store is not trusted, and a version 1 certificate there can sign others only if it is self-signed. Java checks neither.",
     "An RSA-PSS signature whose salt length differs from its hash length is accepted only if the trust store or the node's own chain also uses RSA-PSS.",
     "Other Odradek nodes can reach a node with a P-521 key only over TLS 1.3.",
-    "An OAUTHBEARER listener never accepts unsigned tokens. Apache does by default, which lets a client claim any name.",
+    "An OAUTHBEARER listener accepts no unsigned tokens by default. Apache does, which lets a client claim any name. For tests, set `odradek.oauth.unsigned.tokens.enable`.",
     "An OAUTHBEARER token with an unknown key id waits for a JWKS refresh. Apache rejects it and refreshes afterwards.",
     "An OAUTHBEARER listener starts without an expected audience or issuer. Apache requires them, or `sasl.oauthbearer.allow.unverified.*`.",
     "The TLS handshake times out after 30 seconds, not `connections.max.idle.ms`.",

@@ -13,9 +13,17 @@ import {
   kerberosService,
 } from "../../common/config/kerberos.ts";
 import { loginModules, PLAIN_MODULE, type SaslMechanism } from "../../common/config/login-modules.ts";
-import { type NodeTokenSettings, nodeTokenSettings, tokenSettings } from "../../common/config/oauthbearer.ts";
+import {
+  acceptsUnsignedTokens,
+  makesUnsignedTokens,
+  type NodeTokenSettings,
+  nodeTokenSettings,
+  tokenSettings,
+  UNSIGNED_TOKENS,
+} from "../../common/config/oauthbearer.ts";
 import { listenerPrefix } from "../../common/config/security-config.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
+import { unsignedTokenReader } from "../../common/security/sasl/unsigned-token.ts";
 import { listenerConfig } from "./listener-config.ts";
 import type { StaticConfig } from "./static-config.ts";
 
@@ -36,7 +44,9 @@ export function enabledMechanisms(given: Given, listener: string): readonly Sasl
   const get = listenerConfig(given.originals, listener);
   const names = get("sasl.enabled.mechanisms");
   const setting = `sasl.enabled.mechanisms of listener ${listener}`;
-  if (names.length === 0) throw new ConfigError(`${setting} is empty: no client could authenticate.`);
+  // The listener's own list is empty if all its mechanisms were turned off at startup.
+  const isOwnList = given.originals.has(`${listenerPrefix(listener)}sasl.enabled.mechanisms`);
+  if (names.length === 0 && !isOwnList) throw new ConfigError(`${setting} is empty: no client could authenticate.`);
   return names.map((name) => knownMechanism(name, setting));
 }
 
@@ -77,7 +87,8 @@ export type NodeLogin =
       readonly password: string;
     }
   | { readonly mechanism: "GSSAPI"; readonly identity: KerberosIdentity; readonly service: string }
-  | { readonly mechanism: "OAUTHBEARER"; readonly token: NodeTokenSettings };
+  | { readonly mechanism: "OAUTHBEARER"; readonly token: NodeTokenSettings }
+  | { readonly mechanism: "OAUTHBEARER"; readonly unsigned: JaasEntry["options"] };
 
 /** The setting that names the mechanism for other brokers, and the one for controllers. */
 export type NodeSetting = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
@@ -95,6 +106,8 @@ export function nodeLogin(given: Given & KerberosFiles, listener: string, settin
     const identity = kerberosIdentity(entry, jaasName(listener, mechanism), given);
     return { mechanism, identity, service: kerberosService(entry, get("sasl.kerberos.service.name")) };
   }
+  if (mechanism === "OAUTHBEARER" && makesUnsignedTokens(given, listener, options))
+    return { mechanism, unsigned: options };
   if (mechanism === "OAUTHBEARER") return { mechanism, token: nodeTokenSettings(given, listener, options) };
   const user = options.get("username");
   const password = options.get("password");
@@ -132,11 +145,23 @@ export function checkSasl(config: Resolved, notes: string[] = []): void {
     for (const mechanism of enabledMechanisms(config, name)) {
       const dropped = droppedListenerOptions(jaasName(name, mechanism), mechanism, loginOf(config, name, mechanism));
       if (dropped !== null) notes.push(dropped);
-      if (mechanism === "OAUTHBEARER") tokenSettings(config, name);
+      if (mechanism === "OAUTHBEARER") checkTokens(config, name, notes);
       if (mechanism === "GSSAPI") acceptorIdentity(config, name);
     }
   }
   noteScramBetweenControllers(config, notes);
+}
+
+function checkTokens(config: Resolved, listener: string, notes: string[]): void {
+  if (!acceptsUnsignedTokens(config, listener)) {
+    tokenSettings(config, listener);
+    return;
+  }
+  unsignedTokenReader(loginOf(config, listener, "OAUTHBEARER").options);
+  notes.push(
+    `INSECURE: listener ${listener} accepts unsigned tokens, so any client can be any user, also a super user. ` +
+      `Use ${UNSIGNED_TOKENS} only in tests.`,
+  );
 }
 
 /** A warning, because bootstrap servers do not prove that the quorum has several voters. */

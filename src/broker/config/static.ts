@@ -17,6 +17,7 @@ import { checkEffects, checkKeys } from "./input/check-keys.ts";
 import { loginsFromJaasFile } from "./input/jaas-file.ts";
 import { dropPreKraft, translatePreKraft } from "./input/pre-kraft.ts";
 import { completeStandalone, internalReplicationKeys, namesQuorum } from "./input/standalone.ts";
+import { turnOffUnservedMechanisms } from "./input/unserved-mechanisms.ts";
 import { completeJoined, type JoinedQuorum, zooKeeperConnect } from "./input/zookeeper-connect.ts";
 import { resolveListeners } from "./listeners.ts";
 import { checkSasl } from "./sasl.ts";
@@ -119,6 +120,7 @@ function complete(
   if (quorum !== undefined) completeJoined(settings, quorum);
   const added = addsController && quorum === undefined ? completeStandalone(settings, notes) : null;
   dropPreKraft(settings, notes);
+  turnOffUnservedMechanisms(settings, notes);
   checkKeys(settings, notes);
   for (const name of settings.keys()) {
     if (brokerConfigs.get(name)?.dynamicOnly !== true) continue;

@@ -69,7 +69,14 @@ test("what works is read by the code", () => {
     .filter((row) => row.status === "works" && !isRead(row.name) && !isGroupBound(row.name))
     .map((row) => row.name);
   // config.providers is read before values are parsed; sasl.jaas.config under the name of a listener and a mechanism.
-  const otherwise = ["broker.id", "config.providers", "odradek.log.level", "sasl.jaas.config"];
+  // Unsigned tokens are decided while the file is read, because their mechanism may have to be turned off.
+  const otherwise = [
+    "broker.id",
+    "config.providers",
+    "odradek.log.level",
+    "odradek.oauth.unsigned.tokens.enable",
+    "sasl.jaas.config",
+  ];
   expect(unread).toEqual(otherwise.filter((name) => unread.includes(name)));
 });
 

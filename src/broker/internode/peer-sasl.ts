@@ -8,6 +8,7 @@ import { randomNonce } from "../../common/security/sasl/nonce.ts";
 import { plainClient } from "../../common/security/sasl/plain.ts";
 import { scramClient } from "../../common/security/sasl/scram-client.ts";
 import { TokenSource } from "../../common/security/sasl/token-source.ts";
+import { unsignedTokenSource } from "../../common/security/sasl/unsigned-token.ts";
 import type { LiveConfig } from "../config/live.ts";
 import { asksForLogin, type NodeSetting, nodeLogin } from "../config/sasl.ts";
 import type { StaticConfig } from "../config/static-config.ts";
@@ -32,7 +33,11 @@ function peerLogin(given: StaticConfig, listener: string, setting: NodeSetting, 
     const login = nodeLogin(given, listener, setting);
     const { mechanism } = login;
     if (mechanism === "OAUTHBEARER") {
-      return { mechanism, exchange: oauthBearerClient(tokenSource(given, listener, login.token, ports)) };
+      const source =
+        "unsigned" in login
+          ? unsignedTokenSource(login.unsigned, ports.clock)
+          : tokenSource(given, listener, login.token, ports);
+      return { mechanism, exchange: oauthBearerClient(source) };
     }
     if (mechanism === "GSSAPI") {
       return { mechanism, exchange: gssapiClient(gssapiOf(ports.net), login.identity, login.service, host) };

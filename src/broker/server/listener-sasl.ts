@@ -3,7 +3,7 @@ import type { CleanupStack } from "../../../base/cleanup-stack.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Ports, Random } from "../../../base/ports.ts";
 import { principalOf, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
-import { tokenSettings } from "../../common/config/oauthbearer.ts";
+import { acceptsUnsignedTokens, tokenSettings } from "../../common/config/oauthbearer.ts";
 import { Jwks } from "../../common/security/sasl/jwks.ts";
 import { bearerOf } from "../../common/security/sasl/jwt.ts";
 import { randomNonce } from "../../common/security/sasl/nonce.ts";
@@ -16,6 +16,7 @@ import {
   type ServerExchange,
 } from "../../common/security/sasl/sasl.ts";
 import { type ScramName, scramFacts, scramServer } from "../../common/security/sasl/scram.ts";
+import { unsignedTokenReader } from "../../common/security/sasl/unsigned-token.ts";
 import type { Services } from "../apis/handler/services.ts";
 import { listenerConfig } from "../config/listener-config.ts";
 import type { LiveConfig } from "../config/live.ts";
@@ -76,6 +77,7 @@ function acceptsOAuth(config: StaticConfig): boolean {
 
 /** The reason for rejecting a token is logged, and never sent to the client. */
 function tokenCheck(config: StaticConfig, listener: string, ports: SaslPorts, cleanup?: CleanupStack): TokenCheck {
+  if (acceptsUnsignedTokens(config, listener)) return unsignedTokenCheck(config, listener, ports);
   const { jwks, rules } = tokenSettings(config, listener);
   const keys = new Jwks(jwks, ports);
   const groupsClaim = config.values.get("odradek.oauth.groups.claim")?.text?.trim() ?? "";
@@ -84,6 +86,17 @@ function tokenCheck(config: StaticConfig, listener: string, ports: SaslPorts, cl
   return async (token) => {
     try {
       return await bearerOf(token, { ...rules, groupsClaim }, keys, ports.clock);
+    } catch (failure) {
+      return messageOf(failure);
+    }
+  };
+}
+
+function unsignedTokenCheck(config: StaticConfig, listener: string, ports: SaslPorts): TokenCheck {
+  const read = unsignedTokenReader(loginOf(config, listener, "OAUTHBEARER").options);
+  return async (token) => {
+    try {
+      return read(token, ports.clock.nowMs());
     } catch (failure) {
       return messageOf(failure);
     }

@@ -7,7 +7,7 @@ import type { CheckDirectoryRequest } from "../../client/network/check-directory
 import { checkAudit } from "./doctor/audit.ts";
 import { checkDirectory } from "./doctor/directory.ts";
 import { checkEventLoops } from "./doctor/event-loop.ts";
-import { askForFaults, faultFindings, restoreFindings } from "./doctor/faults.ts";
+import { askForFaults, faultFindings, restoreFindings, turnedOffFindings } from "./doctor/faults.ts";
 import { counted, type Finding, isRequestFailure, isUnavailableToUser, problem } from "./doctor/finding.ts";
 import { checkIdentity } from "./doctor/ingress.ts";
 import { checkListener, type Probes } from "./doctor/listener.ts";
@@ -134,6 +134,7 @@ async function* examine(
     checkTransactions(client, await client.metadata(null), transactionAgeMinMs),
   );
   yield* restoreFindings(faults);
+  yield* turnedOffFindings(faults);
   yield* await orSkipped("policies", earlier, () => checkTopicPolicies(client));
   yield* await ofAllBrokers("event-loop", () => checkEventLoops(client, ids));
   yield* await ofAllBrokers("audit", () => checkAudit(client, ids));

@@ -40,6 +40,8 @@ export interface DescribeEventLoopResponse {
   readonly restoring?: readonly string[];
   /** The broker serves CheckDirectory. Missing up to release 0.6. */
   readonly hasDirectory?: boolean;
+  /** The warnings about features that the configuration asks for and the broker runs without. */
+  readonly turnedOff?: readonly string[];
 }
 
 export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {

@@ -9,7 +9,7 @@ import { MSK_IAM_MECHANISM, usesMskIam } from "./msk-iam.ts";
 const used: readonly (readonly [mechanism: RegExp, options: RegExp])[] = [
   [/^PLAIN$/, /^(username|password)$/],
   [/^SCRAM-/, /^(username|password|tokenauth)$/],
-  [/^OAUTHBEARER$/, /^(clientId|clientSecret|scope|extension_.*)$/s],
+  [/^OAUTHBEARER$/, /^(clientId|clientSecret|scope|extension_.*|unsecured(Login|Validator).*)$/s],
   [/^AWS_MSK_IAM$/, /^(awsProfileName|awsRoleArn)$/],
   [/^GSSAPI$/, /^(principal|useKeyTab|keyTab|useTicketCache|ticketCache|serviceName)$/],
 ];

@@ -1,6 +1,6 @@
 /**
  * How a listener validates OAUTHBEARER tokens. Kafka configures this with Java classes; the names of those that verify
- * signatures are accepted. Its default verifies no signature, and is rejected.
+ * signatures are accepted. Its default verifies no signature, and needs a setting of ours.
  */
 
 import { ConfigError } from "../files/config-error.ts";
@@ -10,6 +10,9 @@ const MECHANISM = "OAUTHBEARER";
 const ours = "org.apache.kafka.common.security.oauthbearer";
 const VALIDATOR_HANDLER = `${ours}.OAuthBearerValidatorCallbackHandler`;
 const LOGIN_HANDLER = `${ours}.OAuthBearerLoginCallbackHandler`;
+const UNSIGNED_VALIDATOR = `${ours}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
+const UNSIGNED_LOGIN = `${ours}.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler`;
+export const UNSIGNED_TOKENS = "odradek.oauth.unsigned.tokens.enable";
 /** Java would wait for ever. */
 const TIMEOUT_MS = 10_000;
 const validators: readonly string[] = [`${ours}.DefaultJwtValidator`, `${ours}.BrokerJwtValidator`];
@@ -42,6 +45,29 @@ export interface TokenSettings {
   };
 }
 
+/** Whether Apache would accept unsigned tokens on the listener. */
+export function asksForUnsignedTokens({ originals }: Given, listener: string): boolean {
+  const handler = securityConfig(originals, listener, MECHANISM)("sasl.server.callback.handler.class");
+  return (handler ?? UNSIGNED_VALIDATOR) === UNSIGNED_VALIDATOR;
+}
+
+export function acceptsUnsignedTokens(given: Given, listener: string): boolean {
+  return (
+    given.originals.get(UNSIGNED_TOKENS)?.trim().toLowerCase() === "true" && asksForUnsignedTokens(given, listener)
+  );
+}
+
+/** Whether a login's options describe an unsigned token, and no other handler is named. */
+export function makesUnsignedTokens(
+  { originals }: Given,
+  listener: string,
+  options: ReadonlyMap<string, string>,
+): boolean {
+  const handler = securityConfig(originals, listener, MECHANISM)("sasl.login.callback.handler.class");
+  const hasClaims = [...options.keys()].some((name) => name.startsWith("unsecuredLoginStringClaim_"));
+  return hasClaims && (handler ?? UNSIGNED_LOGIN) === UNSIGNED_LOGIN;
+}
+
 /** @throws ConfigError */
 export function tokenSettings(given: Given, listener: string): TokenSettings {
   const get = securityConfig(given.originals, listener, MECHANISM);
@@ -50,7 +76,7 @@ export function tokenSettings(given: Given, listener: string): TokenSettings {
   if (currentName(handler) !== VALIDATOR_HANDLER) {
     throw new ConfigError(
       `${prefix}sasl.server.callback.handler.class must be ${VALIDATOR_HANDLER}: with ${handler ?? "Apache's default"} ` +
-        "token signatures would not be verified.",
+        `token signatures would not be verified. To accept unsigned tokens in a test, set ${UNSIGNED_TOKENS}=true.`,
     );
   }
   const validator = get("sasl.oauthbearer.jwt.validator.class");

@@ -25,16 +25,7 @@ const SUGGESTIONS_MAX = 50;
 
 /** Runs before the values are validated: a misspelled key is the better explanation of what else is wrong. */
 export function checkKeys(settings: ReadonlyMap<string, string>, warnings: string[]): void {
-  const listeners = listenerNames(settings);
-  const prefixes = listeners.map((listener) => listenerPrefix(listener));
-  const isKnown = (name: string): boolean =>
-    knownKeys.has(name) ||
-    name.startsWith("config.providers.") ||
-    (listenerRow(name) !== undefined && prefixes.some((prefix) => name.startsWith(prefix)));
-  const unknown = [...settings].filter(([name]) => !isKnown(name));
-  if (unknown.length === 0) return;
-  const candidates = [...knownKeys, ...listenerKeys(prefixes)];
-  const critical = new Map(candidates.filter(criticalSubject).map((name) => [bare(name), name]));
+  const { listeners, unknown, candidates, critical } = unknownKeys(settings);
   for (const [index, [name, value]] of unknown.entries()) {
     const meant = misspelledCritical(name, value, critical);
     if (meant !== undefined) {
@@ -50,6 +41,37 @@ export function checkKeys(settings: ReadonlyMap<string, string>, warnings: strin
       warnings.push(`Ignoring unknown setting ${shownKey(name)}${hint}.`);
     }
   }
+}
+
+/** Each unknown key that `checkKeys` would refuse as a misspelling, with the critical key that it resembles. */
+export function misspelledKeys(settings: ReadonlyMap<string, string>): [name: string, meant: string][] {
+  const { unknown, critical } = unknownKeys(settings);
+  return unknown.flatMap(([name, value]) => {
+    const meant = misspelledCritical(name, value, critical);
+    return meant === undefined ? [] : [[name, meant]];
+  });
+}
+
+interface UnknownKeys {
+  readonly listeners: readonly string[];
+  readonly unknown: readonly (readonly [name: string, value: string])[];
+  /** What an unknown key may stand for. */
+  readonly candidates: readonly string[];
+  /** The critical ones among them, by their bare spelling. */
+  readonly critical: ReadonlyMap<string, string>;
+}
+
+function unknownKeys(settings: ReadonlyMap<string, string>): UnknownKeys {
+  const listeners = listenerNames(settings);
+  const prefixes = listeners.map((listener) => listenerPrefix(listener));
+  const isKnown = (name: string): boolean =>
+    knownKeys.has(name) ||
+    name.startsWith("config.providers.") ||
+    (listenerRow(name) !== undefined && prefixes.some((prefix) => name.startsWith(prefix)));
+  const unknown = [...settings].filter(([name]) => !isKnown(name));
+  const candidates = unknown.length === 0 ? [] : [...knownKeys, ...listenerKeys(prefixes)];
+  const critical = new Map(candidates.filter(criticalSubject).map((name) => [bare(name), name]));
+  return { listeners, unknown, candidates, critical };
 }
 
 /** In upper case: the listeners of this node, and those of other nodes that it may connect to. */

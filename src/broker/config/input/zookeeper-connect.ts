@@ -15,6 +15,8 @@ export interface ZooKeeperConnect {
   readonly hasId: boolean;
   /** Generated ids follow it; null with `broker.id.generation.enable=false`. */
   readonly reservedIdMax: number | null;
+  /** `zookeeper.set.acl` */
+  readonly protectsZnodes: boolean;
 }
 
 /** What the endpoint has told a broker. */
@@ -48,6 +50,7 @@ export function zooKeeperConnect(settings: ReadonlyMap<string, string>): ZooKeep
     clusterSetting: factor === undefined ? null : `${factor}=${get(factor)}`,
     hasId: settings.has("node.id") || (get("broker.id") ?? "-1") !== "-1",
     reservedIdMax: reservedIdMax(settings),
+    protectsZnodes: get("zookeeper.set.acl")?.toLowerCase() === "true",
   };
 }
 

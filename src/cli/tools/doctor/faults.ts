@@ -15,6 +15,7 @@ export interface BrokerReport extends FaultsOfNode {
   /** Through which this command reaches the broker. */
   readonly listener?: string | undefined;
   readonly restoring?: readonly string[] | undefined;
+  readonly turnedOff?: readonly string[] | undefined;
 }
 
 /** A broker that does not respond is left out, because other checks report that. */
@@ -23,9 +24,9 @@ export function askForFaults(client: Client, brokerIds: readonly number[]): Prom
   const ask = async (broker: number): Promise<BrokerReport> => {
     try {
       const sentMs = clock.nowMs();
-      const { faults, nowMs, listener, restoring } = (await selfReportOf(client, broker)) ?? {};
+      const { faults, nowMs, listener, restoring, turnedOff } = (await selfReportOf(client, broker)) ?? {};
       const reading = nowMs === undefined ? undefined : clockReading(broker, nowMs, sentMs, clock.nowMs());
-      return { broker, faults, listener, restoring, clock: reading };
+      return { broker, faults, listener, restoring, turnedOff, clock: reading };
     } catch (failure) {
       if (isRequestFailure(failure)) return { broker };
       throw failure;
@@ -52,4 +53,10 @@ export function restoreFindings(nodes: readonly BrokerReport[]): Finding[] {
   const message = `A restore has not finished ${someOf(topics)}. These topics are read-only, lack records, and are in no new backup.`;
   const fix = "If no odradek restore is running, run the same command again. To give up, delete the topics.";
   return [problem("restore-unfinished", message, fix)];
+}
+
+/** One note for each feature, however many brokers run without it. */
+export function turnedOffFindings(nodes: readonly BrokerReport[]): Finding[] {
+  const messages = new Set(nodes.flatMap(({ turnedOff = [] }) => turnedOff));
+  return Array.from(messages, (message) => ({ status: "note", code: "turned-off", message }));
 }

@@ -58,11 +58,10 @@ test.each([
   ["server.1=a:1:2\ndataDir=other", "There is no file /w/other/myid"],
   ["server.1=a:1:2\nlisteners=CONTROLLER://:5", "listeners and advertised.listeners cannot be set"],
   ["listeners=CONTROLLER://:0", "with a fixed port"],
-  ["secureClientPort=2281", "secureClientPort is not supported"],
-  ["authProvider.1=org.example.Provider", "authProvider.1 is not supported"],
   ["enforce.auth.enabled=true", "enforce.auth.enabled is not supported"],
-  ["secureclientport=2281", "secureclientport is not supported"],
-  ["DigestAuthenticationProvider.superDigest=root:x", "on line 3"],
+  ["enforce.auth.enable=true", "enforce.auth.enable is not supported"],
+  ["sslquorum=true", "sslquorum is not supported"],
+  ["quorum.auth.serverRequireSasl=true", "on line 3"],
   ["clientPortAdress=127.0.0.1", "did you mean clientPortAddress?"],
   ["log.dirs=/k", "log.dirs does not belong in ZooKeeper's file"],
   ["authorizer.class.nam=x", "did you mean authorizer.class.name"],
@@ -73,15 +72,26 @@ test.each([
 test.each([
   ["KAFKA_OPTS", "zookeeper.sessionRequireClientSASLAuth=true"],
   ["SERVER_JVMFLAGS", "zookeeper.enforce.auth.enabled=true"],
-  ["SERVER_JVMFLAGS", "zookeeper.DigestAuthenticationProvider.superDigest=root:aGFzaA=="],
   ["SERVER_JVMFLAGS", "zookeeper.DigestAuthenticationProvider.enabled=false"],
-  ["KAFKA_OPTS", "zookeeper.skipACL=yes"],
-  ["JVMFLAGS", "zookeeper.ssl.keyStore.location=k.jks"],
 ])("security that %s asks for is not ignored", (variable, property) => {
   const withOption = (option: string) => () =>
     read("dataDir=z\nclientPort=2181", "", { [variable]: `-Xmx1g ${option}` });
   expect(withOption(`-D${property}`)).toThrow(`-D${property.split("=")[0]} is not supported`);
   expect(withOption("-Dzookeeper.sslQuorum=false -Dzookeeper.log.dir=logs")).not.toThrow();
+});
+
+test.each([
+  "secureClientPort=2281",
+  "authProvider.1=org.example.Provider",
+  "requireClientAuthScheme=sasl",
+  "DigestAuthenticationProvider.superDigest=root:x",
+  "skipACL=yes",
+  "ssl.keyStore.location=k.jks",
+])("%s keeps no client out, and is turned off", (line) => {
+  const warnings = [expect.stringContaining(`Turned off ZooKeeper's ${line.split("=")[0]}:`)];
+  expect(read(`dataDir=z\nclientPort=2181\n${line}`).warnings).toEqual(warnings);
+  expect(read("dataDir=z\nclientPort=2181", "", { KAFKA_OPTS: `-Dzookeeper.${line}` }).warnings).toEqual(warnings);
+  expect(() => read(`dataDir=z\n${line}`)).toThrow("clientPort is not set");
 });
 
 test("the four-letter words may come from a JVM flag, and the file wins", () => {
@@ -90,10 +100,10 @@ test("the four-letter words may come from a JVM flag, and the file wins", () => 
   expect([words(""), words("4lw.commands.whitelist=mntr")]).toEqual([["ruok", "srvr"], ["mntr"]]);
 });
 
-test("a JAAS file is refused only if it has a section for ZooKeeper", () => {
+test("a JAAS file gets a warning only if it has a section for ZooKeeper", () => {
   const environment = { SERVER_JVMFLAGS: "-Djava.security.auth.login.config=z/myid" };
   const withSection = (name: string) => () =>
     read("dataDir=z\nclientPort=2181", `${name} { a.B required; };`, environment);
-  expect(withSection("Server")).toThrow("The section Server");
-  expect(withSection("KafkaServer")).not.toThrow();
+  expect(withSection("Server")().warnings).toEqual([expect.stringContaining("the section Server")]);
+  expect(withSection("KafkaServer")().warnings).toEqual([]);
 });

@@ -72,7 +72,8 @@ const derived = namePattern(
 
 /** @throws ConfigError */
 export function readZooKeeperFile(file: string, overrides: readonly Setting[], host: FileHost): ZooKeeperFile {
-  const defaults = settingsFromJvmFlags(host);
+  const warnings: string[] = [];
+  const defaults = settingsFromJvmFlags(host, warnings);
   const path = absolutePath(file, host.workingDirectory);
   const bytes = host.readFile(path);
   let lines: PropertiesFile["lines"] = new Map();
@@ -80,15 +81,19 @@ export function readZooKeeperFile(file: string, overrides: readonly Setting[], h
     const parsed = parsePropertiesFile(bytes);
     lines = new Map([...parsed.lines].filter(([name]) => !overrides.some(([other]) => other === name)));
     const settings = [...defaults, ...parsed.settings, ...overrides];
-    const warnings = parsed.warnings.map((warning) => `${path}: ${warning}`);
-    return { ...resolve(new Map(settings.map(([name, value]) => [name, value.trim()])), host), warnings };
+    warnings.push(...parsed.warnings.map((warning) => `${path}: ${warning}`));
+    return { ...resolve(new Map(settings.map(([name, value]) => [name, value.trim()])), host, warnings), warnings };
   } catch (error) {
     throw error instanceof ConfigError ? new ConfigError(`${path}: ${withLine(error.message, lines)}`) : error;
   }
 }
 
-function resolve(settings: ReadonlyMap<string, string>, host: FileHost): Omit<ZooKeeperFile, "warnings"> {
-  checkKeys(settings);
+function resolve(
+  settings: ReadonlyMap<string, string>,
+  host: FileHost,
+  warnings: string[],
+): Omit<ZooKeeperFile, "warnings"> {
+  checkKeys(settings, warnings);
   const given = settings.get("dataDir");
   if (!given) throw new ConfigError("dataDir is not set.");
   const dataDir = absolutePath(given, host.workingDirectory);
@@ -116,12 +121,12 @@ function serverSettings(settings: ReadonlyMap<string, string>): Partial<ZooKeepe
   return { ...Object.fromEntries(given), ...(fourLetterWords === undefined ? {} : { fourLetterWords }) };
 }
 
-function checkKeys(settings: ReadonlyMap<string, string>): void {
+function checkKeys(settings: ReadonlyMap<string, string>, warnings: string[]): void {
   for (const [name, value] of settings) {
     if (derived.test(name)) {
       throw new ConfigError(`${name} does not belong in ZooKeeper's file: it follows from dataDir and server.N.`);
     }
-    checkSupported(name, value);
+    checkSupported(name, value, warnings);
     const meant = criticalKeys.find((key) => withinOneTypo(spelling(name), spelling(key)));
     if (meant !== undefined && !read.test(name) && !/^(;|\/\/)/.test(name)) {
       throw new ConfigError(`Unknown setting ${shownKey(name)}: did you mean ${meant}?`);

@@ -1,7 +1,8 @@
-/** The settings of ZooKeeper that the endpoint refuses, in its file and as JVM flags. */
+/** The settings of ZooKeeper that the endpoint refuses or turns off, in its file and as JVM flags. */
 
 import type { Setting } from "../../../broker/config/static.ts";
-import { JAAS_PROPERTY, jaasSectionNames } from "../../../common/config/jaas-file.ts";
+import { turnedOff } from "../../../common/config/fail-closed.ts";
+import { jaasSectionNames } from "../../../common/config/jaas-file.ts";
 import { systemProperties } from "../../../common/config/jvm-flags.ts";
 import type { ExternalSources } from "../../../common/config/sources.ts";
 import { bare, namePattern, withinOneTypo } from "../../../common/config/spelling.ts";
@@ -14,19 +15,21 @@ const FOUR_LETTER_WORDS = "4lw.commands.whitelist";
 
 /** Running without them would be more open, or another ensemble, than was asked for. */
 const NAMES = `
-  secureClientPort* ssl.keyStore.* ssl.trustStore.* ssl.quorum.* ssl.clientAuth ssl.authProvider sslQuorum
-  portUnification client.portUnification authProvider* requireClientAuthScheme sessionRequireClientSASLAuth
-  enforce.auth.* quorum.auth.* sasl.serverconfig superUser* superDigest *AuthenticationProvider.* skipACL audit.enable
-  ensembleAuthName dynamicConfigFile weight.*`;
+  sslQuorum sessionRequireClientSASLAuth enforce.auth.* quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl
+  *AuthenticationProvider.* ensembleAuthName dynamicConfigFile weight.*`;
 const unsupported = namePattern(NAMES);
-/** For misspellings. The `ssl.*` names are left out: in lower case they are the controller's. */
-const spellings = [
-  ...NAMES.split(/\s+/),
-  "DigestAuthenticationProvider.superDigest",
-  "enforce.auth.enabled",
-  "authProvider.1",
-]
-  .filter((name) => name !== "" && !/^(ssl\.|superUser|weight)/.test(name))
+/**
+ * They offer TLS, SASL or more rights, but keep no client from the plain port. ZooKeeper itself does not read
+ * requireClientAuthScheme, although many guides set it.
+ */
+const offered = namePattern(`
+  secureClientPort* ssl.keyStore.* ssl.trustStore.* ssl.quorum.* ssl.clientAuth ssl.authProvider portUnification
+  client.portUnification authProvider* requireClientAuthScheme jaasLoginRenew quorum.auth.enableSasl quorum.auth.*Context
+  quorum.auth.kerberos.* sasl.serverconfig superUser* superDigest *.superDigest *.superUser skipACL audit.enable`);
+export const NO_SECURITY = "the ZooKeeper endpoint has no TLS, SASL, super user or audit log, and always checks ACLs";
+/** For misspellings. */
+const spellings = [...NAMES.split(/\s+/), "enforce.auth.enabled"]
+  .filter((name) => name !== "" && !name.startsWith("weight"))
   .map(bare);
 
 /** The values that ask for what the endpoint does anyway. Otherwise that is "false". */
@@ -37,30 +40,35 @@ const harmless: Readonly<Record<string, RegExp>> = {
 };
 
 export function isUnsupportedKey(name: string): boolean {
-  return unsupported.test(withoutPrefix(name));
+  return unsupported.test(withoutPrefix(name)) || offered.test(withoutPrefix(name));
 }
 
 /** `subject` names the key in the error. @throws ConfigError */
-export function checkSupported(key: string, value: string, subject = shownKey(key)): void {
+export function checkSupported(key: string, value: string, warnings: string[], subject = shownKey(key)): void {
   const name = withoutPrefix(key);
   if (/^(;|\/\/)/.test(name)) return; // commented out in another syntax
   const isEnsemble = (name === "peerType" && value !== "participant") || /^group\.\d+$/.test(name);
   const isAsked = !(Object.hasOwn(harmless, name) ? (harmless[name] as RegExp) : /^false$/).test(value);
   const isNamed = unsupported.test(name) || spellings.some((each) => withinOneTypo(bare(name), each));
-  if (isEnsemble || (isNamed && isAsked)) throw notSupported(subject);
+  if (offered.test(name)) {
+    if (isAsked) warnings.push(turnedOff(`ZooKeeper's ${shownKey(name)}`, NO_SECURITY));
+  } else if (isEnsemble || (isNamed && isAsked)) throw notSupported(subject);
 }
 
 /** ZooKeeper also reads settings from JVM flags with the prefix `zookeeper.`. Its file wins. @throws ConfigError */
-export function settingsFromJvmFlags(host: ExternalSources & { readonly workingDirectory: string }): Setting[] {
+export function settingsFromJvmFlags(
+  host: ExternalSources & { readonly workingDirectory: string },
+  warnings: string[],
+): Setting[] {
   const flags = systemProperties(host.environment, VARIABLES);
   for (const [name, value] of flags) {
-    if (name.startsWith(PROPERTY_PREFIX)) checkSupported(name, value, `The JVM option -D${name}`);
+    if (name.startsWith(PROPERTY_PREFIX)) checkSupported(name, value, warnings, `The JVM option -D${name}`);
   }
   // The same file often serves a broker, whose sections ask nothing of ZooKeeper.
   const section = jaasSectionNames(host, host.workingDirectory, VARIABLES).find((name) =>
     /^(Server|Quorum)/.test(name),
   );
-  if (section !== undefined) throw notSupported(`The section ${section} of the file in -D${JAAS_PROPERTY}`);
+  if (section !== undefined) warnings.push(turnedOff(`the section ${section} of ZooKeeper's JAAS file`, NO_SECURITY));
   const words = flags.get(`${PROPERTY_PREFIX}${FOUR_LETTER_WORDS}`);
   return words === undefined ? [] : [[FOUR_LETTER_WORDS, words]];
 }
