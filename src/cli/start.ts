@@ -1,12 +1,11 @@
 /** `odradek start`: loads the configuration, starts a node, and shuts it down on a signal. */
 
 import { ListenError, type Logger, type Ports } from "../../base/ports.ts";
-import { CreateTopics } from "../../protocol/generated/create-topics.ts";
 import type { Services } from "../broker/apis/handler/services.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
-import { ownContext } from "../broker/metadata/controller/channel.ts";
 import { isLoopback } from "../common/config/endpoints.ts";
 import { jsonLine, type LogLevel, ROOT_COMPONENT } from "../common/runtime/logger.ts";
+import type { ContainerCluster } from "../services/zookeeper/kafka/alone.ts";
 import type { StartArguments } from "./arguments.ts";
 import type { Container } from "./container/environment.ts";
 import { sentenceOf } from "./failure.ts";
@@ -94,7 +93,7 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     listeners = config.listeners;
     logWarnings(config, ports.logger);
     const options = { config, ports, clusterId: config.clusterId, onFatal };
-    const starting = container === null ? startNode(options) : startInContainer(container, options, startNode);
+    const starting = container === null ? startNode(options) : startInContainer(container, cluster, options, startNode);
     const node = await Promise.race([starting, signal.promise, end.promise]);
     if (typeof node === "number") return node;
     if (typeof node === "string") return 0; // stopped during startup; the next startup recovers
@@ -124,10 +123,9 @@ async function settingsOf(args: StartArguments, { readSettings, ports, terminal 
   return { config, container: null, joined: () => config };
 }
 
-async function withQuorum(
-  settings: StartSettings,
-  ports: Ports,
-): Promise<{ readonly config: StaticConfig; leave?(): Promise<void> }> {
+type FoundCluster = Partial<ContainerCluster> & { readonly config: StaticConfig };
+
+async function withQuorum(settings: StartSettings, ports: Ports): Promise<FoundCluster> {
   const { config, container } = settings;
   if (config.zooKeeper === null) return { config };
   if (container === null) {
@@ -143,6 +141,7 @@ async function withQuorum(
 
 async function startInContainer(
   container: Container,
+  { importUsers }: FoundCluster,
   options: Parameters<StartNode>[0],
   startNode: StartNode,
 ): Promise<RunningNode> {
@@ -152,14 +151,16 @@ async function startInContainer(
   const files = config.isBroker ? container.applied : null;
   const apply = files && (await import("./container/apply-files.ts")).prepareApply(files, config, ports);
   const node = await startNode({ ...options, clusterId });
-  const stopApplying = await apply?.(node.services).catch(async (failure: unknown) => {
+  const stopAndThrow = async (failure: unknown): Promise<never> => {
     await node.stop();
     throw failure;
-  });
-  const context = ownContext(CreateTopics.versions[1]);
-  const finish = await afterStart(container, config, ports, (request) =>
-    node.services.controller.send(CreateTopics, request, context),
-  );
+  };
+  // Only a new node waits for this, because the ZooKeeper of an older one may be gone.
+  const imported = importUsers?.(node.services, node.formatted);
+  if (node.formatted) await imported?.catch(stopAndThrow);
+  else imported?.catch((failure: unknown) => ports.logger.error(sentenceOf(failure) ?? String(failure)));
+  const stopApplying = await apply?.(node.services).catch(stopAndThrow);
+  const finish = await afterStart(container, config, ports, node);
   const stop = (): Promise<void> => {
     stopApplying?.();
     finish();

@@ -31,6 +31,8 @@ import { unservedIn } from "./unserved.ts";
 /** How long shutdown waits for the responses in flight. */
 const STOP_GRACE_MS = 5_000;
 
+const ONLY_BROKER_SHUTDOWN_MS = 500;
+
 export interface Broker {
   readonly nodeId: number;
   readonly clusterId: string;
@@ -53,6 +55,8 @@ export interface BrokerOptions {
   readonly onFatal: (error: unknown) => void;
   /** Other programs share the disk, so the node holds some space for its metadata log (see `SpareSpace`). */
   readonly keepsSpareSpace?: boolean;
+  /** For the controller of a ZooKeeper endpoint: whether a broker has `auto.leader.rebalance.enable=false`. */
+  readonly keepsLeaders?: (brokerId: number) => boolean;
   /** What the listeners serve, by API key. Default: the registry. */
   readonly apis?: ReadonlyMap<number, AnyApi>;
   /**
@@ -66,7 +70,7 @@ export interface BrokerOptions {
  * error during startup goes to `onFatal` at once, and rejects too.
  */
 export async function startBroker(options: BrokerOptions): Promise<Broker> {
-  const { ports, clusterId, keepsSpareSpace = false } = options;
+  const { ports, clusterId, keepsSpareSpace = false, keepsLeaders } = options;
   const config = new LiveConfig(options.config, ports.logger, ports.disk);
   followLogLevel(config, ports.logger);
   const cleanup = new CleanupStack();
@@ -78,7 +82,10 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     options.onFatal(error);
   };
   try {
-    const foundation = await layFoundation({ config, ports, clusterId, onFatal, keepsSpareSpace }, cleanup);
+    const foundation = await layFoundation(
+      { config, ports, clusterId, onFatal, keepsSpareSpace, keepsLeaders },
+      cleanup,
+    );
     const legacy = config.get("odradek.legacy.protocol.enable") ? await import("./legacy-protocol.ts") : null;
     const hasTelemetry = config.static.isBroker && config.get("odradek.telemetry.enable");
     const telemetry = hasTelemetry ? await import("./telemetry.ts") : null;
@@ -193,7 +200,9 @@ function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, 
       await audit.queue.drain();
     }
     if (config.static.isBroker && config.get("controlled.shutdown.enable")) {
-      await lifecycle.controlledShutdown(config.get("controller.socket.timeout.ms"));
+      // The only broker has no leadership to move, and its controller is often stopped at the same time.
+      const isOnly = !config.static.isController && services.image().brokers.size === 1;
+      await lifecycle.controlledShutdown(isOnly ? ONLY_BROKER_SHUTDOWN_MS : config.get("controller.socket.timeout.ms"));
     }
     stopWatching?.();
     await cleanup.unwind();

@@ -23,6 +23,7 @@ export interface FoundationOptions {
   readonly clusterId: string | null;
   readonly onFatal: (error: unknown) => void;
   readonly keepsSpareSpace: boolean;
+  readonly keepsLeaders?: ((brokerId: number) => boolean) | undefined;
 }
 
 export interface Foundation extends Omit<FoundationOptions, "clusterId" | "keepsSpareSpace"> {
@@ -63,7 +64,16 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
   const disk = directories.watches.get(metadataPath)?.disk ?? ports.disk;
   const spare = options.keepsSpareSpace ? new SpareSpace({ ...ports, disk }, metadataPath) : null;
   const raftPorts = { ...ports, disk: spare?.disk ?? disk };
-  const metadata = await openMetadata({ ports: raftPorts, audit, controllerNet, config, identity, endpoints, onFatal });
+  const metadata = await openMetadata({
+    ports: raftPorts,
+    audit,
+    controllerNet,
+    config,
+    identity,
+    endpoints,
+    keepsLeaders: options.keepsLeaders,
+    onFatal,
+  });
   cleanup.defer(() => metadata.peers.closeAll());
   cleanup.defer(() => metadata.raft.close());
   cleanup.defer(() => spare?.stop());

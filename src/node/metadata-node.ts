@@ -42,6 +42,7 @@ import {
   type PeriodicTask,
   QuorumController,
 } from "../broker/metadata/controller/quorum-controller.ts";
+import { result } from "../broker/metadata/controller/result.ts";
 import { alterScramCredentials } from "../broker/metadata/controller/scram-credentials.ts";
 import type { ControllerState } from "../broker/metadata/controller/state.ts";
 import { MetadataPublisher } from "../broker/metadata/publisher.ts";
@@ -86,6 +87,8 @@ export interface MetadataNodeOptions {
   readonly identity: Identity;
   /** Of this node's controller, with the ports that were bound. */
   readonly endpoints: readonly Endpoint[];
+  /** Whether a broker has turned the periodic election of preferred leaders off, as it could under ZooKeeper. */
+  readonly keepsLeaders?: ((brokerId: number) => boolean) | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -271,7 +274,7 @@ function openController(options: MetadataNodeOptions, raft: RaftDriver, guard: C
     mutationQuotas: mutationQuotas(clock, config),
     operations,
     fenceStale: fenceStaleBroker,
-    periodic: [...periodicElections(config), ...tokenExpiry(config, tokens, clock)],
+    periodic: [...periodicElections(options), ...tokenExpiry(config, tokens, clock)],
     onFatal,
   });
 }
@@ -296,9 +299,11 @@ function settingsView({ image, nodeId }: ControllerState, { context }: Controlle
   return { image, nodeId, isForwarded: context.isForwarded === true || context.listenerKind === "broker" };
 }
 
-function periodicElections(config: LiveConfig): PeriodicTask[] {
+function periodicElections({ config, keepsLeaders }: MetadataNodeOptions): PeriodicTask[] {
+  const decide: PeriodicTask["decide"] = (state) =>
+    keepsLeaders && [...state.image.brokers.keys()].some(keepsLeaders) ? result([], false) : balanceLeaders(state);
   const balanceMs = config.get("leader.imbalance.check.interval.seconds") * 1_000;
-  const balance = config.get("auto.leader.rebalance.enable") ? [{ intervalMs: balanceMs, decide: balanceLeaders }] : [];
+  const balance = config.get("auto.leader.rebalance.enable") ? [{ intervalMs: balanceMs, decide }] : [];
   const uncleanMs = config.get("unclean.leader.election.interval.ms");
   return [...balance, { intervalMs: uncleanMs, decide: electUncleanLeaders }];
 }

@@ -53,6 +53,7 @@ export async function startEndpoint<Node extends Controller>(
     const node = await startController({
       ...options,
       clusterId,
+      keepsLeaders: (brokerId) => store.keepsLeaders(brokerId),
       attach: async ({ metadata, audit }, { controller }) => {
         const { logger } = loggingAs("zookeeper", ports);
         const mount = new KafkaMount({

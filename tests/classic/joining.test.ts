@@ -304,6 +304,27 @@ test("topic defaults, min.insync.replicas and delete.topic.enable of a broker's 
   expect([await zk.create("/admin/delete_topics/t"), await zk.ls("/brokers/topics")]).toEqual(["OK", []]);
 });
 
+test("auto.leader.rebalance.enable=false in a broker's file keeps the controller from moving leaders back", async () => {
+  await machine.endpoint("zk", [...endpointLines, "leader.imbalance.check.interval.seconds=1"]).ready();
+  const start = (name: string, id: number, ...more: string[]) =>
+    machine.broker(name, [connect, `broker.id=${id}`, ...more]).ready();
+  const keeping = await start("b", 1, "auto.leader.rebalance.enable=false");
+  const preferred = await start("c", 2);
+  await keeping.command("topics --create --topic t --replica-assignment 2:1");
+  const partition = ({ node }) => node.services.image().topicsByName.get("t")?.partitions.get(0);
+  await preferred.stop();
+  const back = await start("c", 2);
+  await until(() => partition(back)?.isr.length === 2);
+  await Bun.sleep(2_100);
+  expect([partition(back).leader, keeping.log.includes("has no effect in a broker's file")]).toEqual([1, false]);
+  await keeping.stop();
+  await start("b", 1);
+  await until(() => partition(back).isr.length === 2);
+  await back.stop();
+  const again = await start("c", 2);
+  await until(() => partition(again).leader === 2);
+});
+
 test("three servers agree on one cluster, take writes at each, and go on without one", async () => {
   const ids = [1, 2, 3];
   const members: string[] = [];

@@ -4,7 +4,7 @@ import { internalReplicationKeys } from "../../broker/config/input/standalone.ts
 import { listenerConfig } from "../../broker/config/listener-config.ts";
 import { jaasName } from "../../broker/config/sasl.ts";
 import { parseProtocolMap } from "../../common/config/endpoints.ts";
-import { notHonoured } from "../../common/config/fail-closed.ts";
+import { notHonoured, turnedOff } from "../../common/config/fail-closed.ts";
 import { formatJaas } from "../../common/config/jaas.ts";
 import { loginModules } from "../../common/config/login-modules.ts";
 import { listenerPrefix } from "../../common/config/security-config.ts";
@@ -71,7 +71,7 @@ export function applyBitnami(context: Context, warnings: string[]): ScramUser[] 
   const isBroker = settings.get("process.roles") !== "controller";
   for (const [variable, value] of given) {
     const isUnused = sasl.length + tls.length === 0 && value !== "none" && variable !== "ALLOW_PLAINTEXT_LISTENER";
-    if (isBroker && isUnused) notHonoured("security", `${variable} is set, but every listener is PLAINTEXT.`, warnings);
+    if (isBroker && isUnused) warnings.push(`${variable} has no effect, because every listener is PLAINTEXT.`);
   }
   const isPlaintextDenied = /^(no|false|0)$/i.test(given.get("ALLOW_PLAINTEXT_LISTENER") ?? "");
   if (isPlaintextDenied && (protocols.size === 0 || [...protocols.values()].includes("PLAINTEXT"))) {
@@ -79,7 +79,7 @@ export function applyBitnami(context: Context, warnings: string[]): ScramUser[] 
   }
   if (tls.length > 0) applyTls(context, warnings, tls);
   if (sasl.length > 0) settings.getOrInsert("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
-  for (const listener of sasl) applySasl(context, listener);
+  for (const listener of sasl) applySasl(context, listener, warnings);
   return scramUsers(context, sasl);
 }
 
@@ -146,7 +146,7 @@ function nodeUsers(given: Context["given"], role: "INTER_BROKER" | "CONTROLLER")
   return password === undefined ? [] : [{ name, password }];
 }
 
-function applySasl({ given, settings, generatesJaas }: Context, listener: string): void {
+function applySasl({ given, settings, generatesJaas }: Context, listener: string, warnings: string[]): void {
   const isController = listOf(settings.get("controller.listener.names")?.toUpperCase()).includes(listener);
   const interBroker = settings.get("inter.broker.listener.name") ?? settings.get("security.inter.broker.protocol");
   const controllerMechanism = settings.get("sasl.mechanism.controller.protocol");
@@ -168,10 +168,10 @@ function applySasl({ given, settings, generatesJaas }: Context, listener: string
   );
   if (lacking.length > 0 && users.length === 0 && !hasExplicitJaas) {
     const wanted = isController ? "KAFKA_CONTROLLER_PASSWORD" : "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS";
-    throw new ConfigError(
-      `Listener ${listener} has no SASL configuration: set ${wanted}, or ${jaasName(listener, lacking[0] as string)}. ` +
-        "There are no default passwords.",
-    );
+    const remedy = `set ${wanted}, or ${jaasName(listener, lacking[0] as string)}. There are no default passwords`;
+    if (isController || isInterBroker)
+      throw new ConfigError(`Listener ${listener} has no SASL configuration: ${remedy}.`);
+    warnings.push(turnedOff(`the default user of listener ${listener}`, remedy));
   }
   for (const mechanism of lacking) {
     const options = new Map<string, string>();

@@ -274,19 +274,25 @@ test("Bitnami: TLS uses the mounted certificates, and requires a client certific
 });
 
 test.each<[Texts, string]>([
-  [protocols("SASL_PLAINTEXT"), "Listener CLIENT has no SASL configuration"],
+  [
+    { ...protocols("SASL_PLAINTEXT"), KAFKA_CFG_INTER_BROKER_LISTENER_NAME: "CLIENT" },
+    "Listener CLIENT has no SASL configuration",
+  ],
   [
     { ...protocols("SASL_PLAINTEXT"), KAFKA_CLIENT_USERS: "a,b", KAFKA_CLIENT_PASSWORDS: "1" },
     "one password for each user",
   ],
-  [{ KAFKA_CLIENT_PASSWORDS: "1" }, "KAFKA_CLIENT_PASSWORDS is set, but every listener is PLAINTEXT"],
   [{ ALLOW_PLAINTEXT_LISTENER: "no" }, "ALLOW_PLAINTEXT_LISTENER forbids"],
   [{ ...protocols("SSL"), KAFKA_TLS_OUTER_CLIENT_AUTH: "required" }, "names no TLS listener"],
   [{ KAFKA_TLS_CIPHERS: "x" }, "KAFKA_TLS_CIPHERS is not supported"],
-  [{ KAFKA_SASL_JAAS_CREDENTIALS: "x" }, "KAFKA_SASL_JAAS_CREDENTIALS is not supported"],
+  [{ KAFKA_SSL_TRUSTORE_FILENAME: "x" }, "KAFKA_SSL_TRUSTORE_FILENAME is not supported"],
+  [{ KAFKA_LISTENERS: "SSL://:1", KAFKA_SSL_CLIENT_AUHT: "required" }, "did you mean ssl.client.auth?"],
+  [{ KAFKA_AUTHORISER_CLASS_NAME: "a.B" }, "did you mean authorizer.class.name?"],
+  [{ KAFKA_LISTNERS: "PLAINTEXT://127.0.0.1:1" }, "did you mean listeners?"],
+  [{ KAFKA_ADVERTISED_LISTNERS: "SSL://a:1" }, "did you mean advertised.listeners?"],
+  [{ KAFKA_LOGDIRS: "/kept" }, "did you mean log.dirs?"],
   [{ KAFKA_SSL_KEYSTORE_PASSWORD_FILE: "/x" }, "KAFKA_SSL_KEYSTORE_PASSWORD_FILE is not supported"],
   [{ KAFKA_SSL_KEY_CREDENTIALS: "x" }, "KAFKA_SSL_KEY_CREDENTIALS: There is no file /etc/kafka/secrets/x"],
-  [{ HOSTNAME_COMMAND: "hostname" }, "HOSTNAME_COMMAND is not supported"],
   [{ KAFKA_NODE_ID_COMMAND: "echo 1" }, "KAFKA_NODE_ID_COMMAND is not supported"],
   [{ KAFKA_LOG_DIRS: "/a", KAFKA_CFG_LOG_DIRS: "/b" }, "KAFKA_CFG_LOG_DIRS contradicts KAFKA_LOG_DIRS"],
   [{ KAFKA_LISTENER: "SSL://:1" }, "did you mean listeners?"],
@@ -380,4 +386,36 @@ test("Bitnami: security.inter.broker.protocol may repeat the protocol of the int
     inContainer({ ...protocols("PLAINTEXT"), KAFKA_CFG_SECURITY_INTER_BROKER_PROTOCOL: protocol });
   expect(asking("PLAINTEXT").interBrokerListenerName).toBe("INTERNAL");
   expect(() => asking("SSL")).toThrow("Only one of inter.broker.listener.name and security.inter.broker.protocol");
+});
+
+test.each<[Texts, string]>([
+  [{ KAFKA_SSL_ENABLED_MECHANISMS: "PLAIN" }, "Ignoring unknown setting ssl.enabled.mechanisms"],
+  [{ KAFKA_SSL_CLIENT_AUHT: "required" }, "Did you mean ssl.client.auth?"],
+  [{ KAFKA_LISTNERS: "PLAINTEXT://0.0.0.0:9092" }, "Did you mean listeners?"],
+  [{ KAFKA_ADVERTISED_LISTENER: "PLAINTEXT://a:1" }, "Did you mean advertised.listeners?"],
+  [{ KAFKA_SECURITY_PROTOCOL: "SASL_PLAINTEXT" }, "protects no listener"],
+  [{ KAFKA_CLIENT_PASSWORDS: "hush" }, "KAFKA_CLIENT_PASSWORDS has no effect"],
+  [{ KAFKA_ADMIN_PASSWORD: "hush" }, "Ignoring KAFKA_ADMIN_PASSWORD"],
+  [protocols("SASL_PLAINTEXT"), "Turned off the default user of listener CLIENT"],
+  [
+    { HOSTNAME: "c1", HOSTNAME_COMMAND: "x", KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://_{HOSTNAME_COMMAND}:1" },
+    "Using c1",
+  ],
+  [{ BROKER_ID_COMMAND: "x", KAFKA_ZOOKEEPER_CONNECT: "z:1" }, "Turned off BROKER_ID_COMMAND"],
+])("%j protects nothing, and only gets a warning", (environment, warning) => {
+  const { warnings, overrides } = inContainer(environment).container;
+  expect(warnings).toContainEqual(expect.stringContaining(warning));
+  expect(JSON.stringify([warnings, overrides])).not.toMatch(/hush|_\{/);
+});
+
+test("an unread server.properties stops the container only if it protects clients or data", () => {
+  const withLine = (line: string) => inContainer({}, { "/etc/kafka/server.properties": line, ...mounts("/etc/kafka") });
+  expect(withLine("num.partitions=3").container.warnings).toEqual([expect.stringMatching(/^Turned off the settings/)]);
+  expect(() => withLine("log.retention.ms=-1")).toThrow("it sets log.retention.ms");
+});
+
+test("a variable that turns down-conversion off is obeyed", () => {
+  const legacy = (more: Texts) =>
+    inContainer({ KAFKA_ZOOKEEPER_CONNECT: "z:1", ...more }).text("odradek.legacy.protocol.enable");
+  expect([legacy({}), legacy({ KAFKA_LOG_MESSAGE_DOWNCONVERSION_ENABLE: "false" })]).toEqual(["true", "false"]);
 });

@@ -13,8 +13,9 @@ import type { StartupFiles } from "../tools/apply/startup.ts";
 import { applyBitnami, type ScramUser, takeBitnami } from "./bitnami.ts";
 import { bitnamiSource } from "./bitnami-paths.ts";
 import { takeTopics } from "./create-topics.ts";
+import { dropHarmlessMistakes } from "./harmless.ts";
 import { type ContainerHost, fileValue } from "./host.ts";
-import { mountedSettings, withMountedJaasFile } from "./mounted-config.ts";
+import { checkUnreadFiles, mountedSettings, withMountedJaasFile } from "./mounted-config.ts";
 import { takeSecrets } from "./secrets.ts";
 import { settingName, Variables } from "./variables.ts";
 import { IMAGE_DATA_DIRECTORY, mountedDataDirectory } from "./volumes.ts";
@@ -63,6 +64,9 @@ export function readContainer(
     ...variables.settingsOver(file === null ? mountedSettings(host) : new Map(), warnings),
     ...secrets,
   ]);
+  // Kafka 4 has removed that setting. Here only the legacy protocol converts records for old consumers.
+  if (given.get("log.message.downconversion.enable")?.toLowerCase() === "false")
+    given.set("odradek.legacy.protocol.enable", "false");
   if (skipsFormat) given.set("odradek.format.empty.directories", "false");
   const overrides = withDefaults(given, new Map(defaults), file, host);
   const settings = new Map([...(file ?? []), ...overrides]);
@@ -71,6 +75,8 @@ export function readContainer(
   const environment = withMountedJaasFile(host);
   const generatesJaas = !systemProperties(environment).get(JAAS_PROPERTY);
   const scramUsers = bitnami === null ? [] : applyBitnami({ given: bitnami, settings, host, generatesJaas }, warnings);
+  if (file === null) checkUnreadFiles(host, settings, warnings);
+  dropHarmlessMistakes(settings, warnings);
   const hasStaticQuorum = settings.has("process.roles") && settings.has("controller.quorum.voters");
   return {
     overrides: [...settings].filter(([name, value]) => file?.get(name) !== value),

@@ -22,8 +22,8 @@ describe("Confluent's scripts", () => {
   });
 
   test("refuse a broker's security variable that cannot be applied", async () => {
-    const parts = partsWith({ KAFKA_LISTENERS: "PLAINTEXT://:9092", ...password });
-    await expect(configure([FILE], parts)).rejects.toThrow("KAFKA_REST_CLIENT_SSL_TRUSTSTORE_PASSWORD");
-    await expect(run([FILE], parts)).rejects.toThrow("KAFKA_REST_CLIENT_SSL_TRUSTSTORE_PASSWORD");
+    const parts = partsWith({ KAFKA_LISTENERS: "PLAINTEXT://:9092", KAFKA_TLS_CIPHERS: "x" });
+    await expect(configure([FILE], parts)).rejects.toThrow("KAFKA_TLS_CIPHERS");
+    await expect(run([FILE], parts)).rejects.toThrow("KAFKA_TLS_CIPHERS");
   });
 });

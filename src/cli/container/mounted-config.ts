@@ -1,6 +1,7 @@
 /** Finds the server.properties and the JAAS file that a compose file mounts for another image. */
 
 import { parseConfigFile } from "../../broker/config/input/config-file.ts";
+import { turnedOff } from "../../common/config/fail-closed.ts";
 import { JAAS_PROPERTY } from "../../common/config/jaas-file.ts";
 import { systemProperties } from "../../common/config/jvm-flags.ts";
 import type { Environment } from "../../common/config/sources.ts";
@@ -8,6 +9,7 @@ import { ConfigError } from "../../common/files/config-error.ts";
 import { absolutePath } from "../../common/files/paths.ts";
 import { latin1 } from "../../common/files/properties.ts";
 import { bitnamiConfigDirectories, bitnamiSource } from "./bitnami-paths.ts";
+import { isSafeWithout } from "./harmless.ts";
 import { type ContainerHost, firstExisting, mountPointsOf } from "./host.ts";
 import { isWritten } from "./written-config.ts";
 
@@ -27,19 +29,19 @@ const ORIGINALS = "/usr/local/lib/odradek/config";
 
 /** Empty if no file is mounted. @throws ConfigError */
 export function mountedSettings(host: ContainerHost): ReadonlyMap<string, string> {
+  const path = mountedPath(host);
+  if (path !== undefined) return settingsIn(host, path);
+  return editsOfImageFile(host, "/opt/kafka/config/server.properties") ?? new Map();
+}
+
+function mountedPath(host: ContainerHost): string | undefined {
   const selected = host.environment.ODRADEK_CONFIG_DIR;
-  const directories = ["/mnt/shared/config", ...bitnamiConfigDirectories(host)];
-  const path = selected
-    ? absolutePath(`${selected}/server.properties`, host.workingDirectory)
-    : firstExisting(
-        host,
-        directories.map((directory) => `${directory}/server.properties`).filter((each) => !isWritten(host, each)),
-      );
-  if (path === undefined) {
-    refuseUnreadFile(host);
-    return editsOfImageFile(host, "/opt/kafka/config/server.properties") ?? new Map();
-  }
-  return settingsIn(host, path);
+  if (selected) return absolutePath(`${selected}/server.properties`, host.workingDirectory);
+  const paths = ["/mnt/shared/config", ...bitnamiConfigDirectories(host)].map((each) => `${each}/server.properties`);
+  return firstExisting(
+    host,
+    paths.filter((each) => !isWritten(host, each)),
+  );
 }
 
 function settingsIn(host: ContainerHost, path: string): ReadonlyMap<string, string> {
@@ -64,17 +66,22 @@ function editsOfImageFile(host: ContainerHost, path: string): ReadonlyMap<string
   return new Map([...settingsIn(host, path)].filter(([name, value]) => unchanged.get(name) !== value));
 }
 
-/** Only mounts count: outside a container, these paths belong to an installation of Apache Kafka. */
-function refuseUnreadFile(host: ContainerHost): void {
+/**
+ * Only mounts count: outside a container, these paths belong to an installation of Apache Kafka.
+ * @throws ConfigError if a node with `settings` is not safe without such a file
+ */
+export function checkUnreadFiles(host: ContainerHost, settings: ReadonlyMap<string, string>, warnings: string[]): void {
+  if (mountedPath(host) !== undefined) return;
   const mountPoints = mountPointsOf(host).filter((point) => /\/kafka(\/|$)/.test(point));
   for (const directory of unreadDirectories) {
     const path = `${directory}/server.properties`;
     if (!mountPoints.some((point) => `${path}/`.startsWith(`${point}/`)) || host.disk.info(path) === null) continue;
     if (editsOfImageFile(host, path)?.size === 0) continue; // a new volume starts as a copy of the image's directory
-    throw new ConfigError(
-      `${path} is mounted but would not be read, and it may affect security. Set ODRADEK_CONFIG_DIR=${directory} to ` +
-        "use it, or remove it.",
-    );
+    const remedy = `Set ODRADEK_CONFIG_DIR=${directory} to use it, or remove it`;
+    const [needed] = [...settingsIn(host, path)].find(([name, value]) => !isSafeWithout(name, value, settings)) ?? [];
+    if (needed !== undefined)
+      throw new ConfigError(`${path} is mounted but would not be read, and it sets ${needed}. ${remedy}.`);
+    warnings.push(turnedOff(`the settings of ${path}`, `no file is read at that path. ${remedy}`));
   }
 }
 

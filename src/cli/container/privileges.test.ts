@@ -16,7 +16,9 @@ import { MemoryDisk } from "../../../base/testing/memory-disk.ts";
 import { dropPrivileges } from "./privileges.ts";
 
 test("ODRADEK_USER is numeric", () => {
-  expect(() => dropPrivileges("kafka", [], new MemoryDisk())).toThrow("ODRADEK_USER must be UID, UID:GID or root");
+  expect(() => dropPrivileges("kafka", [], { disk: new MemoryDisk() })).toThrow(
+    "ODRADEK_USER must be UID, UID:GID or root",
+  );
 });
 
 test.skipIf(process.getuid?.() !== 0)("root hands over the log directories and nothing else", () => {
@@ -31,7 +33,7 @@ test.skipIf(process.getuid?.() !== 0)("root hands over the log directories and n
     import { machinePorts } from "../../common/runtime/ports.ts";
     import { dropPrivileges } from "./privileges.ts";
     const { disk } = machinePorts(() => console);
-    dropPrivileges("1234:4321", ${JSON.stringify(["used", "new", "foreign", "blank"].map(at))}, disk);
+    dropPrivileges("1234:4321", ${JSON.stringify(["used", "new", "foreign", "blank"].map(at))}, { disk });
     console.log(process.getuid(), process.geteuid(), process.getgid(), process.getgroups().join());`;
   const { stdout } = Bun.spawnSync([process.execPath, "-e", script], { cwd: import.meta.dirname, stderr: "inherit" });
   const owners = ["used", "used/topic-0/0.log", "new", "blank/.lock", "blank/.ssh", "foreign", "foreign/file"].map(
@@ -43,14 +45,14 @@ test.skipIf(process.getuid?.() !== 0)("root hands over the log directories and n
 });
 
 /** As the image does it, in a process with the supplementary groups 0 and 2000. */
-function dropIn(directory: string, user: string, afterwards = ""): string {
+function dropIn(directory: string, user: string, afterwards = "", files: string[] = []): string {
   const script = `
     import { machinePorts } from "../../common/runtime/ports.ts";
     import { dropPrivileges } from "./privileges.ts";
     import { readFileSync, writeFileSync } from "node:fs";
     const [directory, { disk }] = [${JSON.stringify(directory)}, machinePorts(() => console)];
     process.setgroups([0, 2000]);
-    dropPrivileges("${user}", [directory], disk);
+    dropPrivileges("${user}", [directory], { disk, logger: { warn() {} } }, ${JSON.stringify(files)});
     writeFileSync(directory + "/written", "");
     ${afterwards};
     console.log(process.getuid() + ":" + process.getgid(), process.getgroups().toSorted().join());`;
@@ -89,6 +91,18 @@ describe.skipIf(process.getuid?.() !== 0)("as root", () => {
     chownSync(at("data/meta.properties"), 1001, 0);
     expect(dropIn(at("data"), user)).toBe(expected);
     expect(["data", "data/meta.properties"].map(ownerOf)).toEqual(owners);
+  });
+
+  test.each([
+    [0, 0, "644", "1000:1000 1000,2000"],
+    [1001, 0, "640", "1000:1000 0,1000,2000"],
+    [1001, 0, "600", "1001:0 0,1000,2000"],
+    [0, 0, "600", "0:0 0,2000"],
+  ])("a key of %d:%d with mode %s is read as %s", (uid, gid, mode, expected) => {
+    writeFileSync(at("key"), "", { mode: Number.parseInt(mode, 8) });
+    chownSync(at("key"), uid, gid);
+    mkdirSync(at("data"));
+    expect(dropIn(at("data"), "1000:1000", 'readFileSync(directory + "/../key")', [at("key")])).toBe(expected);
   });
 
   test("an empty volume of 1001:0 gets data of that owner", () => {

@@ -4,13 +4,14 @@ import { lineLogger } from "../../common/runtime/logger.ts";
 import type { ToolIo } from "../tools/frame/io.ts";
 import { reportHealth } from "./health.ts";
 import { dropPrivileges } from "./privileges.ts";
+import { namedFiles } from "./readable.ts";
 
 /** Runs it as the image's user, and reports to the image's health check. @throws ConfigError */
 export async function serveInImage(io: ToolIo, serve: (onReady: () => void) => Promise<void>): Promise<void> {
   const { ODRADEK_USER: user, ODRADEK_HEALTH_FILE: path } = io.env;
   const { clock, disk } = io.ports;
-  dropPrivileges(user, [], disk);
   const logger = lineLogger("warn", clock, (line) => io.writeError(line));
+  dropPrivileges(user, [], { disk, logger }, namedFiles(Object.entries(io.env)));
   let stopReports: Cancel = () => {};
   const onReady = (): void => {
     // In a broker's container, the file is the broker's.

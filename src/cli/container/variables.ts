@@ -4,7 +4,7 @@
  */
 import { listenerNames } from "../../broker/config/input/check-keys.ts";
 import { knownKeys, listenerRow } from "../../broker/config/input/known-keys.ts";
-import { notHonoured } from "../../common/config/fail-closed.ts";
+import { notHonoured, turnedOff } from "../../common/config/fail-closed.ts";
 import { mechanismPrefixes } from "../../common/config/login-modules.ts";
 import { listenerPrefix } from "../../common/config/security-config.ts";
 import type { Environment } from "../../common/config/sources.ts";
@@ -34,16 +34,19 @@ const commands: Readonly<Record<string, string>> = {
   KAFKA_BROKER_ID_COMMAND: "broker.id",
   KAFKA_NODE_ID_COMMAND: "node.id",
   KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND: "controller.quorum.voters",
-  HOSTNAME_COMMAND: "advertised.listeners",
-  PORT_COMMAND: "advertised.listeners",
   RACK_COMMAND: "broker.rack",
   CUSTOM_INIT_SCRIPT: "security",
 };
+const NO_COMMANDS = "this image runs no shell commands";
 
-/** The images' own security variables: credentials, and the files that hold them. */
+/** The images' own variables that restrict clients, and the files from which Bitnami's image reads any setting. */
 const securityVariable = namePattern(`
-  KAFKA_TLS_* *_FILENAME *_CREDENTIALS *_USER *_USERS *_PASSWORD *_PASSWORDS *_PASSWORD_FILE
-  KAFKA_SSL_*_FILE KAFKA_SASL_*_FILE KAFKA_LISTENER_NAME_*_FILE KAFKA_CFG_*_FILE KAFKA_OPTS_FILE`);
+  KAFKA_TLS_* *TRU*STORE*_FILENAME KAFKA_SSL_*_FILE KAFKA_SASL_*_FILE KAFKA_LISTENER_NAME_*_FILE KAFKA_CFG_*_FILE
+  KAFKA_OPTS_FILE`);
+/** Credentials for a file's own scripts. No image reads them, and their absence lets no client in. */
+const credentialVariable = namePattern(
+  "*_FILENAME *_CREDENTIALS *_USER *_USERS *_PASSWORD *_PASSWORDS *_PASSWORD_FILE",
+);
 
 /** These configure connections and components that this node does not have. */
 const foreignVariable = namePattern("KAFKA_ZOOKEEPER_* KAFKA_CFG_ZOOKEEPER_* KAFKA_CONFLUENT_*");
@@ -78,10 +81,7 @@ export class Variables {
 
   /** Lays the remaining variables over `base`. Values are unescaped: the images write them into a properties file. */
   settingsOver(base: ReadonlyMap<string, string>, warnings: string[]): Map<string, string> {
-    for (const [variable, setting] of Object.entries(commands)) {
-      if (this.take(variable) === undefined) continue;
-      notHonoured(setting, `${variable} is not supported: this image runs no shell commands.`, warnings);
-    }
+    this.takeCommands(warnings);
     const given = new Map<string, { readonly variable: string; readonly value: string }>();
     // Sorted so that KAFKA_X comes before KAFKA_CFG_X; it wins in Bitnami's image too.
     const isBitnami = (variable: string): number => Number(variable.startsWith("KAFKA_CFG_"));
@@ -101,10 +101,31 @@ export class Variables {
     for (const [written, { variable, value }] of given) {
       const name = withListenerSpelling(written, listeners);
       const isSetting = knownKeys.has(name) || listenerRow(name) !== undefined;
-      if (isSetting || foreignVariable.test(variable) || !securityVariable.test(variable)) settings.set(name, value);
-      else if (value !== "") notHonoured("security", `${variable} is not supported.`, warnings);
+      const isOwn = !isSetting && !foreignVariable.test(variable);
+      if (isOwn && securityVariable.test(variable)) {
+        if (value !== "") notHonoured("security", `${variable} is not supported.`, warnings);
+      } else if (isOwn && credentialVariable.test(variable)) {
+        if (value !== "") warnings.push(`Ignoring ${variable}, which names no setting.`);
+      } else settings.set(name, value);
     }
     return settings;
+  }
+
+  /** wurstmeister's image puts the output of a command in place of `_{NAME}` in the other variables. */
+  private takeCommands(warnings: string[]): void {
+    const substitutes = { HOSTNAME_COMMAND: this.rest.get("HOSTNAME") || "localhost", PORT_COMMAND: "9092" };
+    for (const [variable, substitute] of Object.entries(substitutes)) {
+      if (this.take(variable) === undefined) continue;
+      for (const [name, text] of this.rest) this.rest.set(name, text.replaceAll(`_{${variable}}`, substitute));
+      warnings.push(turnedOff(variable, `${NO_COMMANDS}. Using ${substitute} in place of its output`));
+    }
+    const generatesIds = this.names().some((name) => /^KAFKA_(CFG_)?ZOOKEEPER_CONNECT$/.test(name));
+    for (const [variable, setting] of Object.entries(commands)) {
+      if (this.take(variable) === undefined) continue;
+      if (setting === "broker.id" && generatesIds) {
+        warnings.push(turnedOff(variable, `${NO_COMMANDS}. The broker takes the id on its volume, or a new one`));
+      } else notHonoured(setting, `${variable} is not supported: ${NO_COMMANDS}.`, warnings);
+    }
   }
 }
 

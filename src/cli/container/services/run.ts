@@ -15,6 +15,7 @@ import { CommandFailed, ToolError } from "../../tools/frame/tool.ts";
 import { reportHealth } from "../health.ts";
 import type { ContainerHost } from "../host.ts";
 import { dropPrivileges } from "../privileges.ts";
+import { namedFiles } from "../readable.ts";
 import { type FindOwnName, type StandIn, usualNames } from "./detect.ts";
 import { type RelayedService, type RelaySettings, relaySettings } from "./relay-settings.ts";
 import { PRIVATE_HOST_NAMES } from "./variables.ts";
@@ -47,7 +48,7 @@ export async function runStandIn(service: StandIn, parts: StandInParts): Promise
     if (healthFile) stopReports = reportHealth(healthFile, ports.clock, ports.logger);
   };
   try {
-    dropPrivileges(user, [], ports.disk);
+    dropPrivileges(user, [], ports, namedFiles(Object.entries(host.environment)));
     await (service === "connect" ? runConnect(parts, onReady) : runRelay(service, parts, onReady));
     return 0;
   } catch (failure) {

@@ -110,12 +110,24 @@ describe("ZooKeeper", () => {
 
   test.each([
     ["ZOO_ENABLE_AUTH", "yes"],
-    ["ALLOW_ANONYMOUS_LOGIN", "no"],
     ["ZOO_TLS_CLIENT_ENABLE", "true"],
     ["ZOOKEEPER_SECURE_CLIENT_PORT", "2182"],
     ["ZOOKEEPER_AUTH_PROVIDER_SASL", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"],
     ["ZOO_CFG_EXTRA", "requireClientAuthScheme=sasl"],
     ["KAFKA_OPTS", "-Dzookeeper.authProvider.1=x"],
+  ])("turns off %s=%s, which leaves the plain port open", (name, value) => {
+    expect(read({ ZOOKEEPER_CLIENT_PORT: "2181", [name]: value }).warnings).toEqual([
+      expect.stringMatching(/^Turned off/),
+    ]);
+  });
+
+  test.each([
+    ["ALLOW_ANONYMOUS_LOGIN", "no"],
+    ["ZOOKEEPER_SECURE_CLIENT_PORT", "2182"],
+    ["ZOOKEEPER_SESSION_REQUIRE_CLIENT_SASL_AUTH", "true"],
+    ["ZOO_ENABLE_QUORUM_AUTH", "yes"],
+    ["ZOO_TLS_QUORUM_ENABLE", "true"],
+    ["ZOO_CFG_EXTRA", "enforce.auth.enabled=true"],
     ["ZOOKEEPER_PEER_TYPE", "observer"],
   ])("refuses %s=%s", (name, value) => {
     expect(() => read({ [name]: value })).toThrow("is not supported");

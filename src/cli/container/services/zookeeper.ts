@@ -1,10 +1,12 @@
 /** The variables and volumes of Confluent's, Bitnami's, wurstmeister's and the official ZooKeeper image. */
 import type { Setting } from "../../../broker/config/static.ts";
+import { turnedOff } from "../../../common/config/fail-closed.ts";
 import { namePattern } from "../../../common/config/spelling.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { parseOverride, parseProperties } from "../../../common/files/properties.ts";
 import { CONTROLLER_PORT_OFFSET, isWildcard } from "../../../services/zookeeper/launch/controller-settings.ts";
 import { readZooKeeperFile, type ZooKeeperFile } from "../../../services/zookeeper/launch/settings.ts";
+import { NO_SECURITY } from "../../../services/zookeeper/launch/unsupported.ts";
 import { type ContainerHost, mountPointsOf } from "../host.ts";
 import { IMAGE_DATA_DIRECTORY } from "../volumes.ts";
 import { isOff, ownVariables, unsupportedSecurity, withoutEffect } from "./variables.ts";
@@ -35,10 +37,13 @@ const settingNames: ReadonlyMap<string, string> = new Map([
 const quiet = namePattern(`
   SERVERS SERVER_ID MY_ID PORT CFG_EXTRA LISTEN_ALLIPS_ENABLED INIT_LIMIT SYNC_LIMIT AUTOPURGE_* STANDALONE_ENABLED
   HEAP_SIZE LOG4J_* TOOLS_LOG4J_* LOG_*`);
+/** With these, ZooKeeper rejects a client or a peer that has not authenticated. */
+const required = namePattern(
+  "*SESSION_REQUIRE* *ENFORCE* *REQUIRE_SASL* *_REQUIRES_SASL* *SSL_QUORUM *QUORUM_ENABLE ENABLE_QUORUM_AUTH",
+);
 const security = namePattern("*SECURE* *SSL* *TLS* *SASL* *AUTH* *ACL* *KERBEROS* *SUPER* *USER* *PASSWORD* *AUDIT*");
-/** Bitnami's image reads these only with ZOO_ENABLE_AUTH, which is refused. */
+/** Bitnami's image reads these only with ZOO_ENABLE_AUTH, which is turned off. */
 const bitnamiCredentials = /^ZOO_(SERVER_(USERS|PASSWORDS)|CLIENT_(USER|PASSWORD))$/;
-const NO_SECURITY = "Odradek's ZooKeeper endpoint has no TLS, SASL, super user or audit log";
 
 /** Mount points, the data directories first, with the directory inside them. */
 const volumes: readonly (readonly [RegExp, string])[] = [
@@ -54,7 +59,7 @@ const SOURCE = "/ZooKeeper's variables";
 /** `ownName` is the service's name in the Compose file, if that is known. @throws ConfigError */
 export function zooKeeperFromVariables(host: ContainerHost, ownName: string | null): ZooKeeperFile {
   const variables = ownVariables(host.environment);
-  const { settings, ignored } = settingsOf(variables);
+  const { settings, warnings } = settingsOf(variables);
   const mountPoints = mountPointsOf(host);
   const path = mountPoints
     .filter((each) => CONFIG_MOUNT.test(each))
@@ -65,6 +70,10 @@ export function zooKeeperFromVariables(host: ContainerHost, ownName: string | nu
   if (!all.has("dataDir")) all.set("dataDir", dataDirectory(mountPoints));
   const id = variables.get("ZOOKEEPER_SERVER_ID") ?? variables.get("ZOO_SERVER_ID") ?? variables.get("ZOO_MY_ID");
   const members = [...all].filter(([name]) => name.startsWith("server."));
+  // Confluent's image then opens no plain port, and neither does Apache's server with such a file.
+  if (!all.has("clientPort") && (all.has("secureClientPort") || variables.has("ZOOKEEPER_SECURE_CLIENT_PORT"))) {
+    throw unsupportedSecurity("A secure client port without a plain one", NO_SECURITY);
+  }
   if (!all.has("clientPort")) all.set("clientPort", portOf(variables, all.get(`server.${id ?? 1}`)));
   if (members.length > 1) {
     if (id === undefined && path === undefined) {
@@ -86,7 +95,7 @@ export function zooKeeperFromVariables(host: ContainerHost, ownName: string | nu
   if (ownName !== null && file.self === null && isWildcard(file.client.host) && !controller.has("listeners")) {
     controller.set("advertised.listeners", `CONTROLLER://${ownName}:${file.client.port + CONTROLLER_PORT_OFFSET}`);
   }
-  return { ...file, controller, warnings: [...file.warnings, ...withoutEffect(ignored)] };
+  return { ...file, controller, warnings: [...file.warnings, ...warnings] };
 }
 
 function read(settings: ReadonlyMap<string, string>, host: ContainerHost): ZooKeeperFile {
@@ -97,9 +106,10 @@ function read(settings: ReadonlyMap<string, string>, host: ContainerHost): ZooKe
   }
 }
 
-function settingsOf(variables: ReadonlyMap<string, string>): { settings: Map<string, string>; ignored: string[] } {
+function settingsOf(variables: ReadonlyMap<string, string>): { settings: Map<string, string>; warnings: string[] } {
   const settings = new Map<string, string>();
   const ignored: string[] = [];
+  const offered: string[] = [];
   if (isOff(variables.get("ALLOW_ANONYMOUS_LOGIN") ?? "yes")) {
     throw unsupportedSecurity("ALLOW_ANONYMOUS_LOGIN=no", NO_SECURITY);
   }
@@ -109,15 +119,18 @@ function settingsOf(variables: ReadonlyMap<string, string>): { settings: Map<str
     const name = settingNames.get(suffix);
     if (name !== undefined) settings.set(name, value);
     else if (suffix === "SERVERS") for (const member of membersOf(value)) settings.set(...member);
-    else if (security.test(suffix)) {
+    else if (required.test(suffix)) {
       if (!isOff(value)) throw unsupportedSecurity(variable, NO_SECURITY);
+    } else if (security.test(suffix)) {
+      if (!isOff(value)) offered.push(variable);
     } else if (/^(GROUPS|WEIGHTS)$/.test(suffix)) {
       throw new ConfigError(`${variable} is not supported: every member of an ensemble has one vote.`);
     } else if (!quiet.test(suffix)) ignored.push(variable);
   }
   const extra = variables.get("ZOO_CFG_EXTRA")?.trim().split(/\s+/) ?? [];
   for (const text of extra) settings.set(...parseOverride(text));
-  return { settings, ignored };
+  const warnings = offered.length === 0 ? [] : [turnedOff(offered.toSorted().join(", "), NO_SECURITY)];
+  return { settings, warnings: [...warnings, ...withoutEffect(ignored)] };
 }
 
 /**

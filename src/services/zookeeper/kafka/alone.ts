@@ -5,18 +5,21 @@
  */
 import type { Cancel, Ports } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
+import type { Services } from "../../../broker/apis/handler/services.ts";
 import type { ZooKeeperConnect } from "../../../broker/config/input/zookeeper-connect.ts";
 import { authenticates } from "../../../broker/config/listener-config.ts";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories } from "../../../broker/identity/data-location.ts";
 import { isEmptyDirectory } from "../../../broker/identity/identity.ts";
 import { readJoined } from "../../../broker/identity/joined.ts";
+import { leaveClusterIfOnlyBroker } from "../../../broker/identity/repair/leave-cluster.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { ConnectError, ZooKeeperClient } from "../protocol/client.ts";
 import { ZooKeeperError } from "../protocol/errors.ts";
 import { createModes, OPEN_ACL } from "../protocol/messages.ts";
 import { parentOf } from "../protocol/paths.ts";
 import { CLUSTER_PATH, ClusterDescription, hasAuthorizer } from "./discovery.ts";
+import { importUsers } from "./import-users.ts";
 import { type BrokerInput, type Endpoint, findCluster, parseEndpoint } from "./join.ts";
 import { bytesOf, parseJson } from "./json.ts";
 import { brokerData } from "./view.ts";
@@ -34,6 +37,8 @@ export interface ContainerCluster {
   readonly config: StaticConfig;
   /** Ends the registration, if there is one. */
   readonly leave: () => Promise<void>;
+  /** Call once the node has started. @throws ConfigError */
+  readonly importUsers?: (services: Services, isNew: boolean) => Promise<void>;
 }
 
 /** `isKnownHost` tells a ZooKeeper that is still starting from one that was removed. @throws ConfigError */
@@ -44,15 +49,32 @@ export async function findClusterInContainer(
   isKnownHost: (host: string) => Promise<boolean>,
 ): Promise<ContainerCluster> {
   const { config } = given;
-  const input = { ...given, allowsEveryone: allowsEveryone(config) };
+  const input = { ...given, allowsEveryone: allowsEveryone(config), isReplaceable: true };
   const endpoint = parseEndpoint(connect);
   const directories = allDirectories(config);
   const registration = new Registration(config, endpoint, ports);
   const leave = (): Promise<void> => registration.leave();
-  if (readJoined(ports.disk, directories) !== null) return { config: await findCluster(input, connect, ports), leave };
-  if (!directories.every((path) => isEmptyDirectory(ports.disk, path))) {
+  const ownCluster = (own: StaticConfig, ...notes: string[]): ContainerCluster => {
     registration.keep();
-    return { config: await findCluster(input, connect, ports), leave };
+    const all = { ...own, notes: [...notes, ...own.notes] };
+    return { config: all, leave, importUsers: (services, isNew) => registration.importUsers(services, isNew) };
+  };
+  const stored = readJoined(ports.disk, directories);
+  if (stored !== null) {
+    // A broker that has joined never starts without its ZooKeeper, so the name need not resolve yet.
+    const current = await firstContact(endpoint, ports, null);
+    const isLost = typeof current !== "string" && current.clusterId !== stored.clusterId && current.chroot === null;
+    if (!isLost || !(await leaveClusterIfOnlyBroker(ports, config))) {
+      return { config: await findCluster(input, connect, ports), leave };
+    }
+    return ownCluster(
+      config,
+      `ZooKeeper at ${endpoint.text} has lost the data of cluster ${stored.clusterId}. This was its only broker, and ` +
+        "runs as a cluster of its own from now on, with the metadata on its own volume.",
+    );
+  }
+  if (!directories.every((path) => isEmptyDirectory(ports.disk, path))) {
+    return ownCluster(await findCluster(input, connect, ports));
   }
   const found = await firstContact(endpoint, ports, isKnownHost);
   const reason = found === "unreachable" ? null : whyAlone(found, config);
@@ -66,11 +88,11 @@ export async function findClusterInContainer(
   };
   if (endpoint.clusterSetting !== null) refuse(`${endpoint.clusterSetting} needs several brokers`);
   if (!(await registration.claim())) refuse("Another broker is registered in ZooKeeper");
-  const unread = await registration.storedAccessRules();
+  const unread = hasAuthorizer(config) ? await registration.storedAcls() : null;
   if (unread !== null) {
     await leave();
     throw new ConfigError(
-      `${unread} at ${endpoint.text} holds users, quotas or ACLs, which this broker would not read. Remove them, and ` +
+      `${unread} at ${endpoint.text} holds ACLs, which this broker would not read. Remove them, and ` +
         "create them with --bootstrap-server or ODRADEK_APPLY.",
     );
   }
@@ -81,9 +103,8 @@ export async function findClusterInContainer(
       `Broker ${owner} has run with this ZooKeeper (if it is gone, delete ${endpoint.chroot}${OWNER_PATH}/${owner})`,
     );
   }
-  registration.keep();
   const note = `Running as a cluster of its own, because brokers cannot form one through ${endpoint.text}: ${reason}.`;
-  return { config: { ...config, notes: [note, ...config.notes] }, leave };
+  return ownCluster(config, note, ...(typeof found === "string" ? [] : found.turnedOff));
 }
 
 /**
@@ -108,10 +129,11 @@ function whyAlone(cluster: ClusterDescription | "foreign", config: StaticConfig)
   return "its controller lacks this broker's authentication or authorizer. For several brokers, use KRaft's variables";
 }
 
+/** Without `isKnownHost` it waits without limit. */
 async function firstContact(
   endpoint: Endpoint,
   ports: Ports,
-  isKnownHost: (host: string) => Promise<boolean>,
+  isKnownHost: ((host: string) => Promise<boolean>) | null,
 ): Promise<ClusterDescription | "foreign" | "unreachable"> {
   const { servers } = endpoint;
   const deadlineMs = ports.clock.ticksMs() + STARTUP_WAIT_MS;
@@ -137,8 +159,9 @@ async function firstContact(
         remind("it is starting, or has no quorum");
         continue;
       }
-      const isExpected = (await Promise.all(servers.map(({ host }) => isKnownHost(host)))).includes(true);
-      const waits = endpoint.clusterSetting !== null || (isExpected && ports.clock.ticksMs() < deadlineMs);
+      const isExpected = (await Promise.all(servers.map(({ host }) => isKnownHost?.(host)))).includes(true);
+      const waits =
+        isKnownHost === null || endpoint.clusterSetting !== null || (isExpected && ports.clock.ticksMs() < deadlineMs);
       if (!waits) return "unreachable";
       remind("nothing listens there");
     } finally {
@@ -174,12 +197,12 @@ class Registration {
     }
   }
 
-  /** After `claim`: the first of the folders of users and ACLs that is not empty. */
-  async storedAccessRules(): Promise<string | null> {
+  /** After `claim`: the first of the folders of ACLs that is not empty. */
+  async storedAcls(): Promise<string | null> {
     const acls = ["/kafka-acl", "/kafka-acl-extended/prefixed"].flatMap((root) =>
       ["Topic", "Group", "Cluster", "TransactionalId"].map((type) => `${root}/${type}`),
     );
-    for (const folder of ["/config/users", ...acls]) {
+    for (const folder of acls) {
       const path = this.#endpoint.chroot + folder;
       const isEmpty = await this.#client?.request("getChildren", { path, watch: false }).then(
         ({ children }) => children.length === 0,
@@ -207,6 +230,23 @@ class Registration {
       if (!(error instanceof ZooKeeperError)) throw error;
       await this.leave();
       throw new ConfigError(`Cannot register at zookeeper.connect=${this.#endpoint.text}: ${error.message}.`);
+    }
+  }
+
+  /** A broker that has data does not wait for ZooKeeper, and then imports at a later startup. @throws ConfigError */
+  async importUsers(services: Services, isNew: boolean): Promise<void> {
+    const { servers, chroot, protectsZnodes, text, timeoutMs: connectTimeoutMs } = this.#endpoint;
+    const ports = this.#ports;
+    let client: ZooKeeperClient | null = null;
+    try {
+      client = await ZooKeeperClient.connect({ ports, servers, connectTimeoutMs });
+      await importUsers({ client, chroot, isNew, protectsZnodes }, services, ports.logger);
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error;
+      const level = error instanceof ConnectError && !isNew ? "debug" : "warn";
+      ports.logger[level](`No users were imported from ${text}: ${error.message}`);
+    } finally {
+      await client?.close();
     }
   }
 

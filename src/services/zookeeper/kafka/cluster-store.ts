@@ -11,6 +11,8 @@ const CLUSTER_ID = `${OWN_ROOT}/cluster-id`;
 const CHROOT = `${OWN_ROOT}/chroot`;
 const PENDING_CONFIGS = `${OWN_ROOT}/pending-configs`;
 const KEEPS_TOPICS = `${OWN_ROOT}/keeps-topics`;
+/** Has a child for each broker with `auto.leader.rebalance.enable=false`. */
+const KEEPS_LEADERS = `${OWN_ROOT}/keeps-leaders`;
 /** The old tools add a child for each change of a config. Relative to the chroot. */
 const NOTIFICATIONS = "/config/changes";
 const NOTIFICATIONS_KEPT = 100;
@@ -67,6 +69,8 @@ export class ClusterStore {
     if (broker === null) return;
     const path = `${KEEPS_TOPICS}/${broker.id}`;
     await (broker.deletesTopics ? this.remove(path) : this.createOnce(path, null));
+    const leaders = `${KEEPS_LEADERS}/${broker.id}`;
+    await (broker.balancesLeaders ? this.remove(leaders) : this.createOnce(leaders, null));
   }
 
   /** A znode is deleted after its import, so the next join continues an interrupted one. */
@@ -99,6 +103,10 @@ export class ClusterStore {
   /** Whether the broker last started with `delete.topic.enable=false`. */
   keepsTopics(brokerId: number): boolean {
     return this.tree.read(`${KEEPS_TOPICS}/${brokerId}`) !== null;
+  }
+
+  keepsLeaders(brokerId: number): boolean {
+    return this.tree.read(`${KEEPS_LEADERS}/${brokerId}`) !== null;
   }
 
   pendingConfig(topic: string): string | null {

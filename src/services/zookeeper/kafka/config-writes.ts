@@ -34,8 +34,15 @@ export function parseConfig(data: Uint8Array | null): Config {
   return new Map(Object.entries(parseJson(EntityData, data).config));
 }
 
-export async function writeConfig(call: ControllerCall, image: MetadataImage, entity: Entity, config: Config) {
-  const removed = [...visibleConfig(image, entity).keys()].filter((name) => !config.has(name));
+/** `isWhole` is false if the writer could not see the entity's other keys, which then stay. */
+export async function writeConfig(
+  call: ControllerCall,
+  image: MetadataImage,
+  entity: Entity,
+  config: Config,
+  isWhole = true,
+) {
+  const removed = [...visibleConfig(image, entity).keys()].filter((name) => isWhole && !config.has(name));
   if (entity.kind === "quota") return writeQuotas(call, entity.names, config, removed);
   if (entity.kind === "broker") checkBrokerConfig(entity.name, config);
   const configs = [

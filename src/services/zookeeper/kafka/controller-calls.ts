@@ -1,7 +1,11 @@
-/** Sends the request behind a znode write to the active controller, as `User:ANONYMOUS`. */
+/** Sends the request behind a znode write to the active controller. */
 import { errorName, errors, KafkaError } from "../../../../protocol/errors.ts";
 import type { Message } from "../../../../protocol/message.ts";
-import type { ControllerChannel } from "../../../broker/metadata/controller/channel.ts";
+import {
+  type ControllerChannel,
+  type ControllerContext,
+  ownContext,
+} from "../../../broker/metadata/controller/channel.ts";
 import { ZooKeeperError } from "../protocol/errors.ts";
 
 export const TIMEOUT_MS = 30_000;
@@ -19,16 +23,28 @@ export type ControllerCall = <Request, Response>(
 ) => Promise<void>;
 
 export function anonymousCalls(channel: ControllerChannel, clientHost: string): ControllerCall {
+  return callsWith(channel, (apiName, apiVersion) => ({
+    apiName,
+    apiVersion,
+    clientId: "zookeeper",
+    clientHost,
+    principal: "User:ANONYMOUS",
+    authMethod: "anonymous",
+    listenerKind: "broker", // authorized and forwarded like the request of a broker's client
+  }));
+}
+
+/** As the node itself, without ACLs. */
+export function ownCalls(channel: ControllerChannel): ControllerCall {
+  return callsWith(channel, (_, apiVersion) => ownContext(apiVersion));
+}
+
+function callsWith(
+  channel: ControllerChannel,
+  contextOf: (apiName: string, apiVersion: number) => ControllerContext,
+): ControllerCall {
   return async (message, request, outcomes) => {
-    const response = await channel.send(message, request, {
-      apiName: message.name,
-      apiVersion: message.versions[1],
-      clientId: "zookeeper",
-      clientHost,
-      principal: "User:ANONYMOUS",
-      authMethod: "anonymous",
-      listenerKind: "broker", // authorized and forwarded like the request of a broker's client
-    });
+    const response = await channel.send(message, request, contextOf(message.name, message.versions[1]));
     const failed = outcomes(response).find(({ errorCode }) => errorCode !== 0);
     if (failed === undefined) return;
     const name = errorName(failed.errorCode);

@@ -35,6 +35,10 @@ export const ClusterDescription = v.object({
   chroot: v.nullable(v.string()),
   /** All that are registered, running or not. */
   brokers: v.array(brokerId),
+  /** As `addressesText`; null unless exactly one broker is registered. */
+  onlyBrokerAddresses: v.optional(v.nullable(v.string()), null),
+  /** The endpoint's warnings about features that it runs without, for `odradek doctor` on a broker. */
+  turnedOff: v.optional(v.array(v.string()), []),
   settings: v.record(v.string(), v.string()),
 });
 export type ClusterDescription = v.InferOutput<typeof ClusterDescription>;
@@ -42,7 +46,9 @@ export type ClusterDescription = v.InferOutput<typeof ClusterDescription>;
 export const JoinRequest = v.object({
   chroot: v.pipe(v.string(), v.check(isChroot)),
   /** Null while the broker has no id yet. */
-  broker: v.nullable(v.object({ id: brokerId, deletesTopics: v.boolean() })),
+  broker: v.nullable(
+    v.object({ id: brokerId, deletesTopics: v.boolean(), balancesLeaders: v.optional(v.boolean(), true) }),
+  ),
 });
 export type JoinRequest = v.InferOutput<typeof JoinRequest>;
 
@@ -53,4 +59,10 @@ export function isChroot(path: string): boolean {
 
 export function hasAuthorizer({ values }: StaticConfig): boolean {
   return values.get("authorizer.class.name")?.text !== "";
+}
+
+export function addressesText(listeners: Iterable<{ readonly host: string; readonly port: number }>): string {
+  return Array.from(listeners, ({ host, port }) => `${host}:${port}`)
+    .sort()
+    .join(",");
 }

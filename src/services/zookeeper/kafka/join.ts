@@ -14,6 +14,7 @@ import { type ConnectString, parseConnectString } from "../protocol/connect-stri
 import { ZooKeeperError } from "../protocol/errors.ts";
 import { ANY_VERSION } from "../protocol/messages.ts";
 import {
+  addressesText,
   BROKER_SEQUENCE_PATH,
   CLUSTER_PATH,
   ClusterDescription,
@@ -40,6 +41,8 @@ export interface BrokerInput {
   joined(quorum: JoinedQuorum): StaticConfig;
   /** The broker's authorizer denies nothing in a cluster without ACLs, so the controller need not have one. */
   readonly allowsEveryone?: boolean;
+  /** A container, which is often made again without its data. */
+  readonly isReplaceable?: boolean;
 }
 
 export type Endpoint = ZooKeeperConnect & ConnectString;
@@ -150,7 +153,7 @@ interface Attempt {
 async function join(attempt: Attempt, { disk, logger }: Ports): Promise<StaticConfig> {
   const { input, endpoint, client, cluster, stored } = attempt;
   checkCluster(attempt);
-  const knownId = endpoint.hasId ? input.config.nodeId : (stored?.nodeId ?? null);
+  const knownId = endpoint.hasId ? input.config.nodeId : (stored?.nodeId ?? predecessorId(attempt));
   checkSecurity(input.joined({ ...cluster, nodeId: knownId ?? 0 }), cluster, input.allowsEveryone === true);
   const announce = (broker: JoinRequest["broker"]): Promise<unknown> => {
     const data = bytesOf(JSON.stringify({ chroot: endpoint.chroot, broker } satisfies JoinRequest));
@@ -159,16 +162,22 @@ async function join(attempt: Attempt, { disk, logger }: Ports): Promise<StaticCo
   if (knownId === null) await announce(null); // creates the znode that generates ids
   const nodeId = knownId ?? (await generateId(attempt));
   const config = input.joined({ ...cluster, nodeId });
-  await announce({ id: nodeId, deletesTopics: config.values.get("delete.topic.enable")?.value === true });
+  const balancesLeaders = config.values.get("auto.leader.rebalance.enable")?.value === true;
+  await announce({
+    id: nodeId,
+    deletesTopics: config.values.get("delete.topic.enable")?.value === true,
+    balancesLeaders,
+  });
   const directories = allDirectories(config);
   const isNew = directories.every((path) => isEmptyDirectory(disk, path));
   const joined = { clusterId: cluster.clusterId, nodeId };
   await (isNew ? writeJoined : markAddedDirectories)(disk, directories, joined);
   logger.info(`Joining cluster ${cluster.clusterId} as broker ${nodeId}, through zookeeper.connect=${endpoint.text}`);
   const overruled = controllerOnlySettings
+    .filter((name) => name !== "auto.leader.rebalance.enable" || balancesLeaders) // the controller obeys `false`
     .filter((name) => config.originals.has(name) && config.values.get(name)?.text !== cluster.settings[name])
     .map((name) => `${name} has no effect in a broker's file: set it in zookeeper.properties.`);
-  return { ...config, notes: [...config.notes, ...overruled] };
+  return { ...config, notes: [...config.notes, ...overruled, ...cluster.turnedOff] };
 }
 
 function checkCluster({ input, endpoint, cluster, stored }: Attempt): void {
@@ -205,6 +214,17 @@ function checkSecurity(config: StaticConfig, cluster: ClusterDescription, allows
   }
   const [controller = ""] = config.controllerListenerNames;
   if (asksForLogin(config, controller)) nodeLogin(config, controller, "sasl.mechanism.controller.protocol");
+}
+
+/**
+ * The generated id of the cluster's only broker, if that had this broker's addresses. With a new id, this one would
+ * serve none of the existing partitions, and their only replica would never return.
+ */
+function predecessorId({ input, endpoint, cluster }: Attempt): number | null {
+  const [id, ...others] = cluster.brokers;
+  if (!input.isReplaceable || id === undefined || others.length > 0 || id <= (endpoint.reservedIdMax ?? id))
+    return null;
+  return cluster.onlyBrokerAddresses === addressesText(input.config.advertisedBrokerListeners) ? id : null;
 }
 
 async function generateId({ endpoint, client, cluster }: Attempt): Promise<number> {

@@ -1,4 +1,5 @@
 /** Adds Kafka's znodes and /odradek to the tree of a ZooKeeper server, and routes the writes to them. */
+
 import type { Cancel } from "../../../../base/ports.ts";
 import { utf8Length } from "../../../../protocol/bytes/text.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
@@ -7,6 +8,7 @@ import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import type { ControllerChannel } from "../../../broker/metadata/controller/channel.ts";
 import { emptyImage, type MetadataImage } from "../../../broker/metadata/image.ts";
 import { javaHostText } from "../../../broker/server/host-text.ts";
+import { isTurnedOff } from "../../../common/config/fail-closed.ts";
 import { ZooKeeperError } from "../protocol/errors.ts";
 import { ANY_VERSION, createModes, isOpenAcl } from "../protocol/messages.ts";
 import type { Caller, ComputedNode, Mount, MountWrite } from "../server/mount.ts";
@@ -14,6 +16,7 @@ import type { ClusterStore, EarlyConfig } from "./cluster-store.ts";
 import { parseConfig, writeConfig } from "./config-writes.ts";
 import { anonymousCalls, type ControllerCall, zooKeeperErrorOf } from "./controller-calls.ts";
 import {
+  addressesText,
   CLUSTER_PATH,
   type ClusterDescription,
   controllerOnlySettings,
@@ -170,6 +173,7 @@ export class KafkaMount implements Mount, ViewState {
   private describeCluster(): ClusterDescription {
     const { config, store } = this.options;
     const textIn = (name: string): string => config.values.get(name)?.text ?? "";
+    const [only, ...others] = this.image.brokers.values();
     return {
       version: 1,
       clusterId: this.clusterId,
@@ -180,6 +184,8 @@ export class KafkaMount implements Mount, ViewState {
       refusesImport: this.refusesImport(),
       chroot: store.chroot,
       brokers: [...this.image.brokers.keys()],
+      onlyBrokerAddresses: only === undefined || others.length > 0 ? null : addressesText(only.endpoints.values()),
+      turnedOff: config.notes.filter(isTurnedOff),
       settings: Object.fromEntries(controllerOnlySettings.map((name) => [name, textIn(name)])),
     };
   }
