@@ -1,6 +1,7 @@
 /**
  * `npm run build:binary [-- TARGET… | all]`: writes build/odradek-TARGET, one executable that holds Bun, the program
- * and the native addons, and beside it their licences. The default target is this machine.
+ * and the native addons, and beside it their licences. build/addons-TARGET has the addons as files, for the image.
+ * The default target is this machine.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -46,9 +47,11 @@ export async function buildBinary(target: Target, outfile: string, entry = join(
   });
 }
 
+const packagesFolder = (target: Target): string => join(root, "build", "packages", target);
+
 /** Installs the target's packages from the lock file, which also checks their integrity. Returns node_modules. */
 function installFor(target: Target): string {
-  const folder = join(root, "build", "packages", target);
+  const folder = packagesFolder(target);
   mkdirSync(folder, { recursive: true });
   for (const file of ["package.json", "package-lock.json"]) copyFileSync(join(root, file), join(folder, file));
   const { os, cpu } = targets[target];
@@ -72,6 +75,30 @@ function installFor(target: Target): string {
  * bundler would embed this machine's addon, or none, without an error.
  */
 function embedAddons(modules: string, target: Target): Bun.BunPlugin {
+  const { paths, lmdbAddon } = addonFiles(modules, target);
+  return {
+    name: "native addons",
+    setup(build) {
+      // lmdb calls this loader to find its addon.
+      build.onResolve({ filter: /^node-gyp-build-optional-packages$/ }, ({ importer, path }) =>
+        basename(dirname(importer)) === "lmdb" ? { path, namespace: "lmdb" } : undefined,
+      );
+      build.onLoad({ filter: /.*/, namespace: "lmdb" }, () => ({
+        contents: `module.exports = () => ${loaderOf(lmdbAddon)};`,
+        loader: "js",
+      }));
+      const filter = new RegExp(`^(${[...paths.keys()].join("|")})$`);
+      build.onResolve({ filter }, ({ path }) => ({ path, namespace: "addon" }));
+      build.onLoad({ filter, namespace: "addon" }, ({ path }) => ({
+        contents: `module.exports = ${loaderOf(paths.get(path) as string)};`,
+        loader: "js",
+      }));
+    },
+  };
+}
+
+/** `paths` are by the name of the module. */
+function addonFiles(modules: string, target: Target): { paths: Map<string, string>; lmdbAddon: string } {
   const paths = new Map(
     Object.entries(addons).map(([name, prefix]) => [
       name,
@@ -84,25 +111,34 @@ function embedAddons(modules: string, target: Target): Bun.BunPlugin {
     `node.napi${target.startsWith("linux") ? ".glibc" : ""}.node`,
   );
   if (!existsSync(lmdbAddon)) throw new Error(`The native addon ${lmdbAddon} is not installed`);
-  return {
-    name: "native addons",
-    setup(build) {
-      // lmdb calls this loader to find its addon.
-      build.onResolve({ filter: /^node-gyp-build-optional-packages$/ }, ({ importer, path }) =>
-        basename(dirname(importer)) === "lmdb" ? { path, namespace: "lmdb" } : undefined,
-      );
-      build.onLoad({ filter: /.*/, namespace: "lmdb" }, () => ({
-        contents: `module.exports = () => require(${JSON.stringify(lmdbAddon)});`,
-        loader: "js",
-      }));
-      const filter = new RegExp(`^(${[...paths.keys()].join("|")})$`);
-      build.onResolve({ filter }, ({ path }) => ({ path, namespace: "addon" }));
-      build.onLoad({ filter, namespace: "addon" }, ({ path }) => ({
-        contents: `module.exports = require(${JSON.stringify(paths.get(path))});`,
-        loader: "js",
-      }));
-    },
-  };
+  return { paths, lmdbAddon };
+}
+
+/** With a hash of the content, so that an executable never loads the addon of another release. */
+function installedName(addon: string): string {
+  return `${basename(addon, ".node")}-${Bun.hash(readFileSync(addon)).toString(16)}.node`;
+}
+
+/**
+ * An expression that loads the addon from ../lib/odradek/addons beside the executable, as the image has it. Otherwise Bun
+ * unpacks the embedded copy into the temporary directory, which must then allow execution.
+ */
+function loaderOf(addon: string): string {
+  return `(() => {
+    const file = require("node:path").join(process.execPath, "../../lib/odradek/addons", ${JSON.stringify(installedName(addon))});
+    if (!require("node:fs").existsSync(file)) return require(${JSON.stringify(addon)});
+    const loaded = { exports: {} };
+    process.dlopen(loaded, file);
+    return loaded.exports;
+  })()`;
+}
+
+/** Call after `buildBinary`, which installs the packages of another target. */
+export function copyAddons(target: Target, directory: string): void {
+  const modules = join(target === hostTarget ? root : packagesFolder(target), "node_modules");
+  const { paths, lmdbAddon } = addonFiles(modules, target);
+  mkdirSync(directory, { recursive: true });
+  for (const addon of [...paths.values(), lmdbAddon]) copyFileSync(addon, join(directory, installedName(addon)));
 }
 
 function addonPath(folder: string): string {
@@ -126,6 +162,7 @@ if (import.meta.main) {
   for (const target of targetsNamed(process.argv.length > 2 ? process.argv.slice(2) : [hostTarget])) {
     const outfile = join("build", `odradek-${target}`);
     await buildBinary(target, join(root, outfile));
+    copyAddons(target, join(root, "build", `addons-${target}`));
     console.log(outfile);
   }
   writeFileSync(join(root, "build", NOTICES_FILE), thirdPartyNotices(root));

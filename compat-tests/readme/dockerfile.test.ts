@@ -29,8 +29,8 @@ test.skipIf(!mustRun)(
       const done = await run(["sh", "-c", step], { cwd: join(path, "app"), timeoutMs: 300_000 });
       expect([step, done.exitCode]).toEqual([step, 0]);
     }
-    // The first one fills the build stage. The image's working directory is its root here.
-    for (const instruction of instructions("COPY").slice(1)) {
+    // The first two fill the build stage. The image's working directory is its root here.
+    for (const instruction of instructions("COPY").slice(2)) {
       const [from, to] = instruction.replace("--from=build /odradek/", "").split(" ");
       cpSync(join(path, "app", from), join(path, "image", to), { recursive: true });
     }

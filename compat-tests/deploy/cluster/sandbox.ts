@@ -24,7 +24,7 @@ import { until } from "../../lib/wait.ts";
 export const HUB_ADDRESS = "10.77.0.1";
 const USER = 1000;
 /** What Docker leaves to root in a container, without the right to make devices. */
-const ENGINE_CAPABILITIES =
+export const ENGINE_CAPABILITIES =
   "chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service sys_chroot".split(" ");
 
 export interface Host {
@@ -52,6 +52,10 @@ export interface ImageLayer {
   readonly changes: string;
   readonly isReadOnly: boolean;
   readonly hostname: string;
+  /** Mounted noexec, as Docker does by default. */
+  readonly tmpfs?: readonly string[];
+  /** Default: those that Docker leaves to root. */
+  readonly capabilities?: readonly string[];
 }
 
 export interface Container {
@@ -164,6 +168,9 @@ export class Sandbox {
     const workingDirectory = image?.workingDirectory ?? "/";
     const [uid, gid] = user;
     const limit = image === undefined ? [] : ["setpriv", `--bounding-set=-all,+${ENGINE_CAPABILITIES.join(",+")}`];
+    // Inside the root, because chroot itself needs some of them.
+    const capabilities = ["-all", ...(image?.capabilities ?? [])].join(",+");
+    const drop = image?.capabilities === undefined || uid !== 0 ? [] : ["setpriv", `--bounding-set=${capabilities}`];
     const script = [
       ...(image === undefined ? this.machineRoot(mounts) : this.imageRoot(image, mounts)),
       `mount -t proc proc ${root}/proc`,
@@ -171,6 +178,7 @@ export class Sandbox {
       `exec ${limit.join(" ")} chroot --userspec=${uid}:${gid} --groups=${gid} ${root} "$@"`,
     ].join("\n");
     const withEnv = [
+      ...drop,
       "env",
       "-i",
       "-C",
@@ -239,6 +247,9 @@ export class Sandbox {
       `cp --remove-destination ${this.root}/etc/hosts ${root}/etc/hosts`,
       `cp --remove-destination /dev/null ${root}/etc/resolv.conf`,
       `chroot ${root} mkdir -p ${quoted(image.workingDirectory)}`,
+      ...(image.tmpfs ?? []).map(
+        (path) => `mount -t tmpfs -o noexec,nosuid,nodev,X-mount.mkdir tmpfs ${root}${quoted(path)}`,
+      ),
       // Parents first. Links are resolved inside the root, because an absolute one would lead out of it.
       ...mounts
         .toSorted((left, right) => left.to.length - right.to.length)

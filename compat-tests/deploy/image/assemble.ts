@@ -1,10 +1,10 @@
 /**
- * The image without buildah: the Dockerfile's last stage, carried out on a directory. It has this machine's programs in
+ * The image without buildah: the Dockerfile's runtime stage, carried out on a directory. It has this machine's programs in
  * place of Debian's packages, so it shows that our own files work, but not that the Dockerfile builds.
  */
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildBinary, hostTarget, type Target } from "../../../tools/build-binary.ts";
+import { buildBinary, copyAddons, hostTarget, type Target } from "../../../tools/build-binary.ts";
 import { folder, has, root as repository } from "../../lib/place.ts";
 import { run } from "../../lib/process.ts";
 import { canBuildImages } from "./base-images.ts";
@@ -17,13 +17,19 @@ const PROGRAMS =
   `bash sh env setpriv cat chmod chown cp cut find grep head hostname id install ln ls mkdir mktemp realpath
   rm sed seq sleep tail timeout touch`.split(/\s+/);
 
-const lastStage = readFileSync(join(repository, "Dockerfile"), "utf8")
+const stages = readFileSync(join(repository, "Dockerfile"), "utf8")
   .replaceAll("\\\n", "")
-  .split(/^FROM .*$/m)
-  .at(-1) as string;
+  .split(/^(?=FROM )/m);
+const stageNamed = (name: string): string =>
+  stages.find((stage) => new RegExp(`^FROM .* AS ${name}\\n`).test(stage)) as string;
+
+/** Of the target nonroot, which is otherwise the same image. */
+export const NON_ROOT_USER = /^USER (.*)$/m.exec(stageNamed("nonroot"))?.[1] as string;
 
 const instructions = (kind: string): string[] =>
-  lastStage.split("\n").flatMap((line) => (line.startsWith(`${kind} `) ? [line.slice(kind.length + 1)] : []));
+  stageNamed("runtime")
+    .split("\n")
+    .flatMap((line) => (line.startsWith(`${kind} `) ? [line.slice(kind.length + 1)] : []));
 
 const instruction = (kind: string): string => instructions(kind)[0] as string;
 
@@ -77,6 +83,7 @@ export async function assembleImage(root: string): Promise<Image> {
   await output(["chmod", "1777", join(root, "tmp")]);
   writeFileSync(join(root, "etc/passwd"), "root:x:0:0::/root:/bin/bash\n");
   await buildBinary(hostTarget as Target, join(folder(root, "usr/local/bin"), "odradek"));
+  copyAddons(hostTarget as Target, join(root, "usr/local/lib/odradek/addons"));
   return installImageFiles(root);
 }
 

@@ -1,5 +1,5 @@
 /** Builds the Dockerfile with buildah, in a store of its own, and unpacks the result. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root as repository } from "../../lib/place.ts";
 import { run } from "../../lib/process.ts";
@@ -14,6 +14,7 @@ export interface ImageConfig {
   readonly Entrypoint: readonly string[];
   readonly Env: readonly string[];
   readonly Healthcheck: { readonly Test: readonly string[] };
+  readonly Labels?: Readonly<Record<string, string>>;
   readonly StopSignal: "SIGTERM";
   readonly User: string;
   readonly Volumes: Readonly<Record<string, unknown>>;
@@ -23,6 +24,12 @@ export interface ImageConfig {
 export interface Image {
   readonly root: string;
   readonly config: ImageConfig;
+}
+
+/** The default of one of the Dockerfile's arguments. */
+function baseImage(argument: string): string {
+  const dockerfile = readFileSync(join(repository, "Dockerfile"), "utf8");
+  return `docker.io/library/${new RegExp(`^ARG ${argument}=(.*)$`, "m").exec(dockerfile)?.[1]}`;
 }
 
 /** Everything that it writes is under `directory`. */
@@ -43,7 +50,7 @@ export async function buildImage(directory: string): Promise<Image> {
   const base = await buildah("from", "scratch");
   await buildah("add", "--quiet", base, DEBIAN_ARCHIVE, "/");
   await buildah("config", "--env", `PATH=${path}`, base);
-  await buildah("commit", "--quiet", base, "docker.io/library/debian:bookworm-slim");
+  await buildah("commit", "--quiet", base, baseImage("BASE_IMAGE"));
 
   await buildah("copy", "--quiet", base, NODE_PREFIX, "/opt/node");
   // npm reaches its registry as it does on this machine.
@@ -53,7 +60,7 @@ export async function buildImage(directory: string): Promise<Image> {
     await buildah("copy", "--quiet", base, CA_BUNDLE, CA_BUNDLE);
     await buildah("config", "--env", `NODE_EXTRA_CA_CERTS=${CA_BUNDLE}`, base);
   }
-  await buildah("commit", "--quiet", "--rm", base, "docker.io/library/node:22-bookworm-slim");
+  await buildah("commit", "--quiet", "--rm", base, baseImage("NODE_IMAGE"));
 
   await buildah("build", "--pull-never", "--tag", "odradek", repository);
   const { config } = JSON.parse(await buildah("inspect", "--type", "image", "odradek")).Docker;

@@ -8,6 +8,8 @@ import { Sandbox } from "../cluster/sandbox.ts";
 import { assembleImage, canRunContainers } from "./assemble.ts";
 import type { Image } from "./build.ts";
 import { Project, type Service } from "./compose.ts";
+import { hardeningCases } from "./hardening-cases.ts";
+import { loneBrokerCases } from "./lone-broker-cases.ts";
 import { serviceCases } from "./service-cases.ts";
 
 let sandbox: Sandbox;
@@ -201,12 +203,7 @@ describe.skipIf(!canRunContainers())("a Compose file with only its image changed
       { KAFKA_AUTHORIZER_CLASS_NAME: "org.example.Own" },
       "authorizer.class.name",
     ],
-    [
-      "a variable, in Confluent's steps",
-      "/etc/confluent/docker/run",
-      { KAFKA_SSL_OWN_PASSWORD: "x" },
-      "affects security",
-    ],
+    ["a variable, in Confluent's steps", "/etc/confluent/docker/run", { KAFKA_TLS_CIPHERS: "x" }, "affects security"],
     [
       "a line that a command appends",
       "echo authorizer.class.name=org.example.Own >> $KAFKA_CONF_FILE; /run.sh",
@@ -231,7 +228,7 @@ describe.skipIf(!canRunContainers())("a Compose file with only its image changed
       {},
       "1.sh failed with exit code 1",
     ],
-    ["a command in a variable", "start-kafka.sh", { HOSTNAME_COMMAND: "hostname" }, "runs no shell commands"],
+    ["a command in a variable", "start-kafka.sh", { KAFKA_NODE_ID_COMMAND: "hostname" }, "runs no shell commands"],
   ])("refuses what it cannot honour: %s", async (_, line, variables, cause) => {
     await expect(up({ kafka: { command: bash(line), environment: { ...kraft, ...variables } } })).rejects.toThrow(
       cause,
@@ -270,4 +267,6 @@ describe.skipIf(!canRunContainers())("a Compose file with only its image changed
   });
 
   serviceCases(up);
+  hardeningCases(up, (...parts) => folder(sandbox.place.path, "files", ...parts));
+  loneBrokerCases(up);
 });

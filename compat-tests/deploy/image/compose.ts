@@ -1,9 +1,9 @@
 /** Runs the services of a Compose file in a sandbox, all from one image, as `docker compose up` would. */
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { folder } from "../../lib/place.ts";
 import { type Finished, type RunOptions, run } from "../../lib/process.ts";
-import type { Container, Host, Sandbox } from "../cluster/sandbox.ts";
+import { type Container, ENGINE_CAPABILITIES, type Host, type Sandbox } from "../cluster/sandbox.ts";
 import type { Image } from "./build.ts";
 
 const POLL_MS = 200;
@@ -21,12 +21,21 @@ export interface Service {
   readonly user?: string;
   readonly working_dir?: string;
   readonly read_only?: boolean;
+  readonly tmpfs?: readonly string[];
+  readonly cap_drop?: readonly string[];
+  readonly cap_add?: readonly string[];
   readonly restart?: string;
   readonly hostname?: string;
   /** "host" is one network namespace of the sandbox for all such services. */
   readonly network_mode?: string;
   readonly container_name?: string;
   readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
+}
+
+function capabilitiesOf({ cap_drop: dropped = [], cap_add: added = [] }: Service): string[] {
+  const has = (list: readonly string[], name: string): boolean =>
+    list.some((each) => ["all", name, `cap_${name}`].includes(each.toLowerCase()));
+  return ENGINE_CAPABILITIES.filter((name) => has(added, name) || !has(dropped, name));
 }
 
 let projects = 0;
@@ -93,6 +102,14 @@ export class Project {
     await this.container(name).exited;
     await this.start(name);
     await this.reach(name, "settled");
+  }
+
+  /** As `docker compose rm -sv` and `up`: new containers, with only their named volumes and bind mounts. */
+  async recreate(names: readonly string[], signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
+    for (const name of names) this.container(name).signal(signal);
+    await Promise.all(names.map((name) => this.container(name).exited));
+    for (const name of names) rmSync(join(this.sandbox.place.path, this.name, "containers", name), { recursive: true });
+    for (const name of names) await this.start(name);
   }
 
   async down(): Promise<void> {
@@ -167,7 +184,12 @@ export class Project {
     const mounts = [];
     const volumes: NonNullable<Service["volumes"]> = [...given, ...anonymous.map((target) => ({ target }))];
     for (const { source, target, read_only: readOnly = false } of volumes) {
-      const from = source?.startsWith("/") ? source : await this.volume(source ?? `${name}${Bun.hash(target)}`, target);
+      const from = source?.startsWith("/")
+        ? source
+        : await this.volume(
+            source === undefined ? `containers/${name}/volumes/${Bun.hash(target)}` : `volumes/${source}`,
+            target,
+          );
       mounts.push({ from, to: target, readOnly });
     }
     const hostname = this.hostname(name);
@@ -183,13 +205,15 @@ export class Project {
       },
       mounts,
       log: `${this.name}-${name}`,
-      user: this.userOf(service.user ?? "root"),
+      user: this.userOf(service.user ?? (this.image.config.User || "root")),
       image: {
         root: this.image.root,
         workingDirectory: service.working_dir ?? WorkingDir,
         changes: folder(this.sandbox.place.path, this.name, "containers", name),
         isReadOnly: service.read_only === true,
         hostname,
+        tmpfs: service.tmpfs?.map((entry) => entry.split(":")[0] as string) ?? [],
+        ...(service.cap_drop === undefined ? {} : { capabilities: capabilitiesOf(service) }),
       },
     });
     this.containers.set(name, container);
@@ -197,7 +221,8 @@ export class Project {
 
   /** As an engine makes a volume: a copy of the image's directory, or an empty one that belongs to root. */
   private async volume(name: string, target: string): Promise<string> {
-    const path = join(folder(this.sandbox.place.path, this.name, "volumes"), name);
+    const path = join(this.sandbox.place.path, this.name, name);
+    folder(dirname(path));
     const template = join(this.image.root, target);
     if (!existsSync(path) && existsSync(template)) await run(["cp", "-aT", template, path]);
     return folder(path);

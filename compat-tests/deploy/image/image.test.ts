@@ -107,6 +107,13 @@ describe.skipIf(!canRun)(`the image ${LONG_ONLY}`, () => {
     expect([image.config.User, image.config.Healthcheck.Test[0]]).toEqual(["", "CMD-SHELL"]);
   });
 
+  test("has OCI labels", () => {
+    expect(image.config.Labels).toMatchObject({
+      "org.opencontainers.image.title": "Odradek",
+      "org.opencontainers.image.base.name": expect.stringMatching(/^debian:bookworm-\d+-slim$/),
+    });
+  });
+
   test("carries the licence and the third-party notices", () => {
     const read = (file) => readFileSync(join(image.root, "usr/share/doc/odradek", file), "utf8");
     expect(read("LICENSE")).toContain("Apache License");

@@ -80,8 +80,8 @@ export function serviceCases(up: (services: Record<string, Service>) => Promise<
   );
 
   test("stops a service whose security it cannot honour", async () => {
-    await expect(up({ zoo: { environment: { ZOO_ENABLE_AUTH: "yes" } } })).rejects.toThrow(
-      "ZOO_ENABLE_AUTH is not supported",
+    await expect(up({ zoo: { environment: { ZOO_ENABLE_QUORUM_AUTH: "yes" } } })).rejects.toThrow(
+      "ZOO_ENABLE_QUORUM_AUTH is not supported",
     );
   });
 }
