@@ -125,7 +125,8 @@ function installedName(addon: string): string {
  */
 function loaderOf(addon: string): string {
   return `(() => {
-    const file = require("node:path").join(process.execPath, "../../lib/odradek/addons", ${JSON.stringify(installedName(addon))});
+    const name = ${JSON.stringify(installedName(addon))};
+    const file = require("node:path").join(process.execPath, "../../lib/odradek/addons", name);
     if (!require("node:fs").existsSync(file)) return require(${JSON.stringify(addon)});
     const loaded = { exports: {} };
     process.dlopen(loaded, file);

@@ -1,6 +1,6 @@
 /**
- * The image without buildah: the Dockerfile's runtime stage, carried out on a directory. It has this machine's programs in
- * place of Debian's packages, so it shows that our own files work, but not that the Dockerfile builds.
+ * The image without buildah: the Dockerfile's runtime stage, carried out on a directory. It has this machine's programs
+ * in place of Debian's packages, so it shows that our own files work, but not that the Dockerfile builds.
  */
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-/** Files of the ZooKeeper era with one broker, whose containers are made again, and files that offer more than we serve. */
+/** Files with one broker and ZooKeeper, whose containers are made again, and files that offer more than we serve. */
 import { expect, test } from "bun:test";
 import { isLong, LONG_ONLY } from "../../../base/testing/long.ts";
 import { until } from "../../lib/wait.ts";
@@ -24,7 +24,8 @@ const readNext = "odradek console-consumer --topic t --group g --from-beginning 
 
 /** Lists the topics through the listener on port 9094. */
 const listAs = (mechanism: string, login: string): string =>
-  `printf '%s\\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=${mechanism} 'sasl.jaas.config=${MODULES}.${login};' > /tmp/client
+  `printf '%s\\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=${mechanism} \\
+     'sasl.jaas.config=${MODULES}.${login};' > /tmp/client
    odradek topics --bootstrap-server kafka:9094 --command-config /tmp/client --list`;
 
 const withSasl = {

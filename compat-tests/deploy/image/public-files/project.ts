@@ -9,10 +9,8 @@ export type Kind = "broker" | "zookeeper" | "schema-registry" | "rest-proxy" | "
 
 /** By the image's name, without its registry and tag. */
 const kinds: readonly (readonly [RegExp, Kind])[] = [
-  [
-    /^(apache\/kafka(-native)?|(bitnami\w*|wurstmeister)\/kafka|confluentinc\/cp-(enterprise-)?kafka|confluentinc\/cp-server)$/,
-    "broker",
-  ],
+  [/^(apache\/kafka(-native)?|(bitnami\w*|wurstmeister)\/kafka)$/, "broker"],
+  [/^confluentinc\/cp-((enterprise-)?kafka|server)$/, "broker"],
   [/^((library|bitnami\w*|wurstmeister)\/)?zookeeper$|^confluentinc\/cp-zookeeper$/, "zookeeper"],
   [/^(confluentinc\/cp-|bitnami\w*\/)schema-registry$/, "schema-registry"],
   [/^confluentinc\/cp-kafka-rest$/, "rest-proxy"],

@@ -9,7 +9,7 @@ const START_MS = 120_000;
 /** A command that runs for longer is taken for a container that only waits, such as `sleep infinity`. */
 const COMMAND_MS = 20_000;
 const SERVER_COMMAND =
-  /docker\/(run|launch)|run\.sh|start-(kafka|zk)|server-start|start-foreground|connect-distributed|entrypoint\.sh start/;
+  /docker\/(run|launch)|run\.sh|start-(kafka|zk|foreground)|server-start|connect-distributed|entrypoint\.sh start/;
 
 const routes: Partial<Record<Kind, { readonly prefix: string; readonly port: number; readonly path: string }>> = {
   "schema-registry": { prefix: "SCHEMA_REGISTRY_", port: 8081, path: "/subjects" },

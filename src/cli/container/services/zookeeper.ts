@@ -38,9 +38,7 @@ const quiet = namePattern(`
   SERVERS SERVER_ID MY_ID PORT CFG_EXTRA LISTEN_ALLIPS_ENABLED INIT_LIMIT SYNC_LIMIT AUTOPURGE_* STANDALONE_ENABLED
   HEAP_SIZE LOG4J_* TOOLS_LOG4J_* LOG_*`);
 /** With these, ZooKeeper rejects a client or a peer that has not authenticated. */
-const required = namePattern(
-  "*SESSION_REQUIRE* *ENFORCE* *REQUIRE_SASL* *_REQUIRES_SASL* *SSL_QUORUM *QUORUM_ENABLE ENABLE_QUORUM_AUTH",
-);
+const required = /REQUIRE(?!_CLIENT_AUTH_SCHEME)|ENFORCE|SSL_QUORUM$|QUORUM_ENABLE$|^ENABLE_QUORUM_AUTH$/;
 const security = namePattern("*SECURE* *SSL* *TLS* *SASL* *AUTH* *ACL* *KERBEROS* *SUPER* *USER* *PASSWORD* *AUDIT*");
 /** Bitnami's image reads these only with ZOO_ENABLE_AUTH, which is turned off. */
 const bitnamiCredentials = /^ZOO_(SERVER_(USERS|PASSWORDS)|CLIENT_(USER|PASSWORD))$/;

@@ -24,8 +24,9 @@ const unsupported = namePattern(NAMES);
  */
 const offered = namePattern(`
   secureClientPort* ssl.keyStore.* ssl.trustStore.* ssl.quorum.* ssl.clientAuth ssl.authProvider portUnification
-  client.portUnification authProvider* requireClientAuthScheme jaasLoginRenew quorum.auth.enableSasl quorum.auth.*Context
-  quorum.auth.kerberos.* sasl.serverconfig superUser* superDigest *.superDigest *.superUser skipACL audit.enable`);
+  client.portUnification authProvider* requireClientAuthScheme jaasLoginRenew quorum.auth.enableSasl
+  quorum.auth.*Context quorum.auth.kerberos.* sasl.serverconfig
+  superUser* superDigest *.superDigest *.superUser skipACL audit.enable`);
 export const NO_SECURITY = "the ZooKeeper endpoint has no TLS, SASL, super user or audit log, and always checks ACLs";
 /** For misspellings. */
 const spellings = [...NAMES.split(/\s+/), "enforce.auth.enabled"]
