@@ -217,20 +217,30 @@ describe.skipIf(!have)("with tokens of an identity provider", () => {
   );
 });
 
-/** Why a node of ours does not start with that. */
-test.skipIf(!have)("Apache without its callback handler takes a token that nobody has signed", async () => {
+test.skipIf(!have)("unsigned tokens, which Apache takes by default, need a setting, and then fare the same", async () => {
   const trusting = Object.fromEntries(
     Object.entries(settings(provider.keysUrl)).filter(([name]) => !name.endsWith("callback.handler.class")),
   );
-  const apache = await startApache({ settings: trusting });
+  const brokers: Broker[] = [];
   try {
-    const unsigned = token(first(`${provider.unsigned({ sub: "root" })}.`));
-    const says = [handshake(1, "OAUTHBEARER"), unsigned, metadata];
-    const [replies] = await hold([apache.bootstrap], { title: "", says });
-    expect(replies[2]?.hex?.length).toBeGreaterThan(12);
+    brokers.push(await startApache({ settings: trusting }));
+    brokers.push(await startOdradek({ settings: { ...trusting, "odradek.oauth.unsigned.tokens.enable": "true" } }));
+    brokers.push(await startOdradek({ settings: trusting }));
+    const admittedBy = (jwt: string) =>
+      Promise.all(
+        brokers.map(async ({ bootstrap }) => {
+          const [replies] = await hold([bootstrap], { title: "", says: [handshake(1, "OAUTHBEARER"), token(first(jwt)), metadata] });
+          return (replies[2]?.hex?.length ?? 0) > 80;
+        }),
+      );
+    for (const claims of [{ sub: "root" }, { iat: undefined }, { scope: undefined }]) {
+      expect(await admittedBy(`${provider.unsigned(claims)}.`), JSON.stringify(claims)).toEqual([true, true, false]);
+    }
+    const invalid = [{ iat: seconds - 9, exp: seconds - 1 }, { exp: undefined }, { sub: " " }, { sub: 7 }, { iat: seconds + 3000 }];
+    for (const jwt of [provider.token(), ...invalid.map((claims) => `${provider.unsigned(claims)}.`)]) {
+      expect(await admittedBy(jwt), jwt).toEqual([false, false, false]);
+    }
   } finally {
-    await apache.dispose();
+    for (const broker of brokers) await broker.dispose();
   }
-  const started = startOdradek({ settings: trusting });
-  await expect(started).rejects.toThrow("token signatures would not be verified");
 });

@@ -66,8 +66,8 @@ test("settings and znodes that one broker cannot honour stop it", async () => {
   const replicated = await broker("b", "offsets.topic.replication.factor=3");
   expect(await replicated.refusal()).toStartWith("offsets.topic.replication.factor=3 needs several brokers");
   const zk = await machine.session(port);
-  for (const path of ["", "/config", "/config/users", "/config/users/ann"]) await zk.create(`/kafka${path}`);
-  expect(await (await broker("b")).refusal()).toStartWith("/kafka/config/users at");
+  for (const path of ["", "/kafka-acl", "/kafka-acl/Topic", "/kafka-acl/Topic/t"]) await zk.create(`/kafka${path}`);
+  expect(await (await broker("b", AUTHORIZER)).refusal()).toStartWith("/kafka/kafka-acl/Topic at");
   expect(await zk.ls("/kafka/brokers/ids")).toEqual([]);
 });
 
@@ -101,4 +101,16 @@ test("a broker with authentication keeps out of an open controller, and gets the
     "--alter --entity-type users --entity-name ann --add-config SCRAM-SHA-512=[password=p]",
   );
   expect(await secured.command("configs --describe --entity-type users")).toContain("'ann'");
+});
+
+test("with zookeeper.set.acl, only a new broker imports users", async () => {
+  await machine.endpoint("zk", endpointLines).ready();
+  const addUser = (name: string) =>
+    throughZooKeeper("kafka-configs.sh", `--alter --entity-type users --entity-name ${name} --add-config SCRAM-SHA-512=[password=p]`);
+  const start = async () => (await broker("b", AUTHORIZER, "super.users=User:ANONYMOUS", "zookeeper.set.acl=true")).ready();
+  await addUser("ann");
+  await (await start()).stop();
+  await addUser("eve");
+  const again = await (await start()).says("Not importing /kafka/config/users/eve");
+  expect((await again.command("configs --describe --entity-type users")).match(/'\w+'/g)).toEqual(["'ann'"]);
 });

@@ -8,8 +8,9 @@ import { ZooKeeperError } from "../protocol/errors.ts";
 import { ANY_VERSION } from "../protocol/messages.ts";
 import { parseConfig, writeConfig } from "./config-writes.ts";
 import { ownCalls } from "./controller-calls.ts";
-import { CLUSTER_PATH } from "./discovery.ts";
+import { CLUSTER_PATH, ClusterDescription } from "./discovery.ts";
 import { entityAt } from "./entities.ts";
+import { parseJson } from "./json.ts";
 
 export interface UserImport {
   readonly client: ZooKeeperClient;
@@ -34,7 +35,10 @@ export async function importUsers(
     throw error;
   };
   const folder = `${chroot}/config/users`;
-  const isOurs = (await client.request("getData", { path: CLUSTER_PATH, watch: false }).catch(absent)) !== null;
+  const cluster = await client.request("getData", { path: CLUSTER_PATH, watch: false }).catch(absent);
+  const isOurs = cluster !== null;
+  // Once brokers have joined that endpoint, the znodes show their cluster's users.
+  if (isOurs && parseJson(ClusterDescription, cluster.data).chroot !== null) return;
   const users = await client.request("getChildren", { path: folder, watch: false }).catch(absent);
   if (!isNew && !isOurs) return;
   for (const name of users?.children ?? []) {
