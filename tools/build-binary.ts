@@ -120,8 +120,8 @@ function installedName(addon: string): string {
 }
 
 /**
- * An expression that loads the addon from ../lib/odradek/addons beside the executable, as the image has it. Otherwise Bun
- * unpacks the embedded copy into the temporary directory, which must then allow execution.
+ * An expression that loads the addon from ../lib/odradek/addons beside the executable, as the image has it.
+ * Otherwise Bun unpacks the embedded copy into the temporary directory, which must then allow execution.
  */
 function loaderOf(addon: string): string {
   return `(() => {

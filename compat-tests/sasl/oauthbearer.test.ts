@@ -217,30 +217,42 @@ describe.skipIf(!have)("with tokens of an identity provider", () => {
   );
 });
 
-test.skipIf(!have)("unsigned tokens, which Apache takes by default, need a setting, and then fare the same", async () => {
-  const trusting = Object.fromEntries(
-    Object.entries(settings(provider.keysUrl)).filter(([name]) => !name.endsWith("callback.handler.class")),
-  );
-  const brokers: Broker[] = [];
-  try {
-    brokers.push(await startApache({ settings: trusting }));
-    brokers.push(await startOdradek({ settings: { ...trusting, "odradek.oauth.unsigned.tokens.enable": "true" } }));
-    brokers.push(await startOdradek({ settings: trusting }));
-    const admittedBy = (jwt: string) =>
-      Promise.all(
-        brokers.map(async ({ bootstrap }) => {
-          const [replies] = await hold([bootstrap], { title: "", says: [handshake(1, "OAUTHBEARER"), token(first(jwt)), metadata] });
-          return (replies[2]?.hex?.length ?? 0) > 80;
-        }),
-      );
-    for (const claims of [{ sub: "root" }, { iat: undefined }, { scope: undefined }]) {
-      expect(await admittedBy(`${provider.unsigned(claims)}.`), JSON.stringify(claims)).toEqual([true, true, false]);
+test.skipIf(!have)(
+  "unsigned tokens, which Apache takes by default, need a setting, and then fare the same",
+  async () => {
+    const trusting = Object.fromEntries(
+      Object.entries(settings(provider.keysUrl)).filter(([name]) => !name.endsWith("callback.handler.class")),
+    );
+    const brokers: Broker[] = [];
+    try {
+      brokers.push(await startApache({ settings: trusting }));
+      brokers.push(await startOdradek({ settings: { ...trusting, "odradek.oauth.unsigned.tokens.enable": "true" } }));
+      brokers.push(await startOdradek({ settings: trusting }));
+      const admittedBy = (jwt: string) =>
+        Promise.all(
+          brokers.map(async ({ bootstrap }) => {
+            const [replies] = await hold([bootstrap], {
+              title: "",
+              says: [handshake(1, "OAUTHBEARER"), token(first(jwt)), metadata],
+            });
+            return (replies[2]?.hex?.length ?? 0) > 80;
+          }),
+        );
+      for (const claims of [{ sub: "root" }, { iat: undefined }, { scope: undefined }]) {
+        expect(await admittedBy(`${provider.unsigned(claims)}.`), JSON.stringify(claims)).toEqual([true, true, false]);
+      }
+      const invalid = [
+        { iat: seconds - 9, exp: seconds - 1 },
+        { exp: undefined },
+        { sub: " " },
+        { sub: 7 },
+        { iat: seconds + 3000 },
+      ];
+      for (const jwt of [provider.token(), ...invalid.map((claims) => `${provider.unsigned(claims)}.`)]) {
+        expect(await admittedBy(jwt), jwt).toEqual([false, false, false]);
+      }
+    } finally {
+      for (const broker of brokers) await broker.dispose();
     }
-    const invalid = [{ iat: seconds - 9, exp: seconds - 1 }, { exp: undefined }, { sub: " " }, { sub: 7 }, { iat: seconds + 3000 }];
-    for (const jwt of [provider.token(), ...invalid.map((claims) => `${provider.unsigned(claims)}.`)]) {
-      expect(await admittedBy(jwt), jwt).toEqual([false, false, false]);
-    }
-  } finally {
-    for (const broker of brokers) await broker.dispose();
-  }
-});
+  },
+);

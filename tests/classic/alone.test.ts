@@ -106,11 +106,36 @@ test("a broker with authentication keeps out of an open controller, and gets the
 test("with zookeeper.set.acl, only a new broker imports users", async () => {
   await machine.endpoint("zk", endpointLines).ready();
   const addUser = (name: string) =>
-    throughZooKeeper("kafka-configs.sh", `--alter --entity-type users --entity-name ${name} --add-config SCRAM-SHA-512=[password=p]`);
-  const start = async () => (await broker("b", AUTHORIZER, "super.users=User:ANONYMOUS", "zookeeper.set.acl=true")).ready();
+    throughZooKeeper(
+      "kafka-configs.sh",
+      `--alter --entity-type users --entity-name ${name} --add-config SCRAM-SHA-512=[password=p]`,
+    );
+  const start = async () =>
+    (await broker("b", AUTHORIZER, "super.users=User:ANONYMOUS", "zookeeper.set.acl=true")).ready();
   await addUser("ann");
   await (await start()).stop();
   await addUser("eve");
   const again = await (await start()).says("Not importing /kafka/config/users/eve");
   expect((await again.command("configs --describe --entity-type users")).match(/'\w+'/g)).toEqual(["'ann'"]);
+});
+
+test("brokers with authentication that need a cluster join an open controller, unless ZooKeeper was protected", async () => {
+  const { node } = await machine.endpoint("zk", endpointLines).ready();
+  const secured = async (name: string, ...more: string[]) =>
+    broker(
+      name,
+      `listeners=PLAINTEXT://localhost:${await reservePort()},SASL_PLAINTEXT://localhost:${await reservePort()}`,
+      "sasl.enabled.mechanisms=SCRAM-SHA-512",
+      "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
+      "default.replication.factor=2",
+      ...more,
+    );
+  for (const line of ["zookeeper.set.acl=true", AUTHORIZER]) {
+    expect(await (await secured("strict", line)).refusal()).toContain("its controller lacks");
+  }
+  for (const name of ["b", "c"]) {
+    const joined = await (await secured(name, AUTHORIZER, "allow.everyone.if.no.acl.found=true")).ready();
+    expect(joined.node.clusterId).toBe(node.clusterId);
+    expect(joined.log).toMatch(/Turned off new ACLs.*lets any client create users/s);
+  }
 });

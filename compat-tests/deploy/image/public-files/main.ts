@@ -3,6 +3,7 @@
  * only `image:` changed. docs/internals/testing.md describes it.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { folder, root } from "../../../lib/place.ts";
@@ -16,7 +17,8 @@ import { Project } from "../compose.ts";
 import { entriesIn, type PublicProject, readProject } from "./project.ts";
 import { tryProject, type Verdict } from "./trial.ts";
 
-const OUTPUT = join(root, "build/compose-files");
+/** Outside the project, because the image has a copy of it, which the linter would find. */
+const OUTPUT = join(tmpdir(), "odradek-compose-files");
 
 /** The Dockerfile's image. It is kept until the commit changes, because a build takes minutes. */
 async function imageOfCommit(rebuilds: boolean): Promise<Image> {

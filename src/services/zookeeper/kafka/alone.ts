@@ -49,7 +49,14 @@ export async function findClusterInContainer(
   isKnownHost: (host: string) => Promise<boolean>,
 ): Promise<ContainerCluster> {
   const { config } = given;
-  const input = { ...given, allowsEveryone: allowsEveryone(config), isReplaceable: true };
+  // An open ZooKeeper let its clients create users and topics, as an open controller does. One broker needs neither.
+  const acceptsOpenController = connect.clusterSetting !== null && !connect.protectsZnodes;
+  const input = {
+    ...given,
+    allowsEveryone: allowsEveryone(config, acceptsOpenController),
+    acceptsOpenController,
+    isReplaceable: true,
+  };
   const endpoint = parseEndpoint(connect);
   const directories = allDirectories(config);
   const registration = new Registration(config, endpoint, ports);
@@ -77,7 +84,7 @@ export async function findClusterInContainer(
     return ownCluster(await findCluster(input, connect, ports));
   }
   const found = await firstContact(endpoint, ports, isKnownHost);
-  const reason = found === "unreachable" ? null : whyAlone(found, config);
+  const reason = found === "unreachable" ? null : whyAlone(found, input);
   if (reason === null) {
     const joined = await findCluster(input, found === "unreachable" ? { ...connect, timeoutMs: 1 } : connect, ports);
     if (joined.isStandalone) registration.keep();
@@ -111,20 +118,23 @@ export async function findClusterInContainer(
  * Widely copied Compose files have an authorizer without users, which allows whatever has no ACL. A controller without
  * an authorizer rejects every new ACL, so both of them allow the same.
  */
-function allowsEveryone(config: StaticConfig): boolean {
+function allowsEveryone(config: StaticConfig, acceptsOpenController: boolean): boolean {
   return (
     config.originals.get("allow.everyone.if.no.acl.found")?.trim().toLowerCase() === "true" &&
-    !config.brokerListeners.some((each) => authenticates(config, each))
+    (acceptsOpenController || !config.brokerListeners.some((each) => authenticates(config, each)))
   );
 }
 
 /** Null if the broker can join, or if `findCluster` has a better explanation of why it cannot. */
-function whyAlone(cluster: ClusterDescription | "foreign", config: StaticConfig): string | null {
+function whyAlone(cluster: ClusterDescription | "foreign", input: BrokerInput): string | null {
+  const { config } = input;
   if (cluster === "foreign")
     return "that is not Odradek's ZooKeeper. For several brokers, give that service this image, and start them with empty volumes";
   const isMoreOpen =
-    (hasAuthorizer(config) && !cluster.hasAuthorizer && !allowsEveryone(config)) ||
-    (config.brokerListeners.some((each) => authenticates(config, each)) && !cluster.authenticates);
+    (hasAuthorizer(config) && !cluster.hasAuthorizer && !input.allowsEveryone) ||
+    (config.brokerListeners.some((each) => authenticates(config, each)) &&
+      !cluster.authenticates &&
+      !input.acceptsOpenController);
   if (!isMoreOpen || cluster.chroot !== null) return null;
   return "its controller lacks this broker's authentication or authorizer. For several brokers, use KRaft's variables";
 }

@@ -8,6 +8,7 @@ import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories } from "../../../broker/identity/data-location.ts";
 import { isEmptyDirectory } from "../../../broker/identity/identity.ts";
 import { type Joined, markAddedDirectories, readJoined, writeJoined } from "../../../broker/identity/joined.ts";
+import { turnedOff } from "../../../common/config/fail-closed.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { ConnectError, ZooKeeperClient } from "../protocol/client.ts";
 import { type ConnectString, parseConnectString } from "../protocol/connect-string.ts";
@@ -41,6 +42,8 @@ export interface BrokerInput {
   joined(quorum: JoinedQuorum): StaticConfig;
   /** The broker's authorizer denies nothing in a cluster without ACLs, so the controller need not have one. */
   readonly allowsEveryone?: boolean;
+  /** The broker may authenticate its clients although the controller does not. */
+  readonly acceptsOpenController?: boolean;
   /** A container, which is often made again without its data. */
   readonly isReplaceable?: boolean;
 }
@@ -154,7 +157,7 @@ async function join(attempt: Attempt, { disk, logger }: Ports): Promise<StaticCo
   const { input, endpoint, client, cluster, stored } = attempt;
   checkCluster(attempt);
   const knownId = endpoint.hasId ? input.config.nodeId : (stored?.nodeId ?? predecessorId(attempt));
-  checkSecurity(input.joined({ ...cluster, nodeId: knownId ?? 0 }), cluster, input.allowsEveryone === true);
+  const gaps = checkSecurity(input.joined({ ...cluster, nodeId: knownId ?? 0 }), cluster, input);
   const announce = (broker: JoinRequest["broker"]): Promise<unknown> => {
     const data = bytesOf(JSON.stringify({ chroot: endpoint.chroot, broker } satisfies JoinRequest));
     return client.request("setData", { path: JOIN_PATH, data, version: ANY_VERSION });
@@ -177,7 +180,7 @@ async function join(attempt: Attempt, { disk, logger }: Ports): Promise<StaticCo
     .filter((name) => name !== "auto.leader.rebalance.enable" || balancesLeaders) // the controller obeys `false`
     .filter((name) => config.originals.has(name) && config.values.get(name)?.text !== cluster.settings[name])
     .map((name) => `${name} has no effect in a broker's file: set it in zookeeper.properties.`);
-  return { ...config, notes: [...config.notes, ...overruled, ...cluster.turnedOff] };
+  return { ...config, notes: [...config.notes, ...overruled, ...gaps, ...cluster.turnedOff] };
 }
 
 function checkCluster({ input, endpoint, cluster, stored }: Attempt): void {
@@ -198,22 +201,32 @@ function checkCluster({ input, endpoint, cluster, stored }: Attempt): void {
   }
 }
 
-/** The controller decides forwarded requests, and a client of an open controller bypasses the broker. */
-function checkSecurity(config: StaticConfig, cluster: ClusterDescription, allowsEveryone: boolean): void {
+/**
+ * The controller decides forwarded requests, and a client of an open controller bypasses the broker. Returns warnings.
+ */
+function checkSecurity(config: StaticConfig, cluster: ClusterDescription, input: BrokerInput): string[] {
+  const warnings: string[] = [];
   const refuse = (has: string, remedy: string): never => {
     throw new ConfigError(
       `Refusing to join cluster ${cluster.clusterId}: this broker has ${has}, and its controller does not. Set ` +
         `${remedy} in zookeeper.properties.`,
     );
   };
-  if (hasAuthorizer(config) && !cluster.hasAuthorizer && !allowsEveryone) {
-    refuse("an authorizer", "authorizer.class.name and super.users");
+  if (hasAuthorizer(config) && !cluster.hasAuthorizer) {
+    if (!input.allowsEveryone) refuse("an authorizer", "authorizer.class.name and super.users");
+    warnings.push(turnedOff("new ACLs", "the controller in ZooKeeper's container has no authorizer"));
   }
   if (config.brokerListeners.some((each) => authenticates(config, each)) && !cluster.authenticates) {
-    refuse("authentication", "listener.security.protocol.map and the SASL or TLS settings of listener CONTROLLER");
+    if (!input.acceptsOpenController) {
+      refuse("authentication", "listener.security.protocol.map and the SASL or TLS settings of listener CONTROLLER");
+    }
+    warnings.push(
+      `Like ZooKeeper's port, the controller at ${cluster.voters} lets any client create users. Keep it private.`,
+    );
   }
   const [controller = ""] = config.controllerListenerNames;
   if (asksForLogin(config, controller)) nodeLogin(config, controller, "sasl.mechanism.controller.protocol");
+  return warnings;
 }
 
 /**
