@@ -201,7 +201,8 @@ function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, 
     }
     if (config.static.isBroker && config.get("controlled.shutdown.enable")) {
       // The only broker has no leadership to move, and its controller is often stopped at the same time.
-      const isOnly = !config.static.isController && services.image().brokers.size === 1;
+      const isOnly =
+        config.static.zooKeeper !== null && !config.static.isController && services.image().brokers.size === 1;
       await lifecycle.controlledShutdown(isOnly ? ONLY_BROKER_SHUTDOWN_MS : config.get("controller.socket.timeout.ms"));
     }
     stopWatching?.();
