@@ -61,7 +61,11 @@ export class Session {
 
   /** The same caller under another authorizer, with fetches that `afterFetch` masks. */
   masked(authorizer: Services["authorizer"], afterFetch: NonNullable<NodeClientOptions["afterFetch"]>): Session {
-    return new Session({ ...this.#options, services: { ...this.services, authorizer }, afterFetch }, this.#writer, this.ownsRegistry);
+    return new Session(
+      { ...this.#options, services: { ...this.services, authorizer }, afterFetch },
+      this.#writer,
+      this.ownsRegistry,
+    );
   }
 
   /** Only this session's client masks, so its records must not be scanned on another thread or broker. */
