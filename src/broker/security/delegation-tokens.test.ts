@@ -53,13 +53,19 @@ test.each(mechanisms)(
 );
 
 test.each([
-  ["the tokenauth extension is missing", "token", right, ""],
-  ["the extension is in upper case", "token", right, ",TOKENAUTH=true"],
-  ["a later extension overrides it", "token", right, ",tokenauth=true,tokenauth=no"],
-  ["the secret is another's", "token", base64(secrets.of("other")), ",tokenauth=true"],
-  ["there is no such token", "other", base64(secrets.of("other")), ",tokenauth=true"],
-])("authentication fails if %s", async (_, user, password, extensions) => {
-  expect(await login("SCRAM-SHA-256", user, password, extensions)).toEqual({ type: "refused", message: null });
+  ["the tokenauth extension is missing", "token", right, "", "unknown user"],
+  ["the extension is in upper case", "token", right, ",TOKENAUTH=true", "unknown user"],
+  ["a later extension overrides it", "token", right, ",tokenauth=true,tokenauth=no", "unknown user"],
+  [
+    "the secret is another's",
+    "token",
+    base64(secrets.of("other")),
+    ",tokenauth=true",
+    "wrong HMAC for a delegation token",
+  ],
+  ["there is no such token", "other", base64(secrets.of("other")), ",tokenauth=true", "unknown delegation token"],
+])("authentication fails if %s", async (_, user, password, extensions, cause) => {
+  expect(await login("SCRAM-SHA-256", user, password, extensions)).toEqual({ type: "refused", message: null, cause });
 });
 
 test("with tokens disabled, a token fails at the same step as a wrong password", async () => {

@@ -1,5 +1,6 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import * as transactions from "../../../client/admin/transactions.ts";
+import * as masks from "../masking-rules.ts";
 import * as policies from "../topic-policies.ts";
 import * as state from "./cluster-state.ts";
 import * as cut from "./cut.ts";
@@ -23,6 +24,7 @@ test("groups are read after acknowledged commits have their markers, and end off
   spyOn(state, "readTopicSettings").mockResolvedValue(new Map());
   spyOn(state, "readAccess").mockResolvedValue({});
   spyOn(policies, "backUpPolicies").mockResolvedValue({});
+  spyOn(masks, "backUpMaskingRules").mockResolvedValue({});
   spyOn(state, "readGroups").mockImplementation(noting("groups", []));
   spyOn(cut, "readCut").mockImplementation(noting("end offsets", {}));
   const client = {
