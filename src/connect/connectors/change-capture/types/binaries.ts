@@ -37,7 +37,10 @@ function bitBytes(text: string): Uint8Array {
 }
 
 export function bitsType(modifier: number): FieldType {
-  if (modifier === 1) return { ...BOOLEAN, parse: (text) => text === "1" };
+  // A reader pads the bits to the column's length, or leaves out the leading zeros if it has none.
+  const loss = (text: string): string | null =>
+    (modifier < 0 ? text.startsWith("0") : text.length !== modifier) ? "A varbit's length cannot be written" : null;
+  if (modifier === 1) return { ...BOOLEAN, parse: (text) => text === "1", loss };
   const length = String(modifier < 0 ? UNLIMITED : modifier);
-  return { schema: semantic("bytes", "data.Bits", { length }), parse: bitBytes, empty: new Uint8Array() };
+  return { schema: semantic("bytes", "data.Bits", { length }), parse: bitBytes, loss, empty: new Uint8Array() };
 }

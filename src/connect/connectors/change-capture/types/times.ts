@@ -96,6 +96,8 @@ export function timestampType(mode: string, modifier: number): FieldType {
 export const ZONED_TIME: FieldType = {
   schema: semantic("string", "time.ZonedTime"),
   parse: utcTime,
+  // PostgreSQL stores the offset, and 10:00+02 does not equal 08:00+00.
+  loss: (text) => (text.endsWith("+00") ? null : "A timetz is written in UTC, without its offset"),
   empty: "00:00:00Z",
 };
 
