@@ -80,6 +80,17 @@ export function operationTests(flavor: Flavor, server: () => Mysql, database): v
     await source.pollUntil(() => source.dropped.length === 1);
   });
 
+  test("a statement that a trigger passes on makes the table incomplete, and starts no reading", async () => {
+    const [db, other] = [await database(), await database("DO 0")];
+    await other.query(`CREATE TRIGGER passes AFTER INSERT ON t FOR EACH ROW DELETE FROM ${db.name}.t`);
+    const source = db.start({ "odradek.reread.mode": "auto" });
+    await source.streaming();
+    await other.query("SET binlog_format = STATEMENT; INSERT INTO t (id) VALUES (9)");
+    await db.query("INSERT INTO t VALUES (4, 'd')");
+    expect(await source.through("c t 4")).toEqual(["c t 4"]);
+    expect(source.tables).toMatchObject([{ table: `${db.name}.t`, state: "incomplete" }]);
+  });
+
   test("a compressed transaction is read, and resumed at any of its records", async () => {
     const [db, other] = [await database(), await database()];
     const settings = { "provide.transaction.metadata": "true" };

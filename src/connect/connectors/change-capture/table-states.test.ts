@@ -19,7 +19,11 @@ function open(offset = {}, mode = "warn") {
     { config, context, warnings: new Warnings(context), hooks: { marks: new Map() } },
     offset,
   );
-  return { states, stamp: () => ({ ...states.stamped({ records: [], offset: {} }), reported }) };
+  return {
+    states,
+    reported: () => reported,
+    stamp: () => ({ ...states.stamped({ records: [], offset: {} }), reported }),
+  };
 }
 
 test("the states in an offset of 0.6 continue", () => {
@@ -42,4 +46,15 @@ test("the states of 10,000 tables fit into an offset", () => {
   const { offset } = stamp();
   expect(offset.odradek_readings.length).toBeLessThan(100_000);
   expect(open(offset).stamp().reported).toHaveLength(10_000);
+});
+
+test("the tables of the first snapshot are not complete until it has ended", async () => {
+  const { states, reported } = open();
+  const seen = [];
+  async function* batches() {
+    seen.push(reported());
+    for (const isLast of [false, true]) yield { records: [], offset: { snapshot_completed: isLast } };
+  }
+  for await (const _ of states.snapshot(batches(), [table("a"), table("b")], [table("a")])) seen.push(reported());
+  expect(seen).toEqual([["s.a snapshotting"], ["s.a snapshotting"], []]);
 });

@@ -60,6 +60,8 @@ export class TableStates {
   readonly #dropped = new Set<TableReading>();
   /** Why a reading makes no progress. */
   readonly #delays = new WeakMap<TableReading, string>();
+  /** The tables of a snapshot that is under way. It is not stored, because an interrupted one starts again. */
+  #snapshotted: readonly TableName[] = [];
   #common: Omit<ReadingState, "tables">;
   #lastId = 0;
   /** For the offset. Null if a state has changed since it was encoded. */
@@ -125,6 +127,13 @@ export class TableStates {
         isExcluded: undefined,
       });
     }
+  }
+
+  /** Rows may have changed, by something that can recur at any rate. A reading for each time might never end. */
+  suspected(table: TableName, change: string): void {
+    if (this.mode === "ignore" || this.get(table)?.missed !== undefined) return;
+    this.#parts.context.log("warn", `Table ${qualifiedName(table)}: ${change}`);
+    this.update(table, { missed: change });
   }
 
   /** The table has a new column, which is null in all rows. */
@@ -220,13 +229,18 @@ export class TableStates {
       for (const entry of this.entries) if (!present.has(idOf(entry)) && !entry.isExcluded) this.dropped(entry);
       for (const table of captured) this.changed(table, lostPosition);
     }
+    this.#snapshotted = read;
+    this.#publish();
     for await (const batch of batches) {
+      if (batch.offset.snapshot_completed === true) [this.#snapshotted, this.#text] = [[], null];
       if (lostPosition !== undefined && batch.offset.snapshot_completed === true) {
         for (const table of read) if (isBeingRead(this.get(table))) this.update(table, { work: "end" });
         this.remember({ lostPosition: undefined });
       }
       yield this.stamped(batch);
     }
+    this.#snapshotted = [];
+    this.#publish();
   }
 
   /** Every batch must pass through here. It gets the states in its offset, and the ends of abandoned readings. */
@@ -267,6 +281,12 @@ export class TableStates {
   #publish(): string {
     const [{ context, warnings }, tables] = [this.#parts, this.entries];
     const states = tables.flatMap((entry) => this.#stateOf(entry) ?? []);
+    const listed = new Set(states.map(({ table }) => table));
+    for (const each of this.#snapshotted) {
+      const [table, topic] = [qualifiedName(each), this.topicOf(each)];
+      if (!listed.has(table))
+        states.push({ table, topic, state: "snapshotting", reason: "the connector takes its snapshot", remedy: null });
+    }
     context.setTables?.(states);
     context.setMetric("RereadTables", tables.filter(({ work }) => work !== undefined).length);
     warnings.warn("tables", incompleteWarning(states));

@@ -223,7 +223,7 @@ export class Capture {
       writers: () => waitingCommits(session),
     });
     await rereads.start();
-    const reader: ChangeReader = new ChangeReader({ session, history, offsets, snapshots, rereads, states, warnings });
+    const reader: ChangeReader = new ChangeReader({ session, history, offsets, snapshots, rereads, states });
     context.log("info", `Streaming changes from ${from.gtids || `${from.file}:${from.pos}`}`);
     const heartbeatMs = config["heartbeat.interval.ms"] || Infinity;
     for (let [heartbeatAt, checkAt, checkedChanges] = [Date.now(), Date.now(), 0]; ; ) {

@@ -7,7 +7,6 @@ import type { Rereads } from "../change-capture/rereads.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";
-import type { Warnings } from "../change-capture/warnings.ts";
 import {
   type BinlogEvent,
   comparePlaces,
@@ -60,7 +59,6 @@ export interface ReaderParts {
   readonly snapshots: IncrementalSnapshots<BinlogPosition>;
   readonly rereads: Rereads<BinlogPosition>;
   readonly states: TableStates;
-  readonly warnings: Warnings;
 }
 
 export class ChangeReader {
@@ -85,14 +83,14 @@ export class ChangeReader {
   #timeMicros = 0;
   #transaction: Transaction | null = null;
 
-  constructor({ session, history, offsets, snapshots, rereads, states, warnings }: ReaderParts) {
+  constructor({ session, history, offsets, snapshots, rereads, states }: ReaderParts) {
     this.#session = session;
     this.#history = history;
     this.#offsets = offsets;
     this.#tables = new StreamedTables(session, history, snapshots, rereads);
     this.#migrations = new Migrations(session.filter, history, states);
     this.#passed = offsets.knownStart;
-    this.#gaps = new Gaps(session, history, warnings, states);
+    this.#gaps = new Gaps(session, history, states);
     this.#prepared = new PreparedTransactions(session);
   }
 

@@ -3,7 +3,6 @@
  */
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { TableStates } from "../change-capture/table-states.ts";
-import type { Warnings } from "../change-capture/warnings.ts";
 import { type Place, placeText } from "./binlog/events.ts";
 import { loadDefinition } from "./catalog.ts";
 import type { SchemaHistory } from "./schema/history.ts";
@@ -12,15 +11,13 @@ import type { Session } from "./session.ts";
 export class Gaps {
   readonly #session: Session;
   readonly #history: SchemaHistory;
-  readonly #warnings: Warnings;
   readonly #states: TableStates;
   readonly #checksumTables = new Map<string, boolean>();
 
-  constructor(session: Session, history: SchemaHistory, warnings: Warnings, states: TableStates) {
+  constructor(session: Session, history: SchemaHistory, states: TableStates) {
     this.#states = states;
     this.#session = session;
     this.#history = history;
-    this.#warnings = warnings;
   }
 
   /** Changes of a captured table are missing. Throws unless the user has chosen to go on without them. */
@@ -54,11 +51,9 @@ export class Gaps {
         targets.filter((table) => this.#isCaptured(table)),
       );
     } else {
-      // Not logged, because a session can do this at any rate.
-      this.#warnings.warn(
-        "statement",
-        `A change${first === undefined ? "" : ` of ${qualifiedName(first)}`} was logged as a statement at ${placeText(place)}: if a view, a trigger or a function passed it on to a captured table, it is missing`,
-      );
+      // The connector's user cannot see triggers, so no such statement is known to be harmless.
+      const change = `a change${first === undefined ? "" : ` of ${qualifiedName(first)}`} was logged as a statement at ${placeText(place)}: if a view, a trigger or a function passed it on to this table, it is missing`;
+      for (const table of this.#history.capturedTables) this.#states.suspected(table, change);
     }
   }
 
