@@ -64,7 +64,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       tasks.push(task);
       const origin = (topic) => ({ topic, partition: 0, offset: progress.offset++ });
       const put = (...records) => task.put(records.map((record) => ({ origin: origin(record.topic), ...record })));
-      return { put, seen };
+      return { put, seen, task };
     };
     const rows = async (table) =>
       (await db.sql(`SELECT * FROM ${table} ORDER BY 1`)).map((row) => row.map(String).join(" "));
@@ -247,6 +247,23 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       expect(await db.sql("SELECT has_table_privilege('public', 't', 'SELECT')")).toEqual([["t"]]);
     }
     expect(await rows("t")).toEqual(["3 3"]);
+  });
+
+  test("after missed records, only a reading that began later removes rows and completes the copy", async () => {
+    const { put, rows, seen, task, run } = await start();
+    const position = { topic: "t", partition: 0, offset: 9 };
+    await put(...[1, 2, 3].map((n) => change("t", id(n), {})));
+    task.missedRecords([position], "records were deleted");
+    await put();
+    expect([seen.warning, await task.flush([position])]).toEqual([expect.stringContaining("were deleted"), []]);
+
+    await put(change("t", id(3), {}, "last 5"));
+    expect([await rows("t"), await task.flush([position])]).toEqual([["1", "2", "3"], [position]]);
+    const next = await run();
+    await next.put();
+    expect(next.seen.warning).toMatch(/in t-0, records were deleted.*odradek reread t$/);
+    await next.put(change("t", id(2), {}, `last ${Date.now() + 1}`));
+    expect([await rows("t"), next.seen.warning]).toEqual([["2"], null]);
   });
 
   test("a rebuild keeps the owner, policies, column grants and revocations, or waits", async () => {

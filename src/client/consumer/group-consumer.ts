@@ -26,7 +26,7 @@ import { StartPositions, type StartQuery } from "./start-positions.ts";
 import { type GrowingTopics, Subscription, type Topics } from "./subscription.ts";
 
 export interface GroupConsumerOptions<Owned>
-  extends Pick<FetchLoopOptions, "watch" | "rewrite" | "onFetch">,
+  extends Pick<FetchLoopOptions, "watch" | "rewrite" | "onFetch" | "onOutOfRange">,
     Pick<CommitQueueOptions, "onCommitted">,
     Pick<ProgressOptions, "isAutomatic"> {
   readonly topics: Topics | GrowingTopics;

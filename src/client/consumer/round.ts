@@ -15,6 +15,8 @@ export interface RoundOptions {
   readonly purpose?: string;
   /** A position had to move. */
   warn?(message: string): void;
+  /** The position is not in the log, so the reset policy is about to move it. */
+  onOutOfRange?(feed: PartitionFeed): void;
   /** The loop has given the partition a position: by its reset policy, or where a truncated log diverges. */
   onMoved?(feed: PartitionFeed, cause: "reset" | "truncation"): void;
 }
@@ -120,6 +122,7 @@ export class Round {
       else {
         const where = `Offset ${feed.offset} of ${partitionName(feed)} is not in the log`;
         this.#options.warn?.(`${where}: its records were deleted or lost. The reset policy is ${feed.reset}.`);
+        this.#options.onOutOfRange?.(feed);
         feed.seek(feed.reset);
       }
     }

@@ -83,6 +83,8 @@ export interface SinkTaskContext extends TaskContext {
 export interface SinkTask {
   /** It gets the tombstone that ends the snapshot of a dropped table, whose key is invented. @internal */
   readonly followsSnapshots?: boolean;
+  /** The next records of these partitions do not follow on from their earlier ones. @internal */
+  missedRecords?(partitions: readonly TopicPartition[], cause: string): void;
   /** Called when partitions are assigned. A task that stores its own offsets returns where to read from. */
   open?(partitions: readonly TopicPartition[]): Promise<readonly RecordPosition[] | undefined>;
   /** Takes the next records. It is also called without records, about once a second, so that a task can act on time. */

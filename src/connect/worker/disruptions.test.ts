@@ -104,6 +104,22 @@ test("a sink that starts at the end of a log reads a topic that was created agai
   expect(values).toEqual(["a", "x", "y"]);
 });
 
+test("a sink's task learns of a topic that was created again before it gets the new records", async () => {
+  const [name, events] = ["again-missed", []];
+  await broker.createTopic({ name });
+  await broker.seed(name, ["old"]);
+  const connector = await runSink(name, {
+    put: (records) => void events.push(...records.map(({ value }) => value)),
+    missedRecords: ([{ topic }]) => void events.push(`missed ${topic}`),
+  });
+  await connector.until(() => events.length > 0);
+  await deleteTopic(name, connector);
+  await broker.createTopic({ name });
+  await broker.seed(name, ["new"]);
+  await connector.until(() => events.includes("new"));
+  expect(events).toEqual(["old", `missed ${name}`, "new"]);
+});
+
 test.each([
   ["classic", "Heartbeat"],
   ["consumer", "ConsumerGroupHeartbeat"],

@@ -25,6 +25,7 @@ import { differ, firstFeedOf, isOnlyFeed, topicOfFeed } from "./feeds.ts";
 import type { SinkOptions } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
 import type { Tables } from "./tables.ts";
+import type { TopicGap } from "./topic-gaps.ts";
 
 const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
@@ -227,6 +228,28 @@ export class Copies {
   }
 
   /**
+   * Notes missed records in the state of the topic's copy. Otherwise the rest of a reading would pass for the whole
+   * table, and remove the other rows. `record` is one of that topic. False if the copy is not known yet.
+   */
+  async missed({ topic, reason, atMs }: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
+    const step = async (now: CopyState, save: SaveState): Promise<void> => {
+      if (now.id > atMs) return;
+      // The end offsets may be those of a deleted topic. The next record brings new ones.
+      const spoiled = now.reading && { reading: { ...now.reading, isSpoiled: true }, end: null };
+      await save({ ...now, ...spoiled, trouble: reason, gapMs: atMs });
+    };
+    const destination = record && destinationOf(record, this.#options);
+    if (destination) {
+      if (!destination.isCaptured || this.checkName(destination) !== null) return true;
+      if ((await this.#change(destination, step)) === null) this.#noteUnstored(destination, reason);
+      return true;
+    }
+    const fed = [...(await this.#states.readAll())].filter(([, state]) => state.topic === topic);
+    for (const [copy, state] of fed) await this.#transition(copy, state, step);
+    return fed.length > 0;
+  }
+
+  /**
    * The source table is gone, so its reading never ends. The copy stays, and the reading's late records are skipped.
    */
   async abandon(record: SinkRecord, mark: ReadingMark): Promise<void> {
@@ -350,7 +373,8 @@ export class Copies {
       const table = await this.#target.describe(this.#tables.nameOf(copy));
       const supersedes =
         this.#options.deletes && isOnlyFeed(destination, table, this.#options.tableFormat, this.#context.rawConfig);
-      const reading: CopyReading = { ...NEW_READING, mode: supersedes ? "undecided" : "upsert" };
+      const isSpoiled = id <= (now.gapMs ?? 0);
+      const reading: CopyReading = { ...NEW_READING, isSpoiled, mode: supersedes ? "undecided" : "upsert" };
       const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
       await save({
         ...now,

@@ -49,6 +49,8 @@ const stateSchema = v.object({
   trouble: v.nullable(v.string()),
   /** The rows whose latest change the table could not take: a digest of each key, and why the last one failed. */
   rejected: v.optional(v.object({ keys: v.array(v.string()), reason: v.string() })),
+  /** When the sink last found records missing from the topic. A reading that began earlier may lack rows. */
+  gapMs: v.optional(v.number()),
   /** The topic that fed the table before its source table was renamed, such as from "Users" to users. */
   formerTopic: v.optional(v.string()),
   /** Counts the changes, so that a task notices that its table was replaced. */

@@ -2,13 +2,14 @@
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
-import type { SinkRecord } from "../../api/records.ts";
+import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
 import { readingOf } from "../sink-support/readings.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
 import type { Dialect } from "./dialect.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
 import { postgresDialect } from "./postgres/dialect.ts";
+import { TopicGaps } from "./topic-gaps.ts";
 import { type SkippedRecord, Writer } from "./writer.ts";
 
 export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysqlDialect : postgresDialect);
@@ -44,6 +45,7 @@ export class JdbcSinkTask implements SinkTask {
   private readonly done = new Set<SinkRecord>();
   private retries = 0;
   readonly #topicIds = new Map<string, string | null>();
+  readonly #gaps = new TopicGaps();
   readonly #dialect: Dialect;
   #upkeepMs = -Infinity;
   /** About the copies. */
@@ -62,6 +64,7 @@ export class JdbcSinkTask implements SinkTask {
     const pending = records.filter((record) => !this.done.has(record));
     try {
       const writer = await this.#opened();
+      await this.#storeGaps(writer, pending);
       for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
     } catch (error) {
       await this.stop();
@@ -77,6 +80,20 @@ export class JdbcSinkTask implements SinkTask {
     await this.#upkeep();
   }
 
+  missedRecords(partitions: readonly TopicPartition[], cause: string): void {
+    if (!followsKeys(this.options)) return;
+    for (const partition of partitions) this.#gaps.add(partition, cause);
+    this.#upkeepMs = -Infinity;
+  }
+
+  async flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
+    return positions.filter((position) => !this.#gaps.has(position));
+  }
+
+  close(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) this.#gaps.delete(partition);
+  }
+
   async stop(): Promise<void> {
     const { writer } = this;
     this.writer = null;
@@ -89,13 +106,29 @@ export class JdbcSinkTask implements SinkTask {
     return this.writer;
   }
 
+  /** Without records, it looks for the copies among the stored states. */
+  async #storeGaps({ copies }: Writer, records: readonly SinkRecord[]): Promise<void> {
+    for (const gap of this.#gaps.all) {
+      const record = records.find(({ origin }) => origin.topic === gap.topic);
+      if (record === undefined && records.length > 0) continue;
+      const isStored = await copies?.missed(gap, record).catch((error: unknown) => {
+        // The record names no table. Its write reports that.
+        if (error instanceof DataError) return false;
+        throw error;
+      });
+      if (isStored) this.#gaps.delete(gap);
+    }
+  }
+
   /** Ends the readings that all tasks have written, and renews the warning. A failure is left to the next write. */
   async #upkeep(): Promise<void> {
     const pauseMs = this.writer?.copies?.isBusy ? UPKEEP_MS.reading : UPKEEP_MS.idle;
     const isDue = this.writer?.copies?.hasChanged || performance.now() - this.#upkeepMs >= pauseMs;
     if (!followsKeys(this.options) || !isDue) return;
     try {
-      const tables = (await (await this.#opened()).copies?.upkeep()) ?? [];
+      const writer = await this.#opened();
+      await this.#storeGaps(writer, []);
+      const tables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
       const warning = incompleteWarning(tables);
       this.context.setTables?.(tables);
       if (warning !== this.#warning) this.context.setWarning(warning);

@@ -15,6 +15,11 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, TopicPartition } from "../../api/records.ts";
 
+export interface SinkListener extends AssignmentListener {
+  /** The partition's next records are no longer in its log. */
+  outOfRange(partition: TopicPartition): void;
+}
+
 export class SinkConsumer {
   readonly #client: Client;
   readonly #fetchSettings: FetchSettings;
@@ -24,7 +29,7 @@ export class SinkConsumer {
   #topicIds = new Map<string, string | undefined>();
   #isWoken = false;
 
-  constructor(client: Client, topics: Topics, listener: AssignmentListener, warn: (message: string) => void) {
+  constructor(client: Client, topics: Topics, listener: SinkListener, warn: (message: string) => void) {
     const reset = offsetReset(client.properties);
     this.#client = client;
     this.#fetchSettings = fetchSettings(client.properties);
@@ -38,6 +43,7 @@ export class SinkConsumer {
       startLookup: reset === "latest" ? { timeoutMs: client.requestTimeoutMs } : undefined,
       resetOf: () => reset,
       warn,
+      onOutOfRange: ({ topic, partition }) => listener.outOfRange({ topic, partition }),
       watch: (task) => this.#poller.watch(task),
     });
   }

@@ -84,6 +84,8 @@ export class SinkLoop implements TaskLoop {
       assigned: (added: readonly TopicPartition[]) => this.#enqueue(() => this.#open(added)),
       revoked: (removed: readonly TopicPartition[], isLost: boolean) =>
         this.#enqueue(() => this.#release(removed, isLost)),
+      outOfRange: (partition: TopicPartition) =>
+        void this.#enqueue(() => this.#missed([partition], "records were deleted before the sink read them")),
     };
     const client = await run.connect(plan.consumer);
     this.#consumer = new SinkConsumer(client, plan.topics, listener, run.warn);
@@ -222,6 +224,11 @@ export class SinkLoop implements TaskLoop {
     this.#run.log("warn", `Reopening ${recreated.map(partitionName).join(", ")}: the topic was created again`);
     await this.#release(recreated, false);
     await this.#open(recreated);
+    await this.#missed(recreated, "the topic was created again, so records may be missing");
+  }
+
+  async #missed(partitions: readonly TopicPartition[], cause: string): Promise<void> {
+    await this.#call("missedRecords()", (task) => task.missedRecords?.(partitions, cause));
   }
 
   /** `isLost`: another member may own the partitions already. */
