@@ -158,9 +158,31 @@ test(
     cluster = await startCluster({ kind: "odradek", nodes: { controllers: 2, brokers: 0 }, dynamicQuorum: true });
     const [old, successor] = cluster.nodes;
     const flags = ["--bootstrap-controller", successor.controller, "--old-id", "1", "--execute", "--wait"];
-    const { exitCode, stdout } = await runCommand("controllers", ["replace", "--config", successor.file, ...flags]);
+    const run = (given) => runCommand("controllers", ["replace", "--config", successor.file, ...given]);
+    const mistyped = await run(flags.with(3, "11"));
+    expect(mistyped).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Controller 11 is no voter.") });
+    const { exitCode, stdout } = await run(flags);
     expect(stdout).toMatch(new RegExp(`Added voter 2 .*Removed voter 1 with directory id ${old.directoryId}`, "s"));
     expect([exitCode, stdout.trimEnd().split("\n").at(-1)]).toEqual([0, expect.stringContaining("The voters are 2.")]);
+    expect(await run(flags)).toMatchObject({ exitCode: 0 });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  "doctor reports two survivors that were each recovered as the only controller",
+  async () => {
+    cluster = await startCluster({ kind: "odradek", nodes: 3 });
+    const survivors = cluster.nodes.slice(0, 2);
+    const doctor = async () => {
+      const addresses = survivors.map(({ bootstrap }) => bootstrap).join();
+      return (await runCommand("doctor", ["--bootstrap-server", addresses, "--timeout-ms", "30000"])).stdout;
+    };
+    expect(await doctor()).not.toContain("more than one metadata quorum");
+    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    for (const node of survivors) expect(await recover(node, "--execute")).toMatchObject({ exitCode: 0 });
+    await Promise.all(survivors.map((node) => node.start()));
+    expect(await doctor()).toMatch(/more than one metadata quorum.*follows controller 1 .*follows controller 2 /);
   },
   TIMEOUT_MS,
 );

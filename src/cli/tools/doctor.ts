@@ -12,7 +12,7 @@ import { counted, type Finding, isRequestFailure, isUnavailableToUser, problem }
 import { checkIdentity } from "./doctor/ingress.ts";
 import { checkListener, type Probes } from "./doctor/listener.ts";
 import { checkPartitions } from "./doctor/partitions.ts";
-import { checkQuorum, clockFindings } from "./doctor/quorum.ts";
+import { checkOneQuorum, checkQuorum, clockFindings } from "./doctor/quorum.ts";
 import { expiryFinding, peerCertificate } from "./doctor/tls.ts";
 import { checkTopicPolicies } from "./doctor/topic-policies.ts";
 import { checkTransactions } from "./doctor/transactions.ts";
@@ -105,6 +105,11 @@ async function* examine(
     }
   }
   if (cluster === null) return;
+  const { clusterId } = cluster;
+  const own = results.flatMap(([address, result]) =>
+    !("status" in result) && result.clusterId === clusterId ? [address] : [],
+  );
+  yield* await checkOneQuorum(client, own);
   const { brokers } = cluster;
   /** Each later request to one of these would wait for its timeout. */
   const silent = new Set<number>();

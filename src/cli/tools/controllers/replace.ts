@@ -99,6 +99,7 @@ class Replacement {
         `The quorum is static, and has no voter ${nodeId}. Give this node the id that it replaces.`,
       );
     }
+    if (this.#oldId !== nodeId) await this.#checkOldId(quorum);
     const discards = discardsMetadata && !isNew && (await this.#hasYetToDiscard(quorum, swaps));
     if (isController && (isNew || discards)) await this.#checkOthers(quorum, !swaps || this.#isVoter(quorum));
     const steps = [
@@ -127,6 +128,18 @@ class Replacement {
         await writeInitialVoters(ports.disk, metadataLogDir, voters, ports.clock.nowMs());
       await this.#format(clusterId, empty, voters);
     };
+  }
+
+  /** The old id may be no voter only if the command is repeated after it has succeeded. */
+  async #checkOldId(quorum: Quorum): Promise<void> {
+    const ids = quorum.currentVoters.map(({ replicaId }) => replicaId);
+    if (ids.includes(this.#oldId)) return;
+    const notVoter = `Controller ${this.#oldId} is no voter. The voters are ${listed(ids)}.`;
+    // With auto-join, this node is a voter before the first run too. A dead voter then shows the mistake.
+    const isDone = this.#isVoter(quorum) && (await this.#healthyVoters(quorum, [], ids.length)).length === ids.length;
+    if (!isDone)
+      throw new CommandFailed(`${notVoter} Correct --old-id, or leave it out to replace no other controller.`);
+    this.#context.print(notVoter);
   }
 
   /** False if the command is repeated after the node has started, and has fetched the metadata of this quorum. */
