@@ -25,6 +25,7 @@ export class Writer {
   readonly #leader: LeaderWriter;
   readonly #parser: Parser;
   #waiting = 0;
+  #lastWrittenMs = Number.NEGATIVE_INFINITY;
 
   constructor(store: SchemaStore, parser: Parser) {
     const { log, client, services } = store;
@@ -43,16 +44,18 @@ export class Writer {
       const message = `The limit of ${limits.waitingWrites} waiting writes is reached. Try again later.`;
       return { type: "rejected", code: errorCodes.tooManyRequests, message };
     }
-    const deadlineMs = this.#store.services.clock.ticksMs() + limits.writeMs;
+    const arrivedMs = this.#store.services.clock.ticksMs();
     this.#waiting++;
-    return this.#leader.enqueue(() => this.#attempt(command, deadlineMs)).finally(() => this.#waiting--);
+    return this.#leader.enqueue(() => this.#attempt(command, arrivedMs)).finally(() => this.#waiting--);
   }
 
-  async #attempt(command: Command, deadlineMs: number): Promise<WriteOutcome> {
+  async #attempt(command: Command, arrivedMs: number): Promise<WriteOutcome> {
     const store = this.#store;
     const { clock } = store.services;
     let mayBeWritten = false;
     try {
+      // A burst on a slow disk takes long, but it times out only if the writes before this one stop succeeding.
+      const deadlineMs = Math.max(arrivedMs, this.#lastWrittenMs) + limits.writeMs;
       if (clock.ticksMs() > deadlineMs) throw new KafkaError("REQUEST_TIMED_OUT", "Earlier writes took too long.");
       let end = await this.#leader.readToLogEnd();
       const { records, result } = await this.#decide(command, end);
@@ -62,6 +65,7 @@ export class Writer {
         mayBeWritten = true;
         end = await this.#append(batch, end);
       }
+      this.#lastWrittenMs = clock.ticksMs();
       return { type: "done", result };
     } catch (cause) {
       const failure = store.explain(cause);
