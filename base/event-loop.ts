@@ -60,6 +60,11 @@ export class EventLoopWatch {
     this.#threadTimes = threadTimes;
   }
 
+  /** The name that `working` last set in this turn. */
+  get work(): string | null {
+    return this.#work;
+  }
+
   /** Names what runs from now until the next call or the end of the turn. Repeating a name costs one comparison. */
   working(work: string | null): void {
     if (work === this.#work) return;

@@ -32,8 +32,10 @@ test("yields to the event loop even if no log waits for the disk", async () => {
   const clock = {
     ticksMs: () => 0,
     turnEnd(run: () => void): void {
-      openedAtTurn.push(opened);
-      queueMicrotask(run);
+      setImmediate(() => {
+        openedAtTurn.push(opened);
+        run();
+      });
     },
   };
   const logs = Array.from({ length: 100 }, (_, log) => log);

@@ -76,6 +76,25 @@ export class PersistentMap<K extends Key, V> implements Iterable<Entry<K, V>> {
     compare(before.root, after.root, visit);
   }
 
+  /** As `differences`, with a pause after each of up to 1,024 parts of the maps. A few differences cause none. */
+  static *differenceSteps<K extends Key, V>(
+    before: PersistentMap<K, V>,
+    after: PersistentMap<K, V>,
+    visit: (key: K, before: V | undefined, after: V | undefined) => void,
+  ): Generator<void, void, void> {
+    let visited = 0;
+    const counting: Visit<K, V> = (key, was, now) => {
+      visited++;
+      visit(key, was, now);
+    };
+    for (const [outerBefore, outerAfter] of differingSlots(before.root, after.root)) {
+      for (const [was, now] of differingSlots(outerBefore, outerAfter)) {
+        compare(was, now, counting);
+        if (visited > FEW_DIFFERENCES) yield;
+      }
+    }
+  }
+
   *[Symbol.iterator](): Generator<Entry<K, V>> {
     yield* entriesOf(this.root);
   }
@@ -166,6 +185,25 @@ function compare<K extends Key, V>(
     if (was !== value) visit(key, was, value);
   }
   for (const [key, value] of old) visit(key, value, undefined);
+}
+
+const FEW_DIFFERENCES = 64;
+
+type SlotPair<K extends Key, V> = readonly [Slot<K, V> | undefined, Slot<K, V> | undefined];
+
+/** The pairs of children that differ, or the slots themselves if one is a bucket. */
+function differingSlots<K extends Key, V>(
+  before: Slot<K, V> | undefined,
+  after: Slot<K, V> | undefined,
+): SlotPair<K, V>[] {
+  if (before === after) return [];
+  if ((before !== undefined && isBucket(before)) || (after !== undefined && isBucket(after))) return [[before, after]];
+  const pairs: SlotPair<K, V>[] = [];
+  for (let bits = (before?.bitmap ?? 0) | (after?.bitmap ?? 0); bits !== 0; bits &= bits - 1) {
+    const [was, now] = [before && slotAt(before, bits & -bits), after && slotAt(after, bits & -bits)];
+    if (was !== now) pairs.push([was, now]);
+  }
+  return pairs;
 }
 
 function slotAt<K extends Key, V>(node: Branch<K, V>, bit: number): Slot<K, V> | undefined {

@@ -311,6 +311,8 @@ export interface Disk {
 export interface Work {
   /** Collects garbage now, which takes tens of milliseconds. */
   reclaim(): void;
+  /** State of about this size has expired. Once that adds up, a collection returns its memory. */
+  released?(bytes: number): void;
   /** Without it, every batch is validated on the event loop. */
   readonly scanner?: BatchScanner | undefined;
   /** Without it, searches and the parsing of large schemas run on the event loop. */
@@ -360,6 +362,8 @@ export interface Ports {
   readonly logger: Logger;
   /** How many files and connections the process may have open; Infinity where that is not known. */
   readonly descriptorsMax: number;
+  /** The container's memory limit. Missing or Infinity where there is none. */
+  readonly memoryBytes?: number;
   /** Called only if tiered storage is on. */
   readonly openStore?: (location: StoreLocation) => Promise<ObjectStore>;
 }

@@ -1,5 +1,16 @@
 import { expect, test } from "bun:test";
-import { atOnce, eachStep, inSlices, mapSteps, SLICE_STEPS, Slices } from "./slices.ts";
+import { BACKGROUND } from "./scheduler.ts";
+import {
+  atOnce,
+  eachFew,
+  eachStep,
+  inSlices,
+  mapSteps,
+  SerialSlices,
+  SLICE_STEPS,
+  Slices,
+  sortSteps,
+} from "./slices.ts";
 
 function manualClock() {
   let endings: (() => void)[] = [];
@@ -41,14 +52,15 @@ test("a slice ends after its time or its steps, whichever comes first", async ()
     const done = inSlices(clock, "test", steps);
     expect(visited).toBe(perSlice);
     await clock.turn();
-    expect(visited).toBe(2 * perSlice);
+    expect(visited).toBeWithin(1.95 * perSlice, 2 * perSlice + 1); // resuming counts a few steps
+    await clock.turn();
     await clock.turn();
     await done;
     expect(visited).toBe(3 * perSlice - 1);
   }
 });
 
-test("paused tasks take turns, one in each turn of the loop", async () => {
+test("paused tasks that each use a slice take turns, one in each turn of the loop", async () => {
   const clock = manualClock();
   const ran: string[] = [];
   for (const name of "abc") {
@@ -57,6 +69,7 @@ test("paused tasks take turns, one in each turn of the loop", async () => {
       for (const _ of numbers(2)) {
         await slices.next();
         ran.push(name);
+        clock.nowMs += 2;
       }
     })();
   }
@@ -65,6 +78,49 @@ test("paused tasks take turns, one in each turn of the loop", async () => {
     await clock.turn();
   }
   expect(ran.join("")).toBe("abcabc");
+});
+
+test("fifty tasks that begin in one turn share one slice", async () => {
+  const clock = manualClock();
+  let visited = 0;
+  const all = Promise.all(
+    numbers(50).map(() =>
+      inSlices(
+        clock,
+        "test",
+        eachStep(numbers(100), () => visited++),
+      ),
+    ),
+  );
+  for (let before = 0; visited < 5_000; before = visited, await clock.turn()) {
+    expect(visited - before).toBeLessThan(SLICE_STEPS + 100);
+  }
+  await clock.turn();
+  await all;
+});
+
+test("serial tasks run in order, also one that a task adds, and a failure ends only its own task", async () => {
+  const clock = manualClock();
+  const seen = [];
+  const serial = new SerialSlices(clock, "test", BACKGROUND, (failure) => seen.push(failure));
+  serial.add(eachFew([1], () => seen.push("at once")));
+  serial.add(
+    eachStep(numbers(SLICE_STEPS + 1), (n) => n === SLICE_STEPS && serial.add(eachFew([1], () => seen.push("added")))),
+  );
+  serial.add(
+    eachFew([1], () => {
+      throw "failed";
+    }),
+  );
+  expect(seen).toEqual(["at once"]);
+  for (const _ of numbers(3)) await clock.turn();
+  expect(seen).toEqual(["at once", "failed", "added"]);
+});
+
+test("sorting in steps is stable", () => {
+  const items = numbers(1_000).map((n) => ({ n, key: (n * 7_919) % 37 }));
+  const byKey = (a, b) => a.key - b.key;
+  expect(atOnce(sortSteps(items, byKey))).toEqual(items.toSorted(byKey));
 });
 
 test("a failure in a later slice rejects", async () => {

@@ -91,6 +91,7 @@ export function findingsOf(file: string, text: string): Finding[] {
   lines.forEach((line, index) => {
     const code = withoutComment(line);
     for (const banned of bannedIn(file)) if (banned.test(code)) report(index + 1, `names ${banned.source}`);
+    if (onNode.test(file) && ownPause.test(code)) report(index + 1, "pauses outside the scheduler: use base/slices.ts");
   });
   for (const [target, line] of importsOf(file, lines)) {
     if (!mayImport(file, target)) report(line, `may not import ${target}`);
@@ -99,6 +100,10 @@ export function findingsOf(file: string, text: string): Finding[] {
   }
   return findings;
 }
+
+/** Work that yields by itself gets a slice of every turn, however many other tasks do the same. */
+const ownPause = /\bsleep\([^,]+, 0\)|await new Promise.*\bturnEnd\(/;
+const onNode = /^(storage\/(?!log\/group-commit\.ts)|src\/(broker|node|services)\/)(?!.*\.test\.ts$|.*testing\/)/;
 
 /** A text for people is not broken to fit: only what stands around it counts. */
 function widthOf(line: string): number {

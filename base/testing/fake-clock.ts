@@ -7,6 +7,8 @@ interface Timer {
 }
 
 export class FakeClock implements Clock {
+  /** If set, a turn lasts until `endTurn` or a later timer. */
+  holdsTurns = false;
   private wallMs: number;
   private monotonicMs = 0;
   private timers: Timer[] = [];
@@ -34,8 +36,15 @@ export class FakeClock implements Clock {
 
   /** Runs in the next microtask, as the end of a turn would; `endTurn` runs it at once. */
   turnEnd(run: () => void): void {
-    if (this.endings.length === 0) queueMicrotask(() => this.endTurn());
+    if (this.endings.length === 0 && !this.holdsTurns) queueMicrotask(() => this.endTurn());
     this.endings.push(run);
+  }
+
+  /** Ends a held turn, lets promises settle, and from then on ends turns by itself unless `holdsNext`. */
+  async nextTurn(holdsNext = true): Promise<void> {
+    this.holdsTurns = holdsNext;
+    this.endTurn();
+    await new Promise(setImmediate);
   }
 
   endTurn(): void {
@@ -50,6 +59,10 @@ export class FakeClock implements Clock {
     for (;;) {
       const next = this.firstDue(untilMs);
       if (next === undefined) break;
+      if (next.dueMs > this.monotonicMs && this.endings.length > 0) {
+        this.endTurn(); // no turn lasts until a later timer
+        continue;
+      }
       this.timers = this.timers.filter((timer) => timer !== next);
       this.wallMs += next.dueMs - this.monotonicMs;
       this.monotonicMs = next.dueMs;

@@ -126,7 +126,7 @@ function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<numbe
   const { config, ports, gate, boundPorts, directories } = foundation;
   const { services } = node;
   const { clock, work, logger } = loggingAs("network", ports);
-  const settings = serverSettings(config, ports.descriptorsMax);
+  const settings = serverSettings(config, ports.descriptorsMax, ports.memoryBytes);
   const { linksMax } = settings;
   const freeSockets = (): number =>
     Math.floor(linksMax() * CLIENT_SHARE) - server.connectionCount - (ingress?.socketCount ?? 0);

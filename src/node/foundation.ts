@@ -75,6 +75,7 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
     onFatal,
   });
   cleanup.defer(() => metadata.peers.closeAll());
+  cleanup.defer(() => metadata.publisher.stop());
   cleanup.defer(() => metadata.raft.close());
   cleanup.defer(() => spare?.stop());
   spare?.start();

@@ -10,7 +10,17 @@ export function createGroups(parts: ShareGroupParts & { readonly writer: Partiti
   const { clock, random, logger } = ports;
   const share = shareGroupPorts(parts);
   const image = () => publisher.image;
-  return new GroupCoordinatorService({ settings: groupSettings(config), writer, clock, random, logger, image, share });
+  const released = (bytes: number): void => ports.work.released?.(bytes);
+  return new GroupCoordinatorService({
+    settings: groupSettings(config),
+    writer,
+    clock,
+    random,
+    logger,
+    image,
+    share,
+    released,
+  });
 }
 
 export function groupSettings(config: LiveConfig): GroupSettings {

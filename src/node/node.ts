@@ -59,6 +59,9 @@ interface Coordinators extends Pick<Services, "producerIds" | "autoTopics"> {
   readonly shareStates: ShareStates;
 }
 
+/** About the memory of one producer id in one partition. */
+const PRODUCER_BYTES = 400;
+
 export interface Node extends Partitions, Coordinators {
   readonly services: Services;
   /** For the clients inside this node. */
@@ -108,6 +111,7 @@ function createPartitions(
     clock,
     random,
     logger,
+    onProducerExpired: () => ports.work.released?.(PRODUCER_BYTES),
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
     isCordoned: (path) => isCordoned(config, path),

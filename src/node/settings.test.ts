@@ -59,3 +59,13 @@ test("queued.max.request.bytes limits the memory of unfinished requests", () => 
   const settings = serverSettings(configWith(["queued.max.request.bytes", "123456789"]), Infinity);
   expect(settings.inputBytesMax()).toBe(123_456_789);
 });
+
+test("the limits on requests and responses follow the container's memory, unless they are set", () => {
+  const limits = (config, memoryBytes) => {
+    const settings = serverSettings(config, Infinity, memoryBytes);
+    return [settings.inputBytesMax(), settings.outputBytesMax()];
+  };
+  expect(limits(configWith(), Infinity)).toEqual([512 << 20, 256 << 20]);
+  expect(limits(configWith(), 512 << 20)).toEqual([128 << 20, 64 << 20]);
+  expect(limits(configWith(["odradek.response.memory.bytes", "1000"]), 512 << 20)[1]).toBe(1_000);
+});

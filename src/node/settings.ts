@@ -97,7 +97,9 @@ export function controllerTimes(config: LiveConfig): ControllerTimes {
   };
 }
 
-export function serverSettings(config: LiveConfig, descriptorsMax: number): ServerSettings {
+export function serverSettings(config: LiveConfig, descriptorsMax: number, memoryBytes = Infinity): ServerSettings {
+  const inputBytes = Math.min(defaultServerSettings.inputBytesMax(), Math.floor(memoryBytes / 4));
+  const outputBytes = Math.min(defaultServerSettings.outputBytesMax(), Math.floor(memoryBytes / 8));
   const linksMax = descriptorsMax - 2 * openFilesMax(descriptorsMax);
   const of = (listener?: string): { get: StaticGetter } =>
     listener === undefined ? config : { get: listenerConfig(config.texts, listener) };
@@ -113,8 +115,9 @@ export function serverSettings(config: LiveConfig, descriptorsMax: number): Serv
     connectionsPerHostMax: (host) => perHost(config).get(host) ?? config.get("max.connections.per.ip"),
     inputBytesMax: () => {
       const bytes = config.get("queued.max.request.bytes");
-      return bytes > 0 ? bytes : defaultServerSettings.inputBytesMax();
+      return bytes > 0 ? bytes : inputBytes;
     },
+    outputBytesMax: () => config.get("odradek.response.memory.bytes") || outputBytes,
   };
 }
 

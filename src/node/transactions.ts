@@ -40,6 +40,7 @@ export function createTransactions({ ports, config, writer, services }: Transact
     writer,
     clock,
     logger,
+    released: (bytes) => ports.work.released?.(bytes),
     leaderOf: routes.leaderOf,
     send: routes.send,
     takeProducerId: () => services.producerIds.take(),

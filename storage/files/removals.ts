@@ -2,8 +2,9 @@
  * Deletes files in the background, a few per event loop turn. A deleted topic may leave a hundred thousand files, and
  * each takes 0.1 ms or more.
  */
+
 import type { Cancel, Clock } from "../../base/ports.ts";
-import { sleep } from "../../base/sleep.ts";
+import { nextSlice } from "../../base/slices.ts";
 
 const FILES_PER_TURN = 8;
 
@@ -56,7 +57,7 @@ export class Removals {
     this.running = true;
     while (this.due.size > 0) {
       this.removeSome();
-      await sleep(this.clock, 0);
+      await nextSlice(this.clock, "deleting files");
     }
     this.running = false;
   }

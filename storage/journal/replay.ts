@@ -7,6 +7,7 @@ import { NameMap } from "../../base/name-map.ts";
 import { inParallelSlices } from "../../base/parallel.ts";
 import type { Disk, Logger } from "../../base/ports.ts";
 import type { SliceClock } from "../../base/slices.ts";
+import { nextSlice } from "../../base/slices.ts";
 import { FilePool, PooledFile } from "../segment/file-pool.ts";
 import { compare, hasToken, isCurrent, journalEntries, journalPaths, segmentPath } from "./read.ts";
 import { keepAside, lostBatches, recordCounts, wasLoadedByAnother } from "./skipped.ts";
@@ -79,7 +80,7 @@ export async function replayJournal({ disk, clock, logger, path }: ReplayOptions
       turnBytes += batches.length;
       if (turnBytes < BYTES_PER_TURN) continue;
       turnBytes = 0;
-      await new Promise<void>((resume) => clock.turnEnd(resume));
+      await nextSlice(clock, "replaying the journal");
     }
     await inParallelSlices(files, FSYNCS_AT_ONCE, clock, (file) => file.sync());
   } finally {

@@ -314,9 +314,9 @@ export class LogDirectory {
     });
   }
 
-  expireProducers(nowMs: number): Promise<void> {
+  expireProducers(nowMs: number, expired?: () => void): Promise<void> {
     return this.eachLog(this.open.list, (log) =>
-      inSlices(this.options.clock, "producer expiration", log.producers.expiration(nowMs)),
+      inSlices(this.options.clock, "producer expiration", log.producers.expiration(nowMs, expired)),
     );
   }
 

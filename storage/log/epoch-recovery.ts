@@ -1,6 +1,6 @@
 /** At startup: checks the leader epoch checkpoint against the batches, and corrects or rebuilds it from them. */
 
-import { sleep } from "../../base/sleep.ts";
+import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { LOG_STARTS_FILE } from "../files/checkpoint.ts";
 import { REPLAY_BUFFER_BYTES } from "../producer-state/producer-rebuild.ts";
@@ -74,7 +74,7 @@ export class EpochRecovery {
     for (const segment of this.segments.all) {
       const walk = segment.headersFrom(0, buffer);
       while (walk.next()) this.assignIfNewer(walk.bytes, walk.at);
-      await sleep(this.options.clock, 0);
+      await nextSlice(this.options.clock, "log recovery");
     }
   }
 

@@ -1,8 +1,9 @@
 /** Maps offset ranges to byte ranges of segments, and validates those before they are served. */
+
 import { assert } from "../../base/assert.ts";
-import { type Clock, DiskError, type FileView } from "../../base/ports.ts";
-import { sleep } from "../../base/sleep.ts";
-import { atOnce, inSlices, type Steps } from "../../base/slices.ts";
+import { DiskError, type FileView } from "../../base/ports.ts";
+import { DATA } from "../../base/scheduler.ts";
+import { atOnce, inSlices, nextSlice, type Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import { MissingAborts } from "../producer-state/missing-aborts.ts";
@@ -150,7 +151,7 @@ export class Reads {
     if (abortedFrom === null || abortedFrom >= this.indexedFrom) return prepared;
     const upToOffset = this.endOffsetOf(range);
     const complete = () =>
-      inSlices(this.deps.clock, "transaction index check", this.completion(abortedFrom, upToOffset));
+      inSlices(this.deps.clock, "transaction index check", this.completion(abortedFrom, upToOffset), DATA);
     const completing = prepared === null ? complete() : prepared.then(complete);
     if (completing === undefined) return null;
     range.segment.file.pin();
@@ -196,7 +197,8 @@ export class Reads {
     segment.file.pin();
     try {
       const check = this.reporting(() => new AbortedCheck(segment, this.segments, this.log.logStartOffset));
-      while (!this.reporting(() => check.step(HEADERS_STEP_BYTES))) await sleep(this.deps.clock, 0);
+      while (!this.reporting(() => check.step(HEADERS_STEP_BYTES)))
+        await nextSlice(this.deps.clock, "validating a transaction index", DATA);
     } finally {
       segment.file.unpin();
     }
@@ -218,7 +220,7 @@ export class Reads {
       if (segment === null) return;
       if (!segment.isLargestTimestampKnown) await this.loadMaxTimestamp(segment);
       else await this.prepareInSteps(rangeOf(segment, 0, segment.sizeBytes), null);
-      if (n % SEGMENTS_PER_TURN === 0) await sleep(this.deps.clock, 0);
+      if (n % SEGMENTS_PER_TURN === 0) await nextSlice(this.deps.clock, "timestamp lookups");
     }
   }
 
@@ -226,7 +228,7 @@ export class Reads {
     const search = this.guard(() => new LatestSearch(segment, new Uint8Array(HEADERS_BYTES)));
     segment.file.pin();
     try {
-      while (!this.guard(() => search.step(HEADERS_STEP_BYTES))) await sleep(this.deps.clock, 0);
+      while (!this.guard(() => search.step(HEADERS_STEP_BYTES))) await nextSlice(this.deps.clock, "timestamp lookups");
     } finally {
       segment.file.unpin();
     }
@@ -272,7 +274,7 @@ export class Reads {
     segment.file.pin();
     try {
       await loading;
-      for (let at = searchedFrom; ; await endOfTurn(this.deps.clock)) {
+      for (let at = searchedFrom; ; await nextSlice(this.deps.clock, "validating a segment", DATA)) {
         const end = Math.min(position + length, segment.sizeBytes); // it may have been truncated meanwhile
         at = segment.checked.endFrom(at);
         if (at < end) at = this.checkBetween(segment, at, Math.min(end, at + CHECK_STEP_BYTES));
@@ -480,7 +482,6 @@ const rangeOf = (segment: Segment, from: number, to: number): Range => ({
 });
 
 /** Unlike a timer, this adds no millisecond of waiting. */
-const endOfTurn = (clock: Clock): Promise<void> => new Promise((resume) => clock.turnEnd(resume));
 
 function isChecked({ segment, searchedFrom, position, length }: Range): boolean {
   return segment.checked.covers(searchedFrom, position + length);

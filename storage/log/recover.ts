@@ -4,7 +4,7 @@
  * valid batch. Everything below the recovery point was fsynced: corruption there is never truncated.
  */
 
-import { sleep } from "../../base/sleep.ts";
+import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { HIGH_WATERMARKS_FILE, RECOVERY_POINTS_FILE } from "../files/checkpoint.ts";
 import {
@@ -369,7 +369,7 @@ class Loader {
       valid = walk.position + walk.sizeBytes;
       if (valid - paused > SLICE_BYTES) {
         paused = valid;
-        await sleep(clock, 0);
+        await nextSlice(clock, "log recovery");
       }
     }
     segment.sizeBytes = valid;

@@ -1,6 +1,7 @@
 /** Rebuilds producer state from the newest usable snapshot and the batches after it. */
+
 import type { Clock } from "../../base/ports.ts";
-import { sleep } from "../../base/sleep.ts";
+import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { readBytes } from "../files/checkpoint.ts";
 import { snapshotName } from "../files/names.ts";
@@ -106,7 +107,7 @@ async function replaySegment(
     }
     if (walk.position - paused > 4 * SLICE_BYTES) {
       paused = walk.position;
-      await sleep(clock, 0);
+      await nextSlice(clock, "log recovery");
     }
   }
 }

@@ -6,6 +6,7 @@
 import { assert } from "../../base/assert.ts";
 import { BoundedMap } from "../../base/bounded-map.ts";
 import type { Clock, Disk, Logger } from "../../base/ports.ts";
+import { DATA } from "../../base/scheduler.ts";
 import { atOnce, inSlices, type SliceClock, type Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import * as batch from "../../protocol/records/batch.ts";
@@ -332,10 +333,10 @@ export class ProducerState {
     atOnce(this.expiration(nowMs));
   }
 
-  *expiration(nowMs: number): Steps {
+  *expiration(nowMs: number, expired?: () => void): Steps {
     let visited = 0;
     for (const entry of this.entries.values()) {
-      if (this.isExpired(entry, nowMs)) this.entries.delete(entry.producerId);
+      if (this.isExpired(entry, nowMs) && this.entries.delete(entry.producerId)) expired?.();
       if (++visited % PRODUCERS_PER_STEP === 0) yield;
     }
     this.verifications.removeStarted(nowMs - this.options.expirationMs());
@@ -419,7 +420,7 @@ export class ProducerState {
     }
     this.writers = [...this.writers, writer];
     const { mapEnd, snapshotEnd } = this;
-    const write = async (): Promise<void> => inSlices(clock, "producer snapshot", writer.steps);
+    const write = async (): Promise<void> => inSlices(clock, "producer snapshot", writer.steps, DATA); // acks=all waits for it
     const path = this.noteSnapshot();
     const written = write()
       .catch((error: unknown) => {

@@ -166,13 +166,13 @@ describe("records are found by time", () => {
     await log.close();
     const again = await opened(made);
     const reads = () => (made.disk.counts.get("readInto") ?? 0) + (made.disk.counts.get("read") ?? 0);
+    await made.clock.nextTurn();
     const learning = again.prepareTimestampLookup(Number.POSITIVE_INFINITY)?.();
     let isDone = false;
     void learning?.then(() => (isDone = true));
     let [before, turns] = [reads(), 0];
     for (; !isDone; turns++) {
-      made.clock.advance(0);
-      for (let n = 0; n < 50; n++) await Promise.resolve();
+      await made.clock.nextTurn();
       expect(reads() - before).toBeLessThan(100);
       before = reads();
     }

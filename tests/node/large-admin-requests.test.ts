@@ -1,5 +1,6 @@
 /** A request about all topics or groups of a node pauses for other work, and its response is the same as without. */
 import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
+import { schedulerOf } from "../../base/scheduler.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { ConsumerGroupDescribe } from "../../protocol/generated/consumer-group-describe.ts";
 import { DescribeConfigs } from "../../protocol/generated/describe-configs.ts";
@@ -48,13 +49,13 @@ async function onSlowNode(message, version, request, on = node) {
   const startMs = clock.ticksMs();
   let readings = 0;
   const ticks = spyOn(clock, "ticksMs").mockImplementation(() => startMs + 0.7 * readings++);
-  const turnEnd = spyOn(clock, "turnEnd");
+  const deferred = spyOn(schedulerOf(clock), "defer");
   try {
     const response = await client.call(message, version, request);
-    return { response, pauses: turnEnd.mock.calls.filter(([run]) => run.name === "resumeOne").length };
+    return { response, pauses: deferred.mock.calls.filter(([{ name }]) => name === message.name).length };
   } finally {
     ticks.mockRestore();
-    turnEnd.mockRestore();
+    deferred.mockRestore();
     await clock.run(Math.ceil(0.7 * readings));
     client.close();
   }

@@ -58,6 +58,7 @@ function standIn(): Services {
   const activity = counters({ rebalances: counters({}) });
   const services = {
     clock: { loop, nowMs: () => 0 },
+    output: counters({}),
     config: { static: { isBroker: true, isController: true, listeners: [{ name: "" }] }, get: () => [] },
     image: emptyImage,
     quorum: () => counters({ voters: [counters({ endpoints: [] })], progress: [counters({})] }),

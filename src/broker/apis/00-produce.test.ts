@@ -476,13 +476,15 @@ test("large decompressions are spread over turns in request order, and the next 
   };
   const releasedAt: unknown[] = [];
   const context = { ...plane.context(produce, 9), holdNext, releaseRecords: () => void releasedAt.push(appended()) };
+  await plane.clock.nextTurn();
   const pending = produce.handle(plane.services, request(null, { topicData }), context);
   const appended = () => partitionData.map(({ index }) => plane.replicas.get("orders", index)?.logEndOffset);
   const turns = [[...appended(), isHeld]];
   for (let turn = 0; turn < 2; turn++) {
-    await plane.clock.run(0.1);
+    await plane.clock.nextTurn();
     turns.push([...appended(), isHeld]);
   }
+  await plane.clock.nextTurn(false);
   expect(turns).toEqual([
     [1, 1, 0, 0, 0, true],
     [1, 1, 1, 1, 0, true],

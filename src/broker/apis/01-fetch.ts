@@ -10,6 +10,7 @@
  */
 
 import type { Names } from "../../../base/name-map.ts";
+import { CLUSTER, DATA, schedulerOf, type WorkKind } from "../../../base/scheduler.ts";
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
 import { Writer } from "../../../protocol/bytes/writer.ts";
 import { code, type ErrorName, KafkaError } from "../../../protocol/errors.ts";
@@ -59,6 +60,9 @@ const HIGH_WATERMARK_DELAY_MS = 1;
 /** The same where no consumer is sent to followers. They then need the high watermark only after a failover. */
 const UNREAD_HIGH_WATERMARK_DELAY_MS = 50;
 const RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
+const wokenFetch: WorkKind = { name: "responding to woken fetches", priority: DATA, steps: 64 };
+const wokenFollower: WorkKind = { ...wokenFetch, priority: CLUSTER };
 
 export const fetch = api({
   message: Fetch,
@@ -147,6 +151,7 @@ class FetchRun {
       isolation: replicaId >= 0 ? "logEnd" : request.isolationLevel === READ_COMMITTED ? "committed" : "highWatermark",
       minBytes: this.minBytes,
       maxBytes,
+      output: replicaId >= 0 ? undefined : context.output,
       leaderOnly: replicaId >= 0 || version < 11,
       quota: services.replicas.leaderQuota,
       selector: replicaId < 0 ? this.selector() : null,
@@ -221,6 +226,7 @@ class FetchRun {
       for (const target of targets) this.reject(target, "TOPIC_AUTHORIZATION_FAILED");
       return;
     }
+    if (this.limits.replicaId >= 0) this.context.servesFollower?.();
     const denied = this.limits.replicaId >= 0 ? noNames : deniedTopics(this.services, this.context, targets);
     for (const target of targets) {
       const topic = target.topic === null ? undefined : image.topicsByName.get(target.topic);
@@ -323,6 +329,7 @@ class FetchRun {
   /** The views stay valid until the response is sent. */
   private send(pass: FetchPass): FetchResponse {
     pass.heldBy(this.context);
+    pass.uncount(); // from here on the connection counts the response
     if (pass.sources !== null) (this.context.readsFiles ?? this.context.sendsFiles)?.(pass.sources);
     this.context.afterSent(() => pass.release());
     if (this.limits.replicaId >= 0) this.sentToFollower(pass);
@@ -363,7 +370,7 @@ class FetchRun {
         }
       };
       const minBytes = remoteWaits === null ? this.minBytes : Math.max(1, this.minBytes);
-      const parked = new ParkedFetch(minBytes, () => replicas.wakes.run(respond));
+      const parked = new ParkedFetch(minBytes, () => this.whenScheduled(respond));
       this.parked = parked;
       parked.until(() => {
         this.parked = null;
@@ -387,6 +394,15 @@ class FetchRun {
       if (this.lingerMs > 0 && parked.bytes > 0 && parked.bytes < LINGER_BYTES_MAX) this.linger(parked);
       else parked.check();
     });
+  }
+
+  /** One append or one timer tick may wake ten thousand fetches, and each may need memory for its response. */
+  private whenScheduled(respond: () => void): void {
+    const kind = this.limits.replicaId >= 0 ? wokenFollower : wokenFetch;
+    const resume = (): void => {
+      if (kind === wokenFollower || this.context.output?.admits(kind, { resume }) !== false) respond();
+    };
+    schedulerOf(this.services.clock).run(kind, resume);
   }
 
   private linger(parked: ParkedFetch): void {

@@ -10,8 +10,8 @@
 
 import { hashMapOrder, hashOrder, javaHash } from "../../../base/java-hash.ts";
 import { distinct } from "../../../base/name-map.ts";
-import { mutableHashOrder, scalaSetOrder } from "../../../base/scala-order.ts";
-import { atOnce, inSlices, type Steps } from "../../../base/slices.ts";
+import { scalaSetOrder } from "../../../base/scala-order.ts";
+import { eachFew, inSlices, SMALL_COUNT, type Steps } from "../../../base/slices.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
@@ -19,33 +19,28 @@ import {
   Metadata,
   type MetadataRequest,
   type MetadataRequestTopic,
+  type MetadataResponse,
   type MetadataResponseBroker,
-  type MetadataResponsePartition,
   type MetadataResponseTopic,
-  writeMetadataResponseTopic,
 } from "../../../protocol/generated/metadata.ts";
-import type { MetadataImage, PartitionRegistration, TopicImage } from "../metadata/image.ts";
+import type { MetadataImage } from "../metadata/image.ts";
 import { isInternalTopic, topicNameProblem } from "../metadata/topic-names.ts";
-import { anyAliveBroker, isReachable, leaderEndpoint, offlineReplicas } from "../metadata/topic-view.ts";
+import { anyAliveBroker } from "../metadata/topic-view.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
-import { encodeAhead, LARGE_ARRAY_LENGTH, orEncoded } from "./responses/large-arrays.ts";
+import { describePartitions, describeTopic, knownListing, listTopics } from "./metadata/topic-descriptions.ts";
+import { withEncodedArray } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { allows, inHandler } from "./security/access.ts";
 import { clusterOperationsFor, operationsOmitted, operationsOn } from "./security/authorized-operations.ts";
 
 const NO_CONTROLLER = -1;
-const NO_LEADER_ID = -1;
 const TOPIC_IDS_SINCE = 12;
 const AUTHORIZED_OPERATIONS_SINCE = 8;
 const CLUSTER_OPERATIONS_UNTIL = 10;
-const LISTENER_NOT_FOUND_SINCE = 6;
 
 export const metadata = api({
-  message: {
-    ...Metadata,
-    writeResponse: (to, response, version) =>
-      Metadata.writeResponse(to, { ...response, topics: orEncoded(to, response.topics) }, version),
-  } as typeof Metadata,
+  message: withEncodedArray(Metadata, "topics"),
   versions: [0, 13],
   listeners: ["broker"],
   access: [inHandler("TOPIC", "DESCRIBE"), inHandler("CLUSTER", "CREATE"), inHandler("TOPIC", "CREATE")],
@@ -65,41 +60,80 @@ export const metadata = api({
   },
   handle: (services, request, context) => {
     checkVersion(request, context.apiVersion);
+    const { topics } = request;
     const image = services.image();
-    const wantsOperations = context.apiVersion >= AUTHORIZED_OPERATIONS_SINCE;
-    const clusterOperations =
-      wantsOperations && context.apiVersion <= CLUSTER_OPERATIONS_UNTIL && request.includeClusterAuthorizedOperations;
-    const topics = topicsOf(services, image, request, context);
-    if (wantsOperations && request.includeTopicAuthorizedOperations) {
-      // An unknown id has no name to be authorized for.
-      for (const topic of topics) {
-        if (topic.name === null || topic.errorCode === code("TOPIC_AUTHORIZATION_FAILED")) continue;
-        topic.topicAuthorizedOperations = operationsOn(services, context, "TOPIC", topic.name);
-      }
+    if (topics !== null && (topics.length > 0 || context.apiVersion > 0)) {
+      return inSlices(services.clock, Metadata.name, namedTopics(services, image, request, topics, context));
     }
-    const response = {
-      throttleTimeMs: 0,
-      brokers: aliveBrokers(image, context.listener),
-      clusterId: services.clusterId,
-      controllerId: anyAliveBroker(image, services.random) ?? NO_CONTROLLER,
-      topics,
-      clusterAuthorizedOperations: clusterOperations ? clusterOperationsFor(services, context) : operationsOmitted,
-      errorCode: code("NONE"),
-    };
-    const count = topics.reduce((sum, topic) => sum + (partitionsOf(image, topic)?.size ?? 0), 0);
-    if (count < LARGE_ARRAY_LENGTH) {
-      atOnce(describePartitions(image, topics, context));
-      return response;
-    }
-    function* steps(): Steps<typeof response> {
-      yield* describePartitions(image, topics, context);
-      const perStep = Math.ceil((topics.length * LARGE_ARRAY_LENGTH) / count);
-      yield* encodeAhead(topics, perStep, (to, topic) => writeMetadataResponseTopic(to, topic, context.apiVersion));
-      return response;
-    }
-    return inSlices(services.clock, Metadata.name, steps());
+    const operations = operationsFor(services, request, context);
+    const known = services.authorizer || operations !== null ? null : knownListing(image, context);
+    if (known !== null) return responseOf(services, image, request, context, known);
+    // Large lists are made one after the other, so each finds the work of the one before it.
+    const waitsForOthers = image.topicsByName.size > SMALL_COUNT;
+    return respondInSlices(services.clock, context, allTopics(services, request, context), waitsForOthers);
   },
 });
+
+/** It reads the image only when it begins, so the requests that have waited share the newest. */
+function* allTopics(services: Services, request: MetadataRequest, context: RequestContext): Steps<MetadataResponse> {
+  const image = services.image();
+  const operations = operationsFor(services, request, context);
+  const known = services.authorizer || operations !== null ? null : knownListing(image, context);
+  const mayDescribe = (name: string): boolean => allows(services, context, "DESCRIBE", "TOPIC", name, true);
+  const topics = known ?? (yield* listTopics(image, context, mayDescribe, operations));
+  return responseOf(services, image, request, context, topics);
+}
+
+function* namedTopics(
+  services: Services,
+  image: MetadataImage,
+  request: MetadataRequest,
+  named: readonly MetadataRequestTopic[],
+  context: RequestContext,
+): Steps<MetadataResponse> {
+  const topics = topicsOf(services, image, named, request.allowAutoTopicCreation, context);
+  const operations = operationsFor(services, request, context);
+  yield* eachFew(operations === null ? [] : topics, (topic) => {
+    // An unknown id has no name to be authorized for.
+    if (topic.name === null || topic.errorCode === code("TOPIC_AUTHORIZATION_FAILED")) return;
+    topic.topicAuthorizedOperations = operations?.(topic.name) ?? operationsOmitted;
+  });
+  yield* describePartitions(image, topics, context);
+  return responseOf(services, image, request, context, topics);
+}
+
+/** Null unless the client has asked for its authorized operations on the topics. */
+function operationsFor(
+  services: Services,
+  request: MetadataRequest,
+  context: RequestContext,
+): ((topic: string) => number) | null {
+  if (context.apiVersion < AUTHORIZED_OPERATIONS_SINCE || !request.includeTopicAuthorizedOperations) return null;
+  return (topic) => operationsOn(services, context, "TOPIC", topic);
+}
+
+function responseOf(
+  services: Services,
+  image: MetadataImage,
+  request: MetadataRequest,
+  context: RequestContext,
+  topics: MetadataResponseTopic[],
+): MetadataResponse {
+  const { apiVersion } = context;
+  const clusterOperations =
+    apiVersion >= AUTHORIZED_OPERATIONS_SINCE &&
+    apiVersion <= CLUSTER_OPERATIONS_UNTIL &&
+    request.includeClusterAuthorizedOperations;
+  return {
+    throttleTimeMs: 0,
+    brokers: aliveBrokers(image, context.listener),
+    clusterId: services.clusterId,
+    controllerId: anyAliveBroker(image, services.random) ?? NO_CONTROLLER,
+    topics,
+    clusterAuthorizedOperations: clusterOperations ? clusterOperationsFor(services, context) : operationsOmitted,
+    errorCode: code("NONE"),
+  };
+}
 
 function checkVersion({ topics }: MetadataRequest, version: number): void {
   if (topics === null || version >= TOPIC_IDS_SINCE) return;
@@ -117,21 +151,18 @@ function checkVersion({ topics }: MetadataRequest, version: number): void {
 function topicsOf(
   services: Services,
   image: MetadataImage,
-  { topics, allowAutoTopicCreation }: MetadataRequest,
+  topics: readonly MetadataRequestTopic[],
+  allowAutoTopicCreation: boolean,
   context: RequestContext,
 ): MetadataResponseTopic[] {
-  const mayDescribe = (name: string, quiet: boolean) => allows(services, context, "DESCRIBE", "TOPIC", name, quiet);
+  const mayDescribe = (name: string) => allows(services, context, "DESCRIBE", "TOPIC", name);
   const denied = (name: string | null, id: string) => failedTopic(code("TOPIC_AUTHORIZATION_FAILED"), name, id, false);
-  if (topics === null || (topics.length === 0 && context.apiVersion === 0)) {
-    const visible = [...image.topicsByName.values()].filter(({ name }) => mayDescribe(name, true));
-    return mutableHashOrder(visible, ({ name }) => javaHash(name)).map(describeTopic);
-  }
   const ids = distinct(topics.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID));
   if (ids.length > 0) {
     return ids.map((id) => {
       const topic = image.topicsById.get(id);
       if (topic === undefined) return failedTopic(code("UNKNOWN_TOPIC_ID"), null, id, false);
-      return mayDescribe(topic.name, false) ? describeTopic(topic) : denied(null, id);
+      return mayDescribe(topic.name) ? describeTopic(topic) : denied(null, id);
     });
   }
   const found: MetadataResponseTopic[] = [];
@@ -139,7 +170,7 @@ function topicsOf(
   const rejected: MetadataResponseTopic[] = [];
   for (const name of scalaSetOrder(distinct(topics.map(givenName)), javaHash)) {
     const topic = image.topicsByName.get(name);
-    if (!mayDescribe(name, false)) rejected.push(denied(name, ZERO_UUID));
+    if (!mayDescribe(name)) rejected.push(denied(name, ZERO_UUID));
     else if (topic === undefined) missing.push(name);
     else found.push(describeTopic(topic));
   }
@@ -187,66 +218,6 @@ function failedTopic(
   isInternal: boolean,
 ): MetadataResponseTopic {
   return { errorCode, name, topicId, isInternal, partitions: [], topicAuthorizedOperations: operationsOmitted };
-}
-
-/** `describePartitions` fills in the partitions. */
-function describeTopic(topic: TopicImage): MetadataResponseTopic {
-  return {
-    errorCode: code("NONE"),
-    name: topic.name,
-    topicId: topic.id,
-    isInternal: isInternalTopic(topic.name),
-    partitions: [],
-    topicAuthorizedOperations: operationsOmitted,
-  };
-}
-
-function partitionsOf(image: MetadataImage, { errorCode, topicId }: MetadataResponseTopic) {
-  return errorCode === code("NONE") ? image.topicsById.get(topicId)?.partitions : undefined;
-}
-
-function* describePartitions(
-  image: MetadataImage,
-  topics: readonly MetadataResponseTopic[],
-  context: RequestContext,
-): Steps {
-  let count = 0;
-  for (const topic of topics) {
-    for (const [index, partition] of partitionsOf(image, topic) ?? []) {
-      topic.partitions.push(describePartition(image, index, partition, context));
-      if (++count % LARGE_ARRAY_LENGTH === 0) yield;
-    }
-  }
-}
-
-function describePartition(
-  image: MetadataImage,
-  partitionIndex: number,
-  partition: PartitionRegistration,
-  { apiVersion, listener }: RequestContext,
-): MetadataResponsePartition {
-  // In v0 an offline replica is an error. Later clients see that its broker is missing from the broker list.
-  const visible = (ids: readonly number[]) =>
-    apiVersion === 0 ? ids.filter((id) => isReachable(image, id, listener)) : [...ids];
-  const replicaNodes = visible(partition.replicas);
-  const isrNodes = visible(partition.isr);
-  const hasLeader = leaderEndpoint(image, partition, listener) !== undefined;
-  const complete = replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
-  const withLeader = complete ? code("NONE") : code("REPLICA_NOT_AVAILABLE");
-  return {
-    errorCode: hasLeader ? withLeader : noLeaderError(image, partition, apiVersion),
-    partitionIndex,
-    leaderId: hasLeader ? partition.leader : NO_LEADER_ID,
-    leaderEpoch: partition.leaderEpoch,
-    replicaNodes,
-    isrNodes,
-    offlineReplicas: offlineReplicas(image, partition, listener),
-  };
-}
-
-function noLeaderError(image: MetadataImage, { leader }: PartitionRegistration, version: number): number {
-  const lacksListener = image.brokers.has(leader) && version >= LISTENER_NOT_FOUND_SINCE;
-  return code(lacksListener ? "LISTENER_NOT_FOUND" : "LEADER_NOT_AVAILABLE");
 }
 
 function aliveBrokers(image: MetadataImage, listener: string): MetadataResponseBroker[] {

@@ -4,19 +4,23 @@
  * Errors: COORDINATOR_NOT_AVAILABLE, COORDINATOR_LOAD_IN_PROGRESS.
  */
 
+import type { Steps } from "../../../base/slices.ts";
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
 import {
   ListGroups,
   type ListGroupsRequest,
   type ListGroupsResponse,
+  writeListedGroup,
 } from "../../../protocol/generated/list-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
+import { filterAndEncode, withEncodedArray } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { allows, inHandler } from "./security/access.ts";
 
 export const listGroups = api({
-  message: ListGroups,
+  message: withEncodedArray(ListGroups, "groups"),
   versions: [0, 5],
   listeners: ["broker"],
   access: [inHandler("CLUSTER", "DESCRIBE"), inHandler("GROUP", "DESCRIBE")],
@@ -32,10 +36,14 @@ function authorized(
   context: RequestContext,
   next: Next<ListGroupsRequest, ListGroupsResponse>,
 ): MaybePromise<ListGroupsResponse> {
-  const listed = next(request);
-  if (allows(services, context, "DESCRIBE", "CLUSTER", CLUSTER_NAME, true)) return listed;
-  return andThen(listed, (response) => ({
-    ...response,
-    groups: response.groups.filter(({ groupId }) => allows(services, context, "DESCRIBE", "GROUP", groupId, true)),
-  }));
+  const seesAll = allows(services, context, "DESCRIBE", "CLUSTER", CLUSTER_NAME, true);
+  function* steps(listed: ListGroupsResponse): Steps<ListGroupsResponse> {
+    const groups = yield* filterAndEncode(
+      listed.groups,
+      ({ groupId }) => seesAll || allows(services, context, "DESCRIBE", "GROUP", groupId, true),
+      (to, group) => writeListedGroup(to, group, context.apiVersion),
+    );
+    return { ...listed, groups };
+  }
+  return andThen(next(request), (listed) => respondInSlices(services.clock, context, steps(listed)));
 }

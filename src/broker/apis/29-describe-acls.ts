@@ -3,17 +3,26 @@
  * authorizer it returns SECURITY_DISABLED, as Kafka does: MirrorMaker treats that as "no ACLs", but fails if the API is
  * missing.
  */
+
 import { NameMap } from "../../../base/name-map.ts";
+import { eachFew, type Steps } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
-import { DescribeAcls, type DescribeAclsResource } from "../../../protocol/generated/describe-acls.ts";
+import {
+  DescribeAcls,
+  type DescribeAclsResource,
+  type DescribeAclsResponse,
+  writeDescribeAclsResource,
+} from "../../../protocol/generated/describe-acls.ts";
 import { type AclFilter, matches } from "../metadata/acl-filter.ts";
 import type { AclImage } from "../metadata/image.ts";
 import { api, closeConnection } from "./handler/api.ts";
 import { customMessage } from "./responses/error-messages.ts";
+import { filterAndEncode, withEncodedArray } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { onCluster } from "./security/access.ts";
 
 export const describeAcls = api({
-  message: DescribeAcls,
+  message: withEncodedArray(DescribeAcls, "resources"),
   versions: [1, 3],
   listeners: ["broker", "controller"],
   access: [onCluster("DESCRIBE")],
@@ -23,11 +32,10 @@ export const describeAcls = api({
     errorMessage: customMessage(errorCode, message),
     resources: [],
   }),
-  handle: ({ image, authorizer }, filter) => {
+  handle: ({ image, authorizer, clock }, filter, context) => {
     if (isUnknown(filter)) return closeConnection;
     if (!authorizer) throw new KafkaError("SECURITY_DISABLED", "No Authorizer is configured on the broker");
-    const acls = [...image().acls.values()].filter((acl) => matches(filter, acl));
-    return { throttleTimeMs: 0, errorCode: 0, errorMessage: "", resources: byResource(acls) };
+    return respondInSlices(clock, context, described(image().acls.values(), filter, context.apiVersion));
   },
 });
 
@@ -36,13 +44,20 @@ export function isUnknown({ resourceTypeFilter, patternTypeFilter, operation, pe
   return [resourceTypeFilter, patternTypeFilter, operation, permissionType].includes(0);
 }
 
-function byResource(acls: readonly AclImage[]): DescribeAclsResource[] {
-  const resources = new NameMap<DescribeAclsResource>();
-  for (const { resourceType, resourceName, patternType, principal, host, operation, permissionType } of acls) {
+function* described(acls: Iterable<AclImage>, filter: AclFilter, version: number): Steps<DescribeAclsResponse> {
+  const byResource = new NameMap<DescribeAclsResource>();
+  yield* eachFew(acls, (acl) => {
+    if (!matches(filter, acl)) return;
+    const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
     const key = `${resourceType} ${patternType} ${resourceName}`;
-    const resource = resources.get(key) ?? { resourceType, resourceName, patternType, acls: [] };
-    resources.set(key, resource);
+    const resource = byResource.get(key) ?? { resourceType, resourceName, patternType, acls: [] };
+    byResource.set(key, resource);
     resource.acls.push({ principal, host, operation, permissionType });
-  }
-  return [...resources.values()];
+  });
+  const resources = yield* filterAndEncode(
+    byResource.values(),
+    () => true,
+    (to, each) => writeDescribeAclsResource(to, each, version),
+  );
+  return { throttleTimeMs: 0, errorCode: 0, errorMessage: "", resources };
 }

@@ -2,10 +2,11 @@
  * DescribeLogDirs (key 35), v1-5: the partitions in each log directory. v2 flexible, v3 error code, v4 space (KIP-827),
  * v5 cordoned (KIP-1066). The result of a failed directory is KAFKA_STORAGE_ERROR.
  */
+
 import { javaHash } from "../../../base/java-hash.ts";
 import { NameMap, NameSet, type Names } from "../../../base/name-map.ts";
-import { hashTrieOrder } from "../../../base/scala-order.ts";
-import type { Steps } from "../../../base/slices.ts";
+import { hashTrieOrderSteps } from "../../../base/scala-order.ts";
+import { eachFew, type Steps } from "../../../base/slices.ts";
 import { code } from "../../../protocol/errors.ts";
 import {
   DescribeLogDirs,
@@ -13,26 +14,34 @@ import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
   type DescribeLogDirsResult,
+  writeDescribeLogDirsTopic,
 } from "../../../protocol/generated/describe-log-dirs.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
-import { LOGS_PER_STEP } from "../../../storage/log-dir/open-logs.ts";
 import { isCordoned } from "../config/cordoned.ts";
 import { supports } from "../metadata/features.ts";
 import { errorCodeOf } from "../partition/error-codes.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import { api } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
+import { filterAndEncode, orEncoded } from "./responses/large-arrays.ts";
 import { respondInSlices } from "./responses/sliced-response.ts";
 import { onCluster } from "./security/access.ts";
 
 export const describeLogDirs = api({
-  message: DescribeLogDirs,
+  message: {
+    ...DescribeLogDirs,
+    writeResponse: (to, response, version) => {
+      const results = response.results.map((result) => ({ ...result, topics: orEncoded(to, result.topics) }));
+      DescribeLogDirs.writeResponse(to, { ...response, results }, version);
+    },
+  } as typeof DescribeLogDirs,
   versions: [1, 5],
   listeners: ["broker"],
   access: [onCluster("DESCRIBE")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, results: [] }),
-  handle: (services, request, context) => respondInSlices(services.clock, context, describeAll(services, request)),
+  handle: (services, request, context) =>
+    respondInSlices(services.clock, context, describeAll(services, request, context.apiVersion)),
   forward: (_, request, __, send) => send(request),
 });
 
@@ -65,12 +74,13 @@ function contentsOf(replicas: ReplicaManager, directory: LogDirectory): Contents
 function* describeAll(
   { replicas, config, image }: Services,
   request: DescribeLogDirsRequest,
+  version: number,
 ): Steps<DescribeLogDirsResponse> {
   const wanted = wantedPartitions(request);
   const canCordon = supports.cordonedDirectories(image().features.metadataVersion ?? 0);
   const results: DescribeLogDirsResult[] = [];
   for (const contents of replicas.directories.map((directory) => contentsOf(replicas, directory))) {
-    const result = yield* describe(replicas, contents, wanted);
+    const result = yield* describe(replicas, contents, wanted, version);
     results.push({ ...result, isCordoned: canCordon && result.errorCode === 0 && isCordoned(config, result.logDir) });
   }
   return { throttleTimeMs: 0, errorCode: 0, results };
@@ -80,6 +90,7 @@ function* describe(
   replicas: ReplicaManager,
   { directory, logs, futures }: Contents,
   wanted: ReadonlyMap<string, Names<number>> | null,
+  version: number,
 ): Steps<DescribeLogDirsResult> {
   if (directory.offline !== null) return failed(directory, code("KAFKA_STORAGE_ERROR"));
   try {
@@ -90,21 +101,20 @@ function* describe(
       byTopic.get(topic) ?? byTopic.getOrInsert(topic, []);
     const isWanted = (topic: string, partition: number): boolean =>
       wanted === null || wanted.get(topic)?.has(partition) === true;
-    for (const [n, log] of logs.entries()) {
+    yield* eachFew(logs, (log) => {
       const partitions = partitionsOf(log.topic);
-      if (isWanted(log.topic, log.partition)) {
-        const offsetLag = lagOf(replicas, log);
-        partitions.push({ partitionIndex: log.partition, partitionSize: log.sizeBytes, offsetLag, isFutureKey: false });
-      }
-      if ((n + 1) % LOGS_PER_STEP === 0) yield;
-    }
-    for (const partitions of byTopic.values()) partitions.sort((a, b) => a.partitionIndex - b.partitionIndex);
+      if (!isWanted(log.topic, log.partition)) return;
+      const offsetLag = lagOf(replicas, log);
+      partitions.push({ partitionIndex: log.partition, partitionSize: log.sizeBytes, offsetLag, isFutureKey: false });
+    });
+    yield* eachFew(byTopic.values(), (partitions) => partitions.sort((a, b) => a.partitionIndex - b.partitionIndex));
     for (const [topic, future] of futures) if (isWanted(topic, future.partitionIndex)) partitionsOf(topic).push(future);
-    if (logs.length >= LOGS_PER_STEP) yield;
-    const topics = hashTrieOrder([...byTopic.keys()], javaHash)
-      .map((name) => ({ name, partitions: partitionsOf(name) }))
-      .filter(({ partitions }) => partitions.length > 0);
-    if (logs.length >= LOGS_PER_STEP) yield;
+    const names = yield* hashTrieOrderSteps([...byTopic.keys()], javaHash);
+    const topics = yield* filterAndEncode(
+      names.values().map((name) => ({ name, partitions: partitionsOf(name) })),
+      ({ partitions }) => partitions.length > 0,
+      (to, topic) => writeDescribeLogDirsTopic(to, topic, version),
+    );
     if (directory.offline !== null) return failed(directory, code("KAFKA_STORAGE_ERROR"));
     return { errorCode: 0, logDir: directory.path, topics, totalBytes, usableBytes, isCordoned: false };
   } catch (cause) {

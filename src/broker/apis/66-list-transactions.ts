@@ -4,18 +4,22 @@
  * Errors: COORDINATOR_LOAD_IN_PROGRESS while any partition is loading, INVALID_REGULAR_EXPRESSION.
  */
 
+import type { Steps } from "../../../base/slices.ts";
 import {
   ListTransactions,
   type ListTransactionsRequest,
   type ListTransactionsResponse,
+  writeTransactionState,
 } from "../../../protocol/generated/list-transactions.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
+import { filterAndEncode, withEncodedArray } from "./responses/large-arrays.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
 import { allows, inHandler } from "./security/access.ts";
 
 export const listTransactions = api({
-  message: ListTransactions,
+  message: withEncodedArray(ListTransactions, "transactionStates"),
   versions: [0, 2],
   listeners: ["broker"],
   access: [inHandler("TRANSACTIONAL_ID", "DESCRIBE")],
@@ -31,10 +35,13 @@ function authorized(
   context: RequestContext,
   next: Next<ListTransactionsRequest, ListTransactionsResponse>,
 ): MaybePromise<ListTransactionsResponse> {
-  if (!services.authorizer) return next(request);
-  const mayDescribe = (id: string) => allows(services, context, "DESCRIBE", "TRANSACTIONAL_ID", id);
-  return andThen(next(request), (listed) => ({
-    ...listed,
-    transactionStates: listed.transactionStates.filter(({ transactionalId }) => mayDescribe(transactionalId)),
-  }));
+  function* steps(listed: ListTransactionsResponse): Steps<ListTransactionsResponse> {
+    const transactionStates = yield* filterAndEncode(
+      listed.transactionStates,
+      ({ transactionalId }) => allows(services, context, "DESCRIBE", "TRANSACTIONAL_ID", transactionalId),
+      (to, state) => writeTransactionState(to, state, context.apiVersion),
+    );
+    return { ...listed, transactionStates };
+  }
+  return andThen(next(request), (listed) => respondInSlices(services.clock, context, steps(listed)));
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { errorName } from "../../../protocol/errors.ts";
 import type { ListConfigResourcesResponse } from "../../../protocol/generated/list-config-resources.ts";
 import { applyRecords } from "../metadata/apply.ts";
@@ -16,7 +17,7 @@ const image = applyRecords(emptyImage(), [
 ]);
 
 function list(resourceTypes: number[], apiVersion: number): [string, [number, string][]] {
-  const services = { image: () => image } as unknown as Services;
+  const services = { image: () => image, clock: new FakeClock() } as unknown as Services;
   const context = { apiVersion, listener: "PLAINTEXT" } as unknown as RequestContext;
   const reply = listConfigResources.handle(services, { resourceTypes }, context) as ListConfigResourcesResponse;
   return [

@@ -4,7 +4,9 @@
  * Top-level errors: INVALID_REQUEST for a cursor outside the requested topics or below 0; per topic:
  * UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION. As Kafka's DescribeTopicPartitionsRequestHandler.
  */
+import { compareText } from "../../../base/compare-text.ts";
 import { NameSet } from "../../../base/name-map.ts";
+import { eachFew, type Steps, sortSteps } from "../../../base/slices.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import {
@@ -17,8 +19,10 @@ import {
 import type { MetadataImage, PartitionRegistration, TopicImage } from "../metadata/image.ts";
 import { isInternalTopic, topicNameProblem } from "../metadata/topic-names.ts";
 import { leaderEndpoint, offlineReplicas } from "../metadata/topic-view.ts";
-import { api } from "./handler/api.ts";
-import { forbidden, inHandler, itself, without } from "./security/access.ts";
+import { api, type RequestContext } from "./handler/api.ts";
+import type { Services } from "./handler/services.ts";
+import { respondInSlices } from "./responses/sliced-response.ts";
+import { allows, inHandler } from "./security/access.ts";
 import { operationsOmitted, operationsOn } from "./security/authorized-operations.ts";
 
 export const describeTopicPartitions = api({
@@ -38,20 +42,30 @@ export const describeTopicPartitions = api({
     })),
     nextCursor: null,
   }),
-  handle: (services, request, context) => {
-    const limit = Math.min(services.config.get("max.request.partition.size.limit"), request.responsePartitionLimit);
-    const image = services.image();
-    const names = namesFromCursor(image, request);
-    const isAll = request.topics.length === 0;
-    const denied = forbidden(services, context, "DESCRIBE", "TOPIC", names, itself, isAll);
-    const response = page(image, request, without(names, denied, itself), Math.max(limit, 1), context.listener);
-    for (const topic of response.topics) {
-      topic.topicAuthorizedOperations = operationsOn(services, context, "TOPIC", topic.name as string);
-    }
-    if (!isAll) for (const name of denied) response.topics.push(deniedTopic(name));
-    return response;
-  },
+  handle: (services, request, context) =>
+    respondInSlices(services.clock, context, described(services, request, context)),
 });
+
+function* described(
+  services: Services,
+  request: DescribeTopicPartitionsRequest,
+  context: RequestContext,
+): Steps<DescribeTopicPartitionsResponse> {
+  const limit = Math.min(services.config.get("max.request.partition.size.limit"), request.responsePartitionLimit);
+  const image = services.image();
+  const isAll = request.topics.length === 0;
+  const allowed: string[] = [];
+  const denied: string[] = [];
+  yield* eachFew(yield* namesFromCursor(image, request), (name) => {
+    (allows(services, context, "DESCRIBE", "TOPIC", name, isAll) ? allowed : denied).push(name);
+  });
+  const response = page(image, request, allowed, Math.max(limit, 1), context.listener);
+  yield* eachFew(response.topics, (topic) => {
+    topic.topicAuthorizedOperations = operationsOn(services, context, "TOPIC", topic.name as string);
+  });
+  if (!isAll) for (const name of denied) response.topics.push(deniedTopic(name));
+  return response;
+}
 
 function page(
   image: MetadataImage,
@@ -87,9 +101,10 @@ function page(
 }
 
 /** In order, from the topic of the cursor on. */
-function namesFromCursor(image: MetadataImage, { topics, cursor }: DescribeTopicPartitionsRequest): string[] {
-  const requested = topics.length === 0 ? [...image.topicsByName.keys()] : topics.map(({ name }) => name);
-  const names = new NameSet(requested.filter((name) => name >= (cursor?.topicName ?? "")));
+function* namesFromCursor(image: MetadataImage, { topics, cursor }: DescribeTopicPartitionsRequest): Steps<string[]> {
+  const requested = topics.length === 0 ? image.topicsByName.keys() : topics.map(({ name }) => name);
+  const names = new NameSet();
+  yield* eachFew(requested, (name) => name >= (cursor?.topicName ?? "") && names.add(name));
   if (cursor !== null && topics.length > 0 && !names.has(cursor.topicName)) {
     const message = `DescribeTopicPartitionsRequest topic list should contain the cursor topic: ${cursor.topicName}`;
     throw new KafkaError("INVALID_REQUEST", message);
@@ -98,7 +113,7 @@ function namesFromCursor(image: MetadataImage, { topics, cursor }: DescribeTopic
     const at = `Cursor(topicName='${cursor.topicName}', partitionIndex=${cursor.partitionIndex})`;
     throw new KafkaError("INVALID_REQUEST", `DescribeTopicPartitionsRequest cursor partition must be valid: ${at}`);
   }
-  return [...names].sort();
+  return yield* sortSteps([...names], compareText);
 }
 
 function describeTopic(

@@ -8,6 +8,8 @@ export interface HostOptions {
   readonly writer: PartitionWriter;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** As `Work.released`. */
+  readonly released?: ((bytes: number) => void) | undefined;
   /** How long a response waits for its records to be committed. */
   readonly writeTimeoutMs: () => number;
   /** The most bytes that loading reads and applies in one turn of the event loop. */

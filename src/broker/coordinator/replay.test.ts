@@ -1,7 +1,10 @@
 import { describe, expect, test } from "bun:test";
+import { atOnce } from "../../../base/slices.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
-import { replay } from "./replay.ts";
+import { replay as replaySteps } from "./replay.ts";
 import { utf8, ValuesShard } from "./testing/values-world.ts";
+
+const replay = (...args) => atOnce(replaySteps(...args));
 
 describe("replay", () => {
   /** One uncompressed message of magic 1. */

@@ -1,4 +1,5 @@
 /** Replays the batches of a coordinator partition into its shard, in log order. */
+import type { Steps } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import { controlTypes } from "../../../protocol/records/builder.ts";
@@ -12,37 +13,40 @@ export interface Replayed {
   readonly records: number;
 }
 
-/** Applies whole batches, and calls `applied` after each with the next offset. */
-export function replay<State, Event>(
+/** Applies whole batches, a record in each step, and calls `applied` after each batch with the next offset. */
+export function* replay<State, Event>(
   shard: Shard<State, Event>,
   bytes: Uint8Array,
   fromOffset: number,
   applied: (nextOffset: number) => void,
-): Replayed {
+): Steps<Replayed> {
   const cursor = new RecordCursor();
+  const positions: number[] = [];
+  forEachBatch(bytes, (at) => void positions.push(at));
   let nextOffset = fromOffset;
   let records = 0;
-  forEachBatch(bytes, (at) => {
+  for (const at of positions) {
     if (batch.magic(bytes, at) === 2) {
-      records += applyBatch(shard, cursor, bytes, at, fromOffset);
+      records += yield* applyBatch(shard, cursor, bytes, at, fromOffset);
       nextOffset = batch.lastOffset(bytes, at) + 1;
     } else {
       records += applyLegacy(shard, bytes, at, fromOffset);
       nextOffset = batch.baseOffset(bytes, at) + 1; // a legacy message set has its last offset in this field
+      yield;
     }
     applied(nextOffset);
-  });
+  }
   return { nextOffset, records };
 }
 
 /** Skips the records below `fromOffset`: a read may begin inside a batch that is already partly applied. */
-function applyBatch<State, Event>(
+function* applyBatch<State, Event>(
   shard: Shard<State, Event>,
   cursor: RecordCursor,
   bytes: Uint8Array,
   at: number,
   fromOffset: number,
-): number {
+): Steps<number> {
   const producerId = batch.producerId(bytes, at);
   const isControl = batch.isControl(bytes, at);
   let records = 0;
@@ -53,6 +57,7 @@ function applyBatch<State, Event>(
     if (isControl) applyControl(shard, key, producerId);
     else shard.apply({ offset: cursor.offset, producerId, key, value: cursor.value() });
     records++;
+    yield;
   }
   cursor.close();
   return records;

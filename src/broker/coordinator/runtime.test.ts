@@ -365,10 +365,7 @@ describe("leading and losing a partition", () => {
     const reply = world.put("a", "2");
     world.clock.endTurn();
     expect(await errorOf(reply)).toBe("NOT_COORDINATOR");
-    for (let i = 0; i < 10; i++) {
-      await Promise.resolve();
-      world.clock.advance(0);
-    }
+    await new Promise(setImmediate);
     world.log.commit();
     expect(world.committed()).toEqual({ a: "2@2", b: "9@1" });
   });

@@ -3,9 +3,11 @@
  * turn as one batch, and withholds responses until the batch is committed. If an append fails, the state reverts to
  * that of the log, and every operation that depended on the lost records fails.
  */
+
 import { assert } from "../../../base/assert.ts";
 import type { Cancel } from "../../../base/ports.ts";
-import { sleep } from "../../../base/sleep.ts";
+import { schedulerOf } from "../../../base/scheduler.ts";
+import { Slices } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { RecordBatchBuilder } from "../../../protocol/records/builder.ts";
 import { errorNameOf } from "./errors.ts";
@@ -22,7 +24,7 @@ import {
   type TransactionEnd,
 } from "./outcome.ts";
 import type { AppendTransaction } from "./partition-writer.ts";
-import { replay } from "./replay.ts";
+import { type Replayed, replay } from "./replay.ts";
 import { Timers } from "./timers.ts";
 
 export type MaybePromise<T> = T | Promise<T>;
@@ -39,6 +41,10 @@ export interface HostEvents<State, Event, S extends Shard<State, Event>> {
 export type HostStatus = "loading" | "active" | "failed" | "closed";
 
 const noop = (): void => {};
+/** What encoding and applying a record counts toward the budget of a turn. */
+const RECORD_STEPS = 4;
+/** About the memory of what a tombstone deletes. */
+const ENTRY_BYTES = 200;
 const BATCH_CAPACITY_BYTES = 512;
 /** A timer whose write failed fires again after this time, as in Kafka. */
 const RETRY_MS = 500;
@@ -77,7 +83,7 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
     this.events = events;
     this.writtenState = shard.state;
     this.committedState = shard.state;
-    this.timers = new Timers(options.clock, (event, key) => this.fire(event, key));
+    this.timers = new Timers(options.clock, (event, key) => this.fire(event, key), `timers of ${options.topic}`);
   }
 
   /** Replays the partition. Resolves when the shard is active or has failed; never rejects. */
@@ -235,16 +241,21 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
     const { writer, topic, clock } = this.options;
     let offset = writer.range(topic, this.partition).startOffset;
     let records = 0;
+    const slices = new Slices(clock, `loading ${topic}`);
     while (this.status === "loading") {
       const { endOffset, highWatermark } = writer.range(topic, this.partition);
       if (offset >= endOffset) break;
       const bytes = await writer.read(topic, this.partition, offset, this.options.loadBytesMax());
-      if (this.status !== "loading") break;
-      const slice = replay(this.shard, bytes, offset, (nextOffset) => this.loadedTo(nextOffset, highWatermark));
-      if (slice.nextOffset === offset) break; // compaction removed the rest of the log
-      offset = slice.nextOffset;
-      records += slice.records;
-      await sleep(clock, 0); // yields to the event loop
+      const steps = replay(this.shard, bytes, offset, (nextOffset) => this.loadedTo(nextOffset, highWatermark));
+      let step: IteratorResult<void, Replayed> | null = null;
+      while (!step?.done) {
+        await slices.next(); // also after the read, because fifty partitions may be loading
+        if (this.status !== "loading") return records;
+        step = slices.run(steps);
+      }
+      if (step.value.nextOffset === offset) break; // compaction removed the rest of the log
+      offset = step.value.nextOffset;
+      records += step.value.records;
     }
     this.endOffset = Math.max(offset, this.status === "loading" ? writer.range(topic, this.partition).endOffset : 0);
     return records;
@@ -290,6 +301,7 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
   private runInternal(operation: () => Outcome<void, Event>, undone: (error: unknown) => void = noop): void {
     try {
       const outcome = operation();
+      schedulerOf(this.options.clock).charge(RECORD_STEPS * outcome.records.length);
       this.applyEffects(outcome);
       if (this.status !== "active") return;
       // A failed write reverts the records that were applied to the shard. Records of an outcome with `after` are not
@@ -348,6 +360,7 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
         const batch = this.openBatch();
         if (outcome.after === null) this.shard.apply({ ...record, offset: batch.nextOffset, producerId: -1 });
         batch.builder.append(nowMs, record.key, record.value);
+        if (record.value === null) this.options.released?.(ENTRY_BYTES);
         batch.nextOffset++;
       }
     } catch (error) {

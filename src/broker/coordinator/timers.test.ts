@@ -7,6 +7,7 @@ import { Timers } from "./timers.ts";
 /** Fires due timers only when the test says so, to model a paused process. */
 class StoppableClock implements Clock {
   private ticks = 0;
+  private readonly endings: (() => void)[] = [];
   private due: { readonly atMs: number; readonly fire: () => void }[] = [];
 
   nowMs(): number {
@@ -22,9 +23,12 @@ class StoppableClock implements Clock {
       this.due = this.due.filter((other) => other !== timer);
     };
   }
-  turnEnd(): void {}
+  turnEnd(run: () => void): void {
+    this.endings.push(run);
+  }
 
   pass(ms: number): void {
+    for (const run of this.endings.splice(0)) run();
     this.ticks += ms;
     const now = this.due.filter(({ atMs }) => atMs <= this.ticks);
     this.due = this.due.filter(({ atMs }) => atMs > this.ticks);

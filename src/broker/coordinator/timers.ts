@@ -2,14 +2,18 @@
  * The timers of one shard, by key. Setting a key again replaces its timer. Postponing a deadline, as every heartbeat
  * does, creates no clock timer: the existing one fires, sees the later deadline and is set again.
  */
+
 import { NameMap } from "../../../base/name-map.ts";
 import type { Cancel, Clock } from "../../../base/ports.ts";
+import { BACKGROUND, schedulerOf, type WorkKind } from "../../../base/scheduler.ts";
 import type { TimerChange } from "./outcome.ts";
 
 /** A timer that fires this late shows that the process was paused or stalled. */
 const STALLED_MS = 1_000;
 /** The default heartbeat interval of clients. */
 const HEARTBEAT_MS = 3_000;
+
+const TIMER_STEPS = 4;
 
 interface Armed<Event> {
   event: Event;
@@ -21,10 +25,12 @@ interface Armed<Event> {
 
 export class Timers<Event> {
   private readonly clock: Clock;
+  private readonly kind: WorkKind;
   private readonly fire: (event: Event, key: string) => void;
   private readonly armed = new NameMap<Armed<Event>>();
 
-  constructor(clock: Clock, fire: (event: Event, key: string) => void) {
+  constructor(clock: Clock, fire: (event: Event, key: string) => void, work = "coordinator timers") {
+    this.kind = { name: work, priority: BACKGROUND, steps: TIMER_STEPS };
     this.clock = clock;
     this.fire = fire;
   }
@@ -80,7 +86,15 @@ export class Timers<Event> {
       this.arm(key, timer.event, nowMs + HEARTBEAT_MS, HEARTBEAT_MS);
       return;
     }
-    this.armed.delete(key);
-    this.fire(timer.event, key);
+    // Thousands of sessions may expire together. A heartbeat can still postpone a timer that waits for the scheduler.
+    schedulerOf(this.clock).run(this.kind, () => {
+      if (this.armed.get(key) !== timer) return;
+      const postponedMs = timer.deadlineMs - this.clock.ticksMs();
+      if (postponedMs > 0) this.arm(key, timer.event, timer.deadlineMs, postponedMs);
+      else {
+        this.armed.delete(key);
+        this.fire(timer.event, key);
+      }
+    });
   }
 }

@@ -13,7 +13,8 @@ import { groupTombstones as streamsTombstones } from "./streams/records.ts";
 import { cancelDelay } from "./streams/timers.ts";
 
 /** Groups checked for expired offsets before yielding to the event loop. */
-const groupsPerSlice = 100;
+const groupsPerSlice = 20;
+const tombstonesPerSlice = 128;
 
 export function deleteGroup(context: OperationContext, state: GroupState, groupId: string): DeletableGroupResult {
   const error = deletionError(state, groupId);
@@ -46,21 +47,29 @@ function tombstonesOf(state: GroupState, groupId: string): ShardRecord[] {
 }
 
 /** Checks one slice of the groups and schedules the next. A null `groupIds` starts a new pass. */
-export function expireGroups(context: OperationContext, state: GroupState, groupIds: Iterator<string> | null): void {
+export function expireGroups(
+  context: OperationContext,
+  state: GroupState,
+  groupIds: Iterator<string> | null,
+  removedBefore = 0,
+): void {
   const remaining = groupIds ?? idsOf(state);
   let next = remaining.next();
   for (let checked = 1; next.done !== true; checked++) {
     const isShared = state.shareGroups.has(next.value); // its type changed since the pass started
     const hasNoOffsets = !isShared && expireOffsets(context, state, next.value);
     if (hasNoOffsets && deletionError(state, next.value) === null) deleteEmptyGroup(context, state, next.value);
-    if (checked === groupsPerSlice) break;
+    if (checked === groupsPerSlice || context.draft.recordsCount >= tombstonesPerSlice) break;
     next = remaining.next();
   }
-  if (context.draft.recordsCount > 0)
-    context.log.info(`Removed ${context.draft.recordsCount} expired offsets and groups`);
+  const removed = removedBefore + context.draft.recordsCount;
   context.draft.splittable();
-  if (next.done === true) scheduleExpiry(context);
-  else context.draft.setTimer(expireOffsetsKey, 0, { type: "expireOffsets", groupIds: remaining });
+  if (next.done !== true) {
+    context.draft.setTimer(expireOffsetsKey, 0, { type: "expireOffsets", groupIds: remaining, removed });
+    return;
+  }
+  if (removed > 0) context.log.info(`Removed ${removed} expired offsets and groups`);
+  scheduleExpiry(context);
 }
 
 export function scheduleExpiry(context: OperationContext): void {

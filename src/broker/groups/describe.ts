@@ -47,40 +47,31 @@ export function describeError(groupId: string, errorCode: number, errorMessage: 
 }
 
 /** An empty filter matches every group. States and types are case-insensitive. */
-export function listGroups(
-  state: GroupState,
+export function groupFilter(
   statesFilter: readonly string[],
   typesFilter: readonly string[],
-): ListedGroup[] {
+): (group: ListedGroup) => boolean {
   const states = new NameSet(statesFilter.map((name) => name.toLowerCase().trim()));
   const types = new NameSet(typesFilter.map((name) => name.toLowerCase()));
-  const isListed = ({ groupState, groupType }: ListedGroup): boolean =>
+  return ({ groupState, groupType }) =>
     (types.size === 0 || types.has(groupType)) && (states.size === 0 || states.has(filterName(groupState)));
-  const classic = [...state.groups.values()].map((group) => ({
-    groupId: group.groupId,
-    protocolType: group.protocolType ?? "",
-    groupState: group.state,
-    groupType: "classic",
-  }));
-  const consumer = [...state.consumerGroups.values()].map((group) => ({
-    groupId: group.groupId,
-    protocolType: "consumer",
-    groupState: stateOf(group),
-    groupType: "consumer",
-  }));
-  const share = [...state.shareGroups.values()].map((group) => ({
-    groupId: group.groupId,
-    protocolType: "share",
-    groupState: shareStateOf(group),
-    groupType: "share",
-  }));
-  const streams = [...state.streamsGroups.values()].map((group) => ({
-    groupId: group.groupId,
-    protocolType: "streams",
-    groupState: streamsStateOf(group),
-    groupType: "streams",
-  }));
-  return [...classic, ...consumer, ...share, ...streams].filter(isListed);
+}
+
+export function* listedGroups(states: readonly GroupState[]): Generator<ListedGroup> {
+  for (const { groups, consumerGroups, shareGroups, streamsGroups } of states) {
+    for (const { groupId, protocolType, state } of groups.values()) {
+      yield { groupId, protocolType: protocolType ?? "", groupState: state, groupType: "classic" };
+    }
+    for (const [groupId, group] of consumerGroups) {
+      yield { groupId, protocolType: "consumer", groupState: stateOf(group), groupType: "consumer" };
+    }
+    for (const [groupId, group] of shareGroups) {
+      yield { groupId, protocolType: "share", groupState: shareStateOf(group), groupType: "share" };
+    }
+    for (const [groupId, group] of streamsGroups) {
+      yield { groupId, protocolType: "streams", groupState: streamsStateOf(group), groupType: "streams" };
+    }
+  }
 }
 
 /** Kafka matches the state NotReady only against "not_ready", which no client sends. */

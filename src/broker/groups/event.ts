@@ -19,8 +19,9 @@ export type TimerEvent =
   | StreamsMemberEvent
   /** The initial rebalance delay of a streams group elapsed. */
   | { readonly type: "streamsDelay"; readonly groupId: string }
+  | { readonly type: "deleteOffsets" }
   /** `groupIds` are the groups left to check; null starts a new pass. */
-  | { readonly type: "expireOffsets"; readonly groupIds: Iterator<string> | null };
+  | { readonly type: "expireOffsets"; readonly groupIds: Iterator<string> | null; readonly removed?: number };
 
 export type ClassicTimerEvent =
   | { readonly type: "session"; readonly groupId: string; readonly memberId: string }
@@ -119,4 +120,5 @@ export const shareSessionKey = (groupId: string, memberId: string): string =>
   `share session ${groupId.length} ${groupId} ${memberId}`;
 export const joinKey = (groupId: string): string => `join ${groupId}`;
 export const syncKey = (groupId: string): string => `sync ${groupId}`;
+export const deleteOffsetsKey = "delete offsets";
 export const expireOffsetsKey = "expire offsets";

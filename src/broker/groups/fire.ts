@@ -19,10 +19,14 @@ import { expireShareMember } from "./share/heartbeat.ts";
 import type { GroupState } from "./state.ts";
 import { fireStreams } from "./streams/fire.ts";
 
-export function fireTimer(context: OperationContext, state: GroupState, event: TimerEvent): void {
+export function fireTimer(
+  context: OperationContext,
+  state: GroupState,
+  event: Exclude<TimerEvent, { type: "deleteOffsets" }>,
+): void {
   switch (event.type) {
     case "expireOffsets":
-      expireGroups(context, state, event.groupIds);
+      expireGroups(context, state, event.groupIds, event.removed);
       break;
     case "consumerPatterns": {
       const group = state.consumerGroups.get(event.groupId);

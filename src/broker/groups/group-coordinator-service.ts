@@ -4,7 +4,7 @@
  */
 
 import type { Clock, Logger, Random } from "../../../base/ports.ts";
-import type { Steps } from "../../../base/slices.ts";
+import { eachFew, inSlices, Slices, type Steps } from "../../../base/slices.ts";
 import { randomUuid } from "../../../base/uuid.ts";
 import { code, type ErrorName } from "../../../protocol/errors.ts";
 import type { DescribedGroup as DescribedConsumerGroup } from "../../../protocol/generated/consumer-group-describe.ts";
@@ -33,7 +33,7 @@ import { joinError, syncError } from "./classic/responses.ts";
 import { describeConsumerError, describeConsumerGroup } from "./consumer/describe.ts";
 import { requireConsumerGroup } from "./consumer/require.ts";
 import { validateHeartbeat } from "./consumer/validate.ts";
-import { describeError, describeGroup, listGroups } from "./describe.ts";
+import { describeError, describeGroup, groupFilter, listedGroups } from "./describe.ts";
 import type { Caller, GroupCoordinator, MaybePromise } from "./group-coordinator.ts";
 import { memberSuffix } from "./member-id.ts";
 import { heartbeatError } from "./modern/requests.ts";
@@ -47,6 +47,7 @@ import { GroupShard } from "./shard.ts";
 import { GroupShards, kafkaMessageOf } from "./shards.ts";
 import { ShareGroupCoordinator } from "./share/share-group-coordinator.ts";
 import type { ShareGroupPorts } from "./share/share-groups.ts";
+import type { GroupState } from "./state.ts";
 import { countGroups, type GroupStatistics } from "./statistics.ts";
 import { StreamsGroupRequests } from "./streams/requests.ts";
 import { GroupTopics } from "./topics.ts";
@@ -62,6 +63,7 @@ export interface GroupCoordinatorPorts {
   /** Returns the current metadata image. */
   readonly image: () => MetadataImage;
   readonly share: ShareGroupPorts;
+  readonly released?: (bytes: number) => void;
 }
 
 /** The longest string that most of Kafka's messages and records can hold. */
@@ -88,6 +90,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
         writer,
         clock,
         logger,
+        released: ports.released,
         writeTimeoutMs: () => settings.commitTimeoutMs,
         loadBytesMax: () => Math.min(settings.loadBytes, loadSliceBytes),
         codec: () => codecOf(settings.topicCodecId) ?? "none",
@@ -100,6 +103,10 @@ export class GroupCoordinatorService implements GroupCoordinator {
   }
 
   // Metadata and lifecycle events
+
+  onImage(image: MetadataImage): void {
+    this.topics.learn(image);
+  }
 
   onTopic(partitions: number): void {
     this.partitions = partitions;
@@ -117,7 +124,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
     for (const partition of this.runtime.partitions()) {
       void this.shards.handle(
         () => this.runtime.write(partition, (shard, nowMs) => shard.topicsDeleted(topics, nowMs)),
-        () => undefined, // as in Kafka, a loading partition keeps the offsets until they expire
+        () => undefined, // a partition that is loading finds the offsets by their topic ids
       );
     }
   }
@@ -271,14 +278,18 @@ export class GroupCoordinatorService implements GroupCoordinator {
     const partition = this.partitionFor(group.groupId);
     if (!requireStable) {
       return this.shards.handle(
-        () => this.runtime.read(partition, (_, state) => fetchOffsets(state, group, false)),
+        () =>
+          this.runtime.read(partition, (shard, state) => fetchOffsets(state, group, false, shard.deletedTopics.hides)),
         (error) => fetchError(group, error, apiVersion),
         untranslated,
       );
     }
     // Runs as a write, so that it reads the latest state and responds once that state is committed.
     return this.shards.handle(
-      () => this.runtime.write(partition, (shard) => replyOnly(fetchOffsets(shard.state, group, true))),
+      () =>
+        this.runtime.write(partition, (shard) =>
+          replyOnly(fetchOffsets(shard.state, group, true, shard.deletedTopics.hides)),
+        ),
       (error) => fetchError(group, error, apiVersion),
       translateFetchError,
     );
@@ -327,28 +338,35 @@ export class GroupCoordinatorService implements GroupCoordinator {
     });
   }
 
-  listGroups({ statesFilter, typesFilter }: ListGroupsRequest): ListGroupsResponse {
+  listGroups({ statesFilter, typesFilter }: ListGroupsRequest): MaybePromise<ListGroupsResponse> {
     if (this.shards.isClosed) return { throttleTimeMs: 0, errorCode: code("COORDINATOR_NOT_AVAILABLE"), groups: [] };
-    const groups: ListedGroup[] = [];
+    const states: GroupState[] = [];
     for (const partition of this.runtime.partitions()) {
       try {
-        groups.push(...this.runtime.read(partition, (_, state) => listGroups(state, statesFilter, typesFilter)));
+        states.push(this.runtime.read(partition, (_, state) => state));
       } catch (error) {
         const failure = this.shards.errorFor(error);
         if (failure !== "NOT_COORDINATOR") return { throttleTimeMs: 0, errorCode: code(failure), groups: [] };
       }
     }
-    return { throttleTimeMs: 0, errorCode: 0, groups };
+    function* steps(): Steps<ListGroupsResponse> {
+      const groups: ListedGroup[] = [];
+      const isListed = groupFilter(statesFilter, typesFilter);
+      yield* eachFew(listedGroups(states), (group) => isListed(group) && groups.push(group));
+      return { throttleTimeMs: 0, errorCode: 0, groups };
+    }
+    return inSlices(this.ports.clock, "ListGroups", steps());
   }
 
   async deleteGroups(groupIds: readonly string[]): Promise<DeletableGroupResult[]> {
     if (this.shards.isClosed) return deleteErrors(groupIds, "COORDINATOR_NOT_AVAILABLE");
+    const slices = new Slices(this.ports.clock, "DeleteGroups");
     const results = this.shards.byPartition(groupIds).map(([partition, ids]) =>
       this.shards.handle(
         async () => {
           const failure = await this.share.deleteStates(partition, ids);
           const left = failure.size === 0 ? ids : ids.filter((groupId) => !failure.has(groupId));
-          const deleted = await this.runtime.write(partition, (shard, nowMs) => shard.deleteGroups(left, nowMs));
+          const deleted = await this.deleteInSlices(partition, left, slices);
           return [
             ...Array.from(failure, ([groupId, errorCode]) => ({ groupId, errorCode, errorMessage: null })),
             ...deleted,
@@ -357,6 +375,25 @@ export class GroupCoordinatorService implements GroupCoordinator {
         (error) => deleteErrors(ids, error),
       ),
     );
+    return (await Promise.all(results)).flat();
+  }
+
+  /** Each group's tombstones are one write, so that a failure leaves no group half deleted. */
+  private async deleteInSlices(
+    partition: number,
+    groupIds: readonly string[],
+    slices: Slices,
+  ): Promise<DeletableGroupResult[]> {
+    const results: MaybePromise<DeletableGroupResult[]>[] = [];
+    for (const groupId of groupIds) {
+      while (slices.isOver(DELETION_STEPS)) await slices.next();
+      results.push(
+        this.shards.handle(
+          () => this.runtime.write(partition, (shard, nowMs) => shard.deleteGroups([groupId], nowMs)),
+          (error) => deleteErrors([groupId], error),
+        ),
+      );
+    }
     return (await Promise.all(results)).flat();
   }
 
@@ -375,8 +412,11 @@ export class GroupCoordinatorService implements GroupCoordinator {
   }
 }
 
-/** Bytes of log replayed before yielding to the event loop. */
+/** Bytes of log that a loading partition reads at a time. */
 const loadSliceBytes = 256 * 1024;
+
+/** What deleting one group counts toward a slice. */
+const DELETION_STEPS = 16;
 
 const untranslated = (error: ErrorName): ErrorName => error;
 

@@ -1,4 +1,5 @@
 /** The group coordinator's interface to request handlers and to the broker. */
+
 import type { Steps } from "../../../base/slices.ts";
 import type { DescribedGroup as DescribedConsumerGroup } from "../../../protocol/generated/consumer-group-describe.ts";
 import type {
@@ -17,6 +18,7 @@ import type { OffsetFetchRequestGroup, OffsetFetchResponseGroup } from "../../..
 import type { SyncGroupRequest, SyncGroupResponse } from "../../../protocol/generated/sync-group.ts";
 import type { TransactionalWriter, TransactionEnd } from "../coordinator/outcome.ts";
 import type { TopicCoordinator } from "../coordinator/topic-roles.ts";
+import type { MetadataImage } from "../metadata/image.ts";
 import type { RecordedRebalance } from "./rebalance-history.ts";
 import type { ShareGroupRequests } from "./share/share-groups.ts";
 import type { GroupStatistics } from "./statistics.ts";
@@ -69,7 +71,9 @@ export interface GroupCoordinator extends GroupRequests, TopicCoordinator {
   partitionFor(groupId: string): number;
   /** Commits or discards the transaction's pending offsets. Resolves with an error code. */
   endTransaction(partition: number, end: TransactionEnd): MaybePromise<number>;
-  /** Deletes the committed offsets of the topics. */
+  /** Called with each image, before its elections and before requests see it. */
+  onImage(image: MetadataImage): void;
+  /** Hides the committed offsets of the topics at once, and deletes them in the background. */
   onTopicsDeleted(topics: readonly { readonly id: string; readonly name: string }[]): void;
   /**
    * The offset that the high watermark must reach before the partition's groups are served, or null if there is none.

@@ -35,8 +35,8 @@ import type { OperationContext } from "./context.ts";
 import { deleteEmptyGroup, deleteGroup, scheduleExpiry } from "./delete.ts";
 import type { GroupEvent, TimerEvent } from "./event.ts";
 import { fireTimer } from "./fire.ts";
+import { DeletedTopics } from "./offsets/deleted-topics.ts";
 import { endTransaction } from "./offsets/pending.ts";
-import { deleteOffsetsOfTopics } from "./offsets/remove.ts";
 import { newGroupRecord, readRecord } from "./records.ts";
 import type { GroupSettings } from "./settings.ts";
 import { removeDeletedTopics } from "./share/initialize.ts";
@@ -49,6 +49,9 @@ type GroupOutcome<Reply> = Outcome<Reply, GroupEvent>;
 
 export class GroupShard implements Shard<GroupState, GroupEvent> {
   state: GroupState = emptyState;
+  readonly deletedTopics: DeletedTopics;
+  /** After the last record that was applied. */
+  private nextOffset = 0;
   private readonly settings: GroupSettings;
   private readonly topics: GroupTopics;
   private readonly log: Logger;
@@ -66,6 +69,7 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
     this.topics = topics;
     this.log = log;
     this.activity = activity;
+    this.deletedTopics = new DeletedTopics(topics);
   }
 
   // Operations
@@ -168,7 +172,7 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
 
   topicsDeleted(topics: readonly { readonly id: string; readonly name: string }[], nowMs: number): GroupOutcome<void> {
     const context = this.context(nowMs);
-    deleteOffsetsOfTopics(context, this.state, topics);
+    if (this.state.offsets.size + this.state.pending.size > 0) this.deletedTopics.add(context, topics, this.nextOffset);
     removeDeletedTopics(context, this.state, topics);
     context.draft.splittable();
     return context.draft.outcome(undefined);
@@ -178,6 +182,7 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
 
   apply(from: AppliedRecord): void {
     const record = readRecord(from.key, from.value);
+    this.nextOffset = from.offset + 1;
     if (record.type !== "other") this.state = applyRecord(this.state, record, from, this.downgraded, this.nowMs);
     else this.unknownRecords.set(record.keyType, (this.unknownRecords.get(record.keyType) ?? 0) + 1);
   }
@@ -202,6 +207,7 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
     this.state = { ...this.state, shareGroups: resumeShareGroups(context, this.state.shareGroups) };
     for (const group of this.state.streamsGroups.values()) resumeStreamsTimers(context, group);
     scheduleExpiry(context);
+    if (this.state.offsets.size + this.state.pending.size > 0) this.deletedTopics.loaded(context);
     for (const [keyType, count] of this.unknownRecords) {
       this.log.warn(`Ignoring ${count} group records of unsupported key type ${keyType}; they remain in the log`);
     }
@@ -222,13 +228,14 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
 
   fire(event: TimerEvent, nowMs: number): GroupOutcome<void> {
     const context = this.context(nowMs);
-    fireTimer(context, this.state, event);
+    if (event.type === "deleteOffsets") this.deletedTopics.deleteSome(context, this.state);
+    else fireTimer(context, this.state, event);
     return context.draft.outcome(undefined);
   }
 
   settled(event: GroupEvent, error: ErrorName | null, nowMs: number): GroupOutcome<void> {
     const context = this.context(nowMs);
-    if (event.type === "expireOffsets") return context.draft.outcome(undefined);
+    if (event.type === "expireOffsets" || event.type === "deleteOffsets") return context.draft.outcome(undefined);
     const group = this.state.groups.get(event.groupId);
     if (event.type === "newGroupStored") {
       if (error !== null) context.draft.respond(event.ticket, joinError(coordinatorError(error), ""));

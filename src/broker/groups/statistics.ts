@@ -2,7 +2,7 @@
 import type { Steps } from "../../../base/slices.ts";
 import type { HostStatus } from "../coordinator/shard-host.ts";
 import type { GroupActivity } from "./activity.ts";
-import { listGroups } from "./describe.ts";
+import { listedGroups } from "./describe.ts";
 import type { GroupState } from "./state.ts";
 
 export interface GroupStatistics {
@@ -20,11 +20,11 @@ export function* countGroups(states: readonly GroupState[]): Steps<Pick<GroupSta
   const groups = new Map<string, Map<string, number>>();
   let offsets = 0;
   for (const state of states) {
-    for (const { groupType, groupState } of listGroups(state, [], [])) {
+    for (const { groupType, groupState } of listedGroups([state])) {
       const byState = groups.get(groupType) ?? new Map<string, number>();
       groups.set(groupType, byState.set(groupState, (byState.get(groupState) ?? 0) + 1));
+      yield;
     }
-    yield;
     for (const topics of state.offsets.values()) {
       for (const partitions of topics.values()) offsets += partitions.size;
       yield;

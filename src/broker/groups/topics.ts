@@ -11,6 +11,7 @@ export type GroupEpoch = Pick<ConsumerGroup, "epochKey" | "metadataHash">;
 
 export class GroupTopics {
   private readonly current: () => Topics;
+  private newest: Topics | null = null;
   /**
    * By `epochKey`: the topics against which the metadata hash was last verified. A change to either forces a recheck.
    */
@@ -27,6 +28,19 @@ export class GroupTopics {
 
   constructor(current: () => Topics) {
     this.current = current;
+  }
+
+  /** Notes the newest topics. Requests see them a little later, when every part of the node has applied them. */
+  learn(image: Topics): void {
+    if (image.provenance.offset > (this.newest?.provenance.offset ?? -1)) this.newest = image;
+  }
+
+  /**
+   * For the id in a committed offset. Its topic existed when some coordinator accepted the commit, and this broker was
+   * elected by later metadata than that coordinator had. So an unknown id is that of a deleted topic.
+   */
+  isDeleted(topicId: string): boolean {
+    return this.newest !== null && !this.newest.topicsById.has(topicId);
   }
 
   byName(name: string): TopicImage | undefined {

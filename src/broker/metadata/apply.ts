@@ -1,5 +1,6 @@
 /** Applies metadata records to an image, with one function per record type. As Kafka's MetadataDelta.replay. */
 
+import { atOnce, eachFew, type Steps } from "../../../base/slices.ts";
 import type { ProducerIdsRecord } from "../../../protocol/generated/records/metadata/producer-ids-record.ts";
 import { Draft } from "./draft.ts";
 import type { MetadataImage, Provenance } from "./image.ts";
@@ -72,8 +73,16 @@ export function applyRecords(
   records: readonly MetadataRecord[],
   provenance: Provenance = image.provenance,
 ): MetadataImage {
+  return atOnce(applyRecordSteps(image, records, provenance));
+}
+
+export function* applyRecordSteps(
+  image: MetadataImage,
+  records: Iterable<MetadataRecord>,
+  provenance: Provenance = image.provenance,
+): Steps<MetadataImage> {
   const draft = new Draft(image);
-  for (const record of records) applyRecord(draft, record);
+  yield* eachFew(records, (record) => applyRecord(draft, record));
   return draft.finish(provenance);
 }
 

@@ -2,7 +2,9 @@
  * The difference between two images, for the replica manager, the group coordinator and the configs. Structure that
  * both images share is skipped, so the cost is proportional to the change. As Kafka's MetadataDelta.
  */
+
 import { PersistentMap } from "../../../base/persistent-map.ts";
+import { atOnce, type Steps } from "../../../base/slices.ts";
 import type { MetadataImage, PartitionRegistration, TopicImage } from "./image.ts";
 
 export interface ImageChanges {
@@ -38,15 +40,19 @@ export interface ConfigResource {
 }
 
 export function changesBetween(before: MetadataImage, after: MetadataImage): ImageChanges {
+  return atOnce(changeSteps(before, after));
+}
+
+export function* changeSteps(before: MetadataImage, after: MetadataImage): Steps<ImageChanges> {
   const changedConfigs: ConfigResource[] = [];
-  PersistentMap.differences(before.configs, after.configs, (_, old, now) => {
+  yield* PersistentMap.differenceSteps(before.configs, after.configs, (_, old, now) => {
     const { resourceType, resourceName } = (now ?? old)!;
     if (!sameEntries(old?.values, now?.values)) changedConfigs.push({ resourceType, resourceName });
   });
   return {
     before,
     after,
-    ...topicChanges(before, after),
+    ...(yield* topicChanges(before, after)),
     changedConfigs,
     changedBrokers: changedKeys(before.brokers, after.brokers),
     changedControllers: changedKeys(before.controllers, after.controllers),
@@ -60,11 +66,14 @@ export function changesBetween(before: MetadataImage, after: MetadataImage): Ima
 }
 
 /** Compares by id, so a recreated topic is a different topic. */
-function topicChanges(before: MetadataImage, after: MetadataImage) {
+function* topicChanges(
+  before: MetadataImage,
+  after: MetadataImage,
+): Steps<Pick<ImageChanges, "createdTopics" | "deletedTopics" | "changedTopics">> {
   const createdTopics: TopicImage[] = [];
   const deletedTopics: TopicImage[] = [];
   const changedTopics: TopicChange[] = [];
-  PersistentMap.differences(before.topicsById, after.topicsById, (_, old, now) => {
+  yield* PersistentMap.differenceSteps(before.topicsById, after.topicsById, (_, old, now) => {
     if (old === undefined) createdTopics.push(now!);
     else if (now === undefined) deletedTopics.push(old);
     else {

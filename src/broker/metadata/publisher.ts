@@ -3,12 +3,15 @@
  * see the new image, so a topic that a client can see has its partitions open. Also decides when a snapshot is due, as
  * Kafka's SnapshotGenerator does.
  */
+
 import { assert } from "../../../base/assert.ts";
 import type { Clock } from "../../../base/ports.ts";
+import { CLUSTER } from "../../../base/scheduler.ts";
+import { SerialSlices, type Steps } from "../../../base/slices.ts";
 import type { ImageChanges } from "./changes.ts";
 import type { MetadataImage } from "./image.ts";
 import { readKnownRecord } from "./known-records.ts";
-import { ImageLoader } from "./loader.ts";
+import { ImageLoader, toLoad } from "./loader.ts";
 import type {
   CommittedBatch,
   LeaderAndEpoch,
@@ -37,6 +40,8 @@ export interface PublisherOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
+const APPLYING = "applying metadata";
+
 interface Waiting {
   readonly isDone: () => boolean;
   readonly resolve: () => void;
@@ -45,6 +50,7 @@ interface Waiting {
 export class MetadataPublisher implements MetadataLogListener {
   private readonly options: PublisherOptions;
   private readonly loader = new ImageLoader();
+  private readonly loading: SerialSlices;
   private readonly subscribers: Subscriber[] = [];
   private published: MetadataImage;
   private publishedOffset = -1;
@@ -64,6 +70,10 @@ export class MetadataPublisher implements MetadataLogListener {
 
   constructor(options: PublisherOptions) {
     this.options = options;
+    this.loading = new SerialSlices(options.clock, APPLYING, CLUSTER, (error) => {
+      this.loading.stop(); // later records must not be applied to an image that lacks this one
+      options.onFatal(error);
+    });
     this.published = this.loader.image;
     this.lastSnapshotMs = options.clock.ticksMs();
   }
@@ -112,27 +122,28 @@ export class MetadataPublisher implements MetadataLogListener {
 
   committed(batches: readonly CommittedBatch[]): void {
     const last = batches.at(-1);
-    if (last === undefined) return;
+    if (last !== undefined) this.loading.add(this.load(batches, last.lastOffset, this.isBehind(last.lastOffset + 1)));
+  }
+
+  private *load(batches: readonly CommittedBatch[], lastOffset: number, isBehind: boolean): Steps {
     for (const batch of batches) this.bytesSinceSnapshot += batch.sizeBytes;
-    const withRecords = batches.filter((batch) => batch.records.length > 0);
-    const changes = this.loader.load(
-      withRecords.map(({ baseOffset, epoch, appendTimeMs, records }) => {
-        return { baseOffset, epoch, timestampMs: appendTimeMs, records: records.map(readKnownRecord) };
-      }),
-      this.isBehind(last.lastOffset + 1),
-    );
-    if (!this.caughtUp) return;
-    this.enqueue(changes, last.lastOffset);
-    const whole = this.loader.image.provenance.offset === withRecords.at(-1)?.lastOffset;
+    const changes = yield* this.loader.loadSteps(toLoad(batches, readKnownRecord), isBehind);
+    if (isBehind) return;
+    this.enqueue(changes, lastOffset);
+    const whole =
+      this.loader.image.provenance.offset === batches.findLast(({ records }) => records.length > 0)?.lastOffset;
     if (changes !== null && whole) this.maybeSnapshot(changes.after);
   }
 
   snapshot(snapshot: MetadataSnapshot): void {
-    const { id, lastContainedLogTimeMs, records } = snapshot;
+    this.loading.add(this.loadSnapshot(snapshot, this.isBehind(snapshot.id.offset)));
+  }
+
+  private *loadSnapshot({ id, lastContainedLogTimeMs, records }: MetadataSnapshot, isBehind: boolean): Steps {
     const provenance = { offset: id.offset - 1, epoch: id.epoch, timestampMs: lastContainedLogTimeMs };
     this.bytesSinceSnapshot = 0;
-    const changes = this.loader.loadSnapshot(decodeAll(records), provenance, this.isBehind(id.offset));
-    if (this.caughtUp) this.enqueue(changes, id.offset - 1);
+    const changes = yield* this.loader.snapshotSteps(decodeAll(records), provenance, isBehind);
+    if (!isBehind) this.enqueue(changes, id.offset - 1);
   }
 
   /** Whether the leader has committed records beyond `endOffset`. Always false after the first catch-up. */
@@ -140,6 +151,11 @@ export class MetadataPublisher implements MetadataLogListener {
     const { leaderHighWatermark } = this.options.log;
     this.caughtUp ||= leaderHighWatermark !== null && endOffset >= leaderHighWatermark;
     return !this.caughtUp;
+  }
+
+  /** Call it when the log is closed. */
+  stop(): void {
+    this.loading.stop();
   }
 
   leaderChanged(leader: LeaderAndEpoch): void {
@@ -175,6 +191,7 @@ export class MetadataPublisher implements MetadataLogListener {
 
   private apply(changes: ImageChanges, from: number): Promise<void> | null {
     for (let index = from; index < this.subscribers.length; index++) {
+      this.options.clock.loop?.working(APPLYING);
       const waits = this.subscribers[index]?.(changes);
       if (waits !== undefined) return waits.then(() => this.apply(changes, index + 1) ?? undefined);
     }

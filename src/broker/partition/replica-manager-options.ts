@@ -27,6 +27,7 @@ export interface ReplicaManagerOptions {
   readonly isDiskBlocked?: () => boolean;
   /** The replica has got its log or its role only after the metadata update that assigned them. */
   readonly onLateReplica?: (topic: string, partition: number) => void;
+  readonly onProducerExpired?: () => void;
   /** The live settings of a topic's partitions. */
   readonly rulesFor: (topic: string) => () => TopicRules;
   readonly logOpened?: (log: { readonly topic: string; readonly directory: string }) => void;

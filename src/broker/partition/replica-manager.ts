@@ -20,7 +20,6 @@ import { LogMoves } from "./directories/log-moves.ts";
 import { LogMissing, LogPlacement } from "./directories/log-placement.ts";
 import { DiskWork, type TopicPartition } from "./disk-work.ts";
 import { LingerWindow } from "./fetch/linger.ts";
-import { WakeQueue } from "./fetch/wake-queue.ts";
 import type { FetchProgress } from "./follower/fetcher.ts";
 import { Fetchers } from "./follower/fetchers.ts";
 import { PeriodicTasks } from "./periodic-tasks.ts";
@@ -78,7 +77,6 @@ export class ReplicaManager {
   readonly validator = new RecordValidator();
   readonly leaderQuota: ReplicationQuota;
   readonly traffic = new NodeTraffic();
-  readonly wakes: WakeQueue;
   readonly lingering: LingerWindow;
   /** The parked fetches of all followers. */
   readonly parkedFollowers = new Set<ParkedFetch>();
@@ -106,7 +104,6 @@ export class ReplicaManager {
 
   constructor(options: ReplicaManagerOptions) {
     this.options = options;
-    this.wakes = new WakeQueue(options.clock);
     this.lingering = new LingerWindow(options.clock);
     this.leaderQuota = options.replication.leaderQuota;
     this.directories = options.directories;
@@ -268,7 +265,8 @@ export class ReplicaManager {
     };
     this.tasks.every(retentionCheckMs, applyRetention, initialTaskDelayMs);
     this.tasks.every(producerExpirationCheckMs, () => {
-      for (const directory of this.onlineDirectories()) void directory.expireProducers(clock.nowMs());
+      for (const directory of this.onlineDirectories())
+        void directory.expireProducers(clock.nowMs(), this.options.onProducerExpired);
     });
     this.scheduleCheckpoints();
     this.cleaner.start();

@@ -6,10 +6,12 @@
 
 import type { BatchScanner } from "../../../base/batch-scanner.ts";
 import type { Cancel, Clock, Link, LinkEvents, Logger } from "../../../base/ports.ts";
+import type { Task } from "../../../base/scheduler.ts";
 import { stackOf } from "../../../base/stack.ts";
 import { type FrameBuffers, FrameCutter, FrameError, KEPT_BUFFER_BYTES } from "../../../protocol/frame-cutter.ts";
 import { ANONYMOUS, type AuthMethod, type TokenGroups } from "../../../protocol/principals.ts";
 import type { ListenerKind } from "../apis/handler/api.ts";
+import type { OutputBudget } from "../apis/handler/output-budget.ts";
 import { AppendQueue } from "../apis/produce/append-queue.ts";
 import { PROXY_LISTENERS } from "../config/ingress.ts";
 import type { LimitedConnection } from "./connection-limits.ts";
@@ -22,8 +24,9 @@ import { Login, type LoginConnection, type LoginRules } from "./login.ts";
 import { ProduceBuffers, TRACKED_BYTES_MIN } from "./produce-buffers.ts";
 import { ReplyQueue, type ReplyQueueEvents, type ReplySlot } from "./reply-queue.ts";
 import type { RequestObserver } from "./request.ts";
+import { type RequestKinds, tlsHandshake } from "./request-kinds.ts";
 import type { ServerSettings } from "./settings.ts";
-import type { Deferred, Turn } from "./turn.ts";
+import type { Turn } from "./turn.ts";
 
 /** Limits on a connection's overlapping Produce requests: enough to keep fsync busy, without exhausting memory. */
 const OVERLAPS_MAX = 128;
@@ -34,6 +37,9 @@ const DEFERRED_BYTES_MAX = 16 << 10;
 const LINGER_MS_MAX = 10_000;
 /** An upper estimate of the memory overhead per decoded array element. */
 const ELEMENT_BYTES = 128;
+
+/** A smaller response takes less memory than its connection does, and does not count against the node's limit. */
+const COUNTED_OUTPUT_BYTES_MIN = 4 << 10;
 
 /** Either version of a PROXY header reads as the size of a huge request. */
 function proxyHeaderHint(bytes: Uint8Array): string {
@@ -49,7 +55,9 @@ export interface ConnectionContext {
   readonly dispatch: Dispatch;
   readonly garbage: Garbage;
   readonly budget: InputBudget;
+  readonly output: OutputBudget;
   readonly turn: Turn;
+  readonly kinds: RequestKinds;
   readonly gather: Uint8Array;
   readonly frameBuffers: FrameBuffers;
   readonly scanner?: BatchScanner | undefined;
@@ -69,9 +77,7 @@ export interface Origin {
 }
 
 /** Most connections of a large broker are idle, so state that only busy ones need is allocated on demand. */
-export class Connection
-  implements LinkEvents, ReplyQueueEvents, InputReader, LimitedConnection, Deferred, LoginConnection
-{
+export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, LimitedConnection, Task, LoginConnection {
   readonly clientHost: string;
   readonly isProtected: boolean;
   readonly appendQueue: AppendQueue | null;
@@ -79,6 +85,8 @@ export class Connection
   clientId = "";
   software: string | null = null;
   observer: RequestObserver | null = null;
+  /** Set by an authorized replica fetch. The requests of such a connection go before those of clients. */
+  isFollower = false;
   requestCount = 0;
   bytesIn = 0;
   bytesOut = 0;
@@ -101,11 +109,13 @@ export class Connection
   #heldBytes = 0;
   #principal: string | null = null;
   #paused = false;
-  /** The queued requests are waiting only for the next turn of the event loop. */
+  /** The queued requests are waiting only for the scheduler, or for memory for their responses. */
   #deferred = false;
   /** Set while a disconnected client's requests are served. The first Produce response ends that. */
   #cancelLinger: Cancel | null = null;
   #admitted = true;
+  /** The socket stays paused until the scheduler has time for its TLS handshake. */
+  #awaitsHandshake = false;
   /** Set while the client is throttled: no request is read or started until `untilMs`. */
   #muted: { readonly untilMs: number; readonly cancel: Cancel } | null = null;
   #closed = false;
@@ -189,6 +199,25 @@ export class Connection
     this.#adjustReading();
   }
 
+  /** Call before the first byte is read. The TLS library would otherwise do a thousand handshakes in one turn. */
+  scheduleHandshake(): void {
+    this.#awaitsHandshake = true;
+    this.#context.turn.scheduler.run(tlsHandshake, () => {
+      this.#awaitsHandshake = false;
+      this.#adjustReading();
+    });
+    this.#adjustReading();
+  }
+
+  get output(): OutputBudget {
+    return this.#context.output;
+  }
+
+  /** When the oldest response that takes memory became ready; Infinity if there is none. */
+  get holdsOutputSinceMs(): number {
+    return this.#replies.heldSinceMs;
+  }
+
   displaced(): void {
     this.destroy();
   }
@@ -217,7 +246,7 @@ export class Connection
 
   drain(): void {
     this.lastActiveMs = this.#context.clock.ticksMs();
-    this.#replies.drained();
+    this.#replies.writable();
   }
 
   handshakeFailed(reason: string): void {
@@ -248,6 +277,7 @@ export class Connection
     this.#dropFrames();
     this.#replies.close();
     this.#context.budget.forget(this, this.#heldBytes);
+    this.#context.output.forget(this);
     this.#heldBytes = 0;
     for (const run of [...(this.#whenClosed ?? [])]) run();
     this.#whenClosed = null;
@@ -346,9 +376,12 @@ export class Connection
     this.#deferred = false;
     while (this.#next < this.#frames.length && !this.#closed) {
       const frame = this.#frames[this.#next]!;
-      const overlaps = apiKeyOf(frame) === PRODUCE_KEY;
+      const apiKey = apiKeyOf(frame);
+      const overlaps = apiKey === PRODUCE_KEY;
       if (!this.#mayStart(overlaps)) break;
-      if (!this.#context.turn.takes(frame.length, this, overlaps)) {
+      const kind = this.#context.kinds.of(apiKey, this);
+      const hasMemory = overlaps || this.#context.output.admits(kind, this, kind.waitsAboveLimits);
+      if (!hasMemory || !this.#context.turn.takes(kind, frame.length, this, overlaps)) {
         this.#deferred = true;
         break;
       }
@@ -419,10 +452,22 @@ export class Connection
     }
     if (isLate) this.#replies.fillLate(slot, outcome);
     else this.#replies.fill(slot, outcome);
-    for (const chunk of outcome) {
-      this.#context.turn.countResponse(chunk.length);
-      this.bytesOut += chunk.length;
-    }
+    let bytes = 0;
+    for (const chunk of outcome) bytes += chunk.length;
+    this.#context.turn.countResponse(bytes);
+    this.bytesOut += bytes;
+    if (bytes >= COUNTED_OUTPUT_BYTES_MIN && !this.isFollower && this.listenerKind === "broker")
+      this.#countOutput(slot, bytes);
+  }
+
+  #countOutput(slot: ReplySlot, responseBytes: number): void {
+    let bytes = responseBytes;
+    for (const fromFile of slot.sources?.keys() ?? []) bytes -= fromFile.length;
+    if (bytes < COUNTED_OUTPUT_BYTES_MIN) return;
+    const { output, turn } = this.#context;
+    slot.heldSinceMs = turn.nowMs;
+    output.changed(bytes);
+    slot.afterSent(() => output.changed(-bytes));
   }
 
   /** Reads and starts no requests for `waitMs`. Responses are still sent (KIP-219). */
@@ -458,7 +503,7 @@ export class Connection
   #adjustReading(): void {
     if (this.#closed) return;
     const hasCapacity = this.#frames.length === 0 || (this.#deferred && this.#frameBytes <= DEFERRED_BYTES_MAX);
-    const mayRead = this.#admitted && !this.#ending && this.#muted === null;
+    const mayRead = this.#admitted && !this.#awaitsHandshake && !this.#ending && this.#muted === null;
     const reads = mayRead && hasCapacity && this.#context.budget.admits(this);
     if (reads !== this.#paused) return;
     this.#paused = !reads;

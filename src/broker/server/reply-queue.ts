@@ -3,8 +3,10 @@
  * below 32 KiB are copied together, and larger ones are passed to the socket by reference. Bytes that the socket does
  * not accept wait for its drain event.
  */
+
 import { assert } from "../../../base/assert.ts";
 import { type Clock, DiskError, type Link } from "../../../base/ports.ts";
+import { CLUSTER, DATA, type WorkKind } from "../../../base/scheduler.ts";
 import { isStandIn } from "../../../base/stand-in.ts";
 import { WRITE_BYTES_MIN } from "../../../protocol/bytes/writer.ts";
 import type { FileSource } from "../apis/handler/api.ts";
@@ -31,6 +33,9 @@ export const TURN_WRITE_BYTES = 768 << 10;
 /** The same limit for `sendfile`. It is lower because an extra turn then costs little more than one system call. */
 export const TURN_SEND_FILE_BYTES = 192 << 10;
 
+const sending: WorkKind = { name: "sending responses", priority: DATA, steps: 16 };
+const sendingToFollower: WorkKind = { ...sending, priority: CLUSTER };
+
 const settled = Promise.resolve();
 
 /** Reserves the position of one request's response. */
@@ -53,6 +58,8 @@ export class ReplySlot {
   frame: Uint8Array | null = null;
   /** The bytes of a request that is too large for a reused buffer, until its handler releases them. */
   largeFrame: Uint8Array | null = null;
+  /** Since when the response counts against the limit of unsent responses. */
+  heldSinceMs = Infinity;
   /** Null while no client has quotas. */
   usage: RequestUsage | null = null;
   /** Null if no metrics listener is set. */
@@ -81,6 +88,7 @@ export class ReplySlot {
 }
 
 export interface ReplyQueueEvents {
+  readonly isFollower?: boolean;
   /** The response has been sent, so the request's buffer can be released. */
   responded(slot: ReplySlot): void;
   /** A response was written or a hold was released, so another request may be able to start. */
@@ -130,6 +138,10 @@ export class ReplyQueue {
   /** Every reply so far has been written. */
   get isEmpty(): boolean {
     return this.#slots.length === 0 && this.#unsent === null;
+  }
+
+  get heldSinceMs(): number {
+    return this.#slots[0]?.heldSinceMs ?? Infinity;
   }
 
   /** Whether all requests in progress allow overlapping, and the client is reading its responses. */
@@ -198,6 +210,12 @@ export class ReplyQueue {
     if (this.#closed || this.#flushAtTurnEnd) return;
     this.#flushAtTurnEnd = true;
     this.#clock.turnEnd(this.#turnEnded);
+  }
+
+  /** The socket takes bytes again. Hundreds of sockets may report that in one turn, so each needs budget. */
+  writable(): void {
+    if (this.#closed || !this.#blocked) return;
+    this.#turn.scheduler.run(this.#events.isFollower ? sendingToFollower : sending, () => this.drained());
   }
 
   drained(): void {
@@ -291,8 +309,14 @@ export class ReplyQueue {
     for (; slot.next < chunks.length && !this.#discards; slot.next++) {
       const chunk = chunks[slot.next]!;
       if (chunk.length < WRITE_BYTES_MIN) {
-        if (this.#gathered + chunk.length > this.#gather.length && !this.#writeGathered()) return false;
-        this.#gather.set(chunk, this.#gathered);
+        if (this.#gathered + chunk.length > this.#gather.length) {
+          if (!this.#writeGathered()) return false;
+          if (this.#writtenBytes >= this.#yieldAtBytes(TURN_WRITE_BYTES)) return this.#yield();
+        }
+        const source = slot.sources?.get(chunk);
+        if (source === undefined) this.#gather.set(chunk, this.#gathered);
+        else if (!this.#read(source, 0, this.#gather.subarray(this.#gathered, this.#gathered + chunk.length)))
+          return false;
         this.#gathered += chunk.length;
         continue;
       }
@@ -307,7 +331,7 @@ export class ReplyQueue {
     assert(source !== undefined || !isStandIn(chunk), "a stand-in has a source");
     const sendsFile = source?.sendTo !== undefined && this.#link.tls === undefined;
     const turnBytes = sendsFile ? TURN_SEND_FILE_BYTES : TURN_WRITE_BYTES;
-    const yieldAtBytes = this.#flushedBytes + Math.max(turnBytes, 2 * this.#turn.lastRequestBytes);
+    const yieldAtBytes = this.#yieldAtBytes(turnBytes);
     while (slot.offset < chunk.length) {
       if (this.#writtenBytes >= yieldAtBytes) return this.#yield();
       const end = Math.min(chunk.length, slot.offset + 2 * turnBytes);
@@ -331,10 +355,14 @@ export class ReplyQueue {
     return taken > 0 ? taken : this.#writeFrom(source, from, Math.min(end, from + WRITE_BYTES_MIN));
   }
 
-  /** Treats the socket as full until the end of the turn. */
+  #yieldAtBytes(turnBytes: number): number {
+    return this.#flushedBytes + Math.max(turnBytes, 2 * this.#turn.lastRequestBytes);
+  }
+
+  /** Treats the socket as full until the scheduler resumes the connection. */
   #yield(): false {
     this.#blocked = true;
-    this.#clock.turnEnd(() => this.drained());
+    this.#turn.scheduler.defer(this.#events.isFollower ? sendingToFollower : sending, { resume: () => this.drained() });
     return false;
   }
 
@@ -343,17 +371,25 @@ export class ReplyQueue {
     let at = from;
     while (at < end && !this.#blocked) {
       const piece = this.#gather.subarray(0, Math.min(this.#gather.length, end - at));
-      try {
-        source.readInto(at, piece);
-      } catch (failure) {
-        if (!(failure instanceof DiskError)) throw failure;
-        this.#blocked = true;
-        this.#clock.turnEnd(() => this.#events.stuck());
-        break;
-      }
+      if (!this.#read(source, at, piece)) break;
       at += this.#write(piece);
     }
     return at - from;
+  }
+
+  /** After a disk error it returns false, and nothing more is sent. */
+  #read(source: FileSource, at: number, into: Uint8Array): boolean {
+    try {
+      source.readInto(at, into);
+      return true;
+    } catch (failure) {
+      if (!(failure instanceof DiskError)) throw failure;
+      this.#gathered = 0; // the buffer is shared, and this connection will close
+      this.#closed = true;
+      this.#blocked = true;
+      this.#clock.turnEnd(() => this.#events.stuck());
+      return false;
+    }
   }
 
   #writeGathered(): boolean {

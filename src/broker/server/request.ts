@@ -1,7 +1,9 @@
 /** A request's header and context, as passed to its handler. */
+
 import type { RequestHeader } from "../../../protocol/frame.ts";
 import type { AuthMethod, TokenGroups } from "../../../protocol/principals.ts";
 import type { FileSource, ListenerKind } from "../apis/handler/api.ts";
+import type { OutputBudget } from "../apis/handler/output-budget.ts";
 import type { Call } from "../apis/invoke.ts";
 import type { AppendQueue } from "../apis/produce/append-queue.ts";
 import type { RequestUsage } from "../quota/request-usage.ts";
@@ -23,6 +25,8 @@ export interface ConnectionFacts {
   /** Whether the client is authenticated or needs no authentication. Quotas apply only then. */
   readonly isAuthenticated: boolean;
   readonly appendQueue: AppendQueue | null;
+  readonly output?: OutputBudget;
+  isFollower?: boolean;
   /** Dispatch sets these two, for the list of connected clients. */
   clientId?: string;
   software?: string | null;
@@ -108,6 +112,14 @@ export class Request implements Call {
     return (sources) => {
       this.meter.sources = sources;
     };
+  }
+
+  get output(): OutputBudget | undefined {
+    return this.#connection.output;
+  }
+
+  servesFollower(): void {
+    this.#connection.isFollower = true;
   }
 
   disconnect(): void {

@@ -2,10 +2,12 @@
 
 import { free } from "../../../base/free-buffer.ts";
 import type { Cancel, Clock, Link, LinkEvents, Listener, Logger, Net, TlsServer, Work } from "../../../base/ports.ts";
+import { eachFew, inSlices } from "../../../base/slices.ts";
 import { FrameBuffers } from "../../../protocol/frame-cutter.ts";
 import { failedLogin } from "../../common/audit/event.ts";
 import { FailedLogins } from "../../common/security/failed-logins.ts";
 import type { AnyApi, ListenerKind } from "../apis/handler/api.ts";
+import { OutputBudget } from "../apis/handler/output-budget.ts";
 import type { Services } from "../apis/handler/services.ts";
 import type { Arrival } from "../quota/connection-rates.ts";
 import { Connection, type ConnectionContext } from "./connection.ts";
@@ -16,11 +18,14 @@ import { InputBudget } from "./input-budget.ts";
 import type { LoginRules } from "./login.ts";
 import { RateLimitedLog } from "./rate-limited-log.ts";
 import { GATHER_BYTES } from "./reply-queue.ts";
+import { RequestKinds } from "./request-kinds.ts";
 import type { ServerSettings } from "./settings.ts";
 import { Turn } from "./turn.ts";
 
 const IDLE_CHECK_MS_MAX = 5_000;
 const IDLE_CHECK_MS_MIN = 50;
+/** How long a response may hold memory that others wait for. With the check's interval, under a client's 30 s timeout. */
+const OUTPUT_HOLD_MS_MAX = 20_000;
 /**
  * The fraction of the connection descriptors that broker listeners may use. The rest is reserved for the controller.
  */
@@ -81,6 +86,8 @@ export class Server {
     parts.services.failedLogins = { kafka: failedLogins, http: new FailedLogins(clock, (line) => logger.warn(line)) };
     const garbage = new Garbage(parts.work);
     const turn = new Turn(clock);
+    const output = new OutputBudget(turn.scheduler, () => settings.outputBytesMax());
+    parts.services.output = output;
     this.#context = {
       clock,
       logger,
@@ -88,7 +95,9 @@ export class Server {
       dispatch: new Dispatch(parts.apis, parts.services, logger, garbage, turn),
       garbage,
       budget: new InputBudget(() => settings.inputBytesMax()),
+      output,
       turn,
+      kinds: new RequestKinds(parts.apis),
       gather: new Uint8Array(GATHER_BYTES),
       frameBuffers: new FrameBuffers(free),
       scanner: parts.work.scanner,
@@ -169,6 +178,7 @@ export class Server {
     }
     this.#connections.add(connection);
     if (waitMs > 0) connection.mute(waitMs);
+    if (connection.isEncrypted && spec.kind === "broker" && !isProtected) connection.scheduleHandshake();
     return connection;
   }
 
@@ -217,10 +227,24 @@ export class Server {
     const { clock, settings } = this.#parts;
     const delayMs = Math.min(IDLE_CHECK_MS_MAX, Math.max(IDLE_CHECK_MS_MIN, settings.idleMsMax() / 10));
     this.#cancelIdleCheck = clock.after(delayMs, () => {
-      for (const connection of [...this.#connections]) connection.closeIfIdle(clock.ticksMs());
+      const check = (connection: Connection): void => this.#check(connection, clock.ticksMs());
+      void inSlices(clock, "checking connections", eachFew(this.#connections, check));
       this.#context.budget.check(clock.ticksMs());
+      this.#context.output.wake();
       this.#checkIdleLater();
     });
+  }
+
+  #check(connection: Connection, nowMs: number): void {
+    const { output } = this.#context;
+    if (output.waitingCount === 0 || !output.isOver || nowMs - connection.holdsOutputSinceMs < OUTPUT_HOLD_MS_MAX) {
+      connection.closeIfIdle(nowMs);
+      return;
+    }
+    connection.reportBadInput(
+      `it has not read its response for ${OUTPUT_HOLD_MS_MAX / 1_000} s, while other clients wait for odradek.response.memory.bytes`,
+    );
+    connection.destroy();
   }
 }
 

@@ -14,6 +14,8 @@ export interface ServerSettings {
   connectionsPerHostMax(host: string): number;
   /** The memory limit of unfinished requests across all connections (queued.max.request.bytes if set). */
   inputBytesMax(): number;
+  /** The memory limit of unsent responses across all connections (odradek.response.memory.bytes). */
+  outputBytesMax(): number;
 }
 
 /** Kafka's defaults, plus a 512 MiB limit on unfinished requests, which Kafka does not bound by default. */
@@ -25,4 +27,5 @@ export const defaultServerSettings: ServerSettings = {
   linksMax: () => Infinity,
   connectionsPerHostMax: () => Infinity,
   inputBytesMax: () => 512 << 20,
+  outputBytesMax: () => 256 << 20,
 };

@@ -1,57 +1,49 @@
-/**
- * Bounds the requests handled in one turn of the event loop and the responses written at its end, so that neither
- * delays heartbeats and timers. Connections over the bound resume in the next turn, in order.
- */
+/** Charges requests and responses to the scheduler's budget. Connections beyond it resume in a later turn, in order. */
 import type { Clock } from "../../../base/ports.ts";
+import { type Scheduler, schedulerOf, type Task, type WorkKind } from "../../../base/scheduler.ts";
 
-const TURN_BYTES_MAX = 4 << 20;
-const TURN_MS_MAX = 5;
+const BYTES_PER_STEP = 1 << 10;
 /** Between quick requests the clock is read only this often, because a read costs as much as decoding a header. */
 const CLOCK_READ_BYTES = 16 << 10;
 const CLOCK_READ_REQUESTS = 8;
 
-export interface Deferred {
-  /** Called in the next turn. */
-  resume(): void;
-}
-
 export class Turn {
-  readonly #clock: Clock;
-  readonly #deferred = new Set<Deferred>();
-  #bytes = 0;
-  #requestBytes = 0;
+  readonly scheduler: Scheduler;
   /** The total request bytes of the last turn that handled a request. */
   lastRequestBytes = 0;
-  #beganMs = -1;
-  #clockMs = -1;
+  readonly #clock: Clock;
+  #turnNumber = -1;
   /** Since the last clock read. */
   #unseenBytes = 0;
   #unseenRequests = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.scheduler = schedulerOf(clock);
   }
 
   /**
-   * Whether the request may be handled now. If not, `caller` is resumed in the next turn. `isQuick` means that the
+   * Whether the request may be handled now. If not, `caller` is resumed in a later turn. `isQuick` means that the
    * request's cost is proportional to its size.
    */
-  takes(bytes: number, caller: Deferred, isQuick = false): boolean {
-    if (this.#beganMs < 0) {
-      this.#readClock();
-      this.#beganMs = this.#clockMs;
-      this.#requestBytes = 0;
-      this.#clock.turnEnd(this.#ended);
-    } else if (!isQuick || this.#unseenRequests >= CLOCK_READ_REQUESTS || this.#unseenBytes >= CLOCK_READ_BYTES)
-      this.#readClock();
-    // Small requests can cost time, large ones cost memory bandwidth: either ends the turn.
-    const tookMs = this.#clockMs - this.#beganMs;
-    if (this.#bytes > 0 && (this.#bytes + bytes > TURN_BYTES_MAX || tookMs > TURN_MS_MAX)) {
-      this.#deferred.add(caller);
+  takes(kind: WorkKind, bytes: number, caller: Task, isQuick = false): boolean {
+    const { scheduler } = this;
+    const readsClock = !isQuick || this.#unseenRequests >= CLOCK_READ_REQUESTS || this.#unseenBytes >= CLOCK_READ_BYTES;
+    if (readsClock) {
+      this.#unseenBytes = 0;
+      this.#unseenRequests = 0;
+    }
+    if (!scheduler.hasBudget(kind.priority, readsClock)) {
+      scheduler.defer(kind, caller);
       return false;
     }
-    this.#bytes += bytes;
-    this.#requestBytes += bytes;
+    if (this.#turnNumber !== scheduler.turnNumber) {
+      this.#turnNumber = scheduler.turnNumber;
+      this.lastRequestBytes = 0;
+    }
+    // Small requests can cost time, large ones cost memory bandwidth: either ends the turn.
+    scheduler.charge(kind.steps + Math.floor(bytes / BYTES_PER_STEP));
+    this.lastRequestBytes += bytes;
     this.#unseenBytes += bytes;
     this.#unseenRequests++;
     return true;
@@ -64,36 +56,11 @@ export class Turn {
 
   /** Monotonic, and no older than a few requests. */
   get nowMs(): number {
-    return this.#beganMs < 0 ? this.#clock.ticksMs() : this.#clockMs;
-  }
-
-  #readClock(): void {
-    this.#clockMs = this.#clock.ticksMs();
-    this.#unseenBytes = 0;
-    this.#unseenRequests = 0;
+    return this.scheduler.nowMs;
   }
 
   /** Counts a response that will be written at the end of this turn. */
   countResponse(bytes: number): void {
-    if (this.#beganMs >= 0) this.#bytes += bytes;
+    this.scheduler.charge(Math.floor(bytes / BYTES_PER_STEP));
   }
-
-  readonly #ended = (): void => {
-    this.lastRequestBytes = this.#requestBytes;
-    this.#beganMs = -1;
-    this.#bytes = 0;
-    if (this.#deferred.size > 0) this.#clock.turnEnd(this.#resumeDeferred); // after this turn's responses are written
-  };
-
-  readonly #resumeDeferred = (): void => {
-    this.#beganMs = -1;
-    this.#bytes = 0;
-    // Stop at the first connection that is deferred again. The rest, possibly thousands, keep their order.
-    for (const each of this.#deferred) {
-      this.#deferred.delete(each);
-      each.resume();
-      if (this.#deferred.has(each)) break;
-    }
-    if (this.#beganMs < 0 && this.#deferred.size > 0) this.#clock.turnEnd(this.#resumeDeferred);
-  };
 }

@@ -1,5 +1,7 @@
 /** Builds the responses of DescribeTransactions and ListTransactions. */
+
 import { NameSet } from "../../../base/name-map.ts";
+import { SMALL_COUNT, type Steps } from "../../../base/slices.ts";
 import { code, type ErrorName } from "../../../protocol/errors.ts";
 import type { TransactionState as DescribedTransaction } from "../../../protocol/generated/describe-transactions.ts";
 import type {
@@ -46,18 +48,23 @@ export function describedTransaction(
   };
 }
 
-export function listedTransactions(
+export function* listedTransactions(
   states: readonly TransactionState[],
   request: ListTransactionsRequest,
   nowMs: number,
-): Pick<ListTransactionsResponse, "errorCode" | "unknownStateFilters" | "transactionStates"> {
+): Steps<ListTransactionsResponse> {
   const { transactionalIdPattern } = request;
   const pattern = transactionalIdPattern ? compilePattern(transactionalIdPattern) : null;
   const wantedStates = new NameSet(request.stateFilters);
   const wantedProducers = new NameSet(request.producerIdFilters);
   const unknownStateFilters = [...wantedStates].filter((name) => !isStatus(name));
   if (typeof pattern === "string") {
-    return { errorCode: code("INVALID_REGULAR_EXPRESSION"), unknownStateFilters: [], transactionStates: [] };
+    return {
+      throttleTimeMs: 0,
+      errorCode: code("INVALID_REGULAR_EXPRESSION"),
+      unknownStateFilters: [],
+      transactionStates: [],
+    };
   }
   const isWanted = ({ transactionalId, status, producerId, startedMs }: Transaction): boolean => {
     if (wantedProducers.size > 0 && !wantedProducers.has(producerId)) return false;
@@ -66,14 +73,16 @@ export function listedTransactions(
     return pattern?.matches(transactionalId) ?? true;
   };
   const transactionStates: ListTransactionsResponse["transactionStates"] = [];
+  let visited = 0;
   for (const { transactions } of states) {
     for (const [transactionalId, transaction] of transactions) {
+      if (++visited > SMALL_COUNT) yield;
       if (!isWanted(transaction)) continue;
       const { producerId, status } = transaction;
       transactionStates.push({ transactionalId, producerId, transactionState: status });
     }
   }
-  return { errorCode: 0, unknownStateFilters, transactionStates };
+  return { throttleTimeMs: 0, errorCode: 0, unknownStateFilters, transactionStates };
 }
 
 const isStatus = (name: string): boolean => (transactionStatuses as readonly string[]).includes(name);

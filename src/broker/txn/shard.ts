@@ -54,8 +54,12 @@ export interface AddPartitions extends Producer {
 
 type TransactionOutcome<Reply> = Outcome<Reply, TransactionEvent>;
 
+const IDS_PER_SLICE = 256;
+
 export class TransactionShard implements Shard<TransactionState, TransactionEvent> {
   state: TransactionState = emptyState;
+  /** The checks of all transactional ids that are under way. */
+  private readonly passes = new Map<TransactionEvent, { readonly ids: Iterator<string>; removed: number }>();
   private readonly settings: TransactionSettings;
   private readonly log: Logger;
 
@@ -157,13 +161,23 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
   fire(event: TransactionEvent, nowMs: number): TransactionOutcome<void> {
     const draft = new Draft<TransactionEvent>();
     draft.splittable();
-    if (event === "abortTimedOut") {
-      draft.setTimer(event, this.settings.timeoutCheckIntervalMs, event);
-      this.abortTimedOut(draft, nowMs);
-    } else {
-      draft.setTimer(event, this.settings.expiryCheckIntervalMs, event);
-      this.removeExpired(draft, nowMs);
+    const pass = this.passes.get(event) ?? { ids: this.state.transactions.keys(), removed: 0 };
+    this.passes.set(event, pass);
+    for (let checked = 0; checked < IDS_PER_SLICE; checked++) {
+      const next = pass.ids.next();
+      if (next.done === true) {
+        this.passes.delete(event);
+        if (pass.removed > 0) this.log.info(`Removed ${pass.removed} expired transactional ids`);
+        break;
+      }
+      const transaction = this.state.transactions.get(next.value); // it may have changed since the pass began
+      if (transaction === undefined) continue;
+      if (event === "abortTimedOut") this.abortIfTimedOut(draft, transaction, nowMs);
+      else if (this.removeIfExpired(draft, transaction, nowMs)) pass.removed++;
     }
+    const { timeoutCheckIntervalMs, expiryCheckIntervalMs } = this.settings;
+    const intervalMs = event === "abortTimedOut" ? timeoutCheckIntervalMs : expiryCheckIntervalMs;
+    draft.setTimer(event, this.passes.has(event) ? 0 : intervalMs, event);
     return draft.outcome(undefined);
   }
 
@@ -171,24 +185,20 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
     return new Draft<TransactionEvent>().outcome(undefined);
   }
 
-  private abortTimedOut(draft: Draft<TransactionEvent>, nowMs: number): void {
-    for (const [transactionalId, transaction] of this.state.transactions) {
-      const { status, startedMs, timeoutMs } = transaction;
-      if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) continue;
-      this.log.info(
-        `Starting rollback of ongoing transaction for transactionalId ${transactionalId} due to timeout (${timeoutMs} ms)`,
-      );
-      this.put(draft, abortAndFence(transaction, nowMs, this.settings.transactionVersion, null));
-    }
+  private abortIfTimedOut(draft: Draft<TransactionEvent>, transaction: Transaction, nowMs: number): void {
+    const { transactionalId, status, startedMs, timeoutMs } = transaction;
+    if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) return;
+    this.log.info(
+      `Starting rollback of ongoing transaction for transactionalId ${transactionalId} due to timeout (${timeoutMs} ms)`,
+    );
+    this.put(draft, abortAndFence(transaction, nowMs, this.settings.transactionVersion, null));
   }
 
-  private removeExpired(draft: Draft<TransactionEvent>, nowMs: number): void {
+  private removeIfExpired(draft: Draft<TransactionEvent>, transaction: Transaction, nowMs: number): boolean {
     const untilMs = nowMs - this.settings.idExpirationMs;
-    for (const [transactionalId, transaction] of this.state.transactions) {
-      if (transaction.status === "Ongoing" || isEnding(transaction) || transaction.updatedMs > untilMs) continue;
-      draft.write(transactionTombstone(transactionalId));
-    }
-    if (draft.recordsCount > 0) this.log.info(`Removed ${draft.recordsCount} expired transactional ids`);
+    if (transaction.status === "Ongoing" || isEnding(transaction) || transaction.updatedMs > untilMs) return false;
+    draft.write(transactionTombstone(transaction.transactionalId));
+    return true;
   }
 
   private put(draft: Draft<TransactionEvent>, next: Transaction): void {

@@ -2,8 +2,10 @@
  * The transaction coordinator of one broker. It validates requests, routes them to their shard, and maps failures to
  * the errors of Kafka's TransactionCoordinator. markers.ts sends the markers.
  */
+
 import { absoluteInt32, javaHash } from "../../../base/java-hash.ts";
 import type { Clock, Logger } from "../../../base/ports.ts";
+import { inSlices } from "../../../base/slices.ts";
 import { code, type ErrorName } from "../../../protocol/errors.ts";
 import type { TransactionState as DescribedTransaction } from "../../../protocol/generated/describe-transactions.ts";
 import type {
@@ -40,6 +42,7 @@ export interface TransactionCoordinatorOptions extends Pick<MarkerOptions, "lead
   readonly writer: PartitionWriter;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly released?: (bytes: number) => void;
   /** Rejects with KafkaError if the controller allocates no block. */
   takeProducerId(): MaybePromise<number>;
 }
@@ -75,6 +78,7 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
         writer,
         clock,
         logger,
+        released: options.released,
         writeTimeoutMs: () => settings.writeTimeoutMs,
         loadBytesMax: () => Math.min(settings.loadBytes, loadSliceBytes),
         codec: () => "none",
@@ -202,7 +206,7 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
     }
   }
 
-  listTransactions(request: ListTransactionsRequest): ListTransactionsResponse {
+  listTransactions(request: ListTransactionsRequest): MaybePromise<ListTransactionsResponse> {
     const empty = { throttleTimeMs: 0, errorCode: 0, unknownStateFilters: [], transactionStates: [] };
     if (this.closed) return { ...empty, errorCode: code("COORDINATOR_NOT_AVAILABLE") };
     const states: TransactionState[] = [];
@@ -214,7 +218,8 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
         if (error !== "NOT_COORDINATOR") return { ...empty, errorCode: code(error) };
       }
     }
-    return { ...empty, ...listedTransactions(states, request, this.options.clock.nowMs()) };
+    const { clock } = this.options;
+    return inSlices(clock, "ListTransactions", listedTransactions(states, request, clock.nowMs()));
   }
 
   /**

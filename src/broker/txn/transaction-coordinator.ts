@@ -26,7 +26,7 @@ export interface TransactionCoordinator extends TopicCoordinator {
   verifyPartitions(request: AddPartitions): (topic: string, partition: number) => ErrorName;
   endTransaction(request: Omit<EndTransaction, "freshProducerId">): MaybePromise<ProducerResult>;
   describeTransaction(transactionalId: string): DescribedTransaction;
-  listTransactions(request: ListTransactionsRequest): ListTransactionsResponse;
+  listTransactions(request: ListTransactionsRequest): MaybePromise<ListTransactionsResponse>;
 
   /**
    * Writes a marker to a `__transaction_state` partition that a client added to a transaction. Resolves to an error

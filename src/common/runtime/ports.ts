@@ -32,6 +32,7 @@ export function machinePorts(
     work: new BunWork(),
     logger: logger(clock),
     descriptorsMax: descriptorsMax(),
+    memoryBytes: Number(process.env.BUN_JSC_forceRAMSize) || process.constrainedMemory() || Infinity,
     openStore: async (location) => (await import("./object-store/open.ts")).openStore(location),
   };
 }

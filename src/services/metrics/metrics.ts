@@ -23,6 +23,7 @@ import { mirrorMetrics } from "./mirror-metrics.ts";
 import { quorumMetrics } from "./quorum-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
+import { responseMemoryMetrics } from "./response-memory-metrics.ts";
 import { deadLetterMetrics } from "./share-metrics.ts";
 import { telemetryMetrics } from "./telemetry-metrics.ts";
 import { tierMetrics } from "./tier-metrics.ts";
@@ -45,6 +46,7 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
     ...loginMetrics(services),
     ...tlsMetrics(services.certificates?.()),
     ...eventLoopMetrics(services.clock.loop),
+    ...responseMemoryMetrics(services.output),
     ...(services.requestMetrics === null ? [] : requestMetrics(services.requestMetrics)),
   ];
 }

@@ -1,6 +1,8 @@
 /** One bounded step of a search in one partition. It keeps no state between steps, so any broker can run the next. */
+
 import type { Clock } from "../../../base/ports.ts";
 import { sleep } from "../../../base/sleep.ts";
+import { nextSlice } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { ConsumerRecord, FetchedRecords } from "../../client/requests/fetched-records.ts";
 import { batchesOf, bytesEndingIn, FETCH_BYTES, fetchAt, producersOf, type Source } from "./batches.ts";
@@ -241,7 +243,7 @@ export class Scanner {
 
   async #pause(): Promise<void> {
     const { clock, sliceMs, signal } = this.#options;
-    await new Promise<void>((resolve) => clock.turnEnd(resolve));
+    await nextSlice(clock, WORK_NAME);
     signal?.throwIfAborted();
     clock.loop?.working(WORK_NAME);
     this.#sliceEndMs = clock.ticksMs() + sliceMs;

@@ -137,15 +137,14 @@ test("ListOffsets: the first lookup on a thousand partitions yields to other req
   const plane = await DataPlane.open();
   await plane.createTopic("orders", 1000);
   const { clock } = plane;
-  const turnEnd = clock.turnEnd.bind(clock);
-  let turns = 0;
-  clock.turnEnd = (run) => {
-    turns++;
-    turnEnd(run);
-  };
-  const results = await offsets(plane, 0, { partitions: Array.from({ length: 1000 }, (_, n) => n) });
+  await clock.nextTurn();
+  let [turns, results] = [0, null];
+  void offsets(plane, 0, { partitions: Array.from({ length: 1000 }, (_, n) => n) }).then((all) => {
+    results = all;
+  });
+  for (await new Promise(setImmediate); results === null; turns++) await clock.nextTurn();
   expect(results.filter(({ errorCode, offset: found }) => errorCode === 0 && found === -1)).toHaveLength(1000);
-  expect(turns).toBe(Math.floor(1000 / 64)); // on a fake clock, a slice ends after 64 logs
+  expect(turns).toBeWithin(15, 20); // on a fake clock, a slice ends after about 64 logs
 });
 
 test("ListOffsets: leader epochs, unknown partitions and duplicates", async () => {

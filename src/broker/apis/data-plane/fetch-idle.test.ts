@@ -4,7 +4,6 @@ import { Prng } from "../../../../base/prng.ts";
 import { errorName } from "../../../../protocol/errors.ts";
 import { buildBatch } from "../../../../protocol/records/builder.ts";
 import { consumerFetch, consumerPartition } from "../../../../protocol/testing/consumer-fetch.ts";
-import { WAKES_A_TURN } from "../../partition/fetch/wake-queue.ts";
 import { fetch } from "../01-fetch.ts";
 import { DataPlane } from "../testing/data-plane.ts";
 
@@ -117,20 +116,21 @@ test("a long read pauses, and a partition that changes meanwhile does not become
   expect(await next([consumerPartition(1, 1)])).toMatchObject([{ partitionIndex: 0, highWatermark: -1 }]);
 });
 
+/** The steps of a turn, divided by those of a woken fetch. */
+const WAKES_A_TURN = 64;
+
 test("fetches that one record wakes are completed one slice per turn", async () => {
   const plane = await DataPlane.open();
   await plane.createTopic("orders", 1);
   const request = consumerFetch({ topic: "orders" }, [consumerPartition(0, 0)], { maxWaitMs: 9_000 });
   const parked = Array.from({ length: 3 * WAKES_A_TURN + 1 }, () => plane.call(fetch, request, 12));
-  const turnEnds = [];
-  spyOn(plane.clock, "turnEnd").mockImplementation((run) => void turnEnds.push(run));
+  await plane.clock.nextTurn();
   const reads = spyOn(plane.replicas, "online");
   append(plane, 0);
   const readsOfTurns = [];
   while (reads.mock.calls.length < parked.length) {
     const before = reads.mock.calls.length;
-    for (const run of turnEnds.splice(0)) run();
-    await plane.settle();
+    await plane.clock.nextTurn();
     readsOfTurns.push(reads.mock.calls.length - before);
   }
   expect(readsOfTurns.filter((count) => count > 0)).toEqual([WAKES_A_TURN, WAKES_A_TURN, WAKES_A_TURN, 1]);

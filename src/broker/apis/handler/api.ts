@@ -2,11 +2,13 @@
  * The definition of an API: its generated message, versions and listeners, and a handler that only translates between
  * the wire and the layers below. `registry.ts` lists all APIs.
  */
+
 import type { Message } from "../../../../protocol/message.ts";
 import type { AuthMethod, TokenGroups } from "../../../../protocol/principals.ts";
 import type { RequestUsage } from "../../quota/request-usage.ts";
 import type { AppendQueue } from "../produce/append-queue.ts";
 import type { AccessRule } from "../security/access.ts";
+import type { OutputBudget } from "./output-budget.ts";
 import type { Services } from "./services.ts";
 
 /**
@@ -63,6 +65,10 @@ export interface RequestContext {
   readonly sendsFiles?: RequestContext["readsFiles"];
   /** Only for a Fetch of one partition from inside the process: provides the memory that its records are read into. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
+  /** The node's limit on unsent responses. Missing for a call within this process. */
+  readonly output?: OutputBudget | undefined;
+  /** Called for an authorized replica fetch: the connection's later requests go before those of clients. */
+  servesFollower?(): void;
   /** Closes the connection immediately, and drops pending responses. */
   disconnect(): void;
   /** For a Produce that waits before it appends. Holds the connection's later requests until the result is called. */

@@ -14,7 +14,7 @@ export type Next<Request, Response> = (allowed: Request) => MaybePromise<Respons
 /** Synchronous if the value is. */
 export function andThen<Value, Result>(
   value: MaybePromise<Value>,
-  map: (value: Value) => Result,
+  map: (value: Value) => MaybePromise<Result>,
 ): MaybePromise<Result> {
   return value instanceof Promise ? value.then(map) : map(value);
 }

@@ -48,6 +48,7 @@ import type { InternalTopicCreation } from "../topics/internal-topic-creation.ts
 import type { AnyApi } from "./api.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import type { Mirrors } from "./mirrors.ts";
+import type { OutputBudget } from "./output-budget.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 import type { SchemaAccess } from "./schema-registry.ts";
 import type { UserDirectory } from "./user-directory.ts";
@@ -107,6 +108,8 @@ export interface Services {
   failedLogins?: { readonly kafka: FailedLogins; readonly http: FailedLogins };
   /** Set at the startup of a broker with `odradek.ldap.urls`. */
   directory?: UserDirectory;
+  /** The memory of their unsent responses. Set by the server. */
+  output?: OutputBudget;
   /** Set at startup with `odradek.telemetry.enable`. */
   telemetry?: ClientTelemetry;
   /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */

@@ -1,6 +1,8 @@
 /** Spreads the conversion of one request's records over event loop turns, so that other clients do not wait. */
+
 import type { Clock } from "../../../../base/ports.ts";
-import { sleep } from "../../../../base/sleep.ts";
+import { DATA } from "../../../../base/scheduler.ts";
+import { nextSlice } from "../../../../base/slices.ts";
 
 const BYTES_PER_TURN = 1 << 20;
 
@@ -20,6 +22,6 @@ export class Pacer {
 
   nextTurn(): Promise<void> {
     this.#yieldAtBytes = this.bytes + BYTES_PER_TURN;
-    return sleep(this.#clock, 0);
+    return nextSlice(this.#clock, "converting old message formats", DATA);
   }
 }

@@ -91,9 +91,11 @@ test("queued requests that decompress to megabytes on the event loop are spread 
   const send = connect();
   const offsets = [send(batchOf({ codec: "lz4" }))];
   for (let n = 0; n < 4; n++) offsets.push(send(batchOf({ codec: "zstd" }, 3 << 19), { name: "gzipped" }));
+  await plane.clock.nextTurn();
   scans[0].finish();
   for (let tick = 0; tick < 200; tick++) await Promise.resolve();
   expect([endOffset(), plane.replicas.get("gzipped", 0).logEndOffset]).toEqual([1, 2]);
+  await plane.clock.nextTurn(false);
   await plane.clock.run(1);
   expect(await Promise.all(offsets)).toEqual([0, 0, 1, 2, 3]);
 });

@@ -1,8 +1,9 @@
 /** One Produce request in progress: appends its batches, pausing where needed, and waits for what its acks demand. */
+
 import type { BatchScanner } from "../../../../base/batch-scanner.ts";
 import type { Names } from "../../../../base/name-map.ts";
-import { sleep } from "../../../../base/sleep.ts";
-import { Slices } from "../../../../base/slices.ts";
+import { DATA } from "../../../../base/scheduler.ts";
+import { nextSlice, Slices } from "../../../../base/slices.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { code, type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
 import {
@@ -137,7 +138,7 @@ export class ProduceRun {
   }
 
   nextTurn(): Promise<void> {
-    return sleep(this.services.clock, 0);
+    return nextSlice(this.services.clock, "Produce", DATA);
   }
 
   /** Resolves when `appendSome` can continue. */
@@ -171,7 +172,7 @@ export class ProduceRun {
       while (partitionResponses.length < topic.partitionData.length) {
         if (validator.reworkedBytes - reworkedBefore >= REWORKED_BYTES_A_TURN) return false;
         if (++partitions % PARTITIONS_PER_STEP === 0) {
-          slices ??= new Slices(this.services.clock, Produce.name);
+          slices ??= new Slices(this.services.clock, Produce.name, DATA);
           if (slices.isOver(PARTITIONS_PER_STEP)) return false;
         }
         const { index, records } = topic.partitionData[partitionResponses.length] as PartitionProduceData;

@@ -1,5 +1,7 @@
 /** Schema validation of the batches of one Produce request. Only a topic that has it loads the registry. */
+
 import type { RecordScan } from "../../../../base/batch-scanner.ts";
+import { DATA } from "../../../../base/scheduler.ts";
 import { Slices } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
@@ -32,7 +34,7 @@ export class SchemaChecks {
   constructor(services: Services, context: RequestContext) {
     this.#services = services;
     this.#context = context;
-    this.#slices = new Slices(services.clock, "schema validation");
+    this.#slices = new Slices(services.clock, "schema validation", DATA);
   }
 
   /** Checks the batch. False if that takes more than this turn of the event loop: ask again after `pause`. */

@@ -10,17 +10,19 @@ const lastByClock = new WeakMap<SliceClock, Map<string, Promise<unknown>>>();
  * As `inSlices`. The later slices count toward the request quota, which only measures up to the first wait. Responses
  * of one API that had to pause are completed one after the other, so that only one takes much memory at a time.
  * `steps` must therefore not yield for a small request. The work ends if the client disconnects, so clients that time
- * out and retry cannot lengthen that queue.
+ * out and retry cannot lengthen that queue. With `waitsForOthers`, not even the first slice runs before them.
  */
 export function respondInSlices<Response>(
   clock: SliceClock,
   context: Pick<RequestContext, "apiName" | "usage" | "onClose">,
   steps: Steps<Response>,
+  waitsForOthers = false,
 ): Response | Promise<Response> {
   const { apiName = "responding" } = context;
   const slices = new Slices(clock, apiName);
-  const first = slices.run(steps);
-  if (first.done) return first.value;
+  const last = lastByClock.getOrInsertComputed(clock, () => new Map());
+  const first = waitsForOthers && last.has(apiName) ? null : slices.run(steps);
+  if (first?.done) return first.value;
   let isClosed = false;
   const stopWatching = context.onClose(() => {
     isClosed = true;
@@ -35,10 +37,11 @@ export function respondInSlices<Response>(
       if (step.done) return step.value;
     }
   };
-  const last = lastByClock.getOrInsertComputed(clock, () => new Map());
   const response = (last.get(apiName) ?? Promise.resolve()).then(runRest).finally(stopWatching);
-  last.set(apiName, response.then(ignore, ignore));
+  const forget = (): void => {
+    if (last.get(apiName) === ended) last.delete(apiName);
+  };
+  const ended = response.then(forget, forget);
+  last.set(apiName, ended);
   return response;
 }
-
-const ignore = (): void => {};

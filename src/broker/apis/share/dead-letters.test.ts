@@ -158,9 +158,13 @@ test("a backlog is written over several turns of the event loop, also if appends
   const { shares } = world;
   await shares.append(12);
   await shares.get("a", 0);
-  await shares.acknowledge("a", 1, [ack(0, 11, REJECT)]);
-  await new Promise(setImmediate);
+  const { clock } = shares.plane;
+  await clock.nextTurn();
+  const acknowledged = shares.acknowledge("a", 1, [ack(0, 11, REJECT)]);
+  while (world.letters().length === 0) await clock.nextTurn();
   expect(world.letters().length).toBeWithin(1, 12);
+  await clock.nextTurn(false);
+  await acknowledged;
   for (let n = 0; n < 12; n++) await world.pass();
   expect(world.letters()).toHaveLength(12);
 });

@@ -2,8 +2,10 @@
  * Several brokers in memory, for tests of replication: real logs, real connections over a MemoryNet, the data plane's
  * APIs, and a controller that is a function of one image. The test says when nodes crash, restart and receive an image.
  */
+
 import type { Link, LinkEvents, Net, Work } from "../../../../base/ports.ts";
 import { Prng } from "../../../../base/prng.ts";
+import { atOnce } from "../../../../base/slices.ts";
 import { FakeClock } from "../../../../base/testing/fake-clock.ts";
 import { MemoryDisk } from "../../../../base/testing/memory-disk.ts";
 import { MemoryNet } from "../../../../base/testing/memory-net.ts";
@@ -312,7 +314,7 @@ export class Cluster {
 
   /** The broker's session has ended: it is fenced, leads nothing and leaves every ISR. */
   async fence(id: number): Promise<void> {
-    const moved = leaderUpdates(this.state(), { remove: id }, hasInIsr(id));
+    const moved = atOnce(leaderUpdates(this.state(), { remove: id }, hasInIsr(id)));
     const epoch = this.image.brokers.get(id)?.epoch ?? -1;
     await this.commit([...moved, registrationChange(id, epoch, 1)]);
   }
@@ -325,7 +327,7 @@ export class Cluster {
     const brokers = new Map(this.image.brokers).set(id, { ...broker, epoch });
     this.image = { ...this.image, brokers };
     const change = registrationChange(id, epoch, -1);
-    const elected = leaderUpdates(this.state(), { add: id }, leaderlessWithReplicaOn(id));
+    const elected = atOnce(leaderUpdates(this.state(), { add: id }, leaderlessWithReplicaOn(id)));
     await this.commit([change, ...elected]);
   }
 

@@ -23,6 +23,7 @@ export function fetchOffsets(
   state: GroupState,
   request: OffsetFetchRequestGroup,
   requireStable: boolean,
+  isHidden: IsHidden,
 ): OffsetFetchResponseGroup {
   const { groupId } = request;
   const consumerGroup = state.consumerGroups.get(groupId);
@@ -35,19 +36,27 @@ export function fetchOffsets(
   const isUnstable = (topic: string, partition: number): boolean =>
     requireStable && hasPending(state, groupId, topic, partition);
   const topics =
-    request.topics === null ? allTopics(offsets, isUnstable) : requestedTopics(request, offsets, isUnstable);
+    request.topics === null
+      ? allTopics(offsets, isUnstable, isHidden)
+      : requestedTopics(request, offsets, isUnstable, isHidden);
   return { groupId, topics, errorCode: 0 };
 }
 
+/** Whether the offset is of a deleted topic, and only waits for its tombstone. */
+type IsHidden = (topic: string, committed: CommittedOffset) => boolean;
 type IsUnstable = (topic: string, partition: number) => boolean;
 
-function allTopics(offsets: TopicOffsets | undefined, isUnstable: IsUnstable): OffsetFetchResponseTopics[] {
+function allTopics(
+  offsets: TopicOffsets | undefined,
+  isUnstable: IsUnstable,
+  isHidden: IsHidden,
+): OffsetFetchResponseTopics[] {
   const topics: OffsetFetchResponseTopics[] = [];
   for (const [name, committed] of offsets ?? []) {
-    const partitions = [...committed].map(([partition, offset]) =>
-      isUnstable(name, partition) ? unstable(partition) : found(partition, offset),
-    );
-    topics.push({ name, topicId: ZERO_UUID, partitions });
+    const partitions = [...committed]
+      .filter(([, offset]) => !isHidden(name, offset))
+      .map(([partition, offset]) => (isUnstable(name, partition) ? unstable(partition) : found(partition, offset)));
+    if (partitions.length > 0) topics.push({ name, topicId: ZERO_UUID, partitions });
   }
   return topics;
 }
@@ -56,13 +65,15 @@ function requestedTopics(
   request: OffsetFetchRequestGroup,
   offsets: TopicOffsets | undefined,
   isUnstable: IsUnstable,
+  isHidden: IsHidden,
 ): OffsetFetchResponseTopics[] {
   return (request.topics ?? []).map(({ name, topicId, partitionIndexes }) => {
     const committed = offsets?.get(name);
     const partitions = partitionIndexes.map((partition) => {
       if (isUnstable(name, partition)) return unstable(partition);
       const offset = committed?.get(partition);
-      return offset === undefined || hasOtherTopicId(offset, topicId) ? notFound(partition) : found(partition, offset);
+      const isFound = offset !== undefined && !hasOtherTopicId(offset, topicId) && !isHidden(name, offset);
+      return isFound ? found(partition, offset) : notFound(partition);
     });
     return { name, topicId, partitions };
   });

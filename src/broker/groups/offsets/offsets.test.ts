@@ -255,8 +255,10 @@ describe("offsets are deleted", () => {
     for (let i = 0; i < 250; i++) void world.commit({ t: i }, { groupId: `g${i}` });
     await world.turn();
     await world.pass(600_000);
+    for (let turn = 0; turn < 20; turn++) await world.pass(0);
     const removed = world.logger.lines.flatMap((line) => /(\d+) expired/.exec(line)?.[1] ?? []);
-    expect(removed).toEqual(["200", "200", "100"]);
+    expect(removed).toEqual(["500"]);
+    expect(world.log.batchesOf().length).toBeGreaterThan(3);
     expect(world.groups.listGroups({ statesFilter: [], typesFilter: [] }).groups).toEqual([]);
   });
 

@@ -1,6 +1,5 @@
-/** Deletes committed offsets: by OffsetDelete, with their group or topic, or on expiration. */
+/** Deletes committed offsets: by OffsetDelete, with their group, or on expiration. */
 import { NameSet } from "../../../../base/name-map.ts";
-import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type { OffsetDeleteRequest, OffsetDeleteResponse } from "../../../../protocol/generated/offset-delete.ts";
 import type { ClassicGroup } from "../classic/group.ts";
@@ -72,24 +71,6 @@ export function deleteAllOffsets(context: OperationContext, state: GroupState, g
         if (written.has(name) || offsetOf(state.offsets, groupId, topic, partition) !== undefined) continue;
         written.add(name);
         context.draft.write(offsetTombstone(groupId, topic, partition));
-      }
-    }
-  }
-}
-
-/** Keeps offsets whose topic id shows that they belong to another topic of the same name. */
-export function deleteOffsetsOfTopics(
-  context: OperationContext,
-  state: GroupState,
-  deleted: readonly { readonly id: string; readonly name: string }[],
-): void {
-  for (const offsets of [state.offsets, ...state.pending.values()]) {
-    for (const [groupId, topics] of offsets) {
-      for (const { id, name } of deleted) {
-        for (const [partition, committed] of topics.get(name) ?? []) {
-          if (committed.topicId !== ZERO_UUID && committed.topicId !== id) continue;
-          context.draft.write(offsetTombstone(groupId, name, partition));
-        }
       }
     }
   }

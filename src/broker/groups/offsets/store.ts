@@ -5,22 +5,9 @@
  */
 import { PersistentMap } from "../../../../base/persistent-map.ts";
 import type { OffsetCommitValue } from "../../../../protocol/generated/records/group/offset-commit-value.ts";
+import { type CommittedOffset, PartitionOffsets } from "./partition-offsets.ts";
 
-export interface CommittedOffset {
-  readonly offset: number;
-  /** The leader epoch of the last consumed record, or -1 if unknown. */
-  readonly leaderEpoch: number;
-  readonly metadata: string;
-  readonly committedMs: number;
-  /** Set only if the client sent a retention time. */
-  readonly expiresMs: number | null;
-  /** ZERO_UUID if the commit had no topic id. */
-  readonly topicId: string;
-  /** The log offset of the commit record. When a transaction commits, the later of two records wins. */
-  readonly recordOffset: number;
-}
-
-export type PartitionOffsets = PersistentMap<number, CommittedOffset>;
+export type { CommittedOffset };
 export type TopicOffsets = PersistentMap<string, PartitionOffsets>;
 export type Offsets = PersistentMap<string, TopicOffsets>;
 
@@ -43,7 +30,7 @@ export function withOffset(
   committed: CommittedOffset,
 ): Offsets {
   const topics: TopicOffsets = offsets.get(groupId) ?? PersistentMap.empty();
-  const partitions: PartitionOffsets = topics.get(topic) ?? PersistentMap.empty();
+  const partitions = topics.get(topic) ?? PartitionOffsets.none;
   return offsets.with(groupId, topics.with(topic, partitions.with(partition, committed)));
 }
 
@@ -51,8 +38,9 @@ export function withOffset(
 export function withoutOffset(offsets: Offsets, groupId: string, topic: string, partition: number): Offsets {
   const topics = offsets.get(groupId);
   const partitions = topics?.get(topic);
-  if (topics === undefined || partitions === undefined || !partitions.has(partition)) return offsets;
+  if (topics === undefined || partitions === undefined) return offsets;
   const left = partitions.without(partition);
+  if (left === partitions) return offsets;
   const topicsLeft = left.size > 0 ? topics.with(topic, left) : topics.without(topic);
   return topicsLeft.size > 0 ? offsets.with(groupId, topicsLeft) : offsets.without(groupId);
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
 import { code } from "../../../../protocol/errors.ts";
 import type { AclCreation } from "../../../../protocol/generated/create-acls.ts";
@@ -30,10 +31,10 @@ const all: DeleteAclsFilter = {
 
 test("a repeated ACL is written once", () => {
   const state = controllerState(clusterImage([]));
-  const created = createAcls(state, { creations: [rule, rule] }, enforced);
+  const created = atOnce(createAcls(state, { creations: [rule, rule] }, enforced));
   expect(created.reply.results.map(({ errorCode }) => errorCode)).toEqual([0, 0]);
   expect(created.records).toHaveLength(1);
-  expect(createAcls(after(state, created), { creations: [rule] }, enforced).records).toEqual([]);
+  expect(atOnce(createAcls(after(state, created), { creations: [rule] }, enforced)).records).toEqual([]);
 });
 
 test("a CIDR host needs metadata.version 4.4-IV1", () => {
@@ -42,7 +43,7 @@ test("a CIDR host needs metadata.version 4.4-IV1", () => {
     const image = applyRecords(clusterImage([]), [
       record("FeatureLevelRecord", { name: "metadata.version", featureLevel }),
     ]);
-    return createAcls(controllerState(image), { creations }, enforced).reply.results[0]?.errorCode;
+    return atOnce(createAcls(controllerState(image), { creations }, enforced)).reply.results[0]?.errorCode;
   };
   expect([31, 32].map(codeAt)).toEqual([code("UNSUPPORTED_VERSION"), 0]);
 });
@@ -55,10 +56,8 @@ test.each([
   [{ operation: 99 }, "Invalid operation UNKNOWN"],
   [{ permissionType: 1 }, "Invalid permissionType ANY"],
 ])("%p is rejected", (change, errorMessage) => {
-  const { records, reply } = createAcls(
-    controllerState(clusterImage([])),
-    { creations: [{ ...rule, ...change }] },
-    enforced,
+  const { records, reply } = atOnce(
+    createAcls(controllerState(clusterImage([])), { creations: [{ ...rule, ...change }] }, enforced),
   );
   expect(records).toEqual([]);
   expect(reply.results).toEqual([{ errorCode: code("INVALID_REQUEST"), errorMessage }]);
@@ -78,16 +77,18 @@ test.each([
     { ...rule, resourceName: "*" },
     { ...rule, resourceName: "bills" },
   ];
-  const filled = after(state, createAcls(state, { creations }, enforced));
-  const deleted = deleteAcls(
-    filled,
-    {
-      filters: [
-        { ...all, ...filter },
-        { ...all, ...filter },
-      ],
-    },
-    enforced,
+  const filled = after(state, atOnce(createAcls(state, { creations }, enforced)));
+  const deleted = atOnce(
+    deleteAcls(
+      filled,
+      {
+        filters: [
+          { ...all, ...filter },
+          { ...all, ...filter },
+        ],
+      },
+      enforced,
+    ),
   );
   const [first, second] = deleted.reply.filterResults.map(({ matchingAcls }) =>
     matchingAcls.map(({ resourceName }) => resourceName).sort(),
@@ -98,10 +99,10 @@ test.each([
 });
 
 test("ACLs cannot be changed without an authorizer", () => {
-  expect(() => createAcls(controllerState(clusterImage([])), { creations: [rule] }, call())).toThrow(
+  expect(() => atOnce(createAcls(controllerState(clusterImage([])), { creations: [rule] }, call()))).toThrow(
     "No Authorizer is configured.",
   );
-  expect(() => deleteAcls(controllerState(clusterImage([])), { filters: [all] }, call())).toThrow(
+  expect(() => atOnce(deleteAcls(controllerState(clusterImage([])), { filters: [all] }, call()))).toThrow(
     "No Authorizer is configured.",
   );
 });

@@ -2,6 +2,7 @@
 
 import { Network } from "../../../../base/cidr.ts";
 import { NameSet } from "../../../../base/name-map.ts";
+import { eachFew, mapFew, SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { randomUuid } from "../../../../base/uuid.ts";
 import {
   ANY,
@@ -35,16 +36,16 @@ type Call = Pick<ControllerCall, "random" | "access">;
 const created = { ...noError, errorMessage: "" };
 
 /** An ACL that already exists is not written again. */
-export function createAcls(
+export function* createAcls(
   { image }: Pick<ControllerState, "image">,
   { creations }: CreateAclsRequest,
   { random, access }: Call,
-): ControllerResult<CreateAclsResponse> {
+): Steps<ControllerResult<CreateAclsResponse>> {
   requireAuthorizer(access);
-  const existing = existingOf(image.acls.values(), creations);
+  const existing = yield* existingOf(image.acls.values(), creations);
   const records: MetadataRecord[] = [];
   const ignoring = nodesWithoutGroups(image);
-  const results = creations.map((creation) => {
+  const results = yield* mapFew(creations, (creation) => {
     const problem = problemOf(creation);
     if (problem !== null) return itemError("INVALID_REQUEST", problem);
     const hostError = checkHost(creation.host, image.features.metadataVersion ?? 0);
@@ -98,10 +99,10 @@ const keyOf = (patternType: number, acl: AclFields): string =>
   ]);
 
 /** The keys of the existing ACLs that have the resource name of one of the creations. */
-function existingOf(acls: Iterable<AclImage>, creations: readonly AclCreation[]): NameSet {
+function* existingOf(acls: Iterable<AclImage>, creations: readonly AclCreation[]): Steps<NameSet> {
   const names = new NameSet(creations.map(({ resourceName }) => resourceName));
   const keys = new NameSet();
-  for (const acl of acls) if (names.has(acl.resourceName)) keys.add(keyOf(acl.patternType, acl));
+  yield* eachFew(acls, (acl) => names.has(acl.resourceName) && keys.add(keyOf(acl.patternType, acl)));
   return keys;
 }
 
@@ -149,24 +150,34 @@ function checkHost(host: string, metadataVersion: number): ItemError | null {
 const isUnknownOrAny = (name: string): boolean => name === "UNKNOWN" || name === "ANY";
 
 /** An ACL that matches several filters appears in the result of each. */
-export function deleteAcls(
+export function* deleteAcls(
   { image }: Pick<ControllerState, "image">,
   { filters }: DeleteAclsRequest,
   { access }: Pick<Call, "access">,
-): ControllerResult<DeleteAclsResponse> {
+): Steps<ControllerResult<DeleteAclsResponse>> {
   requireAuthorizer(access);
   const deleted = new Set<string>();
-  const filterResults = filters.map((filter): DeleteAclsFilterResult => {
+  const filterResults: DeleteAclsFilterResult[] = [];
+  const acls = yield* mapFew(image.acls.values(), (acl) => acl);
+  let compared = 0;
+  for (const filter of filters) {
     const problem = filterProblem(filter);
-    if (problem !== null) return { ...problem, matchingAcls: [] };
-    const found = [...image.acls.values()].filter((acl) => matches(filter, acl));
-    const added = found.filter(({ id }) => !deleted.has(id)).length;
-    if (deleted.size + added > RECORDS_PER_OPERATION_MAX) {
-      return { ...itemError("UNKNOWN_SERVER_ERROR", null), matchingAcls: [] };
+    const matchingAcls: DeleteAclsFilterResult["matchingAcls"] = [];
+    const added: string[] = [];
+    for (const acl of problem === null ? acls : []) {
+      const isFound = matches(filter, acl);
+      if (isFound) {
+        const { id, ...fields } = acl;
+        matchingAcls.push({ ...noError, ...fields });
+        if (!deleted.has(id)) added.push(id);
+      }
+      if (++compared > SMALL_COUNT && (isFound || compared % SMALL_COUNT === 0)) yield;
     }
-    for (const { id } of found) deleted.add(id);
-    return { ...noError, matchingAcls: found.map(({ id: _, ...acl }) => ({ ...noError, ...acl })) };
-  });
+    const isTooLarge = deleted.size + added.length > RECORDS_PER_OPERATION_MAX;
+    if (!isTooLarge) for (const id of added) deleted.add(id);
+    const error = isTooLarge ? itemError("UNKNOWN_SERVER_ERROR", null) : problem;
+    filterResults.push(error === null ? { ...noError, matchingAcls } : { ...error, matchingAcls: [] });
+  }
   const records = [...deleted].map((id) => record("RemoveAccessControlEntryRecord", { id }));
   return atomicResult(records, { throttleTimeMs: 0, filterResults });
 }

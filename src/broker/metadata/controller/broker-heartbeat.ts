@@ -3,18 +3,19 @@
  * Kafka's BrokerHeartbeatManager and the related parts of ReplicationControlManager.
  */
 
+import type { Steps } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type {
   BrokerHeartbeatRequest,
   BrokerHeartbeatResponse,
 } from "../../../../protocol/generated/broker-heartbeat.ts";
-import { applyRecords } from "../apply.ts";
+import { applyRecordSteps } from "../apply.ts";
 import { allWell } from "../broker-health.ts";
 import { supports } from "../features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import type { HeartbeatRequest } from "./heartbeat-message.ts";
-import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny } from "./leader-updates.ts";
+import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny, type PartitionFilter } from "./leader-updates.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
 import { type ControllerResult, result } from "./result.ts";
 import type { ControllerState } from "./state.ts";
@@ -23,11 +24,11 @@ import { stepAside } from "./step-aside.ts";
 type BrokerControlState = "fenced" | "unfenced" | "controlledShutdown" | "shutdownNow";
 
 /** Errors: STALE_BROKER_EPOCH. */
-export function heartbeat(
+export function* heartbeat(
   state: ControllerState,
   request: HeartbeatRequest,
   { ticksMs, context }: ControllerCall,
-): ControllerResult<BrokerHeartbeatResponse> {
+): Steps<ControllerResult<BrokerHeartbeatResponse>> {
   const { image, heartbeats } = state;
   const { brokerId: id, currentMetadataOffset } = request;
   const broker = checkEpoch(image, id, request.brokerEpoch);
@@ -37,23 +38,26 @@ export function heartbeat(
   if (context.listenerKind === undefined) heartbeats.connection(id, broker.epoch, "open");
   const level = image.features.metadataVersion ?? 0;
   // Offline directories come first, so that unfencing does not elect the broker for replicas that it has lost.
-  const lost = supports.directoryAssignment(level) ? directoriesOffline(state, broker, request.offlineLogDirs) : [];
-  const without = lost.length === 0 ? state : { ...state, image: applyRecords(image, lost) };
+  const lost = supports.directoryAssignment(level)
+    ? yield* directoriesOffline(state, broker, request.offlineLogDirs)
+    : [];
+  const without = lost.length === 0 ? state : { ...state, image: yield* applyRecordSteps(image, lost) };
   const before = controlStateOf(state, broker);
-  const after = nextControlState(without, broker, before, request);
-  const records = before === after ? lost : [...lost, ...recordsFor(without, broker, after)];
+  const after = yield* nextControlState(without, broker, before, request);
+  const records = before === after ? lost : [...lost, ...(yield* recordsFor(without, broker, after))];
   // These changes start from the image, so a heartbeat that has changed partitions leaves them to the next one.
-  if (records.length === 0 && !request.wantShutDown) records.push(...stepAside(state, broker));
+  if (records.length === 0 && !request.wantShutDown) records.push(...(yield* stepAside(state, broker)));
   heartbeats.touch(id, after === "fenced" || after === "shutdownNow", currentMetadataOffset);
   if (supports.cordonedDirectories(level)) records.push(...directoriesCordoned(broker, request.cordonedLogDirs));
   if (after === "controlledShutdown") heartbeats.beginControlledShutdown(id, state.nextOffset + records.length - 1);
-  return result(records, {
+  const decided = result(records, {
     throttleTimeMs: 0,
     errorCode: 0,
     isCaughtUp: currentMetadataOffset >= heartbeats.registrationOffset(id),
     isFenced: after === "fenced" || after === "shutdownNow",
     shouldShutDown: after === "shutdownNow",
   });
+  return { ...decided, heartbeatOf: id };
 }
 
 /** Returns the broker's registration, or throws STALE_BROKER_EPOCH if `epoch` is not the current one. */
@@ -67,24 +71,22 @@ export function checkEpoch(image: MetadataImage, id: number, epoch: number): Bro
 
 /**
  * Fences one broker whose session has expired. The reply is true if there may be another.
- *
- * Each broker gets its own event loop turn, because fencing is slow with many partitions and a controller that blocks
- * for too long loses its leadership. The brokers of a failed rack would then never be fenced.
+ * Each broker gets an operation of its own, so that the others' heartbeats are handled in between.
  */
-export function fenceStaleBroker(state: ControllerState, ticksMs: number): ControllerResult<boolean> {
+export function* fenceStaleBroker(state: ControllerState, ticksMs: number): Steps<ControllerResult<boolean>> {
   const id = state.heartbeats.takeExpired(ticksMs);
   if (id === null) return result([], false);
   const broker = state.image.brokers.get(id);
   if (broker === undefined) state.heartbeats.remove(id);
-  return result(broker === undefined || broker.fenced ? [] : recordsFor(state, broker, "fenced"), true);
+  return result(broker === undefined || broker.fenced ? [] : yield* recordsFor(state, broker, "fenced"), true);
 }
 
 /** Fences a broker whose process is known to be dead, without waiting for its session to expire. */
-export function fenceDeadBroker(state: ControllerState, id: number, epoch: number): ControllerResult<null> {
+export function* fenceDeadBroker(state: ControllerState, id: number, epoch: number): Steps<ControllerResult<null>> {
   const broker = state.image.brokers.get(id);
   if (broker === undefined || broker.epoch !== epoch) return result([], null);
   state.heartbeats.markDead(id);
-  return result(broker.fenced ? [] : recordsFor(state, broker, "fenced"), null);
+  return result(broker.fenced ? [] : yield* recordsFor(state, broker, "fenced"), null);
 }
 
 function controlStateOf({ heartbeats }: ControllerState, { id, fenced }: BrokerRegistration): BrokerControlState {
@@ -92,12 +94,12 @@ function controlStateOf({ heartbeats }: ControllerState, { id, fenced }: BrokerR
   return fenced ? "fenced" : "unfenced";
 }
 
-function nextControlState(
+function* nextControlState(
   { image, heartbeats }: ControllerState,
   { id }: BrokerRegistration,
   current: BrokerControlState,
   { wantFence, wantShutDown, currentMetadataOffset }: BrokerHeartbeatRequest,
-): BrokerControlState {
+): Steps<BrokerControlState> {
   switch (current) {
     case "fenced":
       if (wantShutDown) return "shutdownNow";
@@ -105,12 +107,12 @@ function nextControlState(
     case "unfenced":
       if (wantFence) return wantShutDown ? "shutdownNow" : "fenced";
       if (!wantShutDown) return "unfenced";
-      return leadsAny(image, id) ? "controlledShutdown" : "shutdownNow";
+      return (yield* leadsAny(image, id)) ? "controlledShutdown" : "shutdownNow";
     case "controlledShutdown": {
       // Every other broker must know the new leaders before this one stops. It sends a heartbeat every few
       // milliseconds, so the scan of all partitions runs only after that holds.
       const known = heartbeats.controlledShutdownOffset(id) <= heartbeats.lowestActiveOffset(image);
-      return known && !leadsAny(image, id) ? "shutdownNow" : "controlledShutdown";
+      return known && !(yield* leadsAny(image, id)) ? "shutdownNow" : "controlledShutdown";
     }
     case "shutdownNow":
       return "shutdownNow";
@@ -119,42 +121,45 @@ function nextControlState(
 
 const unchanged = { fenced: 0, inControlledShutdown: 0, logDirs: [] as string[], cordonedLogDirs: null };
 
-function recordsFor(state: ControllerState, broker: BrokerRegistration, to: BrokerControlState): MetadataRecord[] {
+function* recordsFor(
+  state: ControllerState,
+  broker: BrokerRegistration,
+  to: BrokerControlState,
+): Steps<MetadataRecord[]> {
   const { id, epoch } = broker;
   const base = { ...unchanged, brokerId: id, brokerEpoch: epoch };
   switch (to) {
     case "fenced":
     case "shutdownNow":
       return [
-        ...leaderUpdates(state, { remove: id }, hasInIsr(id)),
+        ...(yield* leaderUpdates(state, { remove: id }, hasInIsr(id))),
         record("BrokerRegistrationChangeRecord", { ...base, fenced: 1 }),
       ];
     case "unfenced":
       return [
         record("BrokerRegistrationChangeRecord", { ...base, fenced: -1 }),
-        ...leaderUpdates(state, { add: id }, leaderlessWithReplicaOn(id)),
+        ...(yield* leaderUpdates(state, { add: id }, leaderlessWithReplicaOn(id))),
       ];
     case "controlledShutdown": {
       const change = record("BrokerRegistrationChangeRecord", { ...base, inControlledShutdown: 1 }, 1);
-      const moved = leaderUpdates(state, { remove: id }, hasInIsr(id));
+      const moved = yield* leaderUpdates(state, { remove: id }, hasInIsr(id));
       return broker.inControlledShutdown ? moved : [change, ...moved];
     }
   }
 }
 
-function directoriesOffline(
+function* directoriesOffline(
   state: ControllerState,
   { id, epoch, directories }: BrokerRegistration,
   offline: readonly string[],
-): MetadataRecord[] {
+): Steps<MetadataRecord[]> {
   const failed = directories.filter((directory) => offline.includes(directory));
   if (failed.length === 0) return [];
-  const left = failed.flatMap((directory) =>
-    leaderUpdates(state, { remove: id }, (partition) => {
-      const at = partition.replicas.indexOf(id);
-      return at >= 0 && partition.directories[at] === directory;
-    }),
-  );
+  let left: MetadataRecord[] = [];
+  for (const directory of failed) {
+    const isThere: PartitionFilter = ({ replicas, directories }) => directories[replicas.indexOf(id)] === directory;
+    left = left.concat(yield* leaderUpdates(state, { remove: id }, isThere));
+  }
   const logDirs = directories.filter((directory) => !offline.includes(directory));
   return [
     ...left,

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce, type Steps } from "../../../../base/slices.ts";
 import { FakeClock } from "../../../../base/testing/fake-clock.ts";
 import { applyRecords } from "../apply.ts";
 import { clusterImage, controllerState } from "../testing/controller-fixture.ts";
@@ -16,8 +17,8 @@ function watched(probeResults: readonly ProbeResult[], proxiedListeners: Readonl
     isActive: true,
     inspect: <Seen>(at: (seen: ControllerState) => Seen): Seen | null =>
       controller.isActive ? at({ ...state, image }) : null,
-    run: async <Reply>(decide: (seen: ControllerState) => ControllerResult<Reply>) => {
-      const { records, reply } = decide({ ...state, image });
+    run: async <Reply>(decide: (seen: ControllerState) => Steps<ControllerResult<Reply>>) => {
+      const { records, reply } = atOnce(decide({ ...state, image }));
       image = applyRecords(image, records);
       return { reply, offset: 0 };
     },

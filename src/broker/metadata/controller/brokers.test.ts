@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { BrokerHeartbeatRequest } from "../../../../protocol/generated/broker-heartbeat.ts";
@@ -40,7 +41,7 @@ function registration(change: Partial<BrokerRegistrationRequest> = {}): BrokerRe
 }
 
 const register = (state: ControllerState, change: Partial<BrokerRegistrationRequest> = {}, version = 4) =>
-  registerBroker(state, registration(change), call(version));
+  atOnce(registerBroker(state, registration(change), call(version)));
 
 const types = (records: readonly MetadataRecord[]): string[] => records.map(({ type }) => type);
 
@@ -112,7 +113,7 @@ test("a second process with the same id is rejected until the first one's sessio
   state.heartbeats.connection(2, 102, "open");
   expect(() => register(state)).toThrow(KafkaError);
   const later = { ...call(4), ticksMs: 9001 };
-  expect(registerBroker(state, registration(), later).reply.errorCode).toBe(0);
+  expect(atOnce(registerBroker(state, registration(), later)).reply.errorCode).toBe(0);
 });
 
 test("a process that never contacted this controller is replaced immediately by one with its directory", () => {
@@ -138,8 +139,8 @@ test("a broker in the controller's process is not replaced by one with a copy of
 
 test("a dead process is fenced immediately and loses its session, unless the epoch differs", () => {
   const state = withTopic([{ id: 2 }, { id: 3 }], [2, 3]);
-  expect(fenceDeadBroker(state, 2, 101).records).toEqual([]);
-  const { records } = fenceDeadBroker(state, 2, 102);
+  expect(atOnce(fenceDeadBroker(state, 2, 101)).records).toEqual([]);
+  const { records } = atOnce(fenceDeadBroker(state, 2, 102));
   expect(types(records)).toEqual(["PartitionChangeRecord", "BrokerRegistrationChangeRecord"]);
   expect(records[0]?.value).toMatchObject({ leader: 3, isr: [3] });
   expect(state.heartbeats.hasValidSession(2, 102, 0)).toBe(false);
@@ -176,7 +177,7 @@ function beat(state: ControllerState, change: Partial<BrokerHeartbeatRequest> = 
     cordonedLogDirs: null,
     ...change,
   };
-  return heartbeat(state, request, call(2));
+  return atOnce(heartbeat(state, request, call(2)));
 }
 
 test("a broker is unfenced once it has applied its registration, and is elected for leaderless partitions", () => {
@@ -219,7 +220,7 @@ test("cordoned directories are recorded once", () => {
 
 test("after a full outage, unfencing a broker skips partitions that it does not host", () => {
   let state = withTopic([{ id: 2 }, { id: 3 }], [3]);
-  for (const id of [2, 3]) state = after(state, fenceDeadBroker(state, id, 100 + id));
+  for (const id of [2, 3]) state = after(state, atOnce(fenceDeadBroker(state, id, 100 + id)));
   expect(state.image.topicsByName.get("orders")?.partitions.get(0)?.leader).toBe(-1);
   const lookups: string[] = [];
   const effective = (_: unknown, topic: string) => String(lookups.push(topic));
@@ -258,7 +259,7 @@ test("brokers with expired sessions are fenced one at a time, until a live broke
   let state = withTopic([{ id: 2 }, { id: 3 }, { id: 1 }], [2, 3, 1]);
   state.heartbeats.contact(1, 9000);
   for (const more of [true, true, false]) {
-    const fenced = fenceStaleBroker(state, 9002);
+    const fenced = atOnce(fenceStaleBroker(state, 9002));
     expect(fenced.reply).toBe(more);
     expect(types(fenced.records)).toEqual(more ? ["PartitionChangeRecord", "BrokerRegistrationChangeRecord"] : []);
     state = after(state, fenced);
@@ -283,14 +284,14 @@ test("a broker that dies during controlled shutdown counts as fenced for replica
   const all = () => usableBrokers(state).map(({ id }) => id);
   expect(all()).toEqual([3]);
   state.heartbeats.contact(3, 9001);
-  state = after(state, fenceStaleBroker(state, 9002));
+  state = after(state, atOnce(fenceStaleBroker(state, 9002)));
   expect(all()).toEqual([2, 3]);
 });
 
 test("a broker that returns with a failed directory does not lead the partitions in it", () => {
   const two = [directoryOf(2), directoryOf(2, 1)];
   let state = withTopic([{ id: 2, directories: two }], [2]);
-  state = after(state, fenceDeadBroker(state, 2, 102));
+  state = after(state, atOnce(fenceDeadBroker(state, 2, 102)));
   expect(state.image.topicsByName.get("orders")?.partitions.get(0)?.leader).toBe(-1);
   const back = beat(state, { offlineLogDirs: [directoryOf(2)] });
   expect(types(back.records)).toEqual(["BrokerRegistrationChangeRecord", "BrokerRegistrationChangeRecord"]);

@@ -3,6 +3,7 @@
  * 70), in the order of checks of Kafka's ClusterControlManager.
  */
 
+import type { Steps } from "../../../../base/slices.ts";
 import { uuidToBytes } from "../../../../base/uuid.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type {
@@ -29,11 +30,11 @@ const PREVIOUS_EPOCH_FROM = 3;
 const SECURITY_PROTOCOL_MAX = 3;
 
 /** Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, INVALID_REGISTRATION, UNSUPPORTED_VERSION. */
-export function registerBroker(
+export function* registerBroker(
   state: ControllerState,
   request: BrokerRegistrationRequest,
   { context, ticksMs, access }: ControllerCall,
-): ControllerResult<BrokerRegistrationResponse> {
+): Steps<ControllerResult<BrokerRegistrationResponse>> {
   const { image, clusterId, heartbeats, nextOffset } = state;
   if (request.clusterId !== clusterId) {
     reject("INCONSISTENT_CLUSTER_ID", `Expected cluster ID ${clusterId}, but got cluster ID ${request.clusterId}`);
@@ -57,7 +58,7 @@ export function registerBroker(
   }
   checkListeners(request.listeners);
 
-  const removals = sameIncarnation ? [] : removePreviousIncarnation(state, request, context.apiVersion);
+  const removals = sameIncarnation ? [] : yield* removePreviousIncarnation(state, request, context.apiVersion);
   const epoch = sameIncarnation ? existing.epoch : nextOffset;
   const registered = record(
     "RegisterBrokerRecord",
@@ -105,17 +106,17 @@ function replacesDeadProcess(
  * Removes the previous incarnation from every ISR. After an unclean shutdown its logs may have lost records, so it is
  * also kept out of every ELR (KIP-966).
  */
-function removePreviousIncarnation(
+function* removePreviousIncarnation(
   state: ControllerState,
   request: BrokerRegistrationRequest,
   version: number,
-): MetadataRecord[] {
+): Steps<MetadataRecord[]> {
   const { image } = state;
   const id = request.brokerId;
   const storedEpoch = image.brokers.get(id)?.epoch ?? -2; // not -1, which a broker without a previous epoch sends
   const clean = version >= PREVIOUS_EPOCH_FROM && storedEpoch === request.previousBrokerEpoch;
-  if (clean || !elrEnabled(image)) return leaderUpdates(state, { remove: id }, hasInIsr(id));
-  return leaderUpdates(state, { uncleanShutdown: id }, hasInIsrOrElr(id));
+  if (clean || !elrEnabled(image)) return yield* leaderUpdates(state, { remove: id }, hasInIsr(id));
+  return yield* leaderUpdates(state, { uncleanShutdown: id }, hasInIsrOrElr(id));
 }
 
 /** Apache Kafka fails on each of these, and cannot load a record with an unnamed listener or an unknown protocol. */

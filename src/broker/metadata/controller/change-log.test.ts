@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
 import { bootstrapRecords } from "../bootstrap.ts";
 import { emptyImage, type MetadataImage } from "../image.ts";
@@ -9,7 +10,7 @@ import { describeChanges } from "./change-log.ts";
 import { createTopics } from "./topics.ts";
 
 const saidOf = (image: MetadataImage, records: readonly MetadataRecord[]) =>
-  describeChanges(records, image, applyRecords(image, records), 1).map(({ level, text }) => `${level} ${text}`);
+  atOnce(describeChanges(records, image, applyRecords(image, records), 1)).map(({ level, text }) => `${level} ${text}`);
 
 /** A topic of that many partitions with one replica each, on broker 2. */
 function withTopic(partitions: number) {
@@ -43,7 +44,7 @@ test("token creation and removal are logged, and a principal cannot inject a lin
 
 test("partitions that lose their leader are counted, and the first of them named", () => {
   const { state } = withTopic(7);
-  const lost = fenceDeadBroker(state, 2, 102);
+  const lost = atOnce(fenceDeadBroker(state, 2, 102));
   expect(saidOf(state.image, lost.records)).toEqual([
     "info Fenced broker 2: it leads no partitions and is hidden from clients",
     "warn 7 partition(s) without a leader, because no eligible replica is online: orders-0, orders-1, orders-2, " +
@@ -53,8 +54,8 @@ test("partitions that lose their leader are counted, and the first of them named
 
 test("partitions that go offline with the last broker are not logged", () => {
   const { state } = withTopic(1);
-  const alone = after(state, fenceDeadBroker(state, 3, 103));
-  expect(saidOf(alone.image, fenceDeadBroker(alone, 2, 102).records)).toEqual([
+  const alone = after(state, atOnce(fenceDeadBroker(state, 3, 103)));
+  expect(saidOf(alone.image, atOnce(fenceDeadBroker(alone, 2, 102)).records)).toEqual([
     "info Fenced broker 2: it leads no partitions and is hidden from clients",
   ]);
 });
@@ -79,6 +80,6 @@ test("bootstrap records and the local broker's lifecycle are not logged", () => 
   const image = clusterImage([{ id: 1, fenced: true }]);
   const serving = { brokerEpoch: 101, fenced: -1, inControlledShutdown: 0, logDirs: [], cordonedLogDirs: null };
   const unfenced = [1, 2].map((brokerId) => record("BrokerRegistrationChangeRecord", { ...serving, brokerId }, 2));
-  expect(describeChanges(unfenced, image, image, 1)).toEqual([{ level: "info", text: "Unfenced broker 2" }]);
-  expect(describeChanges(bootstrapRecords(), emptyImage(), image, 1)).toEqual([]);
+  expect(atOnce(describeChanges(unfenced, image, image, 1))).toEqual([{ level: "info", text: "Unfenced broker 2" }]);
+  expect(atOnce(describeChanges(bootstrapRecords(), emptyImage(), image, 1))).toEqual([]);
 });

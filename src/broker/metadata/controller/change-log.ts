@@ -3,6 +3,7 @@
  * partition leadership. A change to many partitions names only the first few.
  */
 
+import { eachFew, SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { BROKER_HEALTH_PREFIX } from "../../config/rows/own.ts";
 import { isSecret } from "../../config/table.ts";
@@ -18,25 +19,25 @@ export interface LogLine {
 const NAMED_MAX = 5;
 
 /** `nodeId`: the broker in the controller's own process, which logs its lifecycle itself. */
-export function describeChanges(
+export function* describeChanges(
   records: readonly MetadataRecord[],
   before: MetadataImage,
   after: MetadataImage,
   nodeId: number,
-): LogLine[] {
+): Steps<LogLine[]> {
   if (before.features.metadataVersion === null) return []; // skip the bootstrap records
-  const own = records
-    .filter(({ type, value }) => {
-      const isLifecycle = type === "RegisterBrokerRecord" || type === "BrokerRegistrationChangeRecord";
-      return !isLifecycle || value.brokerId !== nodeId;
-    })
-    .flatMap((record) => ofRecord(record, before, after) ?? []);
+  const own: string[] = [];
+  yield* eachFew(records, (record) => {
+    const isLifecycle = record.type === "RegisterBrokerRecord" || record.type === "BrokerRegistrationChangeRecord";
+    const text = isLifecycle && record.value.brokerId === nodeId ? null : ofRecord(record, before, after);
+    if (text !== null) own.push(text);
+  });
   return [
     ...own.map((text): LogLine => ({ level: "info", text })),
     ...ofTokens(records, before),
     ...ofSettings(records),
     ...ofHealth(records, after),
-    ...ofPartitions(records, before, after),
+    ...(yield* ofPartitions(records, before, after)),
   ];
 }
 
@@ -199,13 +200,18 @@ const partitionEvents: readonly PartitionEvent[] = [
   },
 ];
 
-function ofPartitions(records: readonly MetadataRecord[], before: MetadataImage, after: MetadataImage): LogLine[] {
+function* ofPartitions(
+  records: readonly MetadataRecord[],
+  before: MetadataImage,
+  after: MetadataImage,
+): Steps<LogLine[]> {
   const allStopped = [...after.brokers.values()].every((broker) => broker.fenced || broker.inControlledShutdown);
   if (allStopped) return []; // when the last broker stops, every partition goes offline
   const found = partitionEvents.map((): string[] => []);
   const added = new Map<string, number>();
   const seen = new Set<string>(); // one operation may have several records of a partition
   for (const record of records) {
+    if (records.length > SMALL_COUNT) yield;
     if (record.type !== "PartitionRecord" && record.type !== "PartitionChangeRecord") continue;
     const { topicId, partitionId } = record.value;
     const topic = before.topicsById.get(topicId);

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { errorName } from "../../../../protocol/errors.ts";
 import { applyRecords } from "../apply.ts";
 import { LOST_DIRECTORY } from "../image.ts";
@@ -18,7 +19,7 @@ const topicId = state.image.topicsByName.get("a")!.id;
 
 function assign(id: string, brokerId = 1, partitionIndex = 0, of = topicId, brokerEpoch = 100 + brokerId) {
   const directories = [{ id, topics: [{ topicId: of, partitions: [{ partitionIndex }] }] }];
-  return assignReplicasToDirs(state, { brokerId, brokerEpoch, directories });
+  return atOnce(assignReplicasToDirs(state, { brokerId, brokerEpoch, directories }));
 }
 
 test("one replica's directory is recorded, and the others are unchanged", () => {
@@ -51,7 +52,7 @@ test("a replica that failed to open does not lead, and is elected once it opens 
   const { id: topicId } = one.image.topicsByName.get("b")!;
   const put = (into: typeof one, id: string) => {
     const directories = [{ id, topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }] }];
-    return after(into, assignReplicasToDirs(into, { brokerId: 1, brokerEpoch: 101, directories }));
+    return after(into, atOnce(assignReplicasToDirs(into, { brokerId: 1, brokerEpoch: 101, directories })));
   };
   const leaderIn = ({ image }: typeof one) => image.topicsById.get(topicId)?.partitions.get(0)?.leader;
   const lost = put(one, LOST_DIRECTORY);
@@ -64,7 +65,7 @@ test("the last known leader loses that status when it returns on a replacement d
   const lost = { partitionId: 0, topicId, directories: [directoryOf(7), directoryOf(2)], ...leaderless, ...unmoved };
   const image = applyRecords(state.image, [record("PartitionChangeRecord", lost)]);
   const directories = [{ id: second, topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }] }];
-  const { records } = assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories });
+  const { records } = atOnce(assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories }));
   expect(records.map(({ value }) => value)).toEqual([
     expect.objectContaining({ directories: [second, directoryOf(2)], isr: null, leader: -2, lastKnownElr: [] }),
   ]);
@@ -76,7 +77,7 @@ test("the only replica leads again on a replacement disk", () => {
   const alone = { partitionId: 0, topicId, directories: [directoryOf(7)], ...leaderless, ...unmoved, replicas: [1] };
   const image = applyRecords(state.image, [record("PartitionChangeRecord", alone)]);
   const directories = [{ id: second, topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }] }];
-  const { records } = assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories });
+  const { records } = atOnce(assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories }));
   expect(records.map(({ value }) => value)).toEqual([
     expect.objectContaining({ directories: [second], isr: [1], leader: 1, lastKnownElr: [] }),
   ]);
@@ -102,8 +103,8 @@ test("the only replica starts empty on a new disk, and the controller warns of i
     record("PartitionChangeRecord", { partitionId: 0, topicId, ...leaderless, ...alone }),
   ]);
   const directories = [{ id: second, topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }] }];
-  const { records } = assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories });
-  const lines = describeChanges(records, image, applyRecords(image, records), 1);
+  const { records } = atOnce(assignReplicasToDirs({ ...state, image }, { brokerId: 1, brokerEpoch: 101, directories }));
+  const lines = atOnce(describeChanges(records, image, applyRecords(image, records), 1));
   expect(lines.filter(({ level }) => level === "warn").map(({ text }) => text)).toEqual([
     "1 partition(s) whose last leader has lost its log directory (UNCLEAN leader election, records may be lost): a-0",
   ]);

@@ -2,6 +2,7 @@
  * AssignReplicasToDirs (73): a broker reports the log directory of each of its replicas (KIP-858). As Kafka's
  * ReplicationControlManager.handleAssignReplicasToDirs.
  */
+import type { Steps } from "../../../../base/slices.ts";
 import { code, type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
 import type {
   AssignReplicasToDirsRequest,
@@ -34,10 +35,10 @@ interface Assigning {
 }
 
 /** Errors: UNSUPPORTED_VERSION, STALE_BROKER_EPOCH; per partition as in `assign`. */
-export function assignReplicasToDirs(
+export function* assignReplicasToDirs(
   state: ControllerState,
   { brokerId, brokerEpoch, directories }: AssignReplicasToDirsRequest,
-): ControllerResult<AssignReplicasToDirsResponse> {
+): Steps<ControllerResult<AssignReplicasToDirsResponse>> {
   if (!supports.directoryAssignment(state.image.features.metadataVersion ?? 0)) {
     throw new KafkaError("UNSUPPORTED_VERSION", "Directory assignment is not supported yet.");
   }
@@ -65,7 +66,7 @@ export function assignReplicasToDirs(
     };
   });
   if (lost.size > 0) {
-    records.push(...leaderUpdates(state, { remove: brokerId }, (partition) => lost.has(partition)));
+    records.push(...(yield* leaderUpdates(state, { remove: brokerId }, (partition) => lost.has(partition))));
   }
   return result(records, { throttleTimeMs: 0, errorCode: code("NONE"), directories: results });
 }

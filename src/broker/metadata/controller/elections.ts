@@ -1,6 +1,7 @@
 /**
  * ElectLeaders (43) on the controller: preferred or unclean, per partition. As ReplicationControlManager.electLeaders.
  */
+import { mapFew, SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type {
   ElectLeadersRequest,
@@ -22,28 +23,30 @@ const UNCLEAN = 1;
  * Errors: INVALID_REQUEST, POLICY_VIOLATION; per partition UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
  * PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE.
  */
-export function electLeaders(
+export function* electLeaders(
   state: ControllerState,
   { electionType, topicPartitions }: ElectLeadersRequest,
-): ControllerResult<ElectLeadersResponse> {
+): Steps<ControllerResult<ElectLeadersResponse>> {
   // An empty request succeeds without a check of the election type.
   const isEmpty = topicPartitions?.length === 0;
   if (!isEmpty && electionType !== PREFERRED && electionType !== UNCLEAN) {
     throw new KafkaError("INVALID_REQUEST", `Unknown election type ${electionType}`);
   }
   const records: MetadataRecord[] = [];
-  const electAll = (topic: string, partitions: Iterable<number>): PartitionResult[] =>
-    [...partitions].map((partitionId) => ({
+  const electAll = (topic: string, partitions: Iterable<number>): Steps<PartitionResult[]> =>
+    mapFew(partitions, (partitionId) => ({
       partitionId,
       ...electLeader(state, topic, partitionId, electionType, records),
     }));
-  const replicaElectionResults =
-    topicPartitions === null
-      ? [...state.image.topicsByName.values()].map(({ name, partitions }) => ({
-          topic: name,
-          partitionResult: electAll(name, partitions.keys()).filter(neededElection),
-        }))
-      : topicPartitions.map(({ topic, partitions }) => ({ topic, partitionResult: electAll(topic, partitions) }));
+  const all = state.image.topicsByName
+    .values()
+    .map(({ name, partitions }) => ({ topic: name, partitions: partitions.keys() }));
+  const replicaElectionResults: ElectLeadersResponse["replicaElectionResults"] = [];
+  for (const { topic, partitions } of topicPartitions ?? all) {
+    const results = yield* electAll(topic, partitions);
+    const partitionResult = topicPartitions === null ? results.filter(neededElection) : results;
+    if (replicaElectionResults.push({ topic, partitionResult }) > SMALL_COUNT) yield;
+  }
   return result(withinOneOperation(records), { throttleTimeMs: 0, errorCode: code("NONE"), replicaElectionResults });
 }
 

@@ -12,6 +12,8 @@ interface BrokerState {
   /** The offset of its RegisterBrokerRecord, which the broker must apply before it is unfenced. */
   registrationOffset: number;
   lastContactMs: number | null;
+  /** Its heartbeats whose responses wait for a commit. */
+  unanswered: number;
   metadataOffset: number;
   /** The state of its heartbeat connection; null before the first heartbeat. */
   connection: "open" | "ended" | null;
@@ -38,7 +40,13 @@ export class BrokerHeartbeats {
     const known = this.brokers.get(brokerId);
     if (known?.epoch === epoch) known.registrationOffset = registrationOffset;
     else {
-      const fresh = { lastContactMs: null, connection: null, metadataOffset: -1, controlledShutdownOffset: -1 };
+      const fresh = {
+        lastContactMs: null,
+        unanswered: 0,
+        connection: null,
+        metadataOffset: -1,
+        controlledShutdownOffset: -1,
+      };
       this.brokers.set(brokerId, { epoch, registrationOffset, ...fresh });
     }
   }
@@ -55,6 +63,20 @@ export class BrokerHeartbeats {
   contact(brokerId: number, nowMs: number): void {
     const broker = this.brokers.get(brokerId);
     if (broker !== undefined) broker.lastContactMs = nowMs;
+  }
+
+  /**
+   * A broker sends its next heartbeat only after the response, which can take a slow controller longer than a session.
+   * The session therefore lasts until then, and restarts when the returned function is called with the time.
+   */
+  awaitsResponse(brokerId: number): (nowMs: number) => void {
+    const broker = this.brokers.get(brokerId);
+    if (broker === undefined) return () => {};
+    broker.unanswered++;
+    return (nowMs) => {
+      broker.unanswered--;
+      if (broker.lastContactMs !== null) broker.lastContactMs = nowMs;
+    };
   }
 
   /** Records the outcome of a heartbeat, and the metadata offset that the broker has applied. */
@@ -119,6 +141,7 @@ export class BrokerHeartbeats {
   }
 
   private expired(broker: BrokerState, nowMs: number): boolean {
+    if (broker.unanswered > 0) return false;
     return broker.lastContactMs !== null && broker.lastContactMs + this.sessionTimeoutMs < nowMs;
   }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import { after, call, clusterImage, controllerState, topic } from "../testing/controller-fixture.ts";
@@ -45,22 +46,22 @@ const next = (state: ControllerState, records: readonly MetadataRecord[]) => {
 
 test("preferred leaders are elected a thousand at a time", () => {
   const state = withTopic(1_001, { leader: 2 });
-  const first = balanceLeaders(state);
+  const first = atOnce(balanceLeaders(state));
   expect([first.records.length, first.reply]).toEqual([1_000, true]);
-  const second = balanceLeaders(next(state, first.records));
+  const second = atOnce(balanceLeaders(next(state, first.records)));
   expect([leaders(second.records), second.reply]).toEqual([[1], false]);
-  expect(balanceLeaders(next(next(state, first.records), second.records)).records).toEqual([]);
+  expect(atOnce(balanceLeaders(next(next(state, first.records), second.records))).records).toEqual([]);
 });
 
 test("a preferred replica outside the ISR is not elected", () => {
-  expect(balanceLeaders(withTopic(1, { leader: 2, isr: [2] })).records).toEqual([]);
+  expect(atOnce(balanceLeaders(withTopic(1, { leader: 2, isr: [2] }))).records).toEqual([]);
 });
 
 test("a leaderless partition gets an unclean leader if its topic allows it", () => {
   const lost = { leader: -1, isr: [3] };
-  expect(electUncleanLeaders(withTopic(1, lost)).records).toEqual([]);
-  const allowed = electUncleanLeaders(withTopic(1, lost, { "unclean.leader.election.enable": "true" }));
+  expect(atOnce(electUncleanLeaders(withTopic(1, lost))).records).toEqual([]);
+  const allowed = atOnce(electUncleanLeaders(withTopic(1, lost, { "unclean.leader.election.enable": "true" })));
   expect(allowed.records.map(({ value }) => value)).toMatchObject([{ leader: 1, isr: [1], leaderRecoveryState: 1 }]);
   const led = withTopic(1, { leader: 2 }, { "unclean.leader.election.enable": "true" });
-  expect(electUncleanLeaders(led).records).toEqual([]);
+  expect(atOnce(electUncleanLeaders(led)).records).toEqual([]);
 });

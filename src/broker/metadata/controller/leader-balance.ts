@@ -2,9 +2,10 @@
  * Periodic elections for partitions that have no leader, or not the preferred one. As Kafka's
  * ReplicationControlManager.maybeBalancePartitionLeaders and .maybeElectUncleanLeaders.
  */
-import { type MetadataImage, NO_LEADER, type PartitionRegistration, type TopicImage } from "../image.ts";
+import type { Steps } from "../../../../base/slices.ts";
+import { NO_LEADER, type PartitionRegistration, type TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records/record.ts";
-import { electionOf } from "./leader-updates.ts";
+import { eachPartition, electionOf } from "./leader-updates.ts";
 import { baseChange, type Election, partitionChange } from "./partition-change.ts";
 import { type ControllerResult, result } from "./result.ts";
 import type { ControllerState } from "./state.ts";
@@ -13,36 +14,30 @@ import type { ControllerState } from "./state.ts";
 const ELECTIONS_MAX = 1_000;
 
 /** Elects the preferred replica if it is in the ISR. The reply is true if there may be more to do. */
-export function balanceLeaders(state: ControllerState): ControllerResult<boolean> {
+export function balanceLeaders(state: ControllerState): Steps<ControllerResult<boolean>> {
   const isImbalanced = ({ leader, replicas }: PartitionRegistration) => leader !== replicas[0];
   return runElections(state, "preferred", isImbalanced, () => true);
 }
 
 /** Elects an out-of-sync leader for each leaderless partition that has `unclean.leader.election.enable`. */
-export function electUncleanLeaders(state: ControllerState): ControllerResult<boolean> {
+export function electUncleanLeaders(state: ControllerState): Steps<ControllerResult<boolean>> {
   const { image, topicConfigs } = state;
   const allowsUnclean = ({ name }: TopicImage) => electionOf(topicConfigs, image, name) === "unclean";
   return runElections(state, "unclean", ({ leader }) => leader === NO_LEADER, allowsUnclean);
 }
 
-function runElections(
+function* runElections(
   state: ControllerState,
   election: Election,
   selects: (partition: PartitionRegistration) => boolean,
   allows: (topic: TopicImage) => boolean,
-): ControllerResult<boolean> {
+): Steps<ControllerResult<boolean>> {
   const records: MetadataRecord[] = [];
-  for (const [topic, partitionId, partition] of partitionsOf(state.image)) {
-    if (records.length === ELECTIONS_MAX) break;
-    if (!selects(partition) || !allows(topic)) continue;
+  yield* eachPartition(state.image, (topic, partitionId, partition) => {
+    if (!selects(partition) || !allows(topic)) return false;
     const change = partitionChange({ ...baseChange(state, topic, partitionId, partition), election });
     if (change !== null) records.push(change);
-  }
+    return records.length === ELECTIONS_MAX;
+  });
   return result(records, records.length === ELECTIONS_MAX);
-}
-
-function* partitionsOf(image: MetadataImage): Generator<[TopicImage, number, PartitionRegistration]> {
-  for (const topic of image.topicsById.values()) {
-    for (const [id, partition] of topic.partitions) yield [topic, id, partition];
-  }
 }

@@ -2,7 +2,8 @@
  * The partition changes that follow when a broker joins or leaves. As
  * ReplicationControlManager.generateLeaderAndIsrUpdates.
  */
-import { type MetadataImage, NO_LEADER, type PartitionRegistration } from "../image.ts";
+import { SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
+import { type MetadataImage, NO_LEADER, type PartitionRegistration, type TopicImage } from "../image.ts";
 import type { MetadataRecord } from "../records/record.ts";
 import { baseChange, type Election, hasDirectoryOnline, partitionChange } from "./partition-change.ts";
 import { type ControllerState, isActive, type TopicConfigRules } from "./state.ts";
@@ -19,29 +20,42 @@ export interface BrokerChange {
 export type PartitionFilter = (partition: PartitionRegistration) => boolean;
 
 /** The records for all partitions that the filter selects, in the order of the image. */
-export function leaderUpdates(
+export function* leaderUpdates(
   state: Pick<ControllerState, "image" | "topicConfigs">,
   move: BrokerChange,
   selects: PartitionFilter,
-): MetadataRecord[] {
+): Steps<MetadataRecord[]> {
   const { image, topicConfigs } = state;
   const gone = [move.remove, move.uncleanShutdown];
   const records: MetadataRecord[] = [];
-  for (const topic of image.topicsById.values()) {
-    topic.partitions.forEach((partition, partitionId) => {
-      if (!selects(partition)) return;
-      const up = (id: number) => !gone.includes(id) && (id === move.add || isActive(image, id));
-      const change = partitionChange({
-        ...baseChange(state, topic, partitionId, partition),
-        election: electionOf(topicConfigs, image, topic.name),
-        isr: partition.isr.filter((id) => !gone.includes(id)),
-        uncleanShutdown: move.uncleanShutdown === undefined ? [] : [move.uncleanShutdown],
-        acceptable: (id) => up(id) && hasDirectoryOnline(image, partition, id),
-      });
-      if (change !== null) records.push(change);
+  yield* eachPartition(image, (topic, partitionId, partition) => {
+    if (!selects(partition)) return;
+    const up = (id: number) => !gone.includes(id) && (id === move.add || isActive(image, id));
+    const change = partitionChange({
+      ...baseChange(state, topic, partitionId, partition),
+      election: electionOf(topicConfigs, image, topic.name),
+      isr: partition.isr.filter((id) => !gone.includes(id)),
+      uncleanShutdown: move.uncleanShutdown === undefined ? [] : [move.uncleanShutdown],
+      acceptable: (id) => up(id) && hasDirectoryOnline(image, partition, id),
     });
-  }
+    if (change !== null) records.push(change);
+  });
   return records;
+}
+
+/** One step for each partition, but none in a small cluster. A visit that returns true ends the walk, with that result. */
+export function* eachPartition(
+  image: MetadataImage,
+  visit: (topic: TopicImage, partitionId: number, partition: PartitionRegistration) => unknown,
+): Steps<boolean> {
+  let count = 0;
+  for (const topic of image.topicsById.values()) {
+    for (const [partitionId, partition] of topic.partitions) {
+      if (visit(topic, partitionId, partition) === true) return true;
+      if (++count > SMALL_COUNT) yield;
+    }
+  }
+  return false;
 }
 
 export function electionOf(rules: TopicConfigRules, image: MetadataImage, topic: string): Election {
@@ -65,9 +79,6 @@ export function leaderlessWithReplicaOn(brokerId: number): PartitionFilter {
   return ({ leader, replicas }) => leader === NO_LEADER && replicas.includes(brokerId);
 }
 
-export function leadsAny(image: MetadataImage, brokerId: number): boolean {
-  for (const topic of image.topicsById.values()) {
-    for (const partition of topic.partitions.values()) if (partition.leader === brokerId) return true;
-  }
-  return false;
+export function leadsAny(image: MetadataImage, brokerId: number): Steps<boolean> {
+  return eachPartition(image, (_topic, _id, { leader }) => leader === brokerId);
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { errorName } from "../../../../protocol/errors.ts";
 import { applyRecords } from "../apply.ts";
 import { record } from "../records/record.ts";
@@ -91,7 +92,7 @@ test.each<[string, Parameters<typeof grow>, string, string | null]>([
 
 function elect(image: typeof state.image, electionType: number, partitions: number[] | null) {
   const topicPartitions = partitions === null ? null : [{ topic: "a", partitions }];
-  return electLeaders({ ...state, image }, { electionType, topicPartitions, timeoutMs: 0 });
+  return atOnce(electLeaders({ ...state, image }, { electionType, topicPartitions, timeoutMs: 0 }));
 }
 
 test("a preferred election moves the leader to the first replica", () => {
@@ -122,10 +123,10 @@ test("an election of all partitions omits those that need none", () => {
 });
 
 test("an unregistered broker leaves every ISR, its leaderships and the image", () => {
-  const next = after(state, unregisterBroker(state, { brokerId: 2 }));
+  const next = after(state, atOnce(unregisterBroker(state, { brokerId: 2 })));
   expect(next.image.brokers.has(2)).toBe(false);
   expect(next.image.topicsById.get(topicId)!.partitions.get(0)).toMatchObject({ isr: [1, 3], leader: 1 });
-  expect(() => unregisterBroker(next, { brokerId: 2 })).toThrow("Broker ID 2 is not currently registered");
+  expect(() => atOnce(unregisterBroker(next, { brokerId: 2 }))).toThrow("Broker ID 2 is not currently registered");
 });
 
 test("a retired controller blocks feature upgrades until it is unregistered", () => {
@@ -181,11 +182,13 @@ test("only reassignments in progress are listed", () => {
     },
   ];
   const named = (names: string[]) => names.map((name) => ({ name, partitionIndexes: [0] }));
-  expect(listReassignments({ image: moving }, { timeoutMs: 0, topics: null }).reply.topics).toEqual(listed);
-  expect(listReassignments({ image: moving }, { timeoutMs: 0, topics: named(["a", "x"]) }).reply.topics).toEqual(
-    listed,
-  );
-  expect(listReassignments({ image: moving }, { timeoutMs: 0, topics: named(["single"]) }).reply.topics).toEqual([]);
+  expect(atOnce(listReassignments({ image: moving }, { timeoutMs: 0, topics: null })).reply.topics).toEqual(listed);
+  expect(
+    atOnce(listReassignments({ image: moving }, { timeoutMs: 0, topics: named(["a", "x"]) })).reply.topics,
+  ).toEqual(listed);
+  expect(
+    atOnce(listReassignments({ image: moving }, { timeoutMs: 0, topics: named(["single"]) })).reply.topics,
+  ).toEqual([]);
 });
 
 function update(feature: string, maxVersionLevel: number, upgradeType = 1) {

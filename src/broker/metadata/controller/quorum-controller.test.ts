@@ -199,9 +199,74 @@ test("a long non-atomic result is split into batches", async () => {
   const before = log.appended.length;
   const records = Array.from({ length: 25_000 }, () => record("NoOpRecord", {}));
   const done = controller.run(() => result(records, "done"));
+  await new Promise(setImmediate);
   log.commit();
   expect(await done).toEqual({ reply: "done", offset: log.endOffset - 1 });
   expect(log.appended.slice(before).map(({ length }) => length)).toEqual([10_000, 10_000, 5_000]);
+});
+
+/** An operation that takes a slice in each turn of the loop, until `ends` is called. */
+function longOperation({ controller, clock }) {
+  let isEnded = false;
+  const turnEnds = [];
+  const usualTurnEnd = clock.turnEnd;
+  clock.endTurn();
+  clock.turnEnd = (run) => void turnEnds.push(run);
+  const done = controller.run(function* () {
+    while (!isEnded) yield;
+    return result([record("NoOpRecord", {})], "long");
+  });
+  const ends = async () => {
+    isEnded = true;
+    clock.turnEnd = usualTurnEnd;
+    for (const run of turnEnds) run();
+    await new Promise(setImmediate);
+  };
+  return { done, ends };
+}
+
+test("an operation waits for the long one before it", async () => {
+  const running = await withBroker();
+  const { done, ends } = longOperation(running);
+  const endOffset = running.log.endOffset;
+  const next = running.controller.run(({ nextOffset }) => result([], nextOffset));
+  await ends();
+  running.log.commit();
+  expect([(await done).offset, (await next).reply]).toEqual([endOffset, endOffset + 1]);
+});
+
+test("a long operation and those behind it fail when the leadership is lost, even if it is won again", async () => {
+  const running = await withBroker();
+  const { done, ends } = longOperation(running);
+  const outcomes = Promise.allSettled([done, running.controller.run(() => result([record("NoOpRecord", {})], null))]);
+  running.log.lose(2);
+  running.log.lead(1, 3);
+  const before = running.log.appended.length;
+  await ends();
+  expect((await outcomes).map(({ reason }) => reason?.error)).toEqual(["NOT_CONTROLLER", "NOT_CONTROLLER"]);
+  expect(
+    running.log.appended
+      .slice(before)
+      .flat()
+      .map(({ type }) => type),
+  ).not.toContain("NoOpRecord");
+});
+
+test("a broker is not fenced while its heartbeat waits for the response, nor right after it", async () => {
+  const { controller, log, clock } = await withBroker();
+  log.lead(1, 2); // begins the session
+  const broker = () => controller.inspect(({ image }) => [...image.brokers.values()][0]);
+  void controller.run(() => result([record("NoOpRecord", {})], null)); // the heartbeat waits for its commit
+  const { id: brokerId, epoch } = broker();
+  const wishes = { wantFence: false, wantShutDown: false, offlineLogDirs: [], cordonedLogDirs: null };
+  const request = { brokerId, brokerEpoch: epoch, currentMetadataOffset: epoch, ...wishes };
+  void controller.handle(BrokerHeartbeat, request, ownContext(2));
+  await clock.run(20_000, 500);
+  log.commit();
+  await clock.run(8_000, 500);
+  expect(broker().fenced).toBe(false);
+  await clock.run(3_000, 500);
+  expect(broker().fenced).toBe(true);
 });
 
 test("a new leader aborts the transaction that the previous one left open", () => {
@@ -390,8 +455,8 @@ test("a feature level of a later release stops the node with a clear error", () 
   const { log, fatal, publisher } = node();
   log.lead(1, 1);
   log.append(1, [writeRecord(record("FeatureLevelRecord", { name: "metadata.version", featureLevel: 99 }))]);
-  expect(() => log.commit()).toThrow("metadata.version finalized at level 99");
-  expect(fatal).toEqual([]);
+  log.commit();
+  expect(String(fatal[0])).toContain("metadata.version finalized at level 99");
   expect(publisher.image.features.metadataVersion).toBeNull();
 });
 

@@ -2,19 +2,24 @@
  * This node's controller, which is active while the node leads the quorum. An operation reads the uncommitted image.
  * Its records are applied to that image and appended, and its response waits until they are committed.
  *
+ * Operations run one after the other. A long one, such as fencing a broker with many partitions, runs in slices.
+ *
  * On losing the leadership, the controller drops the uncommitted image and fails pending requests with NOT_CONTROLLER.
  * A standby only follows the log.
  */
+
 import { assert } from "../../../../base/assert.ts";
 import type { Cancel, Clock, Logger, Random } from "../../../../base/ports.ts";
+import { BACKGROUND, CLUSTER } from "../../../../base/scheduler.ts";
+import { eachFew, mapFew, SerialSlices, type Steps } from "../../../../base/slices.ts";
 import { type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
 import type { Message } from "../../../../protocol/message.ts";
-import { applyRecords } from "../apply.ts";
+import { applyRecordSteps } from "../apply.ts";
 import { activationRecords } from "../bootstrap.ts";
 import { METADATA_VERSION } from "../features.ts";
 import type { MetadataImage } from "../image.ts";
 import { readKnownRecord } from "../known-records.ts";
-import { ImageLoader } from "../loader.ts";
+import { ImageLoader, toLoad } from "../loader.ts";
 import type {
   CommittedBatch,
   LeaderAndEpoch,
@@ -45,12 +50,15 @@ export interface ControllerCall {
   readonly random: Random;
 }
 
+/** An operation whose work grows with the cluster returns steps. */
+export type Decision<Reply> = ControllerResult<Reply> | Steps<ControllerResult<Reply>>;
+
 /** A function of the state and the request. Its only side effect is on the soft state of the heartbeats. */
 export type Operation<Request, Response> = (
   state: ControllerState,
   request: Request,
   call: ControllerCall,
-) => ControllerResult<Response>;
+) => Decision<Response>;
 
 /** Static settings of the controller itself. */
 export interface ControllerTimes {
@@ -64,7 +72,7 @@ export interface ControllerTimes {
 export interface PeriodicTask {
   readonly intervalMs: number;
   /** A true reply runs the task again immediately. */
-  readonly decide: (state: ControllerState) => ControllerResult<boolean>;
+  readonly decide: (state: ControllerState) => Decision<boolean>;
 }
 
 export interface ControllerOptions {
@@ -93,7 +101,7 @@ export interface ControllerOptions {
   // biome-ignore lint/suspicious/noExplicitAny: each operation has the request and response type of its API.
   readonly operations: ReadonlyMap<number, Operation<any, any>>;
   /** Fences one broker whose session has expired. The reply is true if there may be another. */
-  readonly fenceStale: (state: ControllerState, ticksMs: number) => ControllerResult<boolean>;
+  readonly fenceStale: (state: ControllerState, ticksMs: number) => Decision<boolean>;
   readonly periodic: readonly PeriodicTask[];
   /** Called if the committed log cannot be applied, which leaves this node's metadata invalid. */
   readonly onFatal: (error: unknown) => void;
@@ -104,6 +112,9 @@ export interface Committed<Reply> {
   readonly reply: Reply;
   readonly offset: number;
 }
+
+/** `dueMs` is when the task was added to the operations. A true reply runs it again. */
+type Periodic = (state: ControllerState, dueMs: number) => Decision<boolean>;
 
 interface Active {
   readonly epoch: number;
@@ -134,10 +145,23 @@ export class QuorumController implements MetadataLogListener {
   /** By offset, ascending. */
   private pending: Pending[] = [];
   private timers: Cancel[] = [];
+  /** Counts the leader changes. */
+  private leaderChanges = 0;
+  private readonly operations: SerialSlices;
+  /** Applies the committed log, and activates the controller when it has. */
+  private readonly replay: SerialSlices;
+  private readonly changeLog: SerialSlices;
   private awaitingLeader: (() => void)[] = [];
 
   constructor(options: ControllerOptions) {
+    const { clock, onFatal } = options;
     this.options = options;
+    this.operations = new SerialSlices(clock, "controller operations", CLUSTER, onFatal);
+    this.changeLog = new SerialSlices(clock, "logging metadata changes", BACKGROUND, onFatal);
+    this.replay = new SerialSlices(clock, "replaying the metadata log", CLUSTER, (error) => {
+      this.replay.stop();
+      onFatal(error);
+    });
   }
 
   get isActive(): boolean {
@@ -170,49 +194,74 @@ export class QuorumController implements MetadataLogListener {
     return this.run((state) => operation(state, request, this.call(context, state)));
   }
 
-  /** Runs the operation synchronously. Resolves when its records and all earlier ones are committed. */
-  run<Reply>(decide: (state: ControllerState) => ControllerResult<Reply>): Promise<Committed<Reply>> {
+  /**
+   * Runs the operation after the earlier ones, and synchronously if there are none and it is short. Resolves when its
+   * records and all earlier ones are committed.
+   */
+  run<Reply>(decide: (state: ControllerState) => Decision<Reply>): Promise<Committed<Reply>> {
     return new Promise((resolve, reject) => {
       const { active } = this;
-      if (active === null) {
-        reject(this.notController());
-        return;
-      }
-      let decided: ControllerResult<Reply>;
-      try {
-        decided = decide(this.state(active));
-      } catch (error) {
-        reject(error);
-        return;
-      }
-      this.append(active, decided, (offset) => resolve({ reply: decided.reply, offset }), reject);
+      if (active === null) reject(this.notController());
+      else this.operations.add(this.whileActive(active, this.execute(active, decide, resolve, reject), reject));
     });
+  }
+
+  private *whileActive(active: Active, steps: Steps, fail: (error: unknown) => void): Steps {
+    while (this.active === active) {
+      if (steps.next().done) return;
+      yield;
+    }
+    fail(this.notController());
+  }
+
+  private *execute<Reply>(
+    active: Active,
+    decide: (state: ControllerState) => Decision<Reply>,
+    resolve: (committed: Committed<Reply>) => void,
+    reject: (error: unknown) => void,
+  ): Steps {
+    try {
+      const decided = yield* stepsOf(decide(this.state(active)));
+      const { reply, heartbeatOf } = decided;
+      const responded = heartbeatOf === undefined ? null : active.heartbeats.awaitsResponse(heartbeatOf);
+      const commit = (offset: number): void => {
+        responded?.(this.options.clock.ticksMs());
+        resolve({ reply, offset });
+      };
+      yield* this.append(active, decided, commit, reject);
+    } catch (error) {
+      reject(error);
+    }
   }
 
   committed(batches: readonly CommittedBatch[]): void {
     const last = batches.at(-1);
     if (last === undefined) return;
-    const withRecords = batches.filter((batch) => batch.records.length > 0);
-    this.loader.load(
-      withRecords.map(({ baseOffset, epoch, appendTimeMs, records }) => {
-        return { baseOffset, epoch, timestampMs: appendTimeMs, records: records.map((bytes) => this.decode(bytes)) };
-      }),
-    );
+    this.replay.add(this.load(batches));
     while (this.pending[0] !== undefined && this.pending[0].offset <= last.lastOffset) this.pending.shift()?.commit();
+  }
+
+  private *load(batches: readonly CommittedBatch[]): Steps {
+    yield* this.loader.loadSteps(toLoad(batches, (bytes) => this.decode(bytes)));
   }
 
   snapshot(snapshot: MetadataSnapshot): void {
     assert(this.active === null, "a leader never loads a snapshot");
-    const { id, lastContainedLogTimeMs: timestampMs, records } = snapshot;
+    this.replay.add(this.loadSnapshot(snapshot));
+  }
+
+  private *loadSnapshot({ id, lastContainedLogTimeMs: timestampMs, records }: MetadataSnapshot): Steps {
     this.transactionOpen = false;
-    const decoded = Array.from(records, readKnownRecord);
-    this.loader.loadSnapshot(decoded, { offset: id.offset - 1, epoch: id.epoch, timestampMs });
+    const decoded = Iterator.from(records).map((bytes) => readKnownRecord(bytes));
+    yield* this.loader.snapshotSteps(decoded, { offset: id.offset - 1, epoch: id.epoch, timestampMs });
   }
 
   leaderChanged({ leaderId, epoch }: LeaderAndEpoch): void {
+    const change = ++this.leaderChanges;
     this.leaderId = leaderId;
     if (this.active !== null) this.renounce(epoch);
-    if (leaderId === this.options.nodeId) this.claim(epoch);
+    if (leaderId !== this.options.nodeId) return;
+    this.replay.add(eachFew([epoch], () => change === this.leaderChanges && this.claim(epoch)));
   }
 
   /** Also tracks transaction markers, which the loader hides. A new leader must abort an open transaction. */
@@ -277,12 +326,12 @@ export class QuorumController implements MetadataLogListener {
     return { context, access: guard.accessOf(context), mutations, ...times, random };
   }
 
-  private append(
+  private *append(
     active: Active,
     { records, atomic, kraftVersion }: ControllerResult<unknown>,
     commit: (offset: number) => void,
     fail: (error: unknown) => void,
-  ): void {
+  ): Steps {
     assert(!atomic || records.length <= RECORDS_PER_BATCH_MAX, "an atomic operation fits one batch");
     const before = active.image;
     let offset = this.pending.at(-1)?.offset ?? -1;
@@ -291,8 +340,9 @@ export class QuorumController implements MetadataLogListener {
       if (kraftVersion !== undefined) this.options.upgradeKraftVersion(active.epoch, kraftVersion);
       for (let from = 0; from < records.length; from += RECORDS_PER_BATCH_MAX) {
         const batch = records.slice(from, from + RECORDS_PER_BATCH_MAX);
-        const image = applyRecords(active.image, batch);
-        offset = this.options.log.append(active.epoch, batch.map(writeRecord));
+        const image = yield* applyRecordSteps(active.image, batch);
+        const encoded = yield* mapFew(batch, writeRecord);
+        offset = this.options.log.append(active.epoch, encoded);
         active.image = image;
         appended = true;
       }
@@ -304,12 +354,16 @@ export class QuorumController implements MetadataLogListener {
     const after = active.image;
     const committed = (last: number): void => {
       commit(last);
-      const { logger, nodeId } = this.options;
-      for (const { level, text } of describeChanges(records, before, after, nodeId)) logger[level](text);
+      if (records.length > 0) this.changeLog.add(this.logChanges(records, before, after));
     };
     // A read may have seen uncommitted records, so its response waits for earlier appends to commit.
     if (offset < 0) commit(this.options.log.highWatermark - 1);
     else this.pending.push({ offset, commit: () => committed(offset), fail });
+  }
+
+  private *logChanges(records: readonly MetadataRecord[], before: MetadataImage, after: MetadataImage): Steps {
+    const { logger, nodeId } = this.options;
+    yield* eachFew(yield* describeChanges(records, before, after, nodeId), ({ level, text }) => logger[level](text));
   }
 
   /** The log rejected the append, or the records do not apply to the image, which is a bug in the operation. */
@@ -329,54 +383,60 @@ export class QuorumController implements MetadataLogListener {
   private startTimers(): void {
     const { times } = this.options;
     if (times.maxIdleIntervalMs > 0) {
-      this.every(times.maxIdleIntervalMs, () => atomicResult([record("NoOpRecord", {})], null));
+      this.every(times.maxIdleIntervalMs, () => atomicResult([record("NoOpRecord", {})], false));
     }
     // As in Kafka, eight checks per session: a dead broker is fenced within 112.5% of the timeout.
     const checkIntervalMs = Math.max(1, times.brokerSessionTimeoutMs / 8);
-    this.every(checkIntervalMs, this.repeated(this.fencing(checkIntervalMs)));
-    for (const task of this.options.periodic) this.every(task.intervalMs, this.repeated(task.decide));
-  }
-
-  private repeated(decide: PeriodicTask["decide"]): (state: ControllerState) => ControllerResult<null> {
-    const once = (state: ControllerState): ControllerResult<null> => {
-      const decided = decide(state);
-      if (decided.reply) this.options.clock.turnEnd(() => this.report(this.run(once)));
-      return { ...decided, reply: null };
-    };
-    return once;
+    this.every(checkIntervalMs, this.fencing(checkIntervalMs));
+    for (const task of this.options.periodic) this.every(task.intervalMs, task.decide);
   }
 
   /**
    * After the controller was paused or stalled, heartbeats may still be unread in its sockets, so it skips one check.
    * It never skips two in a row, or a controller that is always late would never fence a dead broker.
    */
-  private fencing(checkIntervalMs: number): PeriodicTask["decide"] {
+  private fencing(checkIntervalMs: number): Periodic {
     const { clock, fenceStale, logger, times } = this.options;
     let lastCheckMs = clock.ticksMs();
     let stalled = false;
-    return (state) => {
-      const nowMs = clock.ticksMs();
-      stalled = !stalled && nowMs - lastCheckMs > 2 * checkIntervalMs;
-      lastCheckMs = nowMs;
+    return function* (state, dueMs) {
+      stalled = !stalled && dueMs - lastCheckMs > 2 * checkIntervalMs;
+      lastCheckMs = dueMs;
       if (stalled) return result([], false);
-      const decided = fenceStale(state, nowMs);
-      for (const { type, value } of decided.records) {
-        if (type !== "BrokerRegistrationChangeRecord") continue;
+      // Heartbeats that arrived after `dueMs` wait behind this check, so the time since then does not count.
+      const decided = yield* stepsOf(fenceStale(state, dueMs));
+      const last = decided.records.at(-1);
+      if (last?.type === "BrokerRegistrationChangeRecord") {
         logger.warn(
-          `Fencing broker ${value.brokerId}: it has sent no heartbeat for ${times.brokerSessionTimeoutMs} ms`,
+          `Fencing broker ${last.value.brokerId}: it has sent no heartbeat for ${times.brokerSessionTimeoutMs} ms`,
         );
       }
       return decided;
     };
   }
 
-  private every(intervalMs: number, decide: (state: ControllerState) => ControllerResult<null>): void {
+  /** A task that is still waiting behind a long operation is not added again. */
+  private every(intervalMs: number, decide: Periodic): void {
     const { clock } = this.options;
     const at = this.timers.length;
+    const { active } = this;
+    let isWaiting = false;
+    const enqueue = (): void => {
+      if (isWaiting || this.active !== active) return;
+      isWaiting = true;
+      const dueMs = clock.ticksMs();
+      const once = function* (state: ControllerState): Steps<ControllerResult<boolean>> {
+        isWaiting = false;
+        const decided = yield* stepsOf(decide(state, dueMs));
+        if (decided.reply) clock.turnEnd(enqueue);
+        return decided;
+      };
+      this.report(this.run(once));
+    };
     const arm = (): void => {
       this.timers[at] = clock.after(intervalMs, () => {
         arm();
-        this.report(this.run(decide));
+        enqueue();
       });
     };
     arm();
@@ -394,6 +454,10 @@ export class QuorumController implements MetadataLogListener {
     const known = this.leaderId === null ? "No controller is known." : `The active controller is ${this.leaderId}.`;
     return new KafkaError("NOT_CONTROLLER", known);
   }
+}
+
+function* stepsOf<Reply>(decision: Decision<Reply>): Steps<ControllerResult<Reply>> {
+  return "records" in decision ? decision : yield* decision;
 }
 
 function bootstrapLevel(bootstrap: readonly MetadataRecord[]): number {

@@ -2,6 +2,7 @@
  * AlterPartitionReassignments (45) and ListPartitionReassignments (46), from KIP-455. partition-change.ts completes a
  * reassignment once the new replicas are in the ISR. As ReplicationControlManager.alterPartitionReassignments.
  */
+import { eachFew, type Steps } from "../../../../base/slices.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type {
   AlterPartitionReassignmentsRequest,
@@ -131,16 +132,16 @@ function validateFactor(partition: PartitionRegistration, wanted: number): void 
 }
 
 /** Null topics lists all. Partitions that do not exist or are not being reassigned are omitted. */
-export function listReassignments(
+export function* listReassignments(
   { image }: Pick<ControllerState, "image">,
   { topics }: ListPartitionReassignmentsRequest,
-): ControllerResult<ListPartitionReassignmentsResponse> {
+): Steps<ControllerResult<ListPartitionReassignmentsResponse>> {
   const ongoing: OngoingTopicReassignment[] = [];
   const collect = (topic: TopicImage | undefined, partitions: Iterable<number>) => {
     const moving = topic === undefined ? null : reassignmentsOf(topic, partitions);
     if (moving !== null && moving.partitions.length > 0) ongoing.push(moving);
   };
-  if (topics === null) for (const topic of image.topicsByName.values()) collect(topic, topic.partitions.keys());
+  if (topics === null) yield* eachFew(image.topicsByName.values(), (topic) => collect(topic, topic.partitions.keys()));
   else for (const { name, partitionIndexes } of topics) collect(image.topicsByName.get(name), partitionIndexes);
   return result([], { throttleTimeMs: 0, errorCode: code("NONE"), errorMessage: null, topics: ongoing });
 }

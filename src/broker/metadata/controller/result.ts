@@ -12,6 +12,8 @@ export interface ControllerResult<Reply> {
   readonly atomic: boolean;
   /** The kraft.version to finalize. Raft's control records carry it, and are appended before `records`. */
   readonly kraftVersion?: number;
+  /** The broker whose heartbeat this responds to. */
+  readonly heartbeatOf?: number;
 }
 
 export function result<Reply>(records: readonly MetadataRecord[], reply: Reply): ControllerResult<Reply> {

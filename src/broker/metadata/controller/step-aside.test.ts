@@ -1,5 +1,7 @@
 /** Who takes over from a leader with a disk fault. */
+
 import { expect, test } from "bun:test";
+import { atOnce } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
 import { allWell, type BrokerHealth, type DiskFault, type HealthReport } from "../broker-health.ts";
 import type { BrokerRegistration } from "../image.ts";
@@ -22,7 +24,7 @@ function leaderAfter(fault: DiskFault, lastedMs: number, other: HealthReport): n
   reports.received(1, { ...healthy, directories }, 0);
   reports.received(2, other, 1);
   reports.received(1, { ...healthy, directories }, lastedMs);
-  const records = stepAside(state, brokers.brokers.get(1) as BrokerRegistration);
+  const records = atOnce(stepAside(state, brokers.brokers.get(1) as BrokerRegistration));
   return applyRecords(state.image, records).topicsById.get(topicId)?.partitions.get(0)?.leader;
 }
 

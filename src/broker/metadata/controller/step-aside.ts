@@ -3,6 +3,7 @@
  * broker out of each partition that is better off without it. Every change is one that fencing could make too, so the
  * rules that keep committed records safe are the same.
  */
+import { SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
 import {
   allWell,
@@ -25,7 +26,7 @@ const LONG_STALL_MS = 10_000;
 const RECOVERED_MS = 2_000;
 
 /** The broker's report is in `state.heartbeats.reports`. */
-export function stepAside(state: ControllerState, broker: BrokerRegistration): MetadataRecord[] {
+export function* stepAside(state: ControllerState, broker: BrokerRegistration): Steps<MetadataRecord[]> {
   const { reports } = state.heartbeats;
   const records = healthRecords(state.image, broker, healthToRecord(state, broker));
   const { faults, unreachable } = reports.of(broker.id) ?? { faults: new Map(), unreachable: new Map() };
@@ -33,8 +34,10 @@ export function stepAside(state: ControllerState, broker: BrokerRegistration): M
   const leaders = [...unreachable.keys()].filter((id) => reports.cannotReach(broker.id, id));
   if (faulty.length + leaders.length === 0) return records;
   const recorded = records.length === 0 ? state : { ...state, image: applyRecords(state.image, records) };
+  let count = 0;
   for (const topic of recorded.image.topicsById.values()) {
     for (const [partitionId, partition] of topic.partitions) {
+      if (++count > SMALL_COUNT) yield;
       if (records.length === RECORDS_PER_OPERATION_MAX) return records; // the next heartbeat continues
       const isInSync = partition.isr.includes(broker.id);
       if (partition.leader === NO_LEADER || !(isInSync || partition.elr.includes(broker.id))) continue;

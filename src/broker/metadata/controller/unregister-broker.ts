@@ -1,11 +1,12 @@
 /** UnregisterBroker (64) on the controller: the broker leaves every ISR and ELR, and the image. */
 
+import type { Steps } from "../../../../base/slices.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type {
   UnregisterBrokerRequest,
   UnregisterBrokerResponse,
 } from "../../../../protocol/generated/unregister-broker.ts";
-import { applyRecords } from "../apply.ts";
+import { applyRecordSteps } from "../apply.ts";
 import { allWell, healthRecords } from "../broker-health.ts";
 import { record } from "../records/record.ts";
 import { hasInElr, hasInIsr, leaderUpdates } from "./leader-updates.ts";
@@ -13,17 +14,17 @@ import { type ControllerResult, result } from "./result.ts";
 import type { ControllerState } from "./state.ts";
 
 /** Errors: BROKER_ID_NOT_REGISTERED. */
-export function unregisterBroker(
+export function* unregisterBroker(
   state: ControllerState,
   { brokerId }: UnregisterBrokerRequest,
-): ControllerResult<UnregisterBrokerResponse> {
+): Steps<ControllerResult<UnregisterBrokerResponse>> {
   const broker = state.image.brokers.get(brokerId);
   if (broker === undefined) {
     throw new KafkaError("BROKER_ID_NOT_REGISTERED", `Broker ID ${brokerId} is not currently registered`);
   }
-  const fromIsrs = leaderUpdates(state, { remove: brokerId }, hasInIsr(brokerId));
-  const image = applyRecords(state.image, fromIsrs);
-  const fromElrs = leaderUpdates({ ...state, image }, { remove: brokerId }, hasInElr(brokerId));
+  const fromIsrs = yield* leaderUpdates(state, { remove: brokerId }, hasInIsr(brokerId));
+  const image = yield* applyRecordSteps(state.image, fromIsrs);
+  const fromElrs = yield* leaderUpdates({ ...state, image }, { remove: brokerId }, hasInElr(brokerId));
   const gone = record("UnregisterBrokerRecord", { brokerId, brokerEpoch: broker.epoch });
   state.heartbeats.remove(brokerId);
   const records = [...fromIsrs, ...fromElrs, ...healthRecords(image, broker, allWell), gone];

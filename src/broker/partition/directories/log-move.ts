@@ -8,6 +8,7 @@
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
+import { nextSlice } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { forEachBatch } from "../../../../protocol/records/cursor.ts";
@@ -158,7 +159,7 @@ export class LogMove {
       if (unsyncedBytes >= SYNC_BYTES || missing <= LAST_SLICE_BYTES) {
         await copy.sync();
         unsyncedBytes = 0;
-      } else await sleep(clock, 0);
+      } else await nextSlice(clock, "moving a log");
     }
   }
 

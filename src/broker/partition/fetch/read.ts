@@ -3,11 +3,13 @@
  * batch; beyond that the request and partition limits apply. Larger records stay in their segments, which the
  * caller releases once the response is sent.
  */
+
 import { DiskError } from "../../../../base/ports.ts";
+import { CLUSTER, DATA } from "../../../../base/scheduler.ts";
 import { eachStep, inSlices, type SliceClock } from "../../../../base/slices.ts";
 import { STAND_IN_BYTES_MAX, standIn } from "../../../../base/stand-in.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
-import { WRITE_BYTES_MIN } from "../../../../protocol/bytes/writer.ts";
+import { REFERENCE_BYTES_MIN, WRITE_BYTES_MIN } from "../../../../protocol/bytes/writer.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import type { EpochEnd } from "../../../../storage/log/leader-epochs.ts";
 import type { AbortedTransaction, LogRead, ViewHolder } from "../../../../storage/segment/log-read.ts";
@@ -26,6 +28,12 @@ export type FetchIsolation = "highWatermark" | "committed" | "logEnd";
 /** How the connection gets larger records: it writes a mapped view, reads the file, or has the kernel send the file. */
 export type Delivery = "view" | "read" | "sendFile";
 
+/** The node's limit on the memory of unsent responses. */
+export interface OutputMemory {
+  readonly isOver: boolean;
+  changed(bytes: number): void;
+}
+
 export interface FetchLimits {
   /** A broker id, or negative for a consumer. */
   readonly replicaId: number;
@@ -43,6 +51,8 @@ export interface FetchLimits {
   /** Selects the preferred read replica (KIP-392); null if consumers are not redirected. */
   readonly selector: RackSelector | null;
   readonly delivery: Delivery;
+  /** Counts the records that are copied for a consumer. */
+  readonly output?: OutputMemory | undefined;
   /** Provides memory to read the records into. A mapped view would count toward the next garbage collection. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
 }
@@ -84,6 +94,9 @@ export class FetchPass {
   readonly skipsRecords: boolean;
   /** The records that the connection must take from their files: see `RequestContext.readsFiles`. */
   sources: Map<Uint8Array, LogRead> | null = null;
+  /** The records that were read into memory. */
+  copiedBytes = 0;
+  private counted: { readonly output: OutputMemory; bytes: number } | null = null;
   private readonly reads: LogRead[] = [];
   private readonly preparing: Promise<void>[] = [];
 
@@ -116,7 +129,27 @@ export class FetchPass {
     this.sources.set(bytes, read);
   }
 
+  /** A large pass takes several turns, beside those of other consumers, so its copies count before they are sent. */
+  copied(bytes: number, output: OutputMemory | undefined): void {
+    this.copiedBytes += bytes;
+    if (output === undefined || this.copiedBytes < COPIED_BYTES_MAX) return;
+    this.counted ??= { output, bytes: 0 };
+    this.counted.bytes += bytes;
+    output.changed(bytes);
+  }
+
+  /** Whether the response must do with the records that it has, because the node has no memory for more. */
+  get isOutOfMemory(): boolean {
+    return this.counted?.output.isOver === true;
+  }
+
+  uncount(): void {
+    this.counted?.output.changed(-this.counted.bytes);
+    this.counted = null;
+  }
+
   release(): void {
+    this.uncount();
     for (const read of this.reads) read.release();
     this.reads.length = 0;
   }
@@ -128,6 +161,9 @@ export class FetchPass {
     this.preparing.push(preparing);
   }
 }
+
+/** Beyond this, a response leaves smaller pieces in their files too, so that a slow reader holds little memory. */
+const COPIED_BYTES_MAX = 128 << 10;
 
 const noRecords = new Uint8Array(0);
 const noDivergence = { epoch: -1, endOffset: -1 };
@@ -175,7 +211,9 @@ export function readTargets(
 ): FetchPass {
   const pass = new FetchPass(mayBeCold, skipsRecords);
   const readOne = (target: FetchTarget): void => {
-    const maxBytes = Math.min(target.maxBytes, Math.max(0, limits.maxBytes - pass.bytes));
+    const leftBytes = pass.isOutOfMemory ? 0 : Math.max(0, limits.maxBytes - pass.bytes);
+    const maxBytes = Math.min(target.maxBytes, leftBytes);
+    if (pass.isOutOfMemory) pass.urgent = true;
     let fetched: FetchedPartition;
     try {
       fetched = readTarget(replicaOf(target), target, limits, maxBytes, pass.bytes === 0, pass, isFirst);
@@ -191,7 +229,8 @@ export function readTargets(
   let next = 0;
   while (next < targets.length && pass.bytes < enoughBytes) readOne(targets[next++] as FetchTarget);
   if (next === targets.length) return pass;
-  const rest = inSlices(clock, "reading for a fetch", eachStep(targets.slice(next), readOne));
+  const priority = limits.replicaId >= 0 ? CLUSTER : DATA;
+  const rest = inSlices(clock, "reading for a fetch", eachStep(targets.slice(next), readOne), priority);
   if (rest instanceof Promise) {
     pass.rest = rest;
     pass.urgent = true;
@@ -388,7 +427,7 @@ function readRecords(
   replica: Replica,
   offset: number,
   maxBytes: number,
-  { isolation, delivery, allocate }: FetchLimits,
+  { isolation, delivery, allocate, output }: FetchLimits,
   minOneBatch: boolean,
   pass: FetchPass,
 ): ReadResult {
@@ -411,7 +450,10 @@ function readRecords(
   }
   // The response queue copies small chunks, and JavaScript must not touch mapped bytes. While pages are cold only the
   // size counts: the next pass replaces this one.
-  if (read.sizeBytes < WRITE_BYTES_MIN) {
+  const hasSource = delivery === "read" || (delivery === "sendFile" && read.canSend);
+  const staysInFile = hasSource && read.sizeBytes >= REFERENCE_BYTES_MIN && pass.copiedBytes >= COPIED_BYTES_MAX;
+  if (read.sizeBytes < WRITE_BYTES_MIN && !staysInFile) {
+    pass.copied(read.sizeBytes, output);
     return { records: preparing === null ? read.copy() : new Uint8Array(read.sizeBytes), aborted };
   }
   if (preparing === null) read.check();

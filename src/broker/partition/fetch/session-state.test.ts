@@ -5,7 +5,6 @@ import { FakeClock } from "../../../../base/testing/fake-clock.ts";
 import { ChangeWatchers } from "../change-watchers.ts";
 import type { Idle } from "./session-partitions.ts";
 import { type FetchContext, type FetchHead, FetchSessions, type FetchTarget } from "./sessions.ts";
-import { WAKES_A_TURN, WakeQueue } from "./wake-queue.ts";
 
 const target = (partition: number, position = 0): FetchTarget => ({
   topic: null,
@@ -167,23 +166,6 @@ test("partitions that a session adds count toward the limit of all sessions", ()
   expect(begin(1).sessionId).toBe(0);
   expect([next([target(4)]).reply([]).error, sessions.count]).toEqual(["FETCH_SESSION_ID_NOT_FOUND", 0]);
   expect(begin(4).sessionId).not.toBe(0);
-});
-
-test("woken fetches are served in order, a limited number in each turn, burst after burst", () => {
-  const clock = new FakeClock();
-  const queue = new WakeQueue(clock);
-  for (const firstTurn of [WAKES_A_TURN, WAKES_A_TURN - 10]) {
-    const order: number[] = [];
-    const count = firstTurn + WAKES_A_TURN + 10;
-    for (let n = 0; n < count; n++) queue.run(() => order.push(n));
-    const served = [order.length];
-    for (let turn = 0; turn < 2; turn++) {
-      clock.endTurn();
-      served.push(order.length);
-    }
-    expect(served).toEqual([firstTurn, firstTurn + WAKES_A_TURN, count]);
-    expect(order).toEqual(Array.from({ length: count }, (_, n) => n));
-  }
 });
 
 test("a partition that is not active in the session is neither previewed nor sent", () => {

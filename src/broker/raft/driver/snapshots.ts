@@ -2,6 +2,7 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import type { Cancel, Disk } from "../../../../base/ports.ts";
+import { nextSlice } from "../../../../base/slices.ts";
 import { isDiskFull, withDiskSpace } from "../../../../storage/files/disk-full.ts";
 import { DELETED_SUFFIX } from "../../../../storage/files/names.ts";
 import { removeFile } from "../../../../storage/files/remove-tree.ts";
@@ -104,7 +105,7 @@ export class Snapshots {
     if (latestId !== null && compareSnapshots(id, latestId) <= 0) return;
     const { clock } = this.options;
     const chunks = encodeSnapshot({ ...content, epoch: id.epoch, nowMs: clock.nowMs() });
-    const nextTurn = () => new Promise<void>((resolve) => clock.turnEnd(resolve));
+    const nextTurn = () => nextSlice(clock, "writing a metadata snapshot");
     const write = writeSnapshot(this.disk, this.path, id, chunks, nextTurn).then(
       (sizeBytes) => {
         this.keep(id, sizeBytes, content.lastContainedLogTimeMs);

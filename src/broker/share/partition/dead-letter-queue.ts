@@ -3,9 +3,10 @@
  * time. A retriable error is retried for as long as this node leads the partition, and the records stay archiving.
  * After any other error they are archived without a dead letter, as in Apache. See ADR 0023.
  */
+
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import type { Cancel, Logger } from "../../../../base/ports.ts";
-import { sleep } from "../../../../base/sleep.ts";
+import { nextSlice } from "../../../../base/slices.ts";
 import { errors, KafkaError } from "../../../../protocol/errors.ts";
 import type { DeadLetterTopics } from "../dead-letter-topics.ts";
 import { buildDeadLetters, type DeadLetterSource } from "./dead-letter-batch.ts";
@@ -92,7 +93,7 @@ export class DeadLetterQueue {
     this.remove(letters);
     if (this.options.isLeader()) this.options.archive(letters);
     // An append may commit at once, and a backlog must not block the event loop.
-    if (isFull) await sleep(clock, 0);
+    if (isFull) await nextSlice(clock, "writing dead letters");
     return null;
   }
 

@@ -1,6 +1,7 @@
 /** Reads across the remote segments of a log: records, aborted transactions, timestamps and a follower's history. */
 
 import { sleep } from "../../../../base/sleep.ts";
+import { nextSlice } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import type { ReadRequest } from "../../../../storage/log/reads.ts";
@@ -103,7 +104,7 @@ export class RemoteReader {
       try {
         const found = this.searchStep(remote, timestamp, search);
         if (found !== "more") return found;
-        ready = sleep(clock, 0);
+        ready = nextSlice(clock, "searching remote segments");
       } catch (cause) {
         if (!(cause instanceof NotLoaded)) throw cause;
         if (cause.error !== null) throw cause.error;

@@ -1,0 +1,71 @@
+/** The node's limit on responses that clients have not read. */
+import { expect, test } from "bun:test";
+import { MemoryNet } from "../../../base/testing/memory-net.ts";
+import { api } from "../apis/handler/api.ts";
+import { exclusive, frameOf, overlapping, settle, ToyClient, toyMessage, toyServer } from "./testing/toy.ts";
+
+const fetch = toyMessage(1, "Fetch");
+const RESPONSE_BYTES = 100_000;
+const FOLLOWER = 1_000;
+
+async function limited() {
+  const net = new MemoryNet({ windowBytes: 1_000 });
+  const started = [];
+  let output = null;
+  const handle = (_, { number }, context) => {
+    started.push(number);
+    output = context.output;
+    if (number === FOLLOWER) context.servesFollower();
+    return { number, bytes: new Uint8Array(context.apiName === "Produce" ? 0 : RESPONSE_BYTES) };
+  };
+  const common = { versions: [1, 9], listeners: ["broker"], access: [], errorResponse: () => null, handle };
+  const apis = new Map([overlapping, fetch, exclusive].map((message) => [message.key, api({ message, ...common })]));
+  const server = await toyServer({ net, apis, settings: { outputBytesMax: () => 2.5 * RESPONSE_BYTES } });
+  const ask = async (message, number, isReading = true) => {
+    const client = new ToyClient(net, { host: "127.0.0.1", port: server.port });
+    await settle();
+    if (!isReading) client.link.pause();
+    await client.write(frameOf(message, number));
+    await settle();
+    return client;
+  };
+  return { ...server, started, ask, held: () => output.heldBytes };
+}
+
+test("over the limit, fetches wait in order, while producers, followers and Metadata are served", async () => {
+  const { ask, started, held } = await limited();
+  const follower = await ask(fetch, FOLLOWER);
+  await follower.until(RESPONSE_BYTES);
+  const slow = [];
+  for (const number of [1, 2, 3, 4, 5]) slow.push(await ask(fetch, number, false));
+  await follower.write(frameOf(fetch, 6));
+  await follower.until(2 * RESPONSE_BYTES);
+  await ask(overlapping, 7);
+  await (await ask(exclusive, 8)).until(RESPONSE_BYTES);
+  expect(started).toEqual([FOLLOWER, 1, 2, 3, 6, 7, 8]);
+  slow[0].link.resume();
+  await slow[0].until(RESPONSE_BYTES);
+  await settle();
+  expect(started.slice(7)).toEqual([4]);
+  for (const client of slow) client.link.destroy();
+  await settle();
+  expect(held()).toBe(0);
+});
+
+test("over twice the limit, admin requests wait too", async () => {
+  const { ask, started } = await limited();
+  for (const number of [1, 2, 3, 4, 5, 6, 7]) await ask(exclusive, number, false);
+  expect(started).toEqual([1, 2, 3, 4, 5]);
+});
+
+test("a client that does not read is disconnected only while others wait for its memory", async () => {
+  const { ask, clock, lines, started } = await limited();
+  for (const number of [1, 2, 3]) await ask(fetch, number, false);
+  await clock.run(60_000, 1_000);
+  expect(lines).toEqual([]);
+  await ask(fetch, 4);
+  await clock.run(5_000, 1_000);
+  await settle();
+  expect(started).toEqual([1, 2, 3, 4]);
+  expect(lines).toEqual([expect.stringContaining("has not read its response for 20 s")]);
+});
