@@ -59,6 +59,8 @@ export class World {
   nowMs = 0;
   /** The first violation. */
   violation: Violation | null = null;
+  /** Called after every event and its microtasks, which are one turn of a process. */
+  afterEachEvent: (() => void) | null = null;
   private readonly heap: Scheduled[] = [];
   private sequence = 0;
   private afterEvent: (() => void)[] = [];
@@ -133,6 +135,7 @@ export class World {
       }
       this.pop();
       this.step(event);
+      this.afterEachEvent?.();
     }
     return true;
   }
