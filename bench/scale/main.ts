@@ -3,6 +3,7 @@
 import type { Kind } from "../../compat-tests/lib/launch.ts";
 import { checkCanAdd, type Run } from "../results.ts";
 import { consoleScenario } from "./console.ts";
+import { eventScenarios } from "./events/scenarios.ts";
 import { neighbourScenarios } from "./neighbours.ts";
 import { outageScenario } from "./outage.ts";
 import { partitionScenarios } from "./partitions.ts";
@@ -20,6 +21,7 @@ const scenarios: readonly Scenario[] = [
   ...neighbourScenarios,
   ...partitionScenarios,
   ...stateScenarios,
+  ...eventScenarios,
   consoleScenario,
   searchScenario,
   schemaValidationScenario,

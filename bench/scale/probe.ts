@@ -1,17 +1,27 @@
 /** Measures stalls as a client sees them: a process of its own sends one ApiVersions request after the other. */
+
 import { Wire } from "../../compat-tests/oracle/raw/wire.ts";
 import { ApiVersions } from "../../protocol/generated/api-versions.ts";
+import { mainThreadSeconds } from "../measure.ts";
 
 const PAUSE_MS = 5;
 const WARM_UP_REQUESTS = 20;
 
 export interface Probe {
-  /** The longest response time, in ms. */
-  stop(): Promise<number>;
+  stop(): Promise<Stalls>;
 }
 
-export async function startProbe(bootstrap: string): Promise<Probe> {
-  const child = Bun.spawn([process.execPath, "--no-orphans", import.meta.path, bootstrap], { stdout: "pipe" });
+export interface Stalls {
+  /** The longest response time. */
+  readonly stallMs: number;
+  /** The most CPU time that the node's main thread used while one request was unanswered. */
+  readonly stallCpuMs: number;
+}
+
+export async function startProbe(bootstrap: string, pid: number): Promise<Probe> {
+  const child = Bun.spawn([process.execPath, "--no-orphans", import.meta.path, bootstrap, `${pid}`], {
+    stdout: "pipe",
+  });
   const output = child.stdout.getReader();
   const line = async (): Promise<string> => {
     const { value } = await output.read();
@@ -19,16 +29,16 @@ export async function startProbe(bootstrap: string): Promise<Probe> {
     return new TextDecoder().decode(value);
   };
   await line();
-  let longestMs: Promise<number> | null = null;
-  const stop = (): Promise<number> => {
+  let longestMs: Promise<Stalls> | null = null;
+  const stop = (): Promise<Stalls> => {
     child.kill();
-    longestMs ??= line().then(Number);
+    longestMs ??= line().then(JSON.parse);
     return longestMs;
   };
   return { stop };
 }
 
-async function probe(bootstrap: string): Promise<void> {
+async function probe(bootstrap: string, pid: number): Promise<void> {
   const wire = await Wire.open(bootstrap);
   const responseMs = async (): Promise<number> => {
     const beganMs = performance.now();
@@ -41,13 +51,15 @@ async function probe(bootstrap: string): Promise<void> {
     isStopped = true;
   });
   console.log("ready");
-  let longestMs = 0;
+  let [stallMs, stallCpuMs] = [0, 0];
   while (!isStopped) {
-    longestMs = Math.max(longestMs, await responseMs());
+    const cpuSeconds = mainThreadSeconds(pid);
+    stallMs = Math.max(stallMs, await responseMs());
+    stallCpuMs = Math.max(stallCpuMs, (mainThreadSeconds(pid) - cpuSeconds) * 1_000);
     await Bun.sleep(PAUSE_MS);
   }
-  console.log(longestMs);
+  console.log(JSON.stringify({ stallMs, stallCpuMs }));
   wire.close();
 }
 
-if (import.meta.main) await probe(process.argv[2] as string);
+if (import.meta.main) await probe(process.argv[2] as string, Number(process.argv[3]));

@@ -4,7 +4,7 @@ import { type Cluster, type ClusterOptions, startCluster } from "../../compat-te
 import type { Kind } from "../../compat-tests/lib/launch.ts";
 import { usageOf } from "../measure.ts";
 import { bundledProgram } from "../subject.ts";
-import { startProbe } from "./probe.ts";
+import { type Stalls, startProbe } from "./probe.ts";
 
 export interface Scenario {
   readonly name: string;
@@ -26,12 +26,10 @@ export interface Figure {
   readonly stallMs?: number;
 }
 
-export interface Observed {
+export interface Observed extends Stalls {
   readonly seconds: number;
   /** Of the node's process. */
   readonly cpuSeconds: number;
-  /** The longest response time of a client that sent ApiVersions requests meanwhile. */
-  readonly stallMs: number;
 }
 
 export function cpuSecondsOf(pid: number): number {
@@ -66,7 +64,8 @@ export class ScenarioRun {
 
   async cluster(options: Omit<ClusterOptions, "kind">): Promise<Cluster> {
     const system = this.kind === "apache" ? { asInProduction: true } : { program: bundledProgram() };
-    return this.#own(await startCluster({ ...options, ...system, kind: this.kind }));
+    const settings = { ...(this.kind === "odradek" && odradekSettings), ...options.settings };
+    return this.#own(await startCluster({ ...options, settings, ...system, kind: this.kind }));
   }
 
   /** Runs `work` beside a probe of the node, and prints the stalls that the node has logged meanwhile. */
@@ -74,15 +73,15 @@ export class ScenarioRun {
     node: Pick<Broker, "bootstrap" | "pid"> & { output?(): string },
     work: () => Promise<unknown>,
   ): Promise<Observed> {
-    const probe = await startProbe(node.bootstrap);
+    const probe = await startProbe(node.bootstrap, node.pid);
     this.defer(probe.stop);
     const [logged, cpuBefore, beganMs] = [node.output?.().length, cpuSecondsOf(node.pid), performance.now()];
     await work();
     const [seconds, cpuSeconds] = [(performance.now() - beganMs) / 1_000, cpuSecondsOf(node.pid) - cpuBefore];
-    const stallMs = await probe.stop();
+    const stalls = await probe.stop();
     const output = node.output?.().slice(logged) ?? "";
     for (const [stall] of output.matchAll(/blocked for [^;]*/g)) console.log(`    ${stall}`);
-    return { seconds, cpuSeconds, stallMs };
+    return { seconds, cpuSeconds, ...stalls };
   }
 
   record(figure: Figure): void {

@@ -35,7 +35,7 @@ export async function spread(wires: readonly Wire[], total: number, work: (wire:
 export const connectMany = (run: ScenarioRun, bootstrap: string): Promise<Wire[]> =>
   Promise.all(numbers(CONNECTIONS).map(() => connect(run, bootstrap)));
 
-async function alter(wire: Wire, resourceName: string, name: string, value: string): Promise<void> {
+export async function alter(wire: Wire, resourceName: string, name: string, value: string): Promise<void> {
   const configs = [{ name, configOperation: 0, value }];
   const resources = [{ resourceType: configResourceTopic, resourceName, configs }];
   const { responses } = await send(wire, IncrementalAlterConfigs, 1, { resources, validateOnly: false });

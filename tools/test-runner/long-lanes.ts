@@ -35,6 +35,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
     "compat-tests/transactions/cluster.test.ts",
     "tests/package/package.test.ts",
   ],
+  "long large": ["compat-tests/cluster/large.test.ts"],
   "long disks": ["compat-tests/cluster/sick-node.test.ts"],
   "long ingress": ["compat-tests/ingress/one-port.test.ts"],
   "long http": ["tests/http/"],

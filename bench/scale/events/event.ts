@@ -1,0 +1,79 @@
+/** Measures one event of a large cluster beside a light producer, and makes what several events need. */
+
+import type { Broker } from "../../../compat-tests/lib/brokers.ts";
+import type { ClusterNode } from "../../../compat-tests/lib/cluster.ts";
+import { until } from "../../../compat-tests/lib/wait.ts";
+import type { Wire } from "../../../compat-tests/oracle/raw/wire.ts";
+import { CreateTopics } from "../../../protocol/generated/create-topics.ts";
+import { endOffsets } from "../../admin.ts";
+import { peakResidentMb, resetPeak } from "../../measure.ts";
+import { connect, oneRecord, produce, send } from "../requests.ts";
+import type { ScenarioRun } from "../scenario.ts";
+
+export const LIGHT_TOPIC = "light";
+const LIGHT_PAUSE_MS = 10;
+const TOPICS_OF_REQUEST = 500;
+
+/** Records its CPU time and stalls, the slowest acks=all record to `LIGHT_TOPIC`, and the node's peak memory. */
+export async function measureEvent(
+  run: ScenarioRun,
+  node: Broker | ClusterNode,
+  load: string,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const wire = await connect(run, node.bootstrap);
+  const send = (): Promise<void> => produce(wire, LIGHT_TOPIC, [oneRecord()]);
+  await until(() =>
+    send().then(
+      () => true,
+      () => false,
+    ),
+  );
+  let isOver = false;
+  let slowestMs = 0;
+  const producing = async (): Promise<void> => {
+    for (; !isOver; await Bun.sleep(LIGHT_PAUSE_MS)) {
+      const beganMs = performance.now();
+      await send();
+      slowestMs = Math.max(slowestMs, performance.now() - beganMs);
+    }
+  };
+  const end = (): void => {
+    isOver = true;
+  };
+  const output = (): string => (typeof node.output === "string" ? node.output : node.output());
+  const observed = { bootstrap: node.bootstrap, pid: node.pid, output };
+  resetPeak(node.pid);
+  const { cpuSeconds, stallMs, stallCpuMs } = await run.observe(observed, () =>
+    Promise.all([work().finally(end), producing()]),
+  );
+  run.record({ load, unit: "s of CPU", value: cpuSeconds, stallMs });
+  if (run.kind === "odradek") run.record({ load, unit: "ms of CPU, longest stall", value: stallCpuMs });
+  run.record({ load, unit: "ms, slowest light record", value: slowestMs });
+  run.record({ load, unit: "MB resident, peak", value: peakResidentMb(node.pid) });
+}
+
+/** Topics of one partition. `brokerIds` are its replicas. */
+export async function createTopics(
+  wire: Wire,
+  leader: string,
+  names: readonly string[],
+  brokerIds: number[] | null = null,
+): Promise<void> {
+  const assignments = brokerIds === null ? [] : [{ partitionIndex: 0, brokerIds }];
+  const count = brokerIds === null ? 1 : -1;
+  for (let from = 0; from < names.length; from += TOPICS_OF_REQUEST) {
+    const some = names.slice(from, from + TOPICS_OF_REQUEST);
+    const topics = some.map((name) => ({
+      name,
+      numPartitions: count,
+      replicationFactor: count,
+      assignments,
+      configs: [],
+    }));
+    const created = await send(wire, CreateTopics, 7, { topics, timeoutMs: 60_000, validateOnly: false });
+    const failed = created.topics.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw new Error(`${failed.name} was not created: ${failed.errorMessage}`);
+    await until(async () => (await endOffsets(leader, some.at(-1) as string, 1)) !== null);
+  }
+}
