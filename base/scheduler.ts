@@ -146,8 +146,8 @@ export class Scheduler {
   };
 
   /**
-   * Most tasks continue in promise callbacks, such as those that encode and write a response. Awaiting between two tasks
-   * lets those run, so that their time counts. The first await lets this turn's responses be written first.
+   * Most tasks continue in promise callbacks, such as those that encode and write a response. Awaiting between two
+   * tasks lets those run, so that their time counts. The first await lets this turn's responses be written first.
    */
   async #serve(): Promise<void> {
     this.#isServing = true;

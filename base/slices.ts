@@ -74,7 +74,9 @@ export class Slices {
   }
 }
 
-/** For work that measures its own slices, as by bytes. Resolves when it may run one, which uses a whole slice's steps. */
+/**
+ * For work that measures its own slices, as by bytes. Resolves when it may run one, which uses a whole slice's steps.
+ */
 export function nextSlice(clock: SliceClock, work: string, priority: Priority = BACKGROUND): Promise<void> {
   return new Promise((resume) => schedulerOf(clock).defer({ name: work, priority, steps: SLICE_STEPS }, { resume }));
 }

@@ -118,7 +118,9 @@ function fetchAll(topic: string, partitionCount: number): Uint8Array {
 const MEMORY_BYTES = 512 << 20;
 const FLOOD_MS = 8_000;
 
-/** Odradek is told that it has 512 MiB, as in a container. Nothing enforces that, so the peak shows what it would need. */
+/**
+ * Odradek is told that it has 512 MiB, as in a container. Nothing enforces that, so the peak shows what it would need.
+ */
 export async function measureFastProducers(run: ScenarioRun, producers: number): Promise<void> {
   process.env.BUN_JSC_forceRAMSize = `${MEMORY_BYTES}`;
   const node = await run.node().finally(() => delete process.env.BUN_JSC_forceRAMSize);

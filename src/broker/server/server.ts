@@ -24,7 +24,9 @@ import { Turn } from "./turn.ts";
 
 const IDLE_CHECK_MS_MAX = 5_000;
 const IDLE_CHECK_MS_MIN = 50;
-/** How long a response may hold memory that others wait for. With the check's interval, under a client's 30 s timeout. */
+/**
+ * How long a response may hold memory that others wait for. With the check's interval, under a client's 30 s timeout.
+ */
 const OUTPUT_HOLD_MS_MAX = 20_000;
 /**
  * The fraction of the connection descriptors that broker listeners may use. The rest is reserved for the controller.

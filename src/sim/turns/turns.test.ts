@@ -1,4 +1,6 @@
-/** No turn of the event loop grows with the size of the node. It counts steps, so the machine's speed does not matter. */
+/**
+ * No turn of the event loop grows with the size of the node. It counts steps, so the machine's speed does not matter.
+ */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { apis } from "../../broker/apis/registry.ts";

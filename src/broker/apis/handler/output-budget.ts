@@ -1,6 +1,7 @@
 /**
  * Bounds the memory of responses that clients have not read yet, across all connections. Records that are sent from
- * their files take none. Over the limit, consumers' fetches wait. Followers and the quorum are neither counted nor delayed.
+ * their files take none. Over the limit, consumers' fetches wait. Followers and the quorum are neither counted nor
+ * delayed.
  */
 import type { Scheduler, Task, WorkKind } from "../../../../base/scheduler.ts";
 

@@ -43,7 +43,9 @@ export function* leaderUpdates(
   return records;
 }
 
-/** One step for each partition, but none in a small cluster. A visit that returns true ends the walk, with that result. */
+/**
+ * One step for each partition, but none in a small cluster. A visit that returns true ends the walk, with that result.
+ */
 export function* eachPartition(
   image: MetadataImage,
   visit: (topic: TopicImage, partitionId: number, partition: PartitionRegistration) => unknown,
