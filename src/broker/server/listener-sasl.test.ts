@@ -110,8 +110,12 @@ test.each<[string, Given, string]>([
   ["DIGEST-MD5", { "sasl.enabled.mechanisms": "DIGEST-MD5" }, "names DIGEST-MD5, which is not supported"],
   ["no mechanism", { "sasl.enabled.mechanisms": "" }, "is empty: no client could authenticate"],
   [
-    "a foreign module",
-    { [jaas]: "com.sun.security.auth.module.JndiLoginModule required;" },
+    "a foreign module for the only mechanism",
+    {
+      "sasl.enabled.mechanisms": "PLAIN",
+      "sasl.mechanism.inter.broker.protocol": "PLAIN",
+      [jaas]: "com.sun.security.auth.module.JndiLoginModule required;",
+    },
     "only these are supported",
   ],
   ["half a login", { [jaas]: `${plain} user_alice="hush"` }, "JAAS config entry not terminated by semi-colon"],
