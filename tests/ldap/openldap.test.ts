@@ -4,6 +4,7 @@ import { createServer } from "node:net";
 import { groupDn, hasOpenLdap, SUFFIX, startOpenLdap, userDn } from "../../compat-tests/lib/ldap.ts";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { until } from "../../compat-tests/lib/wait.ts";
+import { UNKNOWN_GROUPS } from "../../protocol/principals.ts";
 import { blocksOf, startNode } from "./support.ts";
 
 const [DOCTOR, GRANT] = blocksOf("ldap.md", "sh");
@@ -66,6 +67,18 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
 
   test("doctor shows a user's principal and groups", async () => {
     expect((await node.odradek(DOCTOR)).stdout).toContain(`It is User:sam, in ${SAM.slice(1).join(", ")}.`);
+  });
+
+  test("a filter may have spaces and escaped UTF-8", async () => {
+    await using other = await nodeWith({ "odradek.ldap.user.filter": "(& (uid={0}) (! (cn=M\\c3\\bcller*)) )" });
+    expect([await other.sessionOf("sam", "hush"), await other.sessionOf(ODD, "hush")]).toEqual([SAM, 401]);
+  });
+
+  test("a user with more groups than the server returns logs in, with unknown groups", async () => {
+    await ldap.addUser("joiner", "hush");
+    for (let n = 0; n < 501; n++) await ldap.addGroup(`team${n}`, [userDn("joiner")]);
+    const { groups } = await node.cluster.nodes[0].services.directory.logIn("joiner", "hush");
+    expect([groups.length, groups.at(-1)]).toEqual([501, UNKNOWN_GROUPS]);
   });
 
   test("a directory without TLS works if that is asked for, and another attribute can name the groups", async () => {

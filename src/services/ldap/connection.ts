@@ -1,7 +1,7 @@
 /** One connection to one server of the directory, with the steps of a login. A failure names its step. */
 import { isIP, type Socket, connect as tcpConnect } from "node:net";
 import { type ConnectionOptions, connect as tlsConnect } from "node:tls";
-import { Client, type Entry, ResultCodeError } from "ldapts";
+import { Client, type Entry, ResultCodeError, SizeLimitExceededError } from "ldapts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Clock } from "../../../base/ports.ts";
 import { GROUP_PREFIX, type TokenGroups, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
@@ -130,11 +130,18 @@ export class LdapConnection {
     const pending = [filterText(filter, user.dn, user.name)];
     if (user.primaryGroupSid !== null) pending.push(`(objectSid=${user.primaryGroupSid})`);
     while (pending.length > 0) {
-      const { searchEntries } = await this.#client.search(baseDn, {
+      const search = {
         filter: parseFilter(`(|${pending.splice(0, MEMBERS_PER_SEARCH).map(inParentheses).join("")})`),
         attributes: [attribute],
-        paged: { pageSize: PAGE_SIZE },
-      });
+      };
+      const { searchEntries } = await this.#client
+        .search(baseDn, { ...search, paged: { pageSize: PAGE_SIZE } })
+        .catch((failure) => {
+          if (!(failure instanceof SizeLimitExceededError)) throw failure;
+          // OpenLDAP stops at 500 entries by default. The library returns those only for a search with its own limit.
+          names.add(UNKNOWN_GROUPS);
+          return this.#client.search(baseDn, { ...search, sizeLimit: GROUPS_MAX });
+        });
       for (const entry of searchEntries.filter(({ dn }) => !seen.has(dn))) {
         if (seen.add(entry.dn).size > GROUPS_MAX) return [...names.add(UNKNOWN_GROUPS)].sort();
         const own = valuesOf(entry, attribute).map((name) => GROUP_PREFIX + name);

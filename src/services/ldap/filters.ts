@@ -13,7 +13,17 @@ export function filterText(template: string, ...values: readonly string[]): stri
   return template.replace(/\{([01])\}/g, (all, index: string) => escaped(values[Number(index)] ?? all));
 }
 
-export const parseFilter = (text: string): Filter => FilterParser.parseString(text);
+/**
+ * Corrects two habits of the library. It reads each escaped byte as one character, whereas `\c3\bc` is the UTF-8 of
+ * one (RFC 4515). And it rejects the spaces between parentheses that OpenLDAP and Active Directory accept.
+ */
+export function parseFilter(text: string): Filter {
+  const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+  const plain = text
+    .replace(/(?:\\[89a-f][\da-f])+/gi, (bytes) => utf8.decode(Buffer.from(bytes.replaceAll("\\", ""), "hex")))
+    .replace(/(\([&|!]|\))\s+(?=[()])/g, "$1");
+  return FilterParser.parseString(plain);
+}
 
 /** @throws ConfigError */
 export function checkSearch(kind: "user" | "group", { filter, attribute }: LdapSearch): void {
