@@ -17,6 +17,7 @@ export interface Viewer {
 
 /** By the cluster-wide broker settings, which are immutable. */
 const parsed = new WeakMap<ReadonlyMap<string, string>, readonly MaskingRule[]>();
+const viewerGroups = new WeakMap<readonly MaskingRule[], readonly string[]>();
 
 /** None while a rule cannot be read, because that one might hide a field of any topic. */
 function rulesOf({ image, logger }: Viewer["services"]): readonly MaskingRule[] {
@@ -49,6 +50,13 @@ export function maskedFieldsFor({ services, caller }: Viewer, topic: string): Ma
   return isViewer && authorizer.allows(caller, "DESCRIBE", "TOPIC", topic, true)
     ? rules.flatMap(({ spec }) => spec.fields)
     : null;
+}
+
+/** The groups that a rule names as viewers. The same list is returned until a cluster-wide setting changes. */
+export function viewerGroupsOf(services: Viewer["services"]): readonly string[] {
+  return viewerGroups.getOrInsertComputed(rulesOf(services), (rules) =>
+    rules.flatMap(({ spec }) => spec.viewers.filter(isGroup)),
+  );
 }
 
 /** Whether the user's reads of the topic are masked: it has a view, and no Read. */

@@ -1,6 +1,6 @@
 /**
- * Fits any number of groups into a session's cookie. Only a group that an ACL or a setting names can matter, so a long
- * list is stored in a form from which those can be recognized again.
+ * Fits any number of groups into a session's cookie. Only a group that an ACL, a masking rule or a setting names can
+ * matter, so a long list is stored in a form from which those can be recognized again.
  */
 import { createHash, createHmac } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";

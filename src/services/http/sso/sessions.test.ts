@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import { PersistentMap } from "../../../../base/persistent-map.ts";
 import { FakeClock } from "../../../../base/testing/fake-clock.ts";
+import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { parseStatic } from "../../../broker/config/static.ts";
-import { emptyImage } from "../../../broker/metadata/image.ts";
+import { configKey, emptyImage } from "../../../broker/metadata/image.ts";
 import { httpSettings } from "../settings.ts";
 import { Sessions } from "./sessions.ts";
 
@@ -105,6 +106,19 @@ test.each([
   // The new ACL may be a DENY, so the session must have that group or end.
   named(state, [...groups, "new"]);
   expect((await state.sessions.find(cookie))?.tokenGroups.length).toBe(survivesNewAcls ? count : undefined);
+});
+
+test("a user with many groups has one that only a masking rule names", async () => {
+  const [state, groups] = [node(), guids(200)];
+  const cookie = await state.signIn({ email: "a@b", groups });
+  const viewer = `Group:${groups.toSorted()[100]}`;
+  const rule = JSON.stringify({ topics: "t", viewers: [viewer], fields: [{ path: "key", remove: true }] });
+  const settings = new Map([["odradek.masking.rule.r", rule]]);
+  state.image = {
+    ...state.image,
+    configs: PersistentMap.of([[configKey(configResourceTypes.broker, ""), { values: settings }]]),
+  };
+  expect((await state.sessions.find(cookie)).tokenGroups).toContain(viewer);
 });
 
 test("a session of release 0.4 that kept only the named groups holds until ACLs name others", async () => {

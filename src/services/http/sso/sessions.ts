@@ -3,6 +3,7 @@ import { isGroup, type TokenGroups, UNKNOWN_GROUPS } from "../../../../protocol/
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import { namedGroupsIn } from "../../../broker/metadata/acl-groups.ts";
 import { groupsIn } from "../../../common/security/sasl/token-groups.ts";
+import { viewerGroupsOf } from "../../masking/views.ts";
 import { SealedCookie, VALUE_LENGTH_MAX } from "./cookies.ts";
 import { lastEnding, pendingEndingMs } from "./endings.ts";
 import { NamedGroups, type PackedGroups } from "./session-groups.ts";
@@ -21,13 +22,14 @@ export interface SignedIn {
   readonly packed?: PackedGroups;
 }
 
-type SessionServices = Pick<Services, "clock" | "image" | "clusterId"> & Partial<Pick<Services, "authorizer">>;
+type SessionServices = Pick<Services, "clock" | "image" | "clusterId" | "logger"> &
+  Partial<Pick<Services, "authorizer">>;
 
 export class Sessions {
   readonly cookie: SealedCookie<SignedIn>;
   readonly #settings: SsoSettings;
   readonly #services: SessionServices;
-  readonly #named = new WeakMap<ReadonlySet<string>, NamedGroups>();
+  #named: { inAcls: ReadonlySet<string>; inRules: readonly string[]; groups: NamedGroups } | undefined;
 
   constructor(settings: SsoSettings, services: SessionServices) {
     this.cookie = new SealedCookie("session", settings, services.clusterId);
@@ -89,9 +91,11 @@ export class Sessions {
 
   #namedGroups(): NamedGroups {
     const { allowedPrincipals, sessionSecret } = this.#settings;
-    return this.#named.getOrInsertComputed(
-      namedGroupsIn(this.#services.image()),
-      (inAcls) => new NamedGroups([...inAcls, ...[...allowedPrincipals].filter(isGroup)], sessionSecret),
-    );
+    const [inAcls, inRules] = [namedGroupsIn(this.#services.image()), viewerGroupsOf(this.#services)];
+    if (this.#named?.inAcls !== inAcls || this.#named.inRules !== inRules) {
+      const names = [...inAcls, ...inRules, ...[...allowedPrincipals].filter(isGroup)];
+      this.#named = { inAcls, inRules, groups: new NamedGroups(names, sessionSecret) };
+    }
+    return this.#named.groups;
   }
 }
