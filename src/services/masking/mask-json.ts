@@ -8,32 +8,41 @@ import {
   jsonText,
   setMember,
 } from "../../common/schemas/codec/json-value.ts";
+import { namedBranches } from "../../common/schemas/codec/named-branches.ts";
 
 /** Of a fixed length, so that it does not tell the length of what it hides. */
 export const STARS = "****";
 
-/** The rest of a field's path, below the member that is being looked at. */
-export interface PathRest {
-  readonly field: MaskedField;
-  readonly names: readonly string[];
-  /** The path has named that member, not matched it by a wildcard. */
-  readonly isNamed: boolean;
-}
-
 /** `card_number` is also `cardNumber`, as in Protobuf's JSON, and `CARD_NUMBER`, as in some databases. */
 export const comparable = (name: string): string => name.toLowerCase().replace(/[_-]/g, "");
 
-export const restOf = (field: MaskedField): PathRest => ({
-  field,
-  names: field.path.split(".").slice(1).map(comparable),
-  isNamed: false,
-});
+/**
+ * The paths of a key or value as a tree, in which equal beginnings are shared. A member then costs a few lookups,
+ * however many fields the rules have.
+ */
+export interface PathNode {
+  /** The name or wildcard that leads here; empty at the root. */
+  readonly name: string;
+  /** The fields whose paths end here. */
+  readonly ending: MaskedField[];
+  readonly children: Map<string, PathNode>;
+}
 
-/** Undefined if the value is removed. */
-export function maskJson(value: JsonValue, rests: readonly PathRest[]): JsonValue | undefined {
-  if (rests.length === 0) return value;
-  const ending = rests.flatMap(({ field, names }) => (names.length === 0 ? field : []));
-  const deeper = rests.filter(({ names }) => names.length > 0);
+export function pathTreeOf(fields: readonly MaskedField[]): PathNode {
+  const nodeOf = (name: string): PathNode => ({ name, ending: [], children: new Map() });
+  const root = nodeOf("");
+  for (const field of fields) {
+    const names = field.path.split(".").slice(1).map(comparable);
+    names.reduce((node, name) => node.children.getOrInsertComputed(name, nodeOf), root).ending.push(field);
+  }
+  return root;
+}
+
+/** Undefined if the value is removed. `nodes` are those that the value's place matches. */
+export function maskJson(value: JsonValue, nodes: readonly PathNode[]): JsonValue | undefined {
+  if (nodes.length === 0) return value;
+  const ending = nodes.flatMap((node) => node.ending);
+  const deeper = nodes.filter(({ children }) => children.size > 0);
   const masked = maskMembers(value, deeper);
   return ending.length === 0 ? masked : hide(masked, ending);
 }
@@ -53,41 +62,53 @@ function lastCharacters(value: JsonValue, count: number): JsonValue {
   return tail.length > count ? STARS + tail.slice(-count).join("") : STARS;
 }
 
-function maskMembers(value: JsonValue, rests: readonly PathRest[]): JsonValue {
-  if (rests.length === 0) return value;
-  if (Array.isArray(value)) return value.map((each) => maskMembers(each, rests));
+const isNamed = ({ name }: PathNode): boolean => name !== "" && name !== "*" && name !== "**";
+
+function maskMembers(value: JsonValue, nodes: readonly PathNode[]): JsonValue {
+  if (nodes.length === 0) return value;
+  if (Array.isArray(value)) return value.map((each) => maskMembers(each, nodes));
   if (!isObject(value)) {
     // The path expects an object here. This may be the field in an older form, or JSON within a string.
-    return (typeof value === "string" || isNumber(value)) && rests.some(({ isNamed }) => isNamed) ? STARS : value;
+    return (typeof value === "string" || isNumber(value)) && nodes.some(isNamed) ? STARS : value;
   }
   const result: JsonObject = {};
+  // A path may name the branch of a union, but need not: a schema can gain a second branch after the rule is written.
+  const passing = namedBranches.has(value) ? nodes.map(withoutEnding) : [];
   for (const [name, member] of Object.entries(value)) {
-    const masked = maskJson(member, below(rests, name));
+    const masked = maskJson(member, [...below(nodes, name), ...passing]);
     if (masked !== undefined) setMember(result, name, masked);
   }
   return result;
 }
 
-/** A name with dots, as in a flattened record, counts both as one name and as several. */
-function below(rests: readonly PathRest[], name: string): PathRest[] {
-  const whole = comparable(name);
-  const asOne = step(rests, whole);
-  return whole.includes(".") ? distinct([...asOne, ...whole.split(".").reduce(step, [...rests])]) : asOne;
+const withoutEnding = (node: PathNode): PathNode => (node.ending.length === 0 ? node : { ...node, ending: [] });
+
+/**
+ * A name with dots, as in a flattened record, counts both as one name and as several. Brackets do not count, as in
+ * `items[0].card` or the Protobuf extension `[shop.card]`.
+ */
+function below(nodes: readonly PathNode[], name: string): PathNode[] {
+  const whole = comparable(name).replace(/\[\d+\]|[[\]]/g, "");
+  const asOne = step(nodes, whole);
+  if (!whole.includes(".")) return asOne;
+  // A path that ends at one of the parts covers the whole member.
+  const stepOver = (from: readonly PathNode[], part: string): PathNode[] => [
+    ...new Set([...step(from, part), ...from.filter(({ ending }) => ending.length > 0).map(onlyEnding)]),
+  ];
+  const [first = "", ...others] = whole.split(".");
+  return [...asOne, ...others.reduce(stepOver, step(nodes, first))];
 }
 
-function step(rests: readonly PathRest[], name: string): PathRest[] {
-  const advance = ({ field, names }: PathRest): PathRest[] => {
-    const [first, ...others] = names;
-    if (first === undefined) return [{ field, names, isNamed: false }]; // a part of a name with dots has matched
-    if (first === "**") return [{ field, names, isNamed: false }, ...advance({ field, names: others, isNamed: false })];
-    return first === name || first === "*" ? [{ field, names: others, isNamed: first !== "*" }] : [];
+const onlyEnding = (node: PathNode): PathNode => (node.children.size === 0 ? node : { ...node, children: new Map() });
+
+function step(nodes: readonly PathNode[], name: string): PathNode[] {
+  const result = new Set<PathNode>();
+  const advance = (node: PathNode): void => {
+    if (node.name === "**") result.add(node);
+    for (const child of [node.children.get(name), node.children.get("*")]) if (child) result.add(child);
+    const anyDepth = node.children.get("**");
+    if (anyDepth) advance(anyDepth);
   };
-  return distinct(rests.flatMap(advance));
-}
-
-/** Without this, each level would multiply the rests of a path with several `**`. */
-function distinct(rests: PathRest[]): PathRest[] {
-  const isSame = (a: PathRest, b: PathRest): boolean =>
-    a.field === b.field && a.names.length === b.names.length && a.isNamed === b.isNamed;
-  return rests.filter((rest, index) => rests.findIndex((other) => isSame(rest, other)) === index);
+  nodes.forEach(advance);
+  return [...result];
 }

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { RecordBatchBuilder } from "../../../protocol/records/builder.ts";
 import { maskingRuleOf } from "../../broker/config/policies/masking-rule.ts";
 import { FetchedRecords } from "../../client/requests/fetched-records.ts";
+import { RecordDecoder } from "../../common/schemas/codec/record-decoder.ts";
 import { maskBatches } from "./mask-batches.ts";
 import { RecordMask, WITHHELD } from "./mask-record.ts";
 
@@ -25,6 +26,8 @@ test.each([
   [[remove("value.a.b")], '{"a":"{\\"b\\":1}"}', '{"a":"****"}'],
   [[remove("value.*.b")], '{"a":{"b":1},"x.y":{"b":1},"b":2}', '{"a":{},"x.y":{},"b":2}'],
   [[remove("value.**.b")], '{"b":1,"__proto__":{"c":[{"b":2}]},"d":3}', '{"__proto__":{"c":[{}]},"d":3}'],
+  [[remove("value.**.b")], '{"a[0].b":1,"[shop.b]":2,"b[1]":3,"b.c":4,"c":5}', '{"c":5}'],
+  [[remove("value.**.a.**.b"), last("value.a")], '{"x":{"a":{"y":{"b":1}},"b":2}}', '{"x":{"a":{"y":{}},"b":2}}'],
   [[last("value")], "not JSON", "****ON"],
   [[remove("value")], "\0binary", null],
   [[remove("key")], "not JSON", "not JSON"],
@@ -36,6 +39,24 @@ test.each([
 ])("%j on %j", (fields, value, expected) => {
   const masked = maskOf(...fields).apply({ key: null, value: Buffer.from(value), headers: [] });
   expect(masked === WITHHELD ? masked : text(masked.value)).toBe(expected);
+});
+
+test("a path passes through an Avro union that has gained a branch, but not through a record", async () => {
+  const recordOf = (name, ...fields) => ({ type: "record", name, namespace: "shop", fields });
+  const number = { name: "number", type: "string" };
+  const fields = [
+    { name: "card", type: ["null", recordOf("Card", number), recordOf("Voucher")] },
+    { name: "house", type: recordOf("House", number) },
+  ];
+  const schema = { id: 1, schemaType: "AVRO", schema: JSON.stringify(recordOf("Order", ...fields)), dependencies: [] };
+  const decoder = new RecordDecoder({ find: async () => schema });
+  const record = { key: null, value: Buffer.from("\0\0\0\0\x01\x02\x0a12345\x0417"), headers: [] };
+  await decoder.prepare(record);
+  for (const path of ["value.card.number", "value.card.shop.Card.number"]) {
+    expect(text(new RecordMask([last(path), remove("value.number")], decoder).apply(record).value)).toBe(
+      '{"card":{"shop.Card":{"number":"****45"}},"house":{"number":"17"}}',
+    );
+  }
 });
 
 test("a tombstone stays one, every header of a name is masked, and a producer cannot forge the mark", () => {

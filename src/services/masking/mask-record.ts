@@ -6,10 +6,10 @@ import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
 import { type RecordPart, schemaHeaders, schemaKeyOf } from "../../common/schemas/codec/framing.ts";
 import { isObject, type JsonValue, jsonText, parseJsonInput } from "../../common/schemas/codec/json-value.ts";
 import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
-import type { SchemaDecoders } from "../search/decode/schemas.ts";
+import type { SchemaValues } from "../search/decode/schemas.ts";
 import { RecordSkipped } from "../search/limits.ts";
 import { isMaskHeader, MASKED_HEADER, WITHHELD_HEADER } from "./marks.ts";
-import { comparable, hide, maskJson, type PathRest, restOf } from "./mask-json.ts";
+import { comparable, hide, maskJson, type PathNode, pathTreeOf } from "./mask-json.ts";
 
 export type Content = Pick<ConsumerRecord, "key" | "value" | "headers">;
 
@@ -28,14 +28,14 @@ const bytesOf = (value: JsonValue | undefined): Uint8Array | null =>
   value === undefined ? null : Buffer.from(typeof value === "string" ? value : jsonText(value));
 
 export class RecordMask {
-  readonly #parts: Readonly<Record<RecordPart, readonly PathRest[]>>;
+  readonly #parts: Readonly<Record<RecordPart, PathNode>>;
   readonly #headers: readonly (readonly [name: string, field: MaskedField])[];
   readonly #mark: RecordHeader;
-  readonly #schemas: SchemaDecoders;
+  readonly #schemas: SchemaValues;
 
-  constructor(fields: readonly MaskedField[], schemas: SchemaDecoders) {
+  constructor(fields: readonly MaskedField[], schemas: SchemaValues) {
     const of = (part: string): MaskedField[] => fields.filter(({ path }) => path.split(".")[0] === part);
-    this.#parts = { key: of("key").map(restOf), value: of("value").map(restOf) };
+    this.#parts = { key: pathTreeOf(of("key")), value: pathTreeOf(of("value")) };
     this.#headers = of("headers").map((field) => [comparable(field.path.slice("headers.".length)), field]);
     this.#mark = { key: MASKED_HEADER, value: Buffer.from([...new Set(fields.map(({ path }) => path))].join(", ")) };
     this.#schemas = schemas;
@@ -53,29 +53,37 @@ export class RecordMask {
   }
 
   #part(record: ConsumerRecord, part: RecordPart): Uint8Array | null {
-    const [bytes, rests] = [record[part], this.#parts[part]];
-    if (bytes === null || rests.length === 0) return bytes;
-    const whole = rests.flatMap(({ field, names }) => (names.length === 0 ? field : []));
-    if (whole.some(({ keepLast }) => keepLast === undefined)) return bytesOf(hide(null, whole));
-    const hasMembers = whole.length < rests.length;
-    const decoded = this.#decode(record, part, hasMembers);
-    if (hasMembers && ![decoded].flat().every(isObject)) throw new PayloadError("it has no fields");
-    return bytesOf(maskJson(decoded, rests));
+    const [bytes, paths] = [record[part], this.#parts[part]];
+    if (bytes === null || !this.#masks(part)) return bytes;
+    if (paths.ending.some(({ keepLast }) => keepLast === undefined)) return bytesOf(hide(null, paths.ending));
+    const hasMembers = paths.children.size > 0;
+    const value = this.#decode(record, part, hasMembers);
+    if (hasMembers && ![value].flat().every(isObject)) throw new PayloadError("it has no fields");
+    return bytesOf(maskJson(value, [paths]));
+  }
+
+  #masks(part: RecordPart): boolean {
+    const { ending, children } = this.#parts[part];
+    return ending.length > 0 || children.size > 0;
   }
 
   /** By its schema, or as JSON or text: no format is guessed. @throws PayloadError, RecordSkipped, SchemaPending */
   #decode(record: ConsumerRecord, part: RecordPart, isJson: boolean): JsonValue {
     const bytes = record[part] as Uint8Array;
     if (bytes.length > DECODED_BYTES_MAX) throw new PayloadError("it is too large");
-    const isFramed = schemaKeyOf(record, part) !== null;
-    const text = isFramed ? (this.#schemas.decode(record, part)?.text ?? null) : textOf(bytes);
-    if (text === null) throw new PayloadError("it is neither text nor of a known schema");
-    return isFramed || isJson ? parseJsonInput(text) : text;
+    if (schemaKeyOf(record, part) !== null) {
+      const decoded = this.#schemas.decode(record, part);
+      if (decoded === null) throw new PayloadError("it is not of a known schema");
+      return decoded.value;
+    }
+    const text = textOf(bytes);
+    if (text === null) throw new PayloadError("it is not text");
+    return isJson ? parseJsonInput(text) : text;
   }
 
   #header(header: RecordHeader): RecordHeader[] {
     const { key, value } = header;
-    const isOutdated = (part: RecordPart): boolean => key === schemaHeaders[part] && this.#parts[part].length > 0;
+    const isOutdated = (part: RecordPart): boolean => key === schemaHeaders[part] && this.#masks(part);
     if (isMaskHeader(header) || isOutdated("key") || isOutdated("value")) return [];
     const fields = this.#headers.flatMap(([name, field]) => (name === "*" || name === comparable(key) ? field : []));
     if (fields.length === 0) return [header];

@@ -5,6 +5,7 @@ import { BinaryInput, bufferOf } from "./binary-input.ts";
 import { decimalValue, fromTwosComplement } from "./decimal.ts";
 import { doubleValue, floatValue, type JsonObject, type JsonValue, narrowed, setMember } from "./json-value.ts";
 import { Budget, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
+import { namedBranches } from "./named-branches.ts";
 import type { JsonStyle } from "./payload-codec.ts";
 import { PayloadError, within } from "./payload-error.ts";
 
@@ -50,7 +51,9 @@ export class AvroReader {
         const branch = type.branches[this.#index(type.branches.length, "union branch")] as AvroType;
         const value = this.#value(branch, depth);
         if (value === null || this.#style === null || (this.#style === "plain" && !isAmbiguous(type))) return value;
-        return { [branchName(branch)]: value };
+        const named = { [branchName(branch)]: value };
+        if (this.#style === "plain") namedBranches.add(named);
+        return named;
       }
       case "null":
         return null;

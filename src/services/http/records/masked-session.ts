@@ -10,12 +10,12 @@ import { maskBatches } from "../../masking/mask-batches.ts";
 import { RecordMask } from "../../masking/mask-record.ts";
 import { maskedFieldsFor } from "../../masking/views.ts";
 import { nodeSchemaSource } from "../../registry/validation/node-schemas.ts";
-import { schemaDecoders } from "../../search/decode/schemas.ts";
+import { schemaValues } from "../../search/decode/schemas.ts";
 import type { Session } from "../kafka/session.ts";
 
 export function maskedSession(session: Session, { slices }: RequestWork, topic: string): Session {
   // All schemas, whatever their subject: a record's fields cannot be found without its own.
-  const schemas = schemaDecoders(async () => nodeSchemaSource(session.services.schemas));
+  const schemas = schemaValues(async () => nodeSchemaSource(session.services.schemas));
   const pause = (): Promise<void> | null => (slices.hasTime() ? null : slices.turn());
   // The rules are looked up for each fetch, so that a change also applies to a running tail.
   const afterFetch = async (request: FetchRequest, response: FetchResponse): Promise<void> => {

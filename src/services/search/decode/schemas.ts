@@ -27,6 +27,21 @@ const RETRY_MS = 30_000;
 
 /** The codecs are loaded, and `openSource` is called, for the first record that names a schema. */
 export function schemaDecoders(openSource: () => Promise<Pick<SchemaSource, "find">>): SchemaDecoders {
+  const values = schemaValues(openSource);
+  return {
+    decode(record, part) {
+      const decoded = values.decode(record, part);
+      return decoded && asDecoded(decoded);
+    },
+  };
+}
+
+/** As `SchemaDecoders`, but with the decoded value in place of its text. */
+export interface SchemaValues {
+  decode(record: ConsumerRecord, part: "key" | "value"): RecordDecoded | null;
+}
+
+export function schemaValues(openSource: () => Promise<Pick<SchemaSource, "find">>): SchemaValues {
   let decoder: RecordDecoder | null = null;
   let failure: RecordSkipped | null = null;
   let retryAtMs = Date.now() + RETRY_MS;
@@ -49,7 +64,7 @@ export function schemaDecoders(openSource: () => Promise<Pick<SchemaSource, "fin
       if (decoder === null) throw new SchemaPending(open());
       const decoded = decoder.decode(record, part);
       if (decoded === null) return null;
-      if (decoded.error === null) return asDecoded(decoded);
+      if (decoded.error === null) return decoded;
       if (decoded.limit !== undefined) throw new RecordSkipped(decoded.limit);
       if (!decoded.isUnknownSchema) return null;
       if (Date.now() >= retryAtMs) {
