@@ -25,7 +25,7 @@ export interface Conversation {
   readonly differs?: string;
 }
 
-const frame = (message: unknown, version: number, request: unknown): Uint8Array =>
+export const frame = (message: unknown, version: number, request: unknown): Uint8Array =>
   Buffer.concat(requestFrame(message as AnyMessage, request, version, { correlationId: 7, clientId: "raw" }));
 
 /** Without the header of a request. */
@@ -63,7 +63,7 @@ const patched = ({ bytes }: Said, at: number, value: number): Said => {
 };
 
 const alice = `\0alice\0${secrets.alice}`;
-const scramFirst = (user: string) => `n,,n=${user},r=abcdefghij`;
+export const scramFirst = (user: string) => `n,,n=${user},r=abcdefghij`;
 
 export const conversations: readonly Conversation[] = [
   { title: "PLAIN, as clients do it today", says: [versions(4), handshake(1, "PLAIN"), token(alice), metadata] },

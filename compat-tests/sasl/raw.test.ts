@@ -3,10 +3,12 @@
  * connection ends where Apache ends it.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { AlterUserScramCredentials } from "../../protocol/generated/alter-user-scram-credentials.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { apacheAvailable } from "../lib/place.ts";
-import { conversations, hold, type Reply } from "./conversations.ts";
-import { saslSettings } from "./settings.ts";
+import { until } from "../lib/wait.ts";
+import { conversations, frame, handshake, hold, type Reply, type Said, scramFirst, token } from "./conversations.ts";
+import { saslSettings, secrets } from "./settings.ts";
 
 const have = apacheAvailable();
 
@@ -25,6 +27,21 @@ describe.skipIf(!have)("before a login", () => {
   afterAll(async () => {
     await apache?.dispose();
     await odradek?.dispose();
+  });
+
+  test("only Odradek lets a SCRAM user with a name outside ASCII begin a login", async () => {
+    const keys = { mechanism: 1, iterations: 4096, salt: Buffer.alloc(16), saltedPassword: Buffer.alloc(32) };
+    const upsertions = ["jürgen", "juergen"].map((name) => ({ name, ...keys }));
+    const create = { bytes: frame(AlterUserScramCredentials, 0, { deletions: [], upsertions }) };
+    const say = (...says: Said[]) =>
+      hold([apache.bootstrap, odradek.bootstrap], { title: "", says, differs: "one may stay open" });
+    const areChallenged = async (user: string) =>
+      (await say(handshake(1, "SCRAM-SHA-256"), token(scramFirst(user)))).map(([, reply]) =>
+        Buffer.from(reply?.hex ?? "", "hex").includes(`,s=${keys.salt.toString("base64")},`),
+      );
+    await say(handshake(1, "PLAIN"), token(`\0admin\0${secrets.admin}`), create);
+    await until(async () => (await areChallenged("juergen")).every(Boolean));
+    expect(await areChallenged("jürgen")).toEqual([false, true]);
   });
 
   for (const conversation of conversations) {
