@@ -9,6 +9,7 @@ import { AutoTopicCreation } from "../broker/apis/topics/auto-topic-creation.ts"
 import { InternalTopicCreation } from "../broker/apis/topics/internal-topic-creation.ts";
 import { isCordoned } from "../broker/config/cordoned.ts";
 import type { Component } from "../broker/config/log-levels.ts";
+import { ownerOf } from "../broker/config/own-topics.ts";
 import type { GroupCoordinatorService } from "../broker/groups/group-coordinator-service.ts";
 import { followImage } from "../broker/groups/image.ts";
 import { Peers } from "../broker/internode/peers.ts";
@@ -21,7 +22,6 @@ import type { Lifecycle } from "../broker/lifecycle/lifecycle.ts";
 import { isDiskFault } from "../broker/metadata/broker-health.ts";
 import { changesBetween } from "../broker/metadata/changes.ts";
 import { configOf, type MetadataImage } from "../broker/metadata/image.ts";
-import { holdsPasswords } from "../broker/metadata/state-topics.ts";
 import { topicRules } from "../broker/partition/configs/topic-settings.ts";
 import { FetchSessions } from "../broker/partition/fetch/sessions.ts";
 import { LocalPartitions } from "../broker/partition/local-partitions.ts";
@@ -105,6 +105,12 @@ function createPartitions(
   const brokerEpoch = (): number => lifecycle.brokerEpoch;
   const proposals = new IsrUpdates({ nodeId, clock, logger, channel: metadata.quickChannel, brokerEpoch });
   const replication = replicationOptions({ ports: { ...peerPorts, logger }, config, nodeId, brokerEpoch, proposals });
+  // Connect stores its connectors' settings in the clear. `publisher.image` lacks a change that is being applied.
+  const holdsPasswords = (topic: string): boolean =>
+    ownerOf(topic, config.stored(configResourceTypes.topic, topic)) === "connect";
+  const protectLog = ({ topic, directory }: { readonly topic: string; readonly directory: string }): void => {
+    if (holdsPasswords(topic)) ports.disk.makePrivate?.(directory);
+  };
   const replicas: ReplicaManager = new ReplicaManager({
     nodeId,
     isRegistered: (image) => image.brokers.get(nodeId)?.incarnationId === lifecycle.incarnationId,
@@ -116,9 +122,7 @@ function createPartitions(
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
     isCordoned: (path) => isCordoned(config, path),
     rulesFor: (topic) => topicRules(config.topic(topic), nodeId),
-    logOpened: ({ topic, directory }) => {
-      if (holdsPasswords(foundation.metadata.publisher.image, topic)) ports.disk.makePrivate?.(directory);
-    },
+    logOpened: protectLog,
     flushBeforeAck: config.get("odradek.flush.before.ack") ? () => true : () => false, // it is not dynamic
     ...taskTimes(config),
     cleaner: cleanerSettings(config),
@@ -134,6 +138,13 @@ function createPartitions(
   const health: NodeHealth = createHealth(foundation, replicas, replication, () => lifecycle.healthChanged());
   cleanup.defer(() => health.stop());
   cleanup.defer(() => replicas.stop());
+  // A Connect worker marks its topics after it has created them.
+  cleanup.defer(
+    config.onTopicChange((topic) => {
+      if (topic === null || !holdsPasswords(topic)) return;
+      for (const { log } of replicas.all()) if (log.topic === topic) protectLog(log);
+    }),
+  );
   const loading = new DirectoryLoading(directories.all, loggingAs("storage", ports).logger);
   cleanup.defer(() => loading.idle());
   const lifecycle: Lifecycle = createLifecycle(foundation, loading, health);

@@ -16,11 +16,6 @@ export function isStateTopic(image: MetadataImage, topic: string): boolean {
   return isInternalTopic(topic) || ownerOf(topic, configOf(image, configResourceTypes.topic, topic)) !== null;
 }
 
-/** Connect stores its connectors' settings in the clear. */
-export function holdsPasswords(image: MetadataImage, topic: string): boolean {
-  return ownerOf(topic, configOf(image, configResourceTypes.topic, topic)) === "connect";
-}
-
 /** Why the topic or its records cannot be deleted now; null if they can. It names nothing that an ACL may hide. */
 export function stateInUse(image: MetadataImage, topic: string): string | null {
   if (topic === AUDIT_TOPIC) return `Topic ${topic} is the audit log. Only its retention deletes records.`;

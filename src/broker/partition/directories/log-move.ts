@@ -37,6 +37,8 @@ export interface LogMoveOptions {
   readonly resume: () => void;
   /** `replica.alter.log.dirs.io.max.bytes.per.second`, for all moves of the node together. */
   readonly quota: ReplicationQuota;
+  /** Called for the future log, before it has records. */
+  readonly logOpened?: ((log: Log) => void) | undefined;
 }
 
 class MoveStopped extends Error {}
@@ -112,6 +114,7 @@ export class LogMove {
     if (this.stopped) throw new MoveStopped("the move was cancelled"); // while waiting for the cleaner
     let copy = await target.moving.create(topic, partition, topicId);
     this.copy = copy;
+    this.options.logOpened?.(copy);
     await this.catchUp(copy, true);
     this.assigning = true;
     await Promise.race([this.options.assign(), this.cancelled.promise]);

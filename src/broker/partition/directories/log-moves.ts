@@ -6,7 +6,7 @@ import { FUTURE_DIRECTORY_SUFFIX, logDirectoryName, markedDirectoryName } from "
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
-import { LogMove } from "./log-move.ts";
+import { LogMove, type LogMoveOptions } from "./log-move.ts";
 
 const NAME_BYTES_MAX = 255;
 /** Clients may name partitions that are never created, so the oldest preferences are dropped. */
@@ -25,6 +25,7 @@ export interface LogMovesOptions {
   readonly pause: (replica: Replica) => Promise<void>;
   readonly resume: (replica: Replica) => void;
   readonly quota: ReplicationQuota;
+  readonly logOpened?: LogMoveOptions["logOpened"];
 }
 
 interface Running {
@@ -123,7 +124,7 @@ export class LogMoves {
   }
 
   private newMove(replica: Replica, source: LogDirectory, target: LogDirectory): LogMove {
-    const { clock, logger, quota, assign, pause, resume } = this.options;
+    const { clock, logger, quota, assign, pause, resume, logOpened } = this.options;
     return new LogMove({
       replica,
       source,
@@ -131,6 +132,7 @@ export class LogMoves {
       clock,
       logger,
       quota,
+      logOpened,
       assign: () => assign(replica.topicId, replica.partition),
       pause: () => pause(replica),
       resume: () => resume(replica),
