@@ -10,6 +10,8 @@ import { EVERY_GROUP } from "../../broker/metadata/acl-groups.ts";
 import { configOf } from "../../broker/metadata/image.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
 
+type RuleServices = Pick<Services, "image" | "logger">;
+
 export interface Viewer {
   readonly services: Pick<Services, "authorizer" | "image" | "logger">;
   readonly caller: Caller;
@@ -20,7 +22,7 @@ const parsed = new WeakMap<ReadonlyMap<string, string>, readonly MaskingRule[]>(
 const viewerGroups = new WeakMap<readonly MaskingRule[], readonly string[]>();
 
 /** None while a rule cannot be read, because that one might hide a field of any topic. */
-function rulesOf({ image, logger }: Viewer["services"]): readonly MaskingRule[] {
+function rulesOf({ image, logger }: RuleServices): readonly MaskingRule[] {
   return parsed.getOrInsertComputed(configOf(image(), configResourceTypes.broker, ""), (settings) => {
     const rules: MaskingRule[] = [];
     for (const setting of [...settings.keys()].filter((name) => name.startsWith(MASKING_RULE_PREFIX)).sort()) {
@@ -53,7 +55,7 @@ export function maskedFieldsFor({ services, caller }: Viewer, topic: string): Ma
 }
 
 /** The groups that a rule names as viewers. The same list is returned until a cluster-wide setting changes. */
-export function viewerGroupsOf(services: Viewer["services"]): readonly string[] {
+export function viewerGroupsOf(services: RuleServices): readonly string[] {
   return viewerGroups.getOrInsertComputed(rulesOf(services), (rules) =>
     rules.flatMap(({ spec }) => spec.viewers.filter(isGroup)),
   );
