@@ -110,5 +110,6 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "If a key store has several private keys, the first is used.",
     "`ssl.principal.mapping.rules` and `sasl.kerberos.principal.to.local.rules` cannot use look-around.",
     "An unknown SCRAM user fails at the same step as a wrong password, which prevents user enumeration. Mismatched channel binding is rejected, as RFC 5802 requires.",
+    "A SCRAM user's name may have any UTF-8 characters. Apache creates such a user, and then rejects its logins.",
   ],
 };

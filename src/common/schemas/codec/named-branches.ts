@@ -1,3 +1,4 @@
+/** Tells the unions of decoded Avro from its records. */
 import type { JsonObject } from "./json-value.ts";
 
 /**
