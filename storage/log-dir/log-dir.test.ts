@@ -93,6 +93,29 @@ describe("a log directory", () => {
     expect(emptied()).toBe(100);
   });
 
+  test("deletes the many segments of one log in slices, and stops if the log is deleted meanwhile", async () => {
+    const { clock, open } = made();
+    const directory = await open();
+    const logs = [await directory.create("orders", 0, topicId), await directory.create("orders", 1, topicId)];
+    for (const log of logs) {
+      for (let n = 0; n < 100; n++) {
+        append(log);
+        log.roll();
+      }
+      await log.sync();
+      log.updateHighWatermark(100);
+      log.advanceLogStart(90, "records deleted");
+    }
+    await clock.nextTurn();
+    const retained = directory.applyRetention(0);
+    await clock.nextTurn();
+    expect(logs[0].segmentCount).toBeWithin(50, 100);
+    const deleted = directory.delete("orders", 0);
+    await clock.nextTurn(false);
+    await Promise.all([retained, deleted]);
+    expect(logs[1].segmentCount).toBe(11);
+  });
+
   test("that was locked and not loaded stays as it was", async () => {
     const { disk, open, lock } = made();
     const directory = await open();

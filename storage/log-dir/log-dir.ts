@@ -8,7 +8,7 @@ import { messageOf } from "../../base/message-of.ts";
 import { NameMap, NameSet } from "../../base/name-map.ts";
 import { inParallelSlices } from "../../base/parallel.ts";
 import { DiskError } from "../../base/ports.ts";
-import { inSlices } from "../../base/slices.ts";
+import { inSlices, nextSlice } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import type { LogCheckpoint } from "../files/checkpoint.ts";
 import { ignoreDiskFull, isDiskFull, type SpaceWait, withDiskSpace } from "../files/disk-full.ts";
@@ -45,6 +45,8 @@ export type { LogDirectoryOptions } from "./log-dir-options.ts";
 export const LOCK_FILE = ".lock";
 /** A checkpoint is written once this many logs have been removed, so that `removedLogs` stays small. */
 const REMOVED_LOGS_MAX = 1_000;
+
+const SEGMENTS_PER_SLICE = 16;
 
 export class LogDirectory {
   readonly path: string;
@@ -309,9 +311,18 @@ export class LogDirectory {
 
   /** Compacted logs are left to the cleaner, which calls `deleteFromCompacted` between its compactions. */
   applyRetention(nowMs: number): Promise<void> {
-    return this.eachLog(this.open.list, (log) => {
-      if (!log.compaction.settings.cleanupCompact) log.applyRetention(nowMs);
-    });
+    return this.retain(this.open.list, nowMs, (log) => !log.compaction.settings.cleanupCompact);
+  }
+
+  /** Renaming the files of a thousand segments would block the event loop, so a log may take many slices. */
+  private retain(logs: readonly Log[], nowMs: number, isDue: (log: Log) => boolean): Promise<void> {
+    const hasMore = (log: Log): boolean =>
+      isDue(log) && log.applyRetention(nowMs, SEGMENTS_PER_SLICE) === SEGMENTS_PER_SLICE;
+    const deleteRest = async (log: Log): Promise<void> => {
+      do await nextSlice(this.options.clock, "deleting segments");
+      while (this.serves(log) && hasMore(log));
+    };
+    return this.eachLog(logs, (log) => (hasMore(log) ? deleteRest(log) : undefined));
   }
 
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {
@@ -326,9 +337,8 @@ export class LogDirectory {
   }
 
   async deleteFromCompacted(nowMs: number): Promise<void> {
-    return this.eachLog(await this.compactedLogs(), (log) => {
-      if (log.compaction.settings.cleanupCompact && this.cleaner.isFree(log.name)) log.applyRetention(nowMs);
-    });
+    const isDue = (log: Log): boolean => log.compaction.settings.cleanupCompact && this.cleaner.isFree(log.name);
+    return this.retain(await this.compactedLogs(), nowMs, isDue);
   }
 
   sizeBytes(): number {
@@ -375,13 +385,18 @@ export class LogDirectory {
   /** Yields to the event loop now and then: the first pass after startup reads file times for every log. */
   private eachLog(logs: readonly Log[], use: (log: Log) => void | Promise<void>): Promise<void> {
     return inParallelSlices(logs, 1, this.options.clock, async (log) => {
-      if (this.failure !== null || this.closed || this.open.get(log.name) !== log) return; // removed meanwhile
+      if (!this.serves(log)) return;
       try {
         await use(log);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error; // the directory is offline now
       }
     });
+  }
+
+  /** False if the log was removed meanwhile, or the directory is closed or offline. */
+  private serves(log: Log): boolean {
+    return this.failure === null && !this.closed && this.open.get(log.name) === log;
   }
 
   private get concurrency(): number {

@@ -126,10 +126,10 @@ export class LocalLog {
     this.commit.noteDirectory();
   }
 
-  /** Deletes the oldest segments that the rule selects. Returns how many. */
-  deleteBy(rule: RetentionRule): number {
+  /** Deletes the oldest segments that the rule selects, at most `countMax`. Returns how many. */
+  deleteBy(rule: RetentionRule, countMax = Infinity): number {
     return this.health.guard(() => {
-      const found = deletable(this, rule);
+      const found = deletable(this, rule, countMax);
       if (found.length === this.segments.count) unlessDiskFull(() => this.rollAt(this.logEndOffset));
       // On a full disk the older segments go, but one file must be left to record the log end offset.
       found.splice(Math.max(0, this.segments.count - (this.segments.active.file.isMissing ? 2 : 1)));

@@ -372,12 +372,14 @@ export class Log {
     return true;
   }
 
-  /** Deletes whole segments by log start, size and time. Returns how many. */
-  applyRetention(nowMs: number): number {
+  /** Deletes whole segments by log start, size and time, at most `countMax`. Returns how many. */
+  applyRetention(nowMs: number, countMax = Infinity): number {
     this.health.ensureUsable();
     if (this.local.truncating) return 0; // the segment being truncated must stay open
     let deleted = 0;
-    for (const rule of retentionRules(this.options.settings, nowMs)) deleted += this.local.deleteBy(rule(this.local));
+    for (const rule of retentionRules(this.options.settings, nowMs)) {
+      deleted += this.local.deleteBy(rule(this.local), countMax - deleted);
+    }
     return deleted;
   }
 

@@ -88,10 +88,11 @@ function tooOld(nowMs: number, retentionMs: number, isLocalOnly: boolean): Reten
 }
 
 /** The segments from the start that a rule deletes. */
-export function deletable(view: RetentionView, rule: RetentionRule): Segment[] {
+export function deletable(view: RetentionView, rule: RetentionRule, countMax = Infinity): Segment[] {
   const { all } = view.segments;
   const found: Segment[] = [];
   for (const [n, segment] of all.entries()) {
+    if (n === countMax) break;
     const next = all[n + 1];
     const end = next?.baseOffset ?? view.logEndOffset;
     if (view.highWatermark < end || !rule.deletes(segment, next)) break;

@@ -23,7 +23,10 @@ export async function measureTlsStorm(run: ScenarioRun, connections: number): Pr
   const [port] = (await freePorts(1)) as [number];
   const cluster = await run.cluster({
     nodes: 1,
-    settings: keystoreSettings(),
+    settings: {
+      ...keystoreSettings(),
+      "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
+    },
     moreListeners: [`SSL://localhost:${port}`],
   });
   const [node] = cluster.nodes;

@@ -6,7 +6,7 @@
 
 import type { BatchScanner } from "../../../base/batch-scanner.ts";
 import type { Cancel, Clock, Link, LinkEvents, Logger } from "../../../base/ports.ts";
-import type { Task } from "../../../base/scheduler.ts";
+import { CLUSTER, type Task, type WorkKind } from "../../../base/scheduler.ts";
 import { stackOf } from "../../../base/stack.ts";
 import { type FrameBuffers, FrameCutter, FrameError, KEPT_BUFFER_BYTES } from "../../../protocol/frame-cutter.ts";
 import { ANONYMOUS, type AuthMethod, type TokenGroups } from "../../../protocol/principals.ts";
@@ -24,7 +24,7 @@ import { Login, type LoginConnection, type LoginRules } from "./login.ts";
 import { ProduceBuffers, TRACKED_BYTES_MIN } from "./produce-buffers.ts";
 import { ReplyQueue, type ReplyQueueEvents, type ReplySlot } from "./reply-queue.ts";
 import type { RequestObserver } from "./request.ts";
-import { type RequestKinds, tlsHandshake } from "./request-kinds.ts";
+import { largeRead, type RequestKinds, tlsHandshake } from "./request-kinds.ts";
 import type { ServerSettings } from "./settings.ts";
 import type { Turn } from "./turn.ts";
 
@@ -38,6 +38,7 @@ const LINGER_MS_MAX = 10_000;
 /** An upper estimate of the memory overhead per decoded array element. */
 const ELEMENT_BYTES = 128;
 
+const LARGE_READ_BYTES = 64 << 10;
 /** A smaller response takes less memory than its connection does, and does not count against the node's limit. */
 const COUNTED_OUTPUT_BYTES_MIN = 4 << 10;
 
@@ -114,8 +115,8 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   /** Set while a disconnected client's requests are served. The first Produce response ends that. */
   #cancelLinger: Cancel | null = null;
   #admitted = true;
-  /** The socket stays paused until the scheduler has time for its TLS handshake. */
-  #awaitsHandshake = false;
+  /** The socket stays paused until the scheduler has time for its TLS handshake, or for reading a large request. */
+  #awaitsTurn = false;
   /** Set while the client is throttled: no request is read or started until `untilMs`. */
   #muted: { readonly untilMs: number; readonly cancel: Cancel } | null = null;
   #closed = false;
@@ -201,9 +202,13 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
 
   /** Call before the first byte is read. The TLS library would otherwise do a thousand handshakes in one turn. */
   scheduleHandshake(): void {
-    this.#awaitsHandshake = true;
-    this.#context.turn.scheduler.run(tlsHandshake, () => {
-      this.#awaitsHandshake = false;
+    this.#readWhenScheduled(tlsHandshake);
+  }
+
+  #readWhenScheduled(kind: WorkKind): void {
+    this.#awaitsTurn = true;
+    this.#context.turn.scheduler.run(kind, () => {
+      this.#awaitsTurn = false;
       this.#adjustReading();
     });
     this.#adjustReading();
@@ -242,6 +247,9 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
     }
     if (this.#whenNextRequest !== null && this.#frames.length > before) this.#whenNextRequest();
     this.#start();
+    // Hundreds of sockets can each deliver half a megabyte in every turn, before any request is complete.
+    const isLarge = bytes.length >= LARGE_READ_BYTES && !this.#awaitsTurn && this.listenerKind === "broker";
+    if (isLarge && !this.#context.turn.scheduler.hasBudget(CLUSTER)) this.#readWhenScheduled(largeRead);
   }
 
   drain(): void {
@@ -503,7 +511,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   #adjustReading(): void {
     if (this.#closed) return;
     const hasCapacity = this.#frames.length === 0 || (this.#deferred && this.#frameBytes <= DEFERRED_BYTES_MAX);
-    const mayRead = this.#admitted && !this.#awaitsHandshake && !this.#ending && this.#muted === null;
+    const mayRead = this.#admitted && !this.#awaitsTurn && !this.#ending && this.#muted === null;
     const reads = mayRead && hasCapacity && this.#context.budget.admits(this);
     if (reads !== this.#paused) return;
     this.#paused = !reads;

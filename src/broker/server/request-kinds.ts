@@ -60,6 +60,9 @@ const firstRequest: RequestKind = { ...replication, name: "new connections", pri
 /** Each takes about a millisecond in the TLS library, in the next turn. */
 export const tlsHandshake: WorkKind = { name: "TLS handshakes", priority: BACKGROUND, steps: 256 };
 
+/** Each takes up to half a megabyte from a socket, in the next turn. */
+export const largeRead: WorkKind = { name: "reading large requests", priority: DATA, steps: 512 };
+
 export interface KindOfConnection {
   readonly listenerKind: ListenerKind;
   /** It has sent an authorized replica fetch. */
