@@ -1,6 +1,6 @@
 /** Events of many clients: a storm of TLS connections, slow readers, and producers that are faster than the disk. */
 import { connect as connectTcp, type Socket } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, createSecureContext } from "node:tls";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { freePorts } from "../../../compat-tests/lib/launch.ts";
 import { requestFrame } from "../../../protocol/frame.ts";
@@ -25,6 +25,7 @@ export async function measureTlsStorm(run: ScenarioRun, connections: number): Pr
     nodes: 1,
     settings: {
       ...keystoreSettings(),
+      "socket.listen.backlog.size": `${2 * CONNECTING_MAX}`,
       "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
     },
     moreListeners: [`SSL://localhost:${port}`],
@@ -34,10 +35,10 @@ export async function measureTlsStorm(run: ScenarioRun, connections: number): Pr
   await createTopic(node.bootstrap, LIGHT_TOPIC, 1);
   const request = { clientSoftwareName: "", clientSoftwareVersion: "", clusterId: null, nodeId: -1 };
   const frame = Buffer.concat(requestFrame(ApiVersions, request, 0, sender));
-  const { ca } = localhostCertificate();
+  const secureContext = createSecureContext({ ca: localhostCertificate().ca });
   const open = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
-      const socket = connectTls({ host: "127.0.0.1", port, ca }, () => socket.write(frame));
+      const socket = connectTls({ host: "127.0.0.1", port, secureContext }, () => socket.write(frame));
       socket.once("data", resolve).on("error", reject);
       run.defer(() => socket.destroy());
     });

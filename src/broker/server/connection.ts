@@ -250,6 +250,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
     // Hundreds of sockets can each deliver half a megabyte in every turn, before any request is complete.
     const isLarge = bytes.length >= LARGE_READ_BYTES && !this.#awaitsTurn && this.listenerKind === "broker";
     if (isLarge && !this.#context.turn.scheduler.hasBudget(CLUSTER)) this.#readWhenScheduled(largeRead);
+    this.#context.turn.working(null); // the runtime may now read other sockets, or do TLS handshakes
   }
 
   drain(): void {

@@ -49,8 +49,8 @@ export class Turn {
     return true;
   }
 
-  /** Names the API that is being handled, in case it blocks the event loop. */
-  working(api: string): void {
+  /** Names the API that is being handled, in case it blocks the event loop. Null: none is. */
+  working(api: string | null): void {
     this.#clock.loop?.working(api);
   }
 

@@ -291,8 +291,8 @@ export const clusterMutants: readonly Mutant[] = [
   {
     name: "a timed-out transaction is not aborted",
     file: "src/broker/txn/shard.ts",
-    find: 'if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) continue;',
-    replace: 'if (status !== "Ongoing" || startedMs + 1e6 * timeoutMs >= nowMs) continue;',
+    find: 'if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) return;',
+    replace: 'if (status !== "Ongoing" || startedMs + 1e6 * timeoutMs >= nowMs) return;',
   },
   {
     name: "a new coordinator sends no markers for prepared transactions",
