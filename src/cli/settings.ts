@@ -51,6 +51,7 @@ export interface SettingsSource {
   readonly previousOverrides?: readonly Setting[];
   /** For commands that do not start the node. */
   readonly skipsSasl?: boolean;
+  readonly isContainer?: boolean;
   readonly quorum?: JoinedQuorum;
 }
 
@@ -68,6 +69,7 @@ export function loadSettings(source: SettingsSource, host: SettingsHost): Static
       sources: host,
       storedNodeId: (directories) => storedNodeId(disk, directories),
       skipsSasl,
+      isContainer: source.isContainer === true,
       quorum: source.quorum,
     });
     checkDirectoryNames(disk, config, workingDirectory);

@@ -38,6 +38,7 @@ export async function readStartSettings(
     const source = {
       ...found,
       file,
+      isContainer: true,
       overrides: [...container.overrides, ...overrides],
       previousOverrides: [...container.previousOverrides, ...overrides],
     };

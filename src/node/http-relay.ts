@@ -20,17 +20,18 @@ export function withHttpRelay(options: BrokerOptions): BrokerOptions {
     versions: [0, 0],
     listeners: ["broker"],
     advertised: false,
-    // Each route checks the caller's ACLs. The registry's routes are only for a user who could keep a registry itself.
+    // Each route checks the caller's ACLs. A user who could keep a registry itself has every right in this one.
     access: [inHandler("TOPIC", "READ"), inHandler("TOPIC", "WRITE")],
     errorResponse: (_, errorCode): RelayedResponse => ({ errorCode, status: 0, headers: {}, body: new Uint8Array() }),
     async handle(services, request, context): Promise<RelayedResponse> {
       const may = (operation: "READ" | "WRITE"): boolean =>
         allows(services, context, operation, "TOPIC", SCHEMAS_TOPIC);
-      if (request.service === "schema-registry" && !(may("READ") && may("WRITE"))) {
-        throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
-      }
+      const isRegistry = request.service === "schema-registry";
+      if (isRegistry && !may("WRITE")) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
+      const ownsRegistry = isRegistry && may("READ");
       server ??= attached.promise.then((load) => load());
-      return (await server).serve(request, context);
+      const response = await (await server).serve(request, context, ownsRegistry);
+      return isRegistry && !ownsRegistry ? { ...response, isLimited: true } : response;
     },
   });
   return {

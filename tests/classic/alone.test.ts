@@ -139,3 +139,37 @@ test("brokers with authentication that need a cluster join an open controller, u
     expect(joined.log).toMatch(/Turned off new ACLs.*lets any client create users/s);
   }
 });
+
+const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=b user_a=b;";
+
+/** Its name is only advertised to clients, of which there are none. */
+async function named(name: string, ...more: string[]) {
+  const [own, other] = [await reservePort(), await reservePort()];
+  return broker(
+    name,
+    `listeners=SASL_PLAINTEXT://localhost:${own},PLAINTEXT://localhost:${other}`,
+    `advertised.listeners=SASL_PLAINTEXT://localhost:${own},PLAINTEXT://${name}.localhost:${other}`,
+    "security.inter.broker.protocol=SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms=PLAIN",
+    "sasl.mechanism.inter.broker.protocol=PLAIN",
+    `listener.name.sasl_plaintext.plain.sasl.jaas.config=${PLAIN}`,
+    ...more,
+  );
+}
+
+test("brokers with authentication and numbered names form a cluster without a replication factor", async () => {
+  const { node } = await machine.endpoint("zk", endpointLines).ready();
+  for (const name of ["kafka-1", "kafka-2", "kafka"]) {
+    expect((await (await named(name)).ready()).node.clusterId).toBe(node.clusterId);
+  }
+});
+
+test("a numbered broker stays alone if it has ACLs to lose, and no second cluster forms while it is down", async () => {
+  const { node } = await machine.endpoint("zk", endpointLines).ready();
+  const first = await (
+    await named("kafka-1", "broker.id=1", AUTHORIZER, "allow.everyone.if.no.acl.found=true")
+  ).ready();
+  expect(first.node.clusterId).not.toBe(node.clusterId);
+  await first.stop();
+  expect(await (await named("kafka-2", "broker.id=2")).refusal()).toStartWith("Broker 1 has run with this ZooKeeper");
+});

@@ -10,6 +10,7 @@ import { Client } from "../../src/client/client.ts";
 import { ClientProperties } from "../../src/client/properties.ts";
 import { lineLogger } from "../../src/common/runtime/logger.ts";
 import { machinePorts } from "../../src/common/runtime/ports.ts";
+import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { startBroker } from "../../src/node/broker.ts";
 import { withHttpRelay } from "../../src/node/http-relay.ts";
 import { RelayHttp } from "../../src/services/http/relay/message.ts";
@@ -54,7 +55,8 @@ async function relay(service, variables: Record<string, string>) {
   const settings = relaySettings(service, { [`${prefix}_LISTENERS`]: "http://localhost:0", ...variables });
   const [listener] = await startRelay(settings, await clientOf(settings.client), ports);
   closers.push(() => listener.close());
-  return (path: string, init = {}) => fetch(`http://localhost:${listener.port}${path}`, init);
+  return (path: string, init = {}) =>
+    fetch(`${settings.https ? "https" : "http"}://localhost:${listener.port}${path}`, init);
 }
 
 const registry = (more = {}) =>
@@ -123,7 +125,11 @@ test("the registry serves with the ACLs that Confluent documents, and names thos
   const lacks = "needs the ACLs Read and Write on the topic _schemas";
   await expect(registryAs("guest")).rejects.toThrow(lacks);
   await command("acls", "--add --allow-principal User:shop --producer --topic _schemas");
-  await expect(registryAs("shop")).rejects.toThrow(lacks);
+  // The ACLs of release 0.6: Write on _schemas, and those of each subject.
+  await command("acls", "--add --allow-principal User:shop --operation Write --topic carts");
+  const limited = await registryAs("shop");
+  expect((await limited("/subjects/carts-value/versions", schema)).status).toBe(200);
+  expect((await limited("/subjects/orders-value/versions", schema)).status).toBe(403);
   await command("acls", "--add --allow-principal User:shop --consumer --topic _schemas --group schema-registry");
   const call = await registryAs("shop");
   for (const subject of ["orders-value", "org.example.Order"]) {
@@ -175,6 +181,30 @@ test("variables that turn routes off are obeyed, in any spelling of the path", a
     expect(await (await call(path, change)).text()).toContain("mode.mutability=false");
   }
   expect(await (await call("/mode")).json()).toEqual({ mode: "READWRITE" });
+});
+
+test("an HTTPS listener can require a certificate, and its URLs keep the scheme", async () => {
+  const authority = new Authority();
+  const ca = authority.certificate;
+  const { key, certificate } = authority.issue({ subject: [{ shortName: "CN", value: "r" }], hosts: ["localhost"] });
+  await Bun.write(`${place.path}/key.pem`, key + certificate);
+  await Bun.write(`${place.path}/ca.pem`, ca);
+  const variables = {
+    KAFKA_REST_BOOTSTRAP_SERVERS: open,
+    KAFKA_REST_LISTENERS: "https://localhost:0",
+    KAFKA_REST_SSL_KEYSTORE_TYPE: "PEM",
+    KAFKA_REST_SSL_KEYSTORE_LOCATION: `${place.path}/key.pem`,
+    KAFKA_REST_SSL_TRUSTSTORE_TYPE: "PEM",
+    KAFKA_REST_SSL_TRUSTSTORE_LOCATION: `${place.path}/ca.pem`,
+  };
+  const anonymous = await relay("rest-proxy", variables);
+  const created = await anonymous("/consumers/tls", { ...post(V2, {}), tls: { ca } });
+  expect((await created.json()).base_uri).toStartWith("https://localhost:");
+  const strict = await relay("rest-proxy", { ...variables, KAFKA_REST_SSL_CLIENT_AUTH: "true" });
+  await expect(strict("/topics", { tls: { ca } })).rejects.toThrow();
+  expect((await strict("/topics", { tls: { ca, key, cert: certificate } })).status).toBe(200);
+  const missing = { ...variables, KAFKA_REST_SSL_KEYSTORE_LOCATION: `${place.path}/none.pem` };
+  await expect(relay("rest-proxy", missing)).rejects.toThrow(/^Cannot serve HTTPS.*none.pem/);
 });
 
 test("a service whose routes fail is not ready", async () => {

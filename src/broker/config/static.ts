@@ -39,6 +39,8 @@ export interface StaticOptions {
   readonly storedNodeId?: (directories: readonly string[]) => number | null;
   /** For tools that do not start the node, and so need no JAAS configuration. */
   readonly skipsSasl?: boolean;
+  /** A container stops only if going on is unsafe. */
+  readonly isContainer?: boolean;
   /** Found at `zookeeper.connect`. Without it, such a configuration is that of a standalone node. */
   readonly quorum?: JoinedQuorum | undefined;
 }
@@ -120,7 +122,7 @@ function complete(
   if (quorum !== undefined) completeJoined(settings, quorum);
   const added = addsController && quorum === undefined ? completeStandalone(settings, notes) : null;
   dropPreKraft(settings, notes);
-  turnOffUnservedMechanisms(settings, notes);
+  turnOffUnservedMechanisms(settings, notes, options.isContainer === true);
   checkKeys(settings, notes);
   for (const name of settings.keys()) {
     if (brokerConfigs.get(name)?.dynamicOnly !== true) continue;

@@ -1,6 +1,7 @@
-/** The SASL and TLS variables of Bitnami's image, and its defaults. Its default passwords are not adopted. */
+/** The SASL and TLS variables of Bitnami's image, and its defaults. Only nodes get its default password. */
 
 import { internalReplicationKeys } from "../../broker/config/input/standalone.ts";
+import { zooKeeperConnect } from "../../broker/config/input/zookeeper-connect.ts";
 import { listenerConfig } from "../../broker/config/listener-config.ts";
 import { jaasName } from "../../broker/config/sasl.ts";
 import { parseProtocolMap } from "../../common/config/endpoints.ts";
@@ -15,6 +16,8 @@ import type { Variables } from "./variables.ts";
 
 const saslVariable = /^KAFKA_(CLIENT_(USERS|PASSWORDS)|(INTER_BROKER|CONTROLLER|BROKER)_(USER|PASSWORD))$/;
 const tlsVariable = /^KAFKA_(CERTIFICATE_PASSWORD|TLS_(TYPE|TRUSTSTORE_FILE|(\w+_)?CLIENT_AUTH))$/;
+
+const DEFAULT_PASSWORD = "bitnami";
 
 export interface User {
   readonly name: string;
@@ -60,6 +63,7 @@ interface Context {
 /** Adds what the image's scripts would. Returns the SCRAM users to create when formatting. @throws ConfigError */
 export function applyBitnami(context: Context, warnings: string[]): ScramUser[] {
   const { given, settings } = context;
+  const hasPeers = isInCluster(settings);
   for (const name of internalReplicationKeys) if (!settings.has("zookeeper.connect")) settings.getOrInsert(name, "1");
   const protocols = listenerProtocols(settings);
   // The image accepts both ways to name the inter-broker listener; Kafka accepts only one.
@@ -79,8 +83,54 @@ export function applyBitnami(context: Context, warnings: string[]): ScramUser[] 
   }
   if (tls.length > 0) applyTls(context, warnings, tls);
   if (sasl.length > 0) settings.getOrInsert("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
-  for (const listener of sasl) applySasl(context, listener, warnings);
-  return scramUsers(context, sasl);
+  const completed = hasPeers ? { ...context, given: withNodePasswords(context, protocols, warnings) } : context;
+  for (const listener of sasl) applySasl(completed, listener, warnings);
+  return scramUsers(completed, sasl);
+}
+
+/** Whether the settings show that this node has to authenticate to another. */
+function isInCluster(settings: ReadonlyMap<string, string>): boolean {
+  const roles = listOf(settings.get("process.roles"));
+  if (roles.length === 0) return (zooKeeperConnect(settings)?.clusterSetting ?? null) !== null;
+  const voters = ["voters", "bootstrap.servers"].map((name) => listOf(settings.get(`controller.quorum.${name}`)));
+  return roles.length === 1 || voters.some(({ length }) => length > 1);
+}
+
+/** The nodes of a cluster need a password that all of them know, and the image's default lets in no further client. */
+function withNodePasswords(
+  { given, settings, generatesJaas }: Context,
+  protocols: ReadonlyMap<string, string>,
+  warnings: string[],
+): Context["given"] {
+  const completed = new Map(given);
+  const needsPassword = (listener = ""): boolean =>
+    protocols.get(listener.toUpperCase())?.startsWith("SASL") === true && !hasOwnJaas(settings, listener);
+  const interBroker = settings.get("inter.broker.listener.name") ?? settings.get("security.inter.broker.protocol");
+  const needs = {
+    CONTROLLER: needsPassword(listOf(settings.get("controller.listener.names"))[0]),
+    // A controller has no such listener, but formats the brokers' SCRAM user.
+    INTER_BROKER:
+      settings.get("process.roles") === "controller"
+        ? settings.get("sasl.mechanism.inter.broker.protocol")?.startsWith("SCRAM")
+        : needsPassword(interBroker),
+  };
+  for (const role of ["CONTROLLER", "INTER_BROKER"] as const) {
+    const variable = `KAFKA_${role}_PASSWORD`;
+    if (!generatesJaas || !needs[role] || given.has(variable)) continue;
+    const name = nodeUserName(given, role);
+    // The default must not replace the password that a client of the same name was given.
+    const chosen = clientUsers(given).find((user) => user.name === name)?.password;
+    completed.set(variable, chosen ?? DEFAULT_PASSWORD);
+    if (chosen === undefined)
+      warnings.push(`INSECURE: the nodes' user ${name} has Bitnami's default password. Set ${variable}.`);
+  }
+  return completed;
+}
+
+function hasOwnJaas(settings: ReadonlyMap<string, string>, listener: string): boolean {
+  return [...settings.keys()].some(
+    (name) => name.startsWith(listenerPrefix(listener)) && name.endsWith(".jaas.config"),
+  );
 }
 
 /** Of the listeners that the node binds, and of its controllers. */
@@ -142,8 +192,11 @@ function clientUsers(given: Context["given"]): User[] {
 /** The node's own user toward other brokers or controllers; none without a password. */
 function nodeUsers(given: Context["given"], role: "INTER_BROKER" | "CONTROLLER"): User[] {
   const password = given.get(`KAFKA_${role}_PASSWORD`);
-  const name = given.get(`KAFKA_${role}_USER`) ?? (role === "CONTROLLER" ? "controller_user" : "user");
-  return password === undefined ? [] : [{ name, password }];
+  return password === undefined ? [] : [{ name: nodeUserName(given, role), password }];
+}
+
+function nodeUserName(given: Context["given"], role: "INTER_BROKER" | "CONTROLLER"): string {
+  return given.get(`KAFKA_${role}_USER`) ?? (role === "CONTROLLER" ? "controller_user" : "user");
 }
 
 function applySasl({ given, settings, generatesJaas }: Context, listener: string, warnings: string[]): void {
@@ -163,14 +216,9 @@ function applySasl({ given, settings, generatesJaas }: Context, listener: string
   )("sasl.enabled.mechanisms").filter(
     (mechanism) => /^(PLAIN|SCRAM-SHA-(256|512))$/.test(mechanism) && !settings.has(jaasName(listener, mechanism)),
   );
-  const hasExplicitJaas = [...settings.keys()].some(
-    (name) => name.startsWith(listenerPrefix(listener)) && name.endsWith(".jaas.config"),
-  );
-  if (lacking.length > 0 && users.length === 0 && !hasExplicitJaas) {
+  if (lacking.length > 0 && users.length === 0 && !hasOwnJaas(settings, listener)) {
     const wanted = isController ? "KAFKA_CONTROLLER_PASSWORD" : "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS";
-    const remedy = `set ${wanted}, or ${jaasName(listener, lacking[0] as string)}. There are no default passwords`;
-    if (isController || isInterBroker)
-      throw new ConfigError(`Listener ${listener} has no SASL configuration: ${remedy}.`);
+    const remedy = `set ${wanted}, or ${jaasName(listener, lacking[0] as string)}`;
     warnings.push(turnedOff(`the default user of listener ${listener}`, remedy));
   }
   for (const mechanism of lacking) {
@@ -191,6 +239,8 @@ function scramUsers({ given, settings }: Context, listeners: readonly string[]):
       ...(settings.get("sasl.mechanism.inter.broker.protocol") === mechanism ? nodeUsers(given, "INTER_BROKER") : []),
       ...(settings.get("sasl.mechanism.controller.protocol") === mechanism ? nodeUsers(given, "CONTROLLER") : []),
     ];
-    return users.map((user) => ({ ...user, mechanism }));
+    // A node may use a client's name and password.
+    const byLogin = new Map(users.map((user) => [`${user.name}\n${user.password}`, user]));
+    return Array.from(byLogin.values(), (user) => ({ ...user, mechanism }));
   });
 }

@@ -24,7 +24,13 @@ function inContainer(environment: Texts, files: Texts = {}, defaults: readonly S
   const workingDirectory = "/odradek";
   const container = readContainer(defaults, null, { disk, workingDirectory, environment, readFile });
   const sources = { environment: container.environment, readFile };
-  const config = parseStatic({ file: null, overrides: container.overrides, workingDirectory, sources });
+  const config = parseStatic({
+    file: null,
+    overrides: container.overrides,
+    workingDirectory,
+    sources,
+    isContainer: true,
+  });
   return { ...config, container, text: (name: string) => config.originals.get(name) };
 }
 
@@ -255,6 +261,21 @@ test("Bitnami: client, inter-broker and controller users each get their listener
   expect(scram).toEqual(["ann-256", "bob-256", "ann-512", "bob-512", "node-512"]);
 });
 
+test("Bitnami: only the nodes of a cluster get the default password, and it replaces no client's", () => {
+  const lone = {
+    ...protocols("SASL_PLAINTEXT", "SASL_PLAINTEXT"),
+    KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL: "PLAIN",
+  };
+  const usersIn = (config) => ["CLIENT", "INTERNAL", "CONTROLLER"].map((name) => usersOf(config, name));
+  expect(usersIn(inContainer(lone))).toEqual([{}, {}, {}]);
+  const several = { ...lone, KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: "0@kafka:9093,1@other:9093" };
+  const config = inContainer(several);
+  expect(usersIn(config)).toEqual([{}, { user: "bitnami" }, { controller_user: "bitnami" }]);
+  expect(config.container.warnings.filter((each) => each.startsWith("INSECURE"))).toHaveLength(2);
+  const chosen = inContainer({ ...several, KAFKA_CLIENT_PASSWORDS: "p", KAFKA_CONTROLLER_PASSWORD: "c" });
+  expect(usersIn(chosen)).toEqual([{ user: "p" }, { user: "p" }, { controller_user: "c" }]);
+});
+
 test("Bitnami: a mounted kafka_jaas.conf supplies the users", () => {
   const files = { "/bitnami/kafka/config/kafka_jaas.conf": `KafkaServer { ${PLAIN} user_eve="e"; };` };
   expect(usersOf(inContainer(protocols("SASL_PLAINTEXT"), files), "CLIENT")).toEqual({ eve: "e" });
@@ -274,10 +295,6 @@ test("Bitnami: TLS uses the mounted certificates, and requires a client certific
 });
 
 test.each<[Texts, string]>([
-  [
-    { ...protocols("SASL_PLAINTEXT"), KAFKA_CFG_INTER_BROKER_LISTENER_NAME: "CLIENT" },
-    "Listener CLIENT has no SASL configuration",
-  ],
   [
     { ...protocols("SASL_PLAINTEXT"), KAFKA_CLIENT_USERS: "a,b", KAFKA_CLIENT_PASSWORDS: "1" },
     "one password for each user",
@@ -392,6 +409,7 @@ test.each<[Texts, string]>([
   [{ KAFKA_SSL_ENABLED_MECHANISMS: "PLAIN" }, "Ignoring unknown setting ssl.enabled.mechanisms"],
   [{ KAFKA_SSL_CLIENT_AUHT: "required" }, "Did you mean ssl.client.auth?"],
   [{ KAFKA_LISTNERS: "PLAINTEXT://0.0.0.0:9092" }, "Did you mean listeners?"],
+  [{ KAFKA_LISTNERS: "PLAINTEXT://a:1", KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://a:1" }, "Did you mean listeners?"],
   [{ KAFKA_ADVERTISED_LISTENER: "PLAINTEXT://a:1" }, "Did you mean advertised.listeners?"],
   [{ KAFKA_SECURITY_PROTOCOL: "SASL_PLAINTEXT" }, "protects no listener"],
   [{ KAFKA_CLIENT_PASSWORDS: "hush" }, "KAFKA_CLIENT_PASSWORDS has no effect"],
@@ -418,4 +436,13 @@ test("a variable that turns down-conversion off is obeyed", () => {
   const legacy = (more: Texts) =>
     inContainer({ KAFKA_ZOOKEEPER_CONNECT: "z:1", ...more }).text("odradek.legacy.protocol.enable");
   expect([legacy({}), legacy({ KAFKA_LOG_MESSAGE_DOWNCONVERSION_ENABLE: "false" })]).toEqual(["true", "false"]);
+});
+
+test("a container starts although no mechanism is left, and says that no client can connect", () => {
+  const { notes } = inContainer({
+    KAFKA_LISTENERS: "SASL_PLAINTEXT://:1",
+    KAFKA_INTER_BROKER_LISTENER_NAME: "SASL_PLAINTEXT",
+    KAFKA_SASL_ENABLED_MECHANISMS: "OAUTHBEARER",
+  });
+  expect(notes).toContainEqual(expect.stringMatching(/^Turned off listener SASL_PLAINTEXT.*rejects every client/));
 });

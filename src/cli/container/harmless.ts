@@ -18,6 +18,16 @@ const usesProtocol = (settings: ReadonlyMap<string, string>, part: RegExp): bool
     part.test(settings.get(name) ?? ""),
   );
 
+/** Whether each of `listeners` binds every interface, or a name that it advertises to the other containers. */
+function bindsNoNarrower(listeners: string, settings: ReadonlyMap<string, string>): boolean {
+  const advertised = settings.get("advertised.listeners") ?? "";
+  return listeners.split(",").every((entry) => {
+    const host = /^\s*\w+:\/\/([\w.-]*):\d+\s*$/.exec(entry)?.[1];
+    if (entry.trim() === "" || host === "" || host === "0.0.0.0") return true;
+    return host !== undefined && /^(?!localhost$)[a-z]/i.test(host) && advertised.includes(`://${host}:`);
+  });
+}
+
 /** Whether a node with `settings`, but without `name=value`, is as closed and keeps its data in the same place. */
 export function isSafeWithout(name: string, value: string, settings: ReadonlyMap<string, string>): boolean {
   const subject = criticalSubject(name);
@@ -30,7 +40,7 @@ export function isSafeWithout(name: string, value: string, settings: ReadonlyMap
   if (bare.startsWith("ssl.")) return !usesProtocol(settings, /SSL/i);
   if (/^(sasl\.|.*\.sasl\.)/.test(bare)) return !usesProtocol(settings, /SASL/i);
   if (bare === "allow.everyone.if.no.acl.found") return settings.get(name)?.toLowerCase() !== "true";
-  if (bare === "listeners") return /^(\s*\w+:\/\/(0\.0\.0\.0)?:\d+\s*,?)*$/.test(value) && !/SSL|SASL/i.test(value);
+  if (bare === "listeners") return bindsNoNarrower(value, settings) && !/SSL|SASL/i.test(value);
   if (subject === "the listeners") return !usesProtocol(settings, /SSL|SASL/i) && bare !== "host.name";
   if (subject === "security") return /^(PLAINTEXT)?$/i.test(value);
   // `settings` always has a default location, but an id or a quorum only if a variable gives it.

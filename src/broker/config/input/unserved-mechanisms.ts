@@ -12,10 +12,14 @@ const KAFKA_PACKAGE = "org.apache.kafka.common.security.";
 const listOf = (text = ""): string[] => text.split(",").flatMap((entry) => entry.trim() || []);
 
 /**
- * Rewrites `settings` in place. If no client could connect afterwards, or the other nodes could not, it changes
- * nothing, and the later checks refuse the mechanism.
+ * Rewrites `settings` in place. If the other nodes could not connect afterwards, it changes nothing, and the later
+ * checks refuse the mechanism. Outside a container, that also holds if no client could.
  */
-export function turnOffUnservedMechanisms(settings: Map<string, string>, warnings: string[]): void {
+export function turnOffUnservedMechanisms(
+  settings: Map<string, string>,
+  warnings: string[],
+  isContainer: boolean,
+): void {
   const protocols = parseProtocolMap(settings.get("listener.security.protocol.map") ?? DEFAULT_PROTOCOL_MAP);
   const controllers = listOf(settings.get("controller.listener.names")?.toUpperCase());
   const listeners = listOf(settings.get("listeners")).map((entry) => {
@@ -29,7 +33,7 @@ export function turnOffUnservedMechanisms(settings: Map<string, string>, warning
     const served = offered.filter((each) => !unserved.some(({ mechanism }) => mechanism === each));
     return { name, unserved, served, isUsable: !hasSasl || served.length > 0 };
   });
-  if (!listeners.some(({ name, isUsable }) => isUsable && !controllers.includes(name))) return;
+  if (!isContainer && !listeners.some(({ name, isUsable }) => isUsable && !controllers.includes(name))) return;
   for (const { name, unserved, served } of listeners) {
     if (unserved.length === 0 || unserved.some(({ mechanism }) => isUsedByNodes(settings, name, mechanism))) continue;
     settings.set(`${listenerPrefix(name)}sasl.enabled.mechanisms`, served.join(","));
@@ -37,6 +41,8 @@ export function turnOffUnservedMechanisms(settings: Map<string, string>, warning
       for (const key of settings.keys()) if (key.startsWith(listenerPrefix(name, mechanism))) settings.delete(key);
       warnings.push(turnedOff(`${mechanism} on listener ${name}`, reason));
     }
+    if (served.length === 0)
+      warnings.push(turnedOff(`listener ${name}`, "no mechanism is left, so it rejects every client"));
   }
 }
 

@@ -1,10 +1,10 @@
 /** The variables of Confluent's schema registry and REST Proxy, for the server that relays their requests. */
 import type { Address } from "../../../../base/ports.ts";
-import { turnedOff } from "../../../common/config/fail-closed.ts";
 import type { Environment } from "../../../common/config/sources.ts";
 import { namePattern } from "../../../common/config/spelling.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { SCHEMAS_TOPIC } from "../../../services/registry/records.ts";
+import { httpsSettings, isHttpsSetting } from "./relay-https.ts";
 import { isRouteSwitch, type RouteSwitch } from "./relay-switches.ts";
 import {
   type Given,
@@ -17,9 +17,15 @@ import {
 
 export type RelayedService = "schema-registry" | "rest-proxy";
 
+export interface RelayAddress extends Address {
+  readonly isTls?: boolean;
+}
+
 export interface RelaySettings {
   readonly service: RelayedService;
-  readonly addresses: readonly Address[];
+  readonly addresses: readonly RelayAddress[];
+  /** The `ssl.*` settings of the HTTPS listeners, by Kafka's names; null without such a listener. */
+  readonly https: ReadonlyMap<string, string> | null;
   /** Of the Kafka client. Without `bootstrap.servers`, the brokers are found in `zooKeeper`. */
   readonly client: ReadonlyMap<string, string>;
   readonly zooKeeper: string | null;
@@ -69,7 +75,6 @@ const quiet = namePattern(`
 /** With `false`, the original would not do something that this service does, and that it cannot leave out. */
 const fixedOn = namePattern("*auto.register.schemas *allow.auto.create.topics *enable.auto.commit *auto.commit.enable");
 
-const NO_HTTPS = "only the broker's own listener (odradek.http.listener) has TLS";
 const LEVEL = /^(NONE|(BACKWARD|FORWARD|FULL)(_TRANSITIVE)?)$/;
 const listOf = (given: Given | undefined): string[] => given?.value.split(/\s*,\s*/).filter(Boolean) ?? [];
 
@@ -79,12 +84,17 @@ export function relaySettings(service: RelayedService, environment: Environment)
   const all = withPrefix(environment, image.prefix);
   const get = (...names: string[]): Given | undefined =>
     names.flatMap((name) => all.filter((each) => each.name === name))[0];
+  const listeners = get("listeners");
+  const port = get("port");
+  const urls = listeners === undefined ? [`http://:${port?.value ?? image.port}`] : listOf(listeners);
+  const addresses = urls.map((url) => addressOf(url, (listeners ?? port)?.variable ?? ""));
+  const https = addresses.some(({ isTls }) => isTls) ? httpsSettings(all, image.prefix) : null;
   const client = new Map<string, string>();
   const ignored: string[] = [];
   for (const given of all) {
     const { variable, name, value } = given;
     const ofClient = image.client.exec(name)?.[1];
-    if (isRouteSwitch(name)) continue;
+    if (isRouteSwitch(name) || (https !== null && isHttpsSetting(name))) continue;
     if (ofClient !== undefined) client.set(ofClient, get(`client.${ofClient}`)?.value ?? value);
     else if (!quiet.test(name) && ![...image.servers, image.zooKeeper].some((each) => each === name)) {
       ignored.push(variable);
@@ -102,13 +112,6 @@ export function relaySettings(service: RelayedService, environment: Environment)
   else if (zooKeeper === null) {
     throw new ConfigError(`Set ${image.prefix}${image.servers[0].toUpperCase().replaceAll(".", "_")}.`);
   }
-  const listeners = get("listeners");
-  const port = get("port");
-  const urls = listeners === undefined ? [`http://:${port?.value ?? image.port}`] : listOf(listeners);
-  // Callers of a plain listener are anonymous in the original too. Without one, `addressOf` stops the service.
-  const plain = urls.filter((url) => !/^https:/i.test(url));
-  const addresses = (plain.length > 0 ? plain : urls).map((url) => addressOf(url, (listeners ?? port)?.variable ?? ""));
-  const closed = urls.filter((url) => !plain.includes(url)).map((url) => turnedOff(`the listener ${url}`, NO_HTTPS));
   const level = get("schema.compatibility.level", "avro.compatibility.level");
   if (level !== undefined && !LEVEL.test(level.value.toUpperCase())) {
     throw new ConfigError(`${level.variable}: ${level.value} is not a compatibility level.`);
@@ -118,6 +121,7 @@ export function relaySettings(service: RelayedService, environment: Environment)
   return {
     service,
     addresses,
+    https,
     client,
     zooKeeper,
     environment: {
@@ -129,7 +133,7 @@ export function relaySettings(service: RelayedService, environment: Environment)
     allowedMethods: methods.length === 0 ? ["POST"] : methods, // Jetty's default
     compatibility: service === "schema-registry" ? (level?.value.toUpperCase() ?? null) : null,
     switchedOff: all.flatMap(({ name, value }) => (isRouteSwitch(name) && isOff(value) ? [name] : [])),
-    warnings: [...closed, ...withoutEffect(ignored)],
+    warnings: withoutEffect(ignored),
   };
 }
 
@@ -137,7 +141,7 @@ function checkSupported({ variable, name, value }: Given): void {
   if (security.test(name)) {
     throw unsupportedSecurity(
       variable,
-      "this service authenticates no caller, and has one identity in Kafka. The broker's own HTTP listener " +
+      "this service checks no passwords, and has one identity in Kafka. The broker's own HTTP listener " +
         "(odradek.http.listener) has TLS, users and ACLs",
     );
   }
@@ -163,15 +167,13 @@ function bootstrapServers(given: Given, client: ReadonlyMap<string, string>): st
   throw new ConfigError(`${given.variable} has no address with the security protocol ${protocol}.`);
 }
 
-function addressOf(url: string, variable: string): Address {
+function addressOf(url: string, variable: string): RelayAddress {
   const [, scheme, bracketed, plain, port] = /^(https?):\/\/(?:\[([\da-f:.]+)\]|([\w.-]*)):(\d+)\/?$/i.exec(url) ?? [];
   if (scheme === undefined || Number(port) > 65_535) {
     throw new ConfigError(`${variable}: expected http://HOST:PORT, but got ${url}.`);
   }
-  if (scheme.toLowerCase() === "https") {
-    throw unsupportedSecurity(`HTTPS in ${variable}`, NO_HTTPS);
-  }
   const host = bracketed ?? plain ?? "";
   // Java binds IPv6 too, and a health check's localhost may be ::1.
-  return { host: host === "0.0.0.0" ? "" : host, port: Number(port) };
+  const address = { host: host === "0.0.0.0" ? "" : host, port: Number(port) };
+  return scheme.toLowerCase() === "https" ? { ...address, isTls: true } : address;
 }

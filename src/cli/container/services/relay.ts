@@ -3,17 +3,20 @@
  * relays each request to one of them, over a Kafka connection with the credentials of the service's variables.
  */
 import type { IncomingMessage } from "node:http";
+import { messageOf } from "../../../../base/message-of.ts";
 import type { Listener, Ports } from "../../../../base/ports.ts";
 import { stackOf } from "../../../../base/stack.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Client, ClusterNode } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { ChannelError } from "../../../client/network/channel-error.ts";
+import { ClientProperties } from "../../../client/properties.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { HttpError } from "../../../common/http/errors.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
 import { originCheckOf } from "../../../common/http/origin.ts";
 import { type HttpResponse, rejectionIn, serveHttp, sharedResources } from "../../../common/http/server.ts";
+import type { RestTls } from "../../../connect/rest/settings.ts";
 import { type RelayedRequest, RelayHttp, relayedHeaders } from "../../../services/http/relay/message.ts";
 import { SCHEMAS_TOPIC } from "../../../services/registry/records.ts";
 import type { RelaySettings } from "./relay-settings.ts";
@@ -23,6 +26,9 @@ import { PRIVATE_HOST_NAMES } from "./variables.ts";
 /** Each has a Kafka connection of its own, so that a consumer's long poll holds up no other request. */
 const REQUESTS_MAX = 200;
 const PROBE_RETRIES = 5;
+const LIMITED =
+  `This service's Kafka user lacks Read on the topic ${SCHEMAS_TOPIC}, so callers get only the subjects that its ` +
+  "other ACLs allow.";
 const NO_BODY = new Uint8Array();
 
 /** Sends requests to one broker for as long as it responds, because a consumer instance lives in that broker. */
@@ -32,6 +38,8 @@ class Upstream {
   readonly #idle: string[] = [];
   #connectionCount = 0;
   #broker: ClusterNode | null = null;
+  /** As the last response has said. */
+  isLimited = false;
 
   constructor(client: Client, service: RelaySettings["service"]) {
     this.#client = client;
@@ -56,6 +64,7 @@ class Upstream {
       const options = { purpose, timeoutMs: limits.idleMs };
       const response = await client.send(broker, RelayHttp, { ...request, service: this.#service }, options);
       check(response);
+      this.isLimited = response.isLimited === true;
       const { "content-type": type, ...headers } = response.headers;
       return { status: response.status, type, headers, body: response.body.length === 0 ? undefined : response.body };
     } catch (failure) {
@@ -78,11 +87,14 @@ class Upstream {
 export async function startRelay(
   settings: RelaySettings,
   client: Client,
-  { clock, logger, net }: Pick<Ports, "clock" | "logger" | "net">,
+  ports: Pick<Ports, "clock" | "logger" | "net">,
 ): Promise<Listener[]> {
+  const { logger } = ports;
   const upstream = new Upstream(client, settings.service);
+  const tls = settings.https === null ? null : await loadTls(settings.https);
   await client.retry(() => client.metadata([]));
   await probe(upstream, client);
+  if (upstream.isLimited) logger.warn(LIMITED);
   await tryRoutes(upstream, client, settings.service);
   if (settings.compatibility !== null) await setCompatibility(upstream, client, settings.compatibility);
 
@@ -91,13 +103,14 @@ export async function startRelay(
   const checkOrigin = originCheckOf([PRIVATE_HOST_NAMES, ...settings.allowedHosts], false, null, listed);
   const capacity = new Capacity(REQUESTS_MAX, "concurrent requests");
 
-  async function relay(request: IncomingMessage, body: Uint8Array): Promise<HttpResponse> {
+  async function relay(request: IncomingMessage, body: Uint8Array, isTls: boolean): Promise<HttpResponse> {
     const { method = "GET", url = "/", socket } = request;
     const headers = Object.fromEntries(
       relayedHeaders.flatMap((name) =>
         request.headers[name] === undefined ? [] : [[name, `${request.headers[name]}`]],
       ),
     );
+    if (isTls) headers["x-forwarded-proto"] = "https"; // for the URLs in responses
     let abandon = (): void => {};
     const onClose = (): void => abandon();
     socket.once("close", onClose);
@@ -121,29 +134,70 @@ export async function startRelay(
     return { status, headers, body: JSON.stringify({ error_code: status, message }) };
   }
 
-  async function respond(request: IncomingMessage, readBody: (max: number) => Promise<Buffer>): Promise<HttpResponse> {
+  async function respond(
+    request: IncomingMessage,
+    readBody: (max: number) => Promise<Buffer>,
+    isTls: boolean,
+  ): Promise<HttpResponse> {
     const isListed = checkOrigin(request.headers) === "listed";
     checkSwitches(settings.switchedOff, request.method ?? "GET", request.url ?? "/");
     if (isListed) checkMethod(request, settings.allowedMethods);
     const cors = isListed ? corsHeaders(request) : {};
     if (isListed && request.method === "OPTIONS") return { status: 204, headers: cors };
     const response = await capacity
-      .during(async () => relay(request, await readBody(limits.bodyBytes)))
+      .during(async () => relay(request, await readBody(limits.bodyBytes), isTls))
       .catch(respondToFailure);
     return { ...response, headers: { ...response.headers, ...cors } };
   }
 
+  return listenAll(settings, tls, { respond, respondToFailure }, ports);
+}
+
+interface Responder {
+  respond(request: IncomingMessage, readBody: (max: number) => Promise<Buffer>, isTls: boolean): Promise<HttpResponse>;
+  respondToFailure(failure: unknown): HttpResponse;
+}
+
+/** Binds all of the addresses, or none. @throws ListenError */
+async function listenAll(
+  settings: RelaySettings,
+  tls: RestTls | null,
+  { respond, respondToFailure }: Responder,
+  { clock, logger, net }: Pick<Ports, "clock" | "logger" | "net">,
+): Promise<Listener[]> {
   const shared = sharedResources(clock);
   const listeners: Listener[] = [];
   try {
-    for (const address of settings.addresses) {
-      listeners.push(await serveHttp((accept) => net.listen(address, accept), shared, { respond, respondToFailure }));
+    for (const { isTls = false, ...address } of settings.addresses) {
+      const own = isTls ? tls : null;
+      const { port, close } = await serveHttp((accept) => net.listen(address, accept, own?.current), shared, {
+        respond: (request, readBody) => respond(request, readBody, isTls),
+        respondToFailure,
+      });
+      const stopWatching = own?.watch(clock, (level, line) => logger[level === "error" ? "error" : "info"](line));
+      listeners.push({
+        port,
+        close() {
+          stopWatching?.();
+          close();
+        },
+      });
     }
   } catch (failure) {
     for (const listener of listeners) listener.close();
     throw failure;
   }
   return listeners;
+}
+
+/** The certificates follow their files, as those of Connect's REST API do. @throws ConfigError */
+async function loadTls(settings: ReadonlyMap<string, string>): Promise<RestTls> {
+  const { restTls } = await import("../../../connect/rest/tls.ts");
+  try {
+    return restTls(new ClientProperties(settings), "listeners");
+  } catch (failure) {
+    throw new ConfigError(`Cannot serve HTTPS: ${messageOf(failure)}`);
+  }
 }
 
 /** For a request of a page on another origin, or its preflight. @throws HttpError */
@@ -192,7 +246,8 @@ const firstRoutes: Readonly<Record<RelaySettings["service"], readonly string[]>>
 
 /** @throws ConfigError, or the last failure once the client has stopped retrying */
 async function tryRoutes(upstream: Upstream, client: Client, service: RelaySettings["service"]): Promise<void> {
-  for (const url of firstRoutes[service]) {
+  // Without Read on the topic, the global level needs an ACL on the cluster, which the subjects do not.
+  for (const url of firstRoutes[service].filter((each) => !upstream.isLimited || each !== "/config")) {
     await client.retry(async () => {
       const { status, body } = await upstream.send({ method: "GET", url, headers: {}, body: NO_BODY });
       if (status === 200) return;

@@ -94,9 +94,14 @@ async function runRelay(service: RelayedService, parts: StandInParts, onReady: (
   const serve = async (): Promise<void> => {
     const { startRelay } = await import("./relay.ts");
     const listeners = await startRelay(settings, await connect(settings, parts), ports);
-    const urls = listeners.map(({ port }, at) => urlOf("http", { host: settings.addresses[at]?.host ?? "", port }));
+    const urls = settings.addresses.map(({ host, isTls }, at) =>
+      urlOf(isTls ? "https" : "http", { host, port: listeners[at]?.port ?? 0 }),
+    );
+    const isOpen =
+      settings.https?.get("ssl.client.auth") !== "required" || settings.addresses.some(({ isTls }) => !isTls);
+    const callers = isOpen ? "without authentication" : "for callers with a certificate";
     // Wait scripts look for the words of Confluent's line.
-    ports.logger.info(`Server started, listening for requests at ${urls.join(", ")}, without authentication`);
+    ports.logger.info(`Server started, listening for requests at ${urls.join(", ")}, ${callers}`);
     onReady();
     await stopped;
   };

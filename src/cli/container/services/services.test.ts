@@ -133,6 +133,21 @@ describe("ZooKeeper", () => {
     expect(() => read({ [name]: value })).toThrow("is not supported");
   });
 
+  test.each([
+    { ZOO_MY_ID: "3", ZOO_SERVERS: "server.1=a:1:2;3 server.2=b:1:2;3 server.3=c:1:2:observer;3" },
+    { ZOO_SERVER_ID: "3", ZOO_SERVERS: "a:1:2::1,c:1:2:observer::3,b:1:2::2", ZOO_PEER_TYPE: "observer" },
+    { ZOOKEEPER_SERVER_ID: "3", ZOOKEEPER_SERVERS: "a:1:2;b:1:2;c:1:2", ZOOKEEPER_GROUPS: "1:2:3" },
+    { ZOO_MY_ID: "3", ZOO_SERVERS: "a:1:2,b:1:2,c:1:2", ZOO_CFG_EXTRA: "group.1=1:2:3 weight.3=0" },
+  ])("with %j gives each of three members one vote", (variables) => {
+    const { self, members, warnings } = read(variables);
+    expect([self?.host, members.length, warnings]).toEqual(["c", 3, [expect.stringMatching(/^Turned off.*one vote/)]]);
+  });
+
+  test("refuses observers that could elect a leader without a participant", () => {
+    const variables = { ZOO_MY_ID: "3", ZOO_SERVERS: "a:1:2,b:1:2:observer,c:1:2:observer" };
+    expect(() => read(variables)).toThrow("mostly of observers");
+  });
+
   test("has brokers without an id of their own, which serve old clients", () => {
     const overrides = [["zookeeper.connect", "zookeeper:2181"]] as const;
     const { zooKeeper, nodeId, values } = parseStatic({ file: null, overrides, workingDirectory: "/odradek" });
@@ -270,7 +285,7 @@ describe("the schema registry and REST Proxy", () => {
 
   test.each([
     ["AUTHENTICATION_METHOD", "BASIC", "affects security"],
-    ["LISTENERS", "https://:8085", "affects security"],
+    ["LISTENERS", "https://:8085", "set SCHEMA_REGISTRY_SSL_KEYSTORE_LOCATION"],
     ["RESOURCE_EXTENSION_CLASS", "org.example.Auth", "affects security"],
     ["SCHEMA_REGISTRY_RESOURCE_EXTENSION_CLASS", "org.example.Auth", "affects security"],
     ["KAFKASTORE_TOPIC", "schemas", "one registry"],
@@ -281,12 +296,25 @@ describe("the schema registry and REST Proxy", () => {
     expect(() => registry({ [`SCHEMA_REGISTRY_${name}`]: value })).toThrow(message);
   });
 
-  test("turn off an HTTPS listener beside a plain one", () => {
-    const { addresses, warnings } = registry({
-      SCHEMA_REGISTRY_LISTENERS: "http://:8081,https://:8085",
+  const https = { SCHEMA_REGISTRY_LISTENERS: "http://:1,https://:2", SCHEMA_REGISTRY_SSL_KEYSTORE_LOCATION: "/k" };
+
+  test("ask for client certificates if either variable does", () => {
+    const settings = registry({
+      ...https,
+      SCHEMA_REGISTRY_SSL_TRUSTSTORE_LOCATION: "/t",
       SCHEMA_REGISTRY_SSL_CLIENT_AUTH: "true",
+      SCHEMA_REGISTRY_SSL_CLIENT_AUTHENTICATION: "NONE",
     });
-    expect([addresses, warnings[0]]).toEqual([[{ host: "", port: 8081 }], expect.stringMatching(/^Turned off .*8085/)]);
+    expect([settings.https?.get("ssl.client.auth"), settings.warnings]).toEqual(["required", []]);
+  });
+
+  test.each([
+    ["SSL_CLIENT_AUHT", "true", "affects security"],
+    ["LISTENER_NAME_HTTPS_SSL_CLIENT_AUTHENTICATION", "REQUIRED", "affects security"],
+    ["SSL_CLIENT_AUTHENTICATION", "REQUIRE", "must be NONE"],
+    ["SSL_CLIENT_AUTHENTICATION", "REQUIRED", "need a CA"],
+  ])("with HTTPS refuse %s=%s", (name, value, message) => {
+    expect(() => registry({ ...https, [`SCHEMA_REGISTRY_${name}`]: value })).toThrow(message);
   });
 
   test("accept a producer's credentials that are those of all clients", () => {

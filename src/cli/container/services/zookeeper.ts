@@ -13,6 +13,7 @@ import { isOff, ownVariables, unsupportedSecurity, withoutEffect } from "./varia
 
 const PREFIX = /^ZOO(KEEPER)?_/;
 const DEFAULT_PORT = "2181";
+const ONE_VOTE = "every member of an ensemble has one vote";
 
 /** By the variable's name after its prefix. */
 const settingNames: ReadonlyMap<string, string> = new Map([
@@ -65,6 +66,7 @@ export function zooKeeperFromVariables(host: ContainerHost, ownName: string | nu
     .find((each) => host.disk.info(each) !== null);
   const mounted = path === undefined ? new Map<string, string>() : parseProperties(host.readFile(path));
   const all = new Map([...mounted, ...settings]);
+  giveOneVoteEach(all, warnings);
   if (!all.has("dataDir")) all.set("dataDir", dataDirectory(mountPoints));
   const id = variables.get("ZOOKEEPER_SERVER_ID") ?? variables.get("ZOO_SERVER_ID") ?? variables.get("ZOO_MY_ID");
   const members = [...all].filter(([name]) => name.startsWith("server."));
@@ -108,6 +110,7 @@ function settingsOf(variables: ReadonlyMap<string, string>): { settings: Map<str
   const settings = new Map<string, string>();
   const ignored: string[] = [];
   const offered: string[] = [];
+  const weighted: string[] = [];
   if (isOff(variables.get("ALLOW_ANONYMOUS_LOGIN") ?? "yes")) {
     throw unsupportedSecurity("ALLOW_ANONYMOUS_LOGIN=no", NO_SECURITY);
   }
@@ -122,13 +125,36 @@ function settingsOf(variables: ReadonlyMap<string, string>): { settings: Map<str
     } else if (security.test(suffix)) {
       if (!isOff(value)) offered.push(variable);
     } else if (/^(GROUPS|WEIGHTS)$/.test(suffix)) {
-      throw new ConfigError(`${variable} is not supported: every member of an ensemble has one vote.`);
+      weighted.push(variable);
     } else if (!quiet.test(suffix)) ignored.push(variable);
   }
   const extra = variables.get("ZOO_CFG_EXTRA")?.trim().split(/\s+/) ?? [];
   for (const text of extra) settings.set(...parseOverride(text));
   const warnings = offered.length === 0 ? [] : [turnedOff(offered.toSorted().join(", "), NO_SECURITY)];
+  if (weighted.length > 0) warnings.push(turnedOff(weighted.toSorted().join(", "), ONE_VOTE));
   return { settings, warnings: [...warnings, ...withoutEffect(ignored)] };
+}
+
+const OBSERVER = /:observer(?=;|$)/i;
+
+/**
+ * Makes observers and weighted servers ordinary members, in place. That changes which failures the ensemble survives,
+ * but any two majorities still share a server. @throws ConfigError
+ */
+function giveOneVoteEach(settings: Map<string, string>, warnings: string[]): void {
+  const members = [...settings].filter(([name]) => name.startsWith("server."));
+  const observers = members.filter(([, address]) => OBSERVER.test(address));
+  // The participants' lists may omit the observers, who would then elect a second leader among themselves.
+  if (2 * observers.length > members.length) {
+    throw new ConfigError(`An ensemble that consists mostly of observers is not supported: ${ONE_VOTE}.`);
+  }
+  for (const [name, address] of observers) settings.set(name, address.replace(OBSERVER, ""));
+  const isObserver = settings.get("peerType")?.trim().toLowerCase() === "observer";
+  if (isObserver && members.length > 1) settings.delete("peerType");
+  if (isObserver || observers.length > 0) warnings.push(turnedOff("ZooKeeper's observers", ONE_VOTE));
+  const weights = [...settings.keys()].filter((name) => /^(group|weight)\.\d+$/.test(name));
+  for (const name of weights) settings.delete(name);
+  if (weights.length > 0) warnings.push(turnedOff("ZooKeeper's groups and weights", ONE_VOTE));
 }
 
 /**
@@ -143,7 +169,7 @@ function membersOf(text: string): Setting[] {
       .map(parseOverride);
   const entries = text.split(/[\s,]+|;(?!\d+(?:$|[\s,;]|::))/).filter(Boolean);
   return entries.map((entry, at) => {
-    const [, address = entry, id = at + 1] = /^(.*\d)::(\d+)$/.exec(entry) ?? [];
+    const [, address = entry, id = at + 1] = /^(.*(?:\d|:observer|:participant))::(\d+)$/.exec(entry) ?? [];
     return [`server.${id}`, address];
   });
 }

@@ -21,6 +21,8 @@ export interface RelayedRequest {
 export interface RelayedResponse {
   readonly errorCode: number;
   readonly status: number;
+  /** The registry's user lacks Read on `_schemas`, so the ACLs of each subject apply. */
+  readonly isLimited?: boolean;
   /** With names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;

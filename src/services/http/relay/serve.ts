@@ -18,7 +18,7 @@ export class RelayServer {
   readonly #parts: Omit<ListenerParts, "settings">;
   readonly #cleanup: CleanupStack;
   readonly #callers = new WeakMap<Link, RequestContext>();
-  /** By service and Kafka listener. */
+  /** By service, Kafka listener and `ownsRegistry`. */
   readonly #servers = new Map<string, Promise<Accept>>();
 
   constructor(parts: Omit<ListenerParts, "settings">, cleanup: CleanupStack) {
@@ -27,12 +27,12 @@ export class RelayServer {
   }
 
   /** @throws KafkaError */
-  async serve(request: RelayedRequest, context: RequestContext): Promise<RelayedResponse> {
+  async serve(request: RelayedRequest, context: RequestContext, ownsRegistry: boolean): Promise<RelayedResponse> {
     const { service } = request;
     if (service !== "schema-registry" && service !== "rest-proxy") throw badRequest("There is no such service.");
     const bytes = encode(request);
-    const accept = await this.#servers.getOrInsertComputed(`${service} ${context.listener}`, () =>
-      this.#load(service, context.listener),
+    const accept = await this.#servers.getOrInsertComputed(`${service} ${context.listener} ${ownsRegistry}`, () =>
+      this.#load(service, context.listener, ownsRegistry),
     );
     const written: Uint8Array[] = [];
     const closed = Promise.withResolvers<void>();
@@ -60,7 +60,7 @@ export class RelayServer {
     return decode(Buffer.concat(written));
   }
 
-  async #load(service: "schema-registry" | "rest-proxy", listener: string): Promise<Accept> {
+  async #load(service: "schema-registry" | "rest-proxy", listener: string, ownsRegistry: boolean): Promise<Accept> {
     const address = { host: "", port: 0 };
     const settings: HttpSettings = {
       address,
@@ -74,7 +74,7 @@ export class RelayServer {
       sso: null,
     };
     const relayedBy = (link: Link): RequestContext => this.#callers.get(link) as RequestContext;
-    const parts = { ...this.#parts, settings, relayedBy, ownsRegistry: service === "schema-registry" };
+    const parts = { ...this.#parts, settings, relayedBy, ownsRegistry };
     this.#parts.services.clock.loop?.working("loading the HTTP gateway");
     const connections = new Connections(
       service === "schema-registry"

@@ -8,6 +8,7 @@ import { sleep } from "../../../../base/sleep.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import type { ZooKeeperConnect } from "../../../broker/config/input/zookeeper-connect.ts";
 import { authenticates } from "../../../broker/config/listener-config.ts";
+import { asksForLogin, nodeLogin } from "../../../broker/config/sasl.ts";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories } from "../../../broker/identity/data-location.ts";
 import { isEmptyDirectory } from "../../../broker/identity/identity.ts";
@@ -32,6 +33,11 @@ const REMINDER_MS = 30_000;
 const REREGISTER_MS = 5_000;
 /** Persistent. Its child is the id of the broker that runs alone. */
 const OWNER_PATH = "/odradek-broker";
+const NUMBERED_NAME = /^[\w-]*(kafka|broker|node)[-_]?\d+(\.|$)/i;
+const LOOPBACK = /^(localhost|127\..*|::1)$/i;
+
+/** `hasOwner`: a broker has run alone with this ZooKeeper. */
+type Contact = ClusterDescription & { readonly hasOwner: boolean };
 
 export interface ContainerCluster {
   readonly config: StaticConfig;
@@ -49,8 +55,8 @@ export async function findClusterInContainer(
   isKnownHost: (host: string) => Promise<boolean>,
 ): Promise<ContainerCluster> {
   const { config } = given;
-  // An open ZooKeeper let its clients create users and topics, as an open controller does. One broker needs neither.
-  const acceptsOpenController = connect.clusterSetting !== null && !connect.protectsZnodes;
+  // An open ZooKeeper let its clients create users and topics, as an open controller does. So did an open listener.
+  const acceptsOpenController = !connect.protectsZnodes || hasOpenListener(config);
   const input = {
     ...given,
     allowsEveryone: allowsEveryone(config, acceptsOpenController),
@@ -84,7 +90,7 @@ export async function findClusterInContainer(
     return ownCluster(await findCluster(input, connect, ports));
   }
   const found = await firstContact(endpoint, ports, isKnownHost);
-  const reason = found === "unreachable" ? null : whyAlone(found, input);
+  const reason = found === "unreachable" ? null : whyAlone(found, input, connect);
   if (reason === null) {
     const joined = await findCluster(input, found === "unreachable" ? { ...connect, timeoutMs: 1 } : connect, ports);
     if (joined.isStandalone) registration.keep();
@@ -125,16 +131,43 @@ function allowsEveryone(config: StaticConfig, acceptsOpenController: boolean): b
   );
 }
 
+/** Whether other containers reach the broker without authentication. */
+function hasOpenListener(config: StaticConfig): boolean {
+  return config.brokerListeners.some((each) => !authenticates(config, each) && !LOOPBACK.test(each.host));
+}
+
+/**
+ * A broker with authentication is better protected alone, but cannot be joined by another then. So it goes by what its
+ * settings show of others: a replication factor, or a name such as kafka-1. A name does not suffice for a broker that
+ * would lose its ACLs by joining, or that could not authenticate to the others.
+ */
+function expectsOthers(input: BrokerInput, connect: ZooKeeperConnect, cluster: Contact): boolean {
+  const { config } = input;
+  if (connect.clusterSetting !== null) return true;
+  const isNumbered = config.advertisedBrokerListeners.some(({ host }) => NUMBERED_NAME.test(host));
+  if (!isNumbered || cluster.hasOwner || hasAuthorizer(config) || connect.protectsZnodes) return false;
+  try {
+    const joined = input.joined({ ...cluster, nodeId: config.nodeId });
+    const listener = joined.interBrokerListenerName;
+    if (asksForLogin(joined, listener)) nodeLogin(joined, listener, "sasl.mechanism.inter.broker.protocol");
+    return true;
+  } catch (failure) {
+    if (failure instanceof ConfigError) return false;
+    throw failure;
+  }
+}
+
 /** Null if the broker can join, or if `findCluster` has a better explanation of why it cannot. */
-function whyAlone(cluster: ClusterDescription | "foreign", input: BrokerInput): string | null {
+function whyAlone(cluster: Contact | "foreign", input: BrokerInput, connect: ZooKeeperConnect): string | null {
   const { config } = input;
   if (cluster === "foreign")
     return "that is not Odradek's ZooKeeper. For several brokers, give that service this image, and start them with empty volumes";
+  const prefersAlone =
+    config.brokerListeners.some((each) => authenticates(config, each)) &&
+    !(input.acceptsOpenController && expectsOthers(input, connect, cluster));
   const isMoreOpen =
-    (hasAuthorizer(config) && !cluster.hasAuthorizer && !input.allowsEveryone) ||
-    (config.brokerListeners.some((each) => authenticates(config, each)) &&
-      !cluster.authenticates &&
-      !input.acceptsOpenController);
+    (hasAuthorizer(config) && !cluster.hasAuthorizer && (prefersAlone || !input.allowsEveryone)) ||
+    (prefersAlone && !cluster.authenticates);
   if (!isMoreOpen || cluster.chroot !== null) return null;
   return "its controller lacks this broker's authentication or authorizer. For several brokers, use KRaft's variables";
 }
@@ -144,7 +177,7 @@ async function firstContact(
   endpoint: Endpoint,
   ports: Ports,
   isKnownHost: ((host: string) => Promise<boolean>) | null,
-): Promise<ClusterDescription | "foreign" | "unreachable"> {
+): Promise<Contact | "foreign" | "unreachable"> {
   const { servers } = endpoint;
   const deadlineMs = ports.clock.ticksMs() + STARTUP_WAIT_MS;
   let remindAtMs = 0;
@@ -157,10 +190,12 @@ async function firstContact(
     let client: ZooKeeperClient | null = null;
     try {
       client = await ZooKeeperClient.connect({ ports, servers, connectTimeoutMs: endpoint.timeoutMs });
-      return parseJson(
-        ClusterDescription,
-        (await client.request("getData", { path: CLUSTER_PATH, watch: false })).data,
+      const { data } = await client.request("getData", { path: CLUSTER_PATH, watch: false });
+      const hasOwner = await client.request("getData", { path: endpoint.chroot + OWNER_PATH, watch: false }).then(
+        () => true,
+        (error: ZooKeeperError) => error.code !== "NONODE",
       );
+      return { ...parseJson(ClusterDescription, data), hasOwner };
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error;
       if (error.code !== "CONNECTIONLOSS" && error.code !== "SESSIONEXPIRED") return "foreign";
