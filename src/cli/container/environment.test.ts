@@ -4,6 +4,8 @@ import { MemoryDisk } from "../../../base/testing/memory-disk.ts";
 import { loginOf, nodeLogin, plainPasswords } from "../../broker/config/sasl.ts";
 import { parseStatic, type Setting } from "../../broker/config/static.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
+import { Authority } from "../../common/security/testing/certificates.ts";
+import { toPem } from "../../common/security/tls/pem.ts";
 import { readContainer } from "./environment.ts";
 import { imageDefaults } from "./image-command.ts";
 import { settingName } from "./variables.ts";
@@ -445,4 +447,21 @@ test("a container starts although no mechanism is left, and says that no client 
     KAFKA_SASL_ENABLED_MECHANISMS: "OAUTHBEARER",
   });
   expect(notes).toContainEqual(expect.stringMatching(/^Turned off listener SASL_PLAINTEXT.*rejects every client/));
+});
+
+test("a listener with a DSA key is turned off, unless the nodes use it", () => {
+  // PKCS #8 with DSA's identifier and no key material.
+  const der = Buffer.from("3010020100300906072a8648ce3804010400", "hex");
+  const { certificate } = new Authority();
+  const files = { "/k.pem": toPem("PRIVATE KEY", der) + certificate };
+  const environment = {
+    KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://a:1,SSL://a:2",
+    KAFKA_SSL_KEYSTORE_TYPE: "PEM",
+    KAFKA_SSL_KEYSTORE_LOCATION: "/k.pem",
+  };
+  const { advertisedBrokerListeners, brokerListeners, container } = inContainer(environment, files);
+  expect([...brokerListeners, ...advertisedBrokerListeners].map(({ name }) => name)).toEqual(["PLAINTEXT", "PLAINTEXT"]);
+  expect(container.warnings).toEqual([expect.stringMatching(/^Turned off listener SSL.*DSA/)]);
+  const between = inContainer({ ...environment, KAFKA_SECURITY_INTER_BROKER_PROTOCOL: "SSL" }, files);
+  expect(between.brokerListeners).toHaveLength(2);
 });

@@ -17,6 +17,8 @@ import { dropHarmlessMistakes } from "./harmless.ts";
 import { type ContainerHost, fileValue } from "./host.ts";
 import { checkUnreadFiles, mountedSettings, withMountedJaasFile } from "./mounted-config.ts";
 import { takeSecrets } from "./secrets.ts";
+import { absolutePath } from "../../common/files/paths.ts";
+import { turnOffUnusableKeys } from "./unusable-keys.ts";
 import { settingName, Variables } from "./variables.ts";
 import { IMAGE_DATA_DIRECTORY, mountedDataDirectory } from "./volumes.ts";
 
@@ -77,6 +79,7 @@ export function readContainer(
   const scramUsers = bitnami === null ? [] : applyBitnami({ given: bitnami, settings, host, generatesJaas }, warnings);
   if (file === null) checkUnreadFiles(host, settings, warnings);
   dropHarmlessMistakes(settings, warnings);
+  turnOffUnusableKeys(settings, (path) => host.readFile(absolutePath(path, host.workingDirectory)), warnings);
   const hasStaticQuorum = settings.has("process.roles") && settings.has("controller.quorum.voters");
   return {
     overrides: [...settings].filter(([name, value]) => file?.get(name) !== value),

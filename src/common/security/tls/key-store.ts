@@ -7,7 +7,7 @@ import { isJks, readJks } from "./jks.ts";
 import { decryptKey, parsing } from "./pbe.ts";
 import { blocksOf, malformedCertificateLine, toPem } from "./pem.ts";
 import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
-import { type StoreContent, StoreError } from "./store-content.ts";
+import { type StoreContent, StoreError, UNSUPPORTED_KEY } from "./store-content.ts";
 
 const CERTIFICATE = "CERTIFICATE";
 const PKCS8_KEY = "PRIVATE KEY";
@@ -91,7 +91,7 @@ function privateKey(label: string, der: Uint8Array): KeyObject {
   const type = label === PKCS8_KEY && unsupportedKeys.get(parsing(() => new Der(der).child(1).child(0).oid()));
   if (type) {
     throw new StoreError(
-      `its private key is of type ${type}, which Bun's TLS library (BoringSSL) does not support; ` +
+      `its private key is of type ${type}, ${UNSUPPORTED_KEY}; ` +
         "issue a certificate for an RSA or EC key",
     );
   }

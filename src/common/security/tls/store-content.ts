@@ -21,4 +21,5 @@ export class StoreError extends Error {
 
 export const WRONG_STORE_PASSWORD = "the store password is incorrect, or the file is corrupt";
 export const WRONG_KEY_PASSWORD = "the password of the private key (ssl.key.password) is incorrect";
+export const UNSUPPORTED_KEY = "which Bun's TLS library (BoringSSL) does not support";
 export const CORRUPT = "the file is truncated or corrupt";
