@@ -460,7 +460,10 @@ test("a listener with a DSA key is turned off, unless the nodes use it", () => {
     KAFKA_SSL_KEYSTORE_LOCATION: "/k.pem",
   };
   const { advertisedBrokerListeners, brokerListeners, container } = inContainer(environment, files);
-  expect([...brokerListeners, ...advertisedBrokerListeners].map(({ name }) => name)).toEqual(["PLAINTEXT", "PLAINTEXT"]);
+  expect([...brokerListeners, ...advertisedBrokerListeners].map(({ name }) => name)).toEqual([
+    "PLAINTEXT",
+    "PLAINTEXT",
+  ]);
   expect(container.warnings).toEqual([expect.stringMatching(/^Turned off listener SSL.*DSA/)]);
   const between = inContainer({ ...environment, KAFKA_SECURITY_INTER_BROKER_PROTOCOL: "SSL" }, files);
   expect(between.brokerListeners).toHaveLength(2);

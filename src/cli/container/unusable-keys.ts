@@ -16,7 +16,11 @@ export function turnOffUnusableKeys(settings: Map<string, string>, read: ReadFil
   const controllers = entriesOf(settings.get("controller.listener.names")).map(nameOf);
   const interBroker = settings.get("inter.broker.listener.name") ?? settings.get("security.inter.broker.protocol");
   const ofNodes = [...controllers, nameOf(interBroker?.trim() ?? "PLAINTEXT")];
-  const names = new Set(entriesOf(settings.get("listeners")).map(nameOf).filter((name) => !controllers.includes(name)));
+  const names = new Set(
+    entriesOf(settings.get("listeners"))
+      .map(nameOf)
+      .filter((name) => !controllers.includes(name)),
+  );
   for (const name of names) {
     if (!protocols.get(name)?.endsWith("SSL") || ofNodes.includes(name) || names.size === 1) continue;
     const reason = whyUnusable(settings, name, read);

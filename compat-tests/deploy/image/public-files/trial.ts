@@ -73,8 +73,9 @@ async function carriesRecord(
   const listed = `${setting("ADVERTISED_LISTENERS")},${setting("LISTENERS")},://:${setting("PORT") ?? 9092}`;
   const ports = new Set(Array.from(listed.matchAll(/:(\d+)\s*(?=,|$)/g), ([, port]) => port));
   const tool = "unset KAFKA_OPTS; timeout 40 odradek";
-  for (const port of ports) {
-    const server = `--bootstrap-server localhost:${port}`;
+  // A listener may be bound to the service's own name.
+  for (const address of ["localhost", name].flatMap((host) => [...ports].map((port) => `${host}:${port}`))) {
+    const server = `--bootstrap-server ${address}`;
     const doctor = await project.exec(name, `${tool} doctor ${server} --json --timeout-ms 3000`);
     const findings: { code: string; status: string }[] = JSON.parse(doctor.stdout || "[]");
     const advertised = findings.filter(({ code }) => code.startsWith("advertised"));

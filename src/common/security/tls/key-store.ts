@@ -91,8 +91,7 @@ function privateKey(label: string, der: Uint8Array): KeyObject {
   const type = label === PKCS8_KEY && unsupportedKeys.get(parsing(() => new Der(der).child(1).child(0).oid()));
   if (type) {
     throw new StoreError(
-      `its private key is of type ${type}, ${UNSUPPORTED_KEY}; ` +
-        "issue a certificate for an RSA or EC key",
+      `its private key is of type ${type}, ${UNSUPPORTED_KEY}; issue a certificate for an RSA or EC key`,
     );
   }
   try {
