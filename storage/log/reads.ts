@@ -431,6 +431,11 @@ class RangeRead implements LogRead {
     this.state = "held";
   }
 
+  get mayHold(): boolean {
+    const { file } = this.range.segment;
+    return file.pins > 0 || file.pool.hasRoomForResponses;
+  }
+
   get canSend(): boolean {
     return this.reads.canSend;
   }
@@ -480,8 +485,6 @@ const rangeOf = (segment: Segment, from: number, to: number): Range => ({
   startOffset: segment.baseOffset,
   firstBatchIncomplete: false,
 });
-
-/** Unlike a timer, this adds no millisecond of waiting. */
 
 function isChecked({ segment, searchedFrom, position, length }: Range): boolean {
   return segment.checked.covers(searchedFrom, position + length);

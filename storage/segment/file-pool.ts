@@ -40,6 +40,8 @@ export class FilePool {
   readonly windows: readonly IndexWindow[];
   /** How many files one caller may pin at a time. */
   readonly pinnedMax: number;
+  /** How many files are pinned. Only PooledFile changes it. */
+  pinnedCount = 0;
   private readonly openMax: number;
   private readonly open = new Set<PooledFile>();
   /** The least recently used files as of `candidatesAsOf` uses, the oldest last. */
@@ -67,6 +69,11 @@ export class FilePool {
   get checkBuffer(): Uint8Array {
     this.checkBytes ??= new Uint8Array(CHECK_BYTES);
     return this.checkBytes;
+  }
+
+  /** Pinned files cannot be closed, so responses leave half of the pool to other work. */
+  get hasRoomForResponses(): boolean {
+    return this.pinnedCount < this.openMax / 2;
   }
 
   /** Numbers the indexes, so that equal block numbers map to different cache slots. */
@@ -201,12 +208,14 @@ export class PooledFile {
   }
 
   pin(): void {
+    if (this.pins === 0) this.pool.pinnedCount++;
     this.pins++;
   }
 
   unpin(): void {
     assert(this.pins > 0, "unpin follows a pin");
     this.pins--;
+    if (this.pins === 0) this.pool.pinnedCount--;
     if (this.pins === 0 && this.closing) this.pool.forget(this);
   }
 

@@ -26,6 +26,8 @@ export interface LogRead {
    * @throws DiskError
    */
   readInto(at: number, into: Uint8Array): void;
+  /** False if holding the range would keep too many files open. The caller then copies it. */
+  readonly mayHold: boolean;
   /** Whether the disk has `sendFile`. */
   readonly canSend: boolean;
   /** As `Disk.sendFile`, starting `at` bytes into the range, which must be held. */
@@ -58,6 +60,7 @@ export function emptyRead(startOffset: number): LogRead {
     mapped: null,
     hold: () => {},
     readInto: () => {},
+    mayHold: true,
     canSend: false,
     sendTo: () => 0,
     copy: () => new Uint8Array(0),

@@ -143,6 +143,21 @@ test("records beyond the size of a stand-in are sent from their file too", async
   expect(source.canSend).toBe(true);
 });
 
+test.each([10_000, 40_000])("a response of many %d-byte batches keeps only half of the open files", async (size) => {
+  const plane = await DataPlane.open([], undefined, 16);
+  await plane.createTopic("orders", 40);
+  const partitions = Array.from({ length: 40 }, (_, n) => partition(n, 0));
+  for (const each of partitions) await append(plane, each.partition, 1, size);
+  for (const _ of ["first", "after its release"]) {
+    let sources = new Map();
+    const context = { ...plane.context(fetch, 12), readsFiles: (given) => (sources = given) };
+    const response = await fetch.handle(plane.services, request(partitions, { maxBytes: 50 << 20 }), context);
+    const copies = partitionsOf(response).filter(({ records }) => !sources.has(records));
+    expect([sources.size, copies.filter(({ records }) => batch.isValid(records, 0)).length]).toEqual([8, 32]);
+    plane.sent();
+  }
+});
+
 test.each([100, 100_000])("%d cold bytes are loaded before they are sent", async (size) => {
   const { plane } = await planeWith();
   const length = await append(plane, 0, 1, size);

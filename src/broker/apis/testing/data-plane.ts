@@ -75,6 +75,7 @@ export class DataPlane {
   static async open(
     overrides: readonly (readonly [string, string])[] = [],
     disk: MemoryDisk = new MemoryDisk(),
+    openFilesMax = 4096,
   ): Promise<DataPlane> {
     const config = new LiveConfig(parseStatic({ file: null, overrides, workingDirectory: "/" }), silent);
     const clock = new FakeClock();
@@ -87,6 +88,7 @@ export class DataPlane {
       random,
       logger: silent,
       path: "/data",
+      openFilesMax,
       settingsFor,
       onOffline: (failed) => plane?.replicas.directoryFailed(failed),
     });

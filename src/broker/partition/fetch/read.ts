@@ -452,7 +452,7 @@ function readRecords(
   // size counts: the next pass replaces this one.
   const hasSource = delivery === "read" || (delivery === "sendFile" && read.canSend);
   const staysInFile = hasSource && read.sizeBytes >= REFERENCE_BYTES_MIN && pass.copiedBytes >= COPIED_BYTES_MAX;
-  if (read.sizeBytes < WRITE_BYTES_MIN && !staysInFile) {
+  if ((read.sizeBytes < WRITE_BYTES_MIN && !staysInFile) || !read.mayHold) {
     pass.copied(read.sizeBytes, output);
     return { records: preparing === null ? read.copy() : new Uint8Array(read.sizeBytes), aborted };
   }
