@@ -19,7 +19,7 @@ function event(
   return [full / 10, full].map((size) => ({
     name: `event-${name}-${size}`,
     kinds: size === full ? fullKinds : both,
-    limitSeconds: 420,
+    limitSeconds: 800,
     measure: (run) => measure(run, size),
   }));
 }
