@@ -17,6 +17,7 @@ import { LoadTool } from "./load.ts";
 
 const [TOPICS, PARTITIONS_OF_TOPIC] = [20, 1_000];
 const [GROUPS, OFFSETS_OF_GROUP] = [10_000, 100];
+const OFFSETS_PARTITIONS = 3;
 const numbers = (length) => Array.from({ length }, (_, n) => n);
 
 const cleanups = [];
@@ -69,6 +70,7 @@ test.skipIf(!apacheAvailable() || !isLong)(
     const settings = {
       "auto.leader.rebalance.enable": "false",
       "odradek.event.loop.stall.ms": "100",
+      "offsets.topic.num.partitions": String(OFFSETS_PARTITIONS),
       "num.recovery.threads.per.data.dir": "16",
     };
     const cluster = await startCluster({ kind: "odradek", nodes: 3, settings });
@@ -120,7 +122,8 @@ test.skipIf(!apacheAvailable() || !isLong)(
     }
 
     await withoutElection(async () => {
-      const records = async () => (await replicatedEndOffsets(addresses, "__consumer_offsets", 50)) ?? 0;
+      const records = async () =>
+        (await replicatedEndOffsets(addresses, "__consumer_offsets", OFFSETS_PARTITIONS)) ?? 0;
       await deleteTopic(addresses[0], "read");
       await eventually(async () => (await records()) >= 2 * GROUPS * OFFSETS_OF_GROUP);
     });
