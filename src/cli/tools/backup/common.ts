@@ -71,7 +71,7 @@ export async function withArchive(
     throw new ToolError("--single-writer applies only to an s3:// location.");
   let archive: Archive | undefined;
   try {
-    const store = await openStore(location, "");
+    const store = await openStore(location, "backup");
     archive = new Archive(isSingleWriter ? forSingleWriter(store) : store);
     return await use(archive);
   } catch (cause) {

@@ -12,12 +12,12 @@ const ROOT = "kafka-tiered-storage";
 export class FileStore implements BackupStore {
   private readonly root: string;
 
-  /** A backup may hold connectors' passwords, SCRAM keys and anybody's records. Brokers share a tiered store. */
+  /** Only the owner may read what is written. Tiered stores and warehouses are shared with other users. */
   private readonly isPrivate: boolean;
 
-  constructor(path: string, folder: string = ROOT) {
+  constructor(path: string, folder: string = ROOT, { isPrivate = false }: { isPrivate?: boolean } = {}) {
     this.root = join(path, folder);
-    this.isPrivate = folder !== ROOT;
+    this.isPrivate = isPrivate;
   }
 
   async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2]): Promise<void> {

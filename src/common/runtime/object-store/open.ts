@@ -3,12 +3,13 @@ import type { BackupStore, StoreLocation } from "../../../../base/object-store.t
 import { FileStore } from "./file-store.ts";
 
 /**
- * Sends no request: a broker starts while its store is down. In a directory the objects are under `folder`, by default
- * that of tiered storage.
+ * Sends no request: a broker starts while its store is down. In a directory, tiered storage has a folder of its own.
+ * A backup is private there: it may hold connectors' passwords, SCRAM keys and anybody's records.
  * @throws StoreError if one of AWS's settings is invalid
  */
-export async function openStore(location: StoreLocation, folder?: string): Promise<BackupStore> {
-  if (location.kind === "file") return new FileStore(location.path, folder);
+export async function openStore(location: StoreLocation, use: "tiering" | "backup" = "tiering"): Promise<BackupStore> {
+  if (location.kind === "file")
+    return use === "backup" ? new FileStore(location.path, "", { isPrivate: true }) : new FileStore(location.path);
   const { S3Store } = await import("./s3-store.ts");
   return S3Store.open(location);
 }

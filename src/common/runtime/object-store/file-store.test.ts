@@ -1,0 +1,25 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { FileStore } from "./file-store.ts";
+
+let root;
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "odradek-file-store-"));
+  mkdirSync(join(root, "folder"));
+  for (const name of ["", "folder"]) chmodSync(join(root, name), 0o755);
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+const modes = () => ["", "folder", "folder/file"].map((name) => statSync(join(root, name)).mode & 0o777);
+
+test.each(["folder/file", "/folder/file"])("a shared store writes %s without closing a directory", async (key) => {
+  await new FileStore(root, "").create(key, new Uint8Array(1));
+  expect(modes()).toEqual([0o755, 0o755, 0o666 & ~process.umask()]);
+});
+
+test("a private store closes its own folders and files, but not the directory that it was given", async () => {
+  await new FileStore(root, "", { isPrivate: true }).create("folder/file", new Uint8Array(1));
+  expect(modes()).toEqual([0o755, 0o700, 0o600]);
+});
