@@ -92,7 +92,8 @@ describe("JoinGroup", () => {
     const joins = likes.map((names) =>
       world.join({ protocols: names.map((name) => ({ name, metadata: subscription("t") })) }, 3),
     );
-    await world.pass(6000);
+    await world.pass(3000);
+    await world.pass(3000);
     expect((await joins[0])?.protocolName).toBe("sticky");
   });
 

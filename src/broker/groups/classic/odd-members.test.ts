@@ -10,7 +10,8 @@ beforeEach(async () => {
 test("a member that names a protocol twice counts once", async () => {
   const range = { name: "range", metadata: subscription("t") };
   const joins = [[range], [range, range]].map((protocols) => world.join({ protocols }, 3));
-  await world.pass(6000);
+  await world.pass(3000);
+  await world.pass(3000);
   const results = await Promise.all(joins);
   expect(results.map(({ errorCode, protocolName }) => [errorCode, protocolName])).toEqual([
     [0, "range"],
