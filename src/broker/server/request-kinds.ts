@@ -57,8 +57,11 @@ const replication: RequestKind = {
 /** A client's first request. A storm of new connections must not delay the requests of older ones. */
 const firstRequest: RequestKind = { ...replication, name: "new connections", priority: DATA };
 
-/** Each takes about a millisecond in the TLS library, in the next turn. */
-export const tlsHandshake: WorkKind = { name: "TLS handshakes", priority: BACKGROUND, steps: 256 };
+/**
+ * Each takes about a millisecond in the TLS library, in the next turn. At most two start in a turn: a handshake needs
+ * two reads, and Bun does five such reads a turn, the newest first. With more, the oldest would starve and time out.
+ */
+export const tlsHandshake: WorkKind = { name: "TLS handshakes", priority: BACKGROUND, steps: BACKGROUND.turnSteps / 2 };
 
 /** Each takes up to half a megabyte from a socket, in the next turn. */
 export const largeRead: WorkKind = { name: "reading large requests", priority: DATA, steps: 512 };
