@@ -26,7 +26,7 @@ export function useAllowsOn(resourceType: PermissionsQuery["resourceType"], reso
   // `withQuery` would leave out the empty id that a group can have.
   const path = `${withQuery(`${API}/session/permissions`, { resourceType })}&resourceName=${encodeURIComponent(resourceName)}`;
   const { data } = useResource<{ operations: readonly string[] }>(user?.aclsEnabled ? path : null, POLL_MS);
-  if (user?.aclsEnabled === false) return () => true;
+  if (user?.aclsEnabled === false) return (operation) => operation !== "READ_MASKED";
   return data && ((operation) => data.operations.includes(operation));
 }
 
