@@ -68,9 +68,11 @@ describe.skipIf(!have)("three combined nodes", () => {
     const consumer = new KafkajsConsumer(target, "readers");
     await Promise.all([java.acknowledgedAfter(0), kafkajs.start(), consumer.start()]);
     const killed = await leaderOf(admin, target, 0);
-    const killedAtMs = Date.now();
     await cluster.node(killed).kill();
-    for (const partition of [0, 1, 2]) await java.acknowledgedAfter(killedAtMs + 100, partition);
+    // A busy JVM may report the killed leader's last acknowledgement late, so that one shows no new leader.
+    while ((await leaderOf(admin, target, 0)) === killed) await Bun.sleep(100);
+    const movedAtMs = Date.now();
+    for (const partition of [0, 1, 2]) await java.acknowledgedAfter(movedAtMs, partition);
     expect(await leaderOf(admin, target, 0)).not.toBe(killed);
     await cluster.node(killed).start();
     await isrFull(admin, target);
