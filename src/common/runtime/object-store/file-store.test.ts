@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileStore } from "./file-store.ts";
 
-let root;
+let root = "";
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "odradek-file-store-"));
   mkdirSync(join(root, "folder"));
