@@ -1,4 +1,4 @@
-/** Reads somebody's Compose file as Compose does, and keeps the services whose images Odradek's replaces. */
+/** Parses a public Compose file by Compose's rules, and selects the services that can run on Odradek's image. */
 import { cpSync, existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { folder } from "../../../lib/place.ts";
