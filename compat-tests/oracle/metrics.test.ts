@@ -22,8 +22,12 @@ const have = apacheAvailable() && loadDefinitions();
  * The metadata log, times and rates, groups, which Apache counts once a minute; how often somebody looks for what he
  * waits for, and what Apache's broker sends on.
  */
-const own =
-  /_high_watermark|applied_?record|_requestmetrics_(?!(requests|errors)_total)|_group_count|_numgroups|_server_quota_/;
+const own = new RegExp(
+  [
+    "_high_watermark|applied_?record|_requestmetrics_(?!(requests|errors)_total)|_group_count|_numgroups",
+    "_server_quota_|_metrics_connection_|_latency_|queuesize|_exempt_",
+  ].join("|"),
+);
 const repeated =
   /request="(ApiVersions|Metadata|ListOffsets|CreateTopics|AlterClientQuotas|FindCoordinator|JoinGroup)"/;
 

@@ -296,7 +296,7 @@ groups:
         annotations:
           summary: "Listener {{ $labels.listener }} on {{ $labels.instance }} cannot use its new certificates; the node's log says why."
       - alert: OdradekFailedLogins
-        expr: sum by (job, instance, listener) (increase(kafka_server_socket_server_metrics_failed_authentication_total[10m])) > 20
+        expr: sum by (job, instance, listener) (increase(kafka_server_socket_server_metrics_failed_authentication_total[10m]) + increase(kafka_server_socket_server_metrics_failed_reauthentication_total[10m])) > 20
         labels: { severity: warning }
         annotations:
           summary: "Listener {{ $labels.listener }} on {{ $labels.instance }} rejects many logins; the node's log says why."

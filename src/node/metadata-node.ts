@@ -45,7 +45,9 @@ import {
 import { result } from "../broker/metadata/controller/result.ts";
 import { alterScramCredentials } from "../broker/metadata/controller/scram-credentials.ts";
 import type { ControllerState } from "../broker/metadata/controller/state.ts";
+import { ElectionCounts } from "../broker/metadata/election-counts.ts";
 import { MetadataPublisher } from "../broker/metadata/publisher.ts";
+import type { ControllerMutations } from "../broker/quota/controller-mutations.ts";
 import type { HostAndPort } from "../broker/raft/driver/host.ts";
 import type { RaftListener } from "../broker/raft/driver/listeners.ts";
 import { METADATA_TOPIC, RaftDriver } from "../broker/raft/driver.ts";
@@ -59,7 +61,7 @@ import { alterMirrorMetadata } from "../services/mirror/controller.ts";
 import { AlterMirrorMetadata } from "../services/mirror/messages.ts";
 import { controllerGuard, createAuthorizer, tokenSecrets } from "./access.ts";
 import { loggingAs } from "./components.ts";
-import { mutationQuotas } from "./quotas.ts";
+import { controllerMutations, mutationQuotas } from "./quotas.ts";
 import { controllerSettings, controllerTimes, raftSettings, snapshotSettings } from "./settings.ts";
 
 export interface MetadataNode {
@@ -72,6 +74,8 @@ export interface MetadataNode {
   /** Does not wait for that: applying a large change must not delay heartbeats. */
   readonly quickChannel: ControllerChannel;
   readonly brokerWatch: BrokerWatch;
+  readonly mutations: ControllerMutations;
+  readonly elections: ElectionCounts;
   /** Null without `authorizer.class.name`. */
   readonly authorizer: Authorizer | null;
   /** Calls back when the active controller changes, or the connection to it closes. */
@@ -102,7 +106,10 @@ export async function openMetadata(options: MetadataNodeOptions): Promise<Metada
   const publisher = new MetadataPublisher({ clock, log: raft, settings: snapshotSettings(config), onFatal });
   const authorizer = createAuthorizer({ config, ports: loggingAs("security", ports), audit: options.audit, publisher });
   const guard = controllerGuard({ authorizer }, apiByKey);
-  const controller = openController(options, raft, guard);
+  const mutations = controllerMutations(clock, config);
+  const controller = openController(options, raft, guard, mutations);
+  const elections = new ElectionCounts();
+  if (config.static.isController) publisher.subscribe((changes) => elections.changed(changes));
   raft.register(controller);
   const [patient, quick] = controllerChannels(options, guard, { raft, peers, controller, publisher });
   const { nodeId } = identity;
@@ -134,7 +141,18 @@ export async function openMetadata(options: MetadataNodeOptions): Promise<Metada
   raft.register(forPublisher, true);
   const onControllerLost = (run: () => void): void => void listeners.push(run);
   const channels = { channel: patient, quickChannel: quick };
-  return { raft, peers, controller, publisher, ...channels, brokerWatch, authorizer, onControllerLost };
+  return {
+    raft,
+    peers,
+    controller,
+    publisher,
+    ...channels,
+    brokerWatch,
+    mutations,
+    elections,
+    authorizer,
+    onControllerLost,
+  };
 }
 
 async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promise<RaftDriver> {
@@ -237,7 +255,12 @@ function refuseUnknownQuorum(voters: VoterSet, config: LiveConfig, identity: Ide
   );
 }
 
-function openController(options: MetadataNodeOptions, raft: RaftDriver, guard: ControllerGuard): QuorumController {
+function openController(
+  options: MetadataNodeOptions,
+  raft: RaftDriver,
+  guard: ControllerGuard,
+  mutations: ControllerMutations,
+): QuorumController {
   const { ports, config, identity, onFatal } = options;
   const { clock, random, logger } = loggingAs("controller", ports);
   const rules = configRules(config);
@@ -271,7 +294,7 @@ function openController(options: MetadataNodeOptions, raft: RaftDriver, guard: C
     minInsyncReplicas: config.get("min.insync.replicas"),
     bootstrap: identity.bootstrap,
     guard,
-    mutationQuotas: mutationQuotas(clock, config),
+    mutationQuotas: mutationQuotas(mutations),
     operations,
     fenceStale: fenceStaleBroker,
     periodic: [...periodicElections(options), ...tokenExpiry(config, tokens, clock)],

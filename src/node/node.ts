@@ -222,6 +222,8 @@ function createServices(
     raftVoters: raft.voterRequests,
     controller: channel,
     brokerWatch: metadata.brokerWatch,
+    mutations: metadata.mutations,
+    elections: metadata.elections,
     replicas,
     health,
     fetchSessions: new FetchSessions(clock, random, () => config.get("max.incremental.fetch.session.cache.slots")),

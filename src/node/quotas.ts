@@ -19,12 +19,15 @@ export function quotaParts(clock: Clock, config: LiveConfig, image: () => Metada
 
 const hostText = (address: string): string => (address === "localhost" ? "127.0.0.1" : javaHostText(address));
 
-/** What nodes ask for themselves is free, and with them whoever speaks to the controller without a broker between. */
-export function mutationQuotas(clock: Clock, config: LiveConfig): MutationQuotas {
-  const mutations = new ControllerMutations(clock, {
+export function controllerMutations(clock: Clock, config: LiveConfig): ControllerMutations {
+  return new ControllerMutations(clock, {
     count: config.get("controller.quota.window.num"),
     lengthMs: config.get("controller.quota.window.size.seconds") * 1_000,
   });
+}
+
+/** What nodes ask for themselves is free, and with them whoever speaks to the controller without a broker between. */
+export function mutationQuotas(mutations: ControllerMutations): MutationQuotas {
   return ({ clientQuotas }, { principal, clientId, apiVersion, listenerKind, isForwarded }, refusedFrom) => {
     if (principal === null || (listenerKind === "controller" && isForwarded !== true)) return unlimited;
     return mutations.of(clientQuotas, { principal, clientId }, apiVersion >= refusedFrom) ?? unlimited;

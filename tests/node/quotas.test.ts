@@ -11,7 +11,7 @@ import { parseStatic } from "../../src/broker/config/static.ts";
 import type { MetadataImage } from "../../src/broker/metadata/image.ts";
 import type { QuotaName } from "../../src/broker/quota/limits.ts";
 import { quotasOf } from "../../src/broker/quota/testing/quotas.ts";
-import { mutationQuotas } from "../../src/node/quotas.ts";
+import { controllerMutations, mutationQuotas } from "../../src/node/quotas.ts";
 import { createTopic, metadata, record } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
 
@@ -81,7 +81,7 @@ test("max.connection.creation.rate: over it a new connection waits its turn", as
 
 test("what another node asks the controller for itself is free; for a client it is not", () => {
   const config = new LiveConfig(parseStatic({ file: null, workingDirectory: "/" }), { warn: () => {} });
-  const held = mutationQuotas(new FakeClock(), config);
+  const held = mutationQuotas(controllerMutations(new FakeClock(), config));
   const quotas = quotasOf([{ user: null }, { controller_mutation_rate: 1 }]);
   const image = { clientQuotas: quotas } as MetadataImage;
   const context = { principal: "User:ANONYMOUS", clientId: "n", clientHost: "", apiVersion: 7 };

@@ -3,6 +3,7 @@
 import { EventLoopWatch } from "../../base/event-loop.ts";
 import { Histogram } from "../../base/histogram.ts";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
+import { ListenerCounts } from "../../src/broker/apis/handler/listener-counts.ts";
 import { ApiMetrics } from "../../src/broker/apis/handler/request-metrics.ts";
 import type { Services } from "../../src/broker/apis/handler/services.ts";
 import { countGroups } from "../../src/broker/groups/statistics.ts";
@@ -57,7 +58,7 @@ function standIn(): Services {
   const directory = { path: "/", offline: null, logs: new Map([["t-0", log]]), logList: [log] };
   const activity = counters({ rebalances: counters({}) });
   const services = {
-    clock: { loop, nowMs: () => 0 },
+    clock: { loop, nowMs: () => 0, ticksMs: () => 0 },
     output: counters({}),
     config: { static: { isBroker: true, isController: true, listeners: [{ name: "" }] }, get: () => [] },
     image: emptyImage,
@@ -86,6 +87,9 @@ function standIn(): Services {
     mirrors: { health: () => [counters({ mirror: "m" })], lags: () => [counters({ mirror: "m", topic: "t" })] },
     deadLetterTopics: { counts: new Map([["g", counters({})]]) },
     quotas: { uses: (resource: string) => [{ resource, user: "u", clientId: "c" }].values() },
+    mutations: { uses: () => [{ resource: "ControllerMutation", user: "u", clientId: "c" }].values() },
+    elections: counters({}),
+    listenerCounts: new Map([["l", new ListenerCounts()]]),
     telemetry: { series: { all: () => [] }, pushes: new Map([["NONE", 1]]), forwarder: {} },
     requestMetrics: { byName: new Map([["Produce", request]]) },
   };

@@ -4,10 +4,10 @@
  * Kafka's ClientQuotaManager and ClientRequestQuotaManager.
  */
 import type { Clock } from "../../../base/ports.ts";
+import { RecentValues } from "../../../base/recent-values.ts";
 import { Accounts, type Meter } from "./accounts.ts";
 import type { Client, Quotas } from "./limits.ts";
 import { Rate, type Windows } from "./rate.ts";
-import { RecentWaits } from "./recent-waits.ts";
 
 export interface ClientQuotasOptions {
   readonly clock: Pick<Clock, "ticksMs">;
@@ -16,23 +16,24 @@ export interface ClientQuotasOptions {
   readonly windows: Windows;
 }
 
-/** The measured resource, as Kafka's QuotaType. */
+/** The resources that a broker measures. */
 export type Resource = "Produce" | "Fetch" | "Request";
+export type QuotaType = Resource | "ControllerMutation";
 
 /** A client's usage of one quota. */
 export interface ClientUse {
-  readonly resource: Resource;
+  readonly resource: QuotaType;
   /** Empty if all users share the quota. Likewise, `clientId` is empty if all of a user's clients share it. */
   readonly user: string;
   readonly clientId: string;
-  /** Bytes per second, or the percentage of request time. */
+  /** Bytes or partitions per second, or the percentage of request time. */
   readonly perSecond: number;
   readonly averageWaitMs: number;
 }
 
 class ClientMeter implements Meter {
   readonly rate: Rate;
-  readonly waits = new RecentWaits();
+  readonly waits = new RecentValues();
 
   constructor(windows: Windows) {
     this.rate = new Rate(windows);
@@ -46,10 +47,12 @@ class ClientMeter implements Meter {
 export class ClientQuotas {
   readonly #options: ClientQuotasOptions;
   readonly #accounts: Readonly<Record<Resource, Accounts<ClientMeter>>>;
+  readonly #exemptTime: Rate;
 
   constructor(options: ClientQuotasOptions) {
     const meter = () => new ClientMeter(options.windows);
     this.#options = options;
+    this.#exemptTime = new Rate(options.windows);
     this.#accounts = {
       Produce: new Accounts("producer_byte_rate", meter),
       Fetch: new Accounts("consumer_byte_rate", meter),
@@ -101,6 +104,16 @@ export class ClientQuotas {
     return Math.min(this.#options.windows.lengthMs, this.#use("Request", client, percentOfSecond));
   }
 
+  /** Records the time of a request between nodes, for the metrics. */
+  recordExemptTime(tookMs: number): void {
+    this.#exemptTime.record(tookMs / 10, this.nowMs());
+  }
+
+  /** The percentage of time spent on requests between nodes, while any quota is configured. */
+  get exemptPercent(): number {
+    return this.#exemptTime.perSecond(this.nowMs());
+  }
+
   /** Records a throttle time that this resource's quota caused, for the metrics. */
   recordThrottleTime(resource: Resource, client: Client, waitMs: number): void {
     const nowMs = this.nowMs();
@@ -111,7 +124,7 @@ export class ClientQuotas {
     const nowMs = this.nowMs();
     for (const [holder, { meter }] of this.#accounts[resource].entries()) {
       const [user = "", clientId = ""] = holder.split("\0");
-      const averageWaitMs = meter.waits.averageMs(nowMs);
+      const averageWaitMs = meter.waits.average(nowMs);
       yield { resource, user, clientId, perSecond: meter.rate.perSecond(nowMs), averageWaitMs };
     }
   }

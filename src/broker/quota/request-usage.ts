@@ -1,5 +1,5 @@
 /** One request's usage of its client's quotas. It is created only while quotas are configured. */
-import type { ClientQuotas, Resource } from "./client-quotas.ts";
+import type { ClientQuotas, QuotaType, Resource } from "./client-quotas.ts";
 import type { Client } from "./limits.ts";
 
 export class RequestUsage {
@@ -10,8 +10,10 @@ export class RequestUsage {
   /** The time until the handler returned a response or began to wait. */
   #tookMs: number | null = null;
   #chargedMs = 0;
-  /** True once the request time is recorded, and from the start for exempt requests between nodes. */
-  #isTimed: boolean;
+  /** Requests between nodes are exempt from the request quota. */
+  readonly #isExempt: boolean;
+  /** True once the request time is recorded. */
+  #isTimed = false;
   /** How long the connection is muted after this request. */
   waitMs = 0;
   /** The quota that was exceeded; null if none was, or if the throttle time is the controller's. */
@@ -22,7 +24,12 @@ export class RequestUsage {
     this.#client = client;
     this.#requestBytes = requestBytes;
     this.#startedMs = startedMs;
-    this.#isTimed = isFree;
+    this.#isExempt = isFree;
+  }
+
+  /** The quota that `waitMs` comes from. */
+  get throttledBy(): QuotaType {
+    return this.#exceeded ?? "ControllerMutation";
   }
 
   /** The handler begins to wait. Waiting does not count as request time. */
@@ -64,7 +71,9 @@ export class RequestUsage {
     if (this.#isTimed) return;
     this.#isTimed = true;
     if (this.#tookMs === null) this.suspended();
-    this.#wait("Request", this.#quotas.recordRequestTime(this.#client, (this.#tookMs ?? 0) + this.#chargedMs));
+    const tookMs = (this.#tookMs ?? 0) + this.#chargedMs;
+    if (this.#isExempt) this.#quotas.recordExemptTime(tookMs);
+    else this.#wait("Request", this.#quotas.recordRequestTime(this.#client, tookMs));
   }
 
   #wait(exceeded: Resource | null, ms: number): void {

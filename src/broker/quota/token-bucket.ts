@@ -25,6 +25,11 @@ export class TokenBucket {
     return this.#tokens < 0 ? toThrottleTimeMs((-this.#tokens / perSecond) * 1_000) : 0;
   }
 
+  tokens(perSecond: number, nowMs: number): number {
+    this.#fill(perSecond, nowMs);
+    return this.#tokens;
+  }
+
   /** True if the bucket is full. */
   isIdle(nowMs: number, perSecond: number): boolean {
     this.#fill(perSecond, nowMs);

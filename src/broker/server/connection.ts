@@ -11,9 +11,11 @@ import { stackOf } from "../../../base/stack.ts";
 import { type FrameBuffers, FrameCutter, FrameError, KEPT_BUFFER_BYTES } from "../../../protocol/frame-cutter.ts";
 import { ANONYMOUS, type AuthMethod, type TokenGroups } from "../../../protocol/principals.ts";
 import type { ListenerKind } from "../apis/handler/api.ts";
+import type { ListenerCounts } from "../apis/handler/listener-counts.ts";
 import type { OutputBudget } from "../apis/handler/output-budget.ts";
 import { AppendQueue } from "../apis/produce/append-queue.ts";
 import { PROXY_LISTENERS } from "../config/ingress.ts";
+import type { QuotaType } from "../quota/client-quotas.ts";
 import type { LimitedConnection } from "./connection-limits.ts";
 import { apiKeyOf, BadRequest, type Dispatch, type Outcome, PRODUCE_KEY } from "./dispatch.ts";
 import type { Garbage } from "./garbage.ts";
@@ -62,6 +64,7 @@ export interface ConnectionContext {
   readonly gather: Uint8Array;
   readonly frameBuffers: FrameBuffers;
   readonly scanner?: BatchScanner | undefined;
+  countsOf(listener: string): ListenerCounts;
   closed(connection: Connection): void;
   /** Logs invalid client input, rate-limited. */
   reportBadInput(connection: Connection, reason: string): void;
@@ -118,7 +121,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   /** The socket stays paused until the scheduler has time for its TLS handshake, or for reading a large request. */
   #awaitsTurn = false;
   /** Set while the client is throttled: no request is read or started until `untilMs`. */
-  #muted: { readonly untilMs: number; readonly cancel: Cancel } | null = null;
+  #muted: { readonly untilMs: number; readonly cancel: Cancel; readonly quota: QuotaType | null } | null = null;
   #closed = false;
   /** No more requests are read. The connection closes once the remaining ones are complete. */
   #ending = false;
@@ -159,6 +162,22 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
 
   get listenerKind(): ListenerKind {
     return this.#origin.kind;
+  }
+
+  get counts(): ListenerCounts {
+    return this.#context.countsOf(this.listener);
+  }
+
+  get throttledBy(): QuotaType | null {
+    return this.#muted?.quota ?? null;
+  }
+
+  get queuedRequests(): number {
+    return Number(this.#deferred);
+  }
+
+  get queuedResponses(): number {
+    return this.#replies.readyCount;
   }
 
   get isEncrypted(): boolean {
@@ -259,7 +278,10 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   }
 
   handshakeFailed(reason: string): void {
-    if (isFailedLogin(reason)) this.reportFailedLogin("TLS handshake");
+    if (isFailedLogin(reason)) {
+      this.counts.failedAuthentications++;
+      this.reportFailedLogin("TLS handshake");
+    }
     if (!isHangUp(reason)) this.#context.reportBadInput(this, `SSL handshake failed: ${reason}`);
   }
 
@@ -423,7 +445,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   }
 
   #handle(frame: Uint8Array, overlaps: boolean): void {
-    this.requestCount++;
+    if (this.requestCount++ === 0 && this.#login === null && this.isEncrypted) this.counts.authenticated(false);
     this.bytesIn += frame.length;
     const slot = this.#replies.reserve(overlaps, frame.length);
     if (overlaps) slot.frame = frame; // a Produce handler keeps no view of its request
@@ -454,7 +476,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
     if (this.#cancelLinger !== null && slot.frame !== null && outcome?.length !== 0) this.#close();
     if (this.#closed) return;
     slot.times?.responded(this.#context.clock.ticksMs());
-    if (slot.usage !== null && slot.usage.waitMs > 0) this.mute(slot.usage.waitMs);
+    if (slot.usage !== null && slot.usage.waitMs > 0) this.mute(slot.usage.waitMs, slot.usage.throttledBy);
     if (outcome === null) {
       this.#replies.fillWithEnd(slot);
       return;
@@ -480,7 +502,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   }
 
   /** Reads and starts no requests for `waitMs`. Responses are still sent (KIP-219). */
-  mute(waitMs: number): void {
+  mute(waitMs: number, quota: QuotaType | null = null): void {
     const { clock } = this.#context;
     const untilMs = clock.ticksMs() + waitMs;
     if (this.#muted !== null && this.#muted.untilMs >= untilMs) return;
@@ -490,7 +512,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
       this.#countHeld();
       this.#start();
     });
-    this.#muted = { untilMs, cancel };
+    this.#muted = { untilMs, cancel, quota };
     this.#countHeld();
     this.#adjustReading();
   }

@@ -75,7 +75,7 @@ async function world(changed: Partial<LoginRules> = {}, quotas = quotasOf()) {
       each,
     ]),
   ]);
-  const { clock, lines, port, server } = await toyServer({
+  const { clock, lines, port, server, services } = await toyServer({
     net,
     apis,
     handle: (request) => request,
@@ -101,7 +101,8 @@ async function world(changed: Partial<LoginRules> = {}, quotas = quotasOf()) {
     await client.write(frameOf(overlapping, number));
     await settle();
   };
-  return { client, clock, lines, served, proofs, isHeld, server, sendRequest, handshake, sendToken, produce };
+  const counts = services.listenerCounts.get("PLAINTEXT");
+  return { counts, client, clock, lines, served, proofs, isHeld, server, sendRequest, handshake, sendToken, produce };
 }
 
 describe("SASL authentication", () => {
@@ -184,6 +185,45 @@ describe("SASL authentication", () => {
     await client.write(frameOf(exclusive, 1, new Uint8Array(2_000)));
     await settle();
     expect(served).toEqual(["User:alice 1"]);
+  });
+});
+
+describe("a listener counts", () => {
+  const outcomes = ({ counts }) => [
+    [counts.authentications, counts.authenticationsWithoutReauth, counts.failedAuthentications],
+    [counts.reauthentications, counts.failedReauthentications, counts.expired],
+  ];
+
+  test.each([
+    ["an authentication", "\0alice\0a", 1, [1, 0, 0]],
+    ["a client that cannot re-authenticate", "\0alice\0a", 0, [1, 1, 0]],
+    ["a wrong password", "\0alice\0b", 1, [0, 0, 1]],
+  ])("%s", async (_, token, version, expected) => {
+    const login = await world();
+    await login.handshake();
+    await login.sendToken(token, version);
+    expect(outcomes(login)).toEqual([expected, [0, 0, 0]]);
+  });
+
+  test.each([
+    ["a re-authentication and its time", "\0alice\0a", [1, 0, 0], 40],
+    ["a failed re-authentication", "\0bob\0b", [0, 1, 0], 0],
+    ["an expired session", null, [0, 0, 1], 0],
+  ])("%s", async (_, token, expected, tookMs) => {
+    const login = await world({ sessionMs: () => 5_000 });
+    await login.handshake();
+    await login.sendToken("\0alice\0a");
+    await login.clock.run(5_001);
+    if (token === null) await login.produce(1);
+    else {
+      await login.handshake();
+      await login.clock.run(40);
+      await login.sendToken(token);
+    }
+    expect(outcomes(login)).toEqual([[1, 0, 0], expected]);
+    expect(login.counts.reauthenticationMs.max(login.clock.ticksMs())).toBe(tookMs);
+    await login.clock.run(100);
+    expect([login.counts.opened, login.counts.closed]).toEqual([1, tookMs === 0 ? 1 : 0]);
   });
 });
 

@@ -16,6 +16,7 @@ import { SaslHandshake } from "../../../protocol/generated/sasl-handshake.ts";
 import type { Message } from "../../../protocol/message.ts";
 import { ANONYMOUS, type AuthMethod, type TokenGroups, USER_TYPE } from "../../../protocol/principals.ts";
 import { type Mechanism, noToken, type ServerExchange, type ServerStep } from "../../common/security/sasl/sasl.ts";
+import type { ListenerCounts } from "../apis/handler/listener-counts.ts";
 import { apiKeyOf, BadRequest, type Dispatch, type Outcome } from "./dispatch.ts";
 import type { ReplySlot } from "./reply-queue.ts";
 import type { ConnectionFacts } from "./request.ts";
@@ -37,9 +38,10 @@ export interface LoginRules {
 
 /** The parts of a connection that authentication needs. */
 export interface LoginConnection extends ConnectionFacts {
+  readonly counts: ListenerCounts;
   /** Closes the connection after the current response. */
   endAfterReply(): void;
-  /** Counts and audits the failure, and logs its reason. */
+  /** Audits the failure, and logs its reason. */
   reportFailedLogin(method: string, reason: string): void;
 }
 
@@ -75,6 +77,8 @@ export class Login {
   #groups: TokenGroups | undefined;
   #isByToken = false;
   #isReauthentication = false;
+  /** Version 1 of SaslAuthenticate tells the client the session's lifetime. */
+  #canReauthenticate = false;
   /** A rejected OAUTHBEARER token is reported at once, because the client may close instead of acknowledging it. */
   #isFailureReported = false;
   #expiresAtMs = Infinity;
@@ -134,7 +138,10 @@ export class Login {
         this.#isReauthentication = true;
         return this.#handshake(frame);
       }
-      if (nowMs > this.#expiresAtMs) return null;
+      if (nowMs > this.#expiresAtMs) {
+        connection.counts.expired++;
+        return null;
+      }
     }
     return dispatch.handle(frame, connection, slot);
   }
@@ -193,6 +200,7 @@ export class Login {
       return this.#fail(dispatch.reject(frame, connection, error), error.message);
     }
     const { header, request } = read(frame, SaslAuthenticate);
+    this.#canReauthenticate = header.apiVersion >= 1;
     return this.#next(request.authBytes, (step, sessionLifetimeMs) => {
       if (step.type === "refused") {
         const errorMessage = step.message ?? this.#defaultFailureMessage();
@@ -242,7 +250,15 @@ export class Login {
     this.#groups = this.#isByToken ? rules.delegatedGroups : step.groups;
     this.#exchange = null;
     this.#state = "done";
+    this.#countSuccess();
     return step;
+  }
+
+  #countSuccess(): void {
+    const { counts } = this.#options.connection;
+    const nowMs = this.#options.clock.ticksMs();
+    if (this.#isReauthentication) counts.reauthenticated(nowMs - this.#reauthenticatedAtMs, nowMs);
+    else counts.authenticated(this.#canReauthenticate);
   }
 
   #defaultFailureMessage(): string {
@@ -253,7 +269,10 @@ export class Login {
   #report(reason: string): void {
     if (this.#isFailureReported) return;
     this.#isFailureReported = true;
-    this.#options.connection.reportFailedLogin(`SASL ${this.#mechanism ?? "handshake"}`, reason);
+    const { connection } = this.#options;
+    if (this.#isReauthentication) connection.counts.failedReauthentications++;
+    else connection.counts.failedAuthentications++;
+    connection.reportFailedLogin(`SASL ${this.#mechanism ?? "handshake"}`, reason);
   }
 
   /** Delays the response, if any, and the close. This slows down password guessing. */

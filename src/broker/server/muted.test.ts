@@ -29,9 +29,9 @@ async function muting(respond: (request: Toy) => ReturnType<ToyHandler>, setting
     usage?.produced();
     return respond(request);
   };
-  const { port, clock, server } = await toyServer({ net, handle, quotas, settings });
+  const { port, clock, server, services } = await toyServer({ net, handle, quotas, settings });
   const connect = () => new ToyClient(net, { host, port });
-  return { started, clock, server, connect, client: connect() };
+  return { started, clock, server, services, connect, client: connect() };
 }
 
 describe("a client over its quota", () => {
@@ -48,6 +48,16 @@ describe("a client over its quota", () => {
       [1, 2],
       [1, 2],
     ]);
+  });
+
+  test("shows the quota that has muted it, until the throttle time is over", async () => {
+    const { clock, client, services } = await muting((request) => request);
+    const causes = () => Array.from(services.connections, ({ throttledBy }) => throttledBy);
+    await client.write(frame(1));
+    await clock.run(9_999);
+    expect(causes()).toEqual(["Produce"]);
+    await clock.run(1);
+    expect(causes()).toEqual([null]);
   });
 
   test("is also muted after a request without a response, or with an asynchronous one", async () => {

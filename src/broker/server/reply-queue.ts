@@ -135,6 +135,10 @@ export class ReplyQueue {
     return this.#slots.length;
   }
 
+  get readyCount(): number {
+    return this.#slots.reduce((count, { chunks }) => count + Number(chunks !== null), 0);
+  }
+
   /** Every reply so far has been written. */
   get isEmpty(): boolean {
     return this.#slots.length === 0 && this.#unsent === null;

@@ -7,6 +7,7 @@ import { FrameBuffers } from "../../../protocol/frame-cutter.ts";
 import { failedLogin } from "../../common/audit/event.ts";
 import { FailedLogins } from "../../common/security/failed-logins.ts";
 import type { AnyApi, ListenerKind } from "../apis/handler/api.ts";
+import { ListenerCounts } from "../apis/handler/listener-counts.ts";
 import { OutputBudget } from "../apis/handler/output-budget.ts";
 import type { Services } from "../apis/handler/services.ts";
 import type { Arrival } from "../quota/connection-rates.ts";
@@ -68,6 +69,7 @@ export class Server {
   readonly #context: ConnectionContext;
   readonly #listeners: Listener[] = [];
   readonly #connections = new Set<Connection>();
+  readonly #counts = new Map<string, ListenerCounts>();
   /** Rejected connections whose close is delayed. */
   readonly #rejected = new Set<() => void>();
   #connectionCount = 0;
@@ -81,11 +83,12 @@ export class Server {
     const { clock, logger, settings } = parts;
     this.#parts = parts;
     parts.services.connections = this.#connections;
+    parts.services.listenerCounts = this.#counts;
     this.#limits = { broker: new ConnectionLimits(settings), controller: new ConnectionLimits(settings) };
     this.#badInput = new RateLimitedLog(clock, (line) => logger.warn(line));
     this.#rejections = new RateLimitedLog(clock, (line) => logger.info(line));
     const failedLogins = new FailedLogins(clock, (line) => logger.warn(line));
-    parts.services.failedLogins = { kafka: failedLogins, http: new FailedLogins(clock, (line) => logger.warn(line)) };
+    parts.services.failedLogins = { http: new FailedLogins(clock, (line) => logger.warn(line)) };
     const garbage = new Garbage(parts.work);
     const turn = new Turn(clock);
     const output = new OutputBudget(turn.scheduler, () => settings.outputBytesMax());
@@ -103,10 +106,10 @@ export class Server {
       gather: new Uint8Array(GATHER_BYTES),
       frameBuffers: new FrameBuffers(free),
       scanner: parts.work.scanner,
+      countsOf: (listener) => this.#countsOf(listener),
       closed: (connection) => this.#closed(connection),
       reportBadInput: (connection, reason) => this.#badInput.log(`Closing ${connection.id}: ${reason}`),
       reportFailedLogin: ({ id, clientHost: host, listener }, method, reason) => {
-        failedLogins.count(listener);
         if (reason !== undefined) failedLogins.log(`Closing ${id}: Failed authentication`, reason);
         parts.services.audit?.noted(failedLogin({ host, interface: "kafka", listener }, method));
       },
@@ -134,6 +137,7 @@ export class Server {
   adopt(spec: ListenerSpec, listener: Listener): (link: Link) => LinkEvents {
     this.#listeners.push(listener);
     this.#listenersOf[spec.kind]++;
+    this.#countsOf(spec.name);
     return (link) => this.#accept(spec, link);
   }
 
@@ -179,9 +183,18 @@ export class Server {
       return reject(link);
     }
     this.#connections.add(connection);
+    const { counts } = connection;
+    counts.opened++;
+    counts.recentlyOpened.record(1, connection.lastActiveMs);
     if (waitMs > 0) connection.mute(waitMs);
     if (connection.isEncrypted && spec.kind === "broker" && !isProtected) connection.scheduleHandshake();
     return connection;
+  }
+
+  #countsOf(listener: string): ListenerCounts {
+    const counts = this.#counts.get(listener) ?? new ListenerCounts();
+    this.#counts.set(listener, counts);
+    return counts;
   }
 
   #hasDescriptorFor(kind: ListenerKind): boolean {
@@ -221,7 +234,11 @@ export class Server {
 
   #closed(connection: Connection): void {
     this.#limits[connection.listenerKind].closed(connection);
-    this.#connections.delete(connection);
+    if (this.#connections.delete(connection)) {
+      const { counts } = connection;
+      counts.closed++;
+      counts.recentlyClosed.record(1, this.#parts.clock.ticksMs());
+    }
     if (this.#stopped !== null && this.#connections.size === 0) this.#stopped();
   }
 

@@ -21,6 +21,16 @@ export type Labels = Readonly<Record<string, string>>;
 
 export const sample = (value: number, labels: Labels): Sample => ({ labels, value });
 
+/** A gauge with one sample and no labels. */
+export function gaugeOf(name: string, help: string, value: number): Family {
+  return { name, type: "gauge", help, samples: [sample(value, {})] };
+}
+
+/** A counter with one sample and no labels. */
+export function counterOf(name: string, help: string, value: number): Family {
+  return { name, type: "counter", help, samples: [sample(value, {})] };
+}
+
 export const CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 const SAMPLES_PER_CHUNK = 256;

@@ -12,9 +12,18 @@ import { isCordoned } from "../../broker/config/cordoned.ts";
 import { NO_LEADER } from "../../broker/metadata/image.ts";
 import { isBeingRestored } from "../../broker/metadata/state-topics.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
-import { type Family, type LazyFamily, lazily, type Sample, sample } from "../../common/http/exposition.ts";
+import {
+  counterOf,
+  type Family,
+  gaugeOf,
+  type LazyFamily,
+  lazily,
+  type Sample,
+  sample,
+} from "../../common/http/exposition.ts";
 import { auditMetrics } from "./audit-metrics.ts";
 import { balancerMetrics } from "./balancer-metrics.ts";
+import { connectionMetrics } from "./connection-metrics.ts";
 import { eventLoopMetrics } from "./event-loop-metrics.ts";
 import { groupMetrics } from "./group-metrics.ts";
 import { healthMetrics } from "./health-metrics.ts";
@@ -44,6 +53,8 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
     ...quorumMetrics(services),
     ...auditMetrics(services.audit?.queue),
     ...loginMetrics(services),
+    ...(yield* connectionMetrics(services)),
+    ...quotaMetrics(services.quotas, services.mutations),
     ...tlsMetrics(services.certificates?.()),
     ...eventLoopMetrics(services.clock.loop),
     ...responseMemoryMetrics(services.output),
@@ -61,7 +72,6 @@ function* brokerMetrics(services: Services): Steps<LazyFamily[]> {
     ...mirrorMetrics(services.mirrors),
     ...groupMetrics(yield* groups.statistics()),
     ...deadLetterMetrics(services.deadLetterTopics.counts),
-    ...quotaMetrics(services.quotas),
     ...telemetryMetrics(services),
   ];
 }
@@ -78,7 +88,8 @@ function* replicaMetrics(services: Services): Steps<Family[]> {
     if (inSync < minInsync(replica)) counts.underMinIsr++;
     if (inSync === minInsync(replica)) counts.atMinIsr++;
   });
-  const gauge = (name: string, help: string, value: number) => one(`kafka_server_replicamanager_${name}`, help, value);
+  const gauge = (name: string, help: string, value: number) =>
+    gaugeOf(`kafka_server_replicamanager_${name}`, help, value);
   return [
     gauge("partitioncount", "Partition replicas on this broker.", replicas.partitionCount),
     gauge("leadercount", "Partitions that this node leads.", counts.led),
@@ -137,7 +148,7 @@ function cordonMetrics({ config, replicas }: Services): Family[] {
   );
   const count = samples.filter(({ value }) => value === 1).length;
   return [
-    one("kafka_log_logmanager_cordonedlogdirectorycount", "Log directories that are cordoned.", count),
+    gaugeOf("kafka_log_logmanager_cordonedlogdirectorycount", "Log directories that are cordoned.", count),
     { name: "kafka_log_logmanager_logdirectorycordoned", type: "gauge", help: "1 if it is cordoned.", samples },
   ];
 }
@@ -149,7 +160,7 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
   const counter = (name: string, help: string, samples: Sample[]): Family => ({ name, type: "counter", help, samples });
   const offline = directories.filter((directory) => directory.offline !== null);
   return [
-    one("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that are offline.", offline.length),
+    gaugeOf("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that are offline.", offline.length),
     gauge(
       "kafka_log_logmanager_logdirectoryoffline",
       "1 if the log directory is offline.",
@@ -189,7 +200,7 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
 }
 
 /** Of every controller, not of the active one alone: as in Apache all but the first come from the metadata. */
-function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]> {
+function* controllerMetrics({ nodeId, quorum, image, elections }: Services): Steps<Family[]> {
   const current = image();
   const { brokers, topicsById } = current;
   let restoring = 0;
@@ -207,7 +218,7 @@ function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]
   }
   const fenced = [...brokers.values()].filter((broker) => broker.fenced).length;
   const gauge = (name: string, help: string, value: number) =>
-    one(`kafka_controller_kafkacontroller_${name}`, help, value);
+    gaugeOf(`kafka_controller_kafkacontroller_${name}`, help, value);
   return [
     gauge("activecontrollercount", "1 on the active controller.", quorum().leaderId === nodeId ? 1 : 0),
     gauge("activebrokercount", "Brokers that are not fenced.", brokers.size - fenced),
@@ -216,10 +227,16 @@ function* controllerMetrics({ nodeId, quorum, image }: Services): Steps<Family[]
     gauge("globalpartitioncount", "Partitions in the cluster.", partitions),
     gauge("offlinepartitionscount", "Partitions without a leader.", withoutLeader),
     gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the preferred replica.", notPreferred),
-    one("odradek_restore_unfinished_topics", "Topics that are read-only until a restore has finished.", restoring),
+    counterOf(
+      "kafka_controller_controllerstats_uncleanleaderelections_total",
+      "Elections of a leader outside the ISR and the ELR, also of a last leader after its crash. Every controller counts them.",
+      elections.unclean,
+    ),
+    counterOf(
+      "kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
+      "Elections of a leader from the ELR. Every controller counts them.",
+      elections.fromEligibleReplicas,
+    ),
+    gaugeOf("odradek_restore_unfinished_topics", "Topics that are read-only until a restore has finished.", restoring),
   ];
 }
-
-const one = (name: string, help: string, value: number): Family => {
-  return { name, type: "gauge", help, samples: [sample(value, {})] };
-};

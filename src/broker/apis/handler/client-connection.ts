@@ -1,4 +1,5 @@
 /** What a node shows of one of its connections. */
+import type { QuotaType } from "../../quota/client-quotas.ts";
 import type { ListenerKind } from "./api.ts";
 
 export interface ClientConnection {
@@ -16,4 +17,10 @@ export interface ClientConnection {
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly lastActiveMs: number;
+  /** The quota that has muted it, if any. */
+  readonly throttledBy: QuotaType | null;
+  /** 1 if its next request could start, but waits for the scheduler or for response memory. */
+  readonly queuedRequests: number;
+  /** Responses that are ready, and not yet written to the socket. */
+  readonly queuedResponses: number;
 }

@@ -26,11 +26,13 @@ import type { GroupCoordinator } from "../../groups/group-coordinator.ts";
 import type { NodeHealth } from "../../lifecycle/health/node-health.ts";
 import type { BrokerWatch } from "../../metadata/controller/broker-watch.ts";
 import type { ControllerChannel } from "../../metadata/controller/channel.ts";
+import type { ElectionCounts } from "../../metadata/election-counts.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { FetchSessions } from "../../partition/fetch/sessions.ts";
 import type { ReplicaManager } from "../../partition/replica-manager.ts";
 import type { ClientQuotas } from "../../quota/client-quotas.ts";
 import type { ConnectionRates } from "../../quota/connection-rates.ts";
+import type { ControllerMutations } from "../../quota/controller-mutations.ts";
 import type { Authorizer } from "../../security/acl/authorizer.ts";
 import type { DelegationTokenSecrets } from "../../security/delegation-tokens.ts";
 import type { CertificateStatus } from "../../security/listener-tls.ts";
@@ -47,6 +49,7 @@ import type { AutoTopicCreation } from "../topics/auto-topic-creation.ts";
 import type { InternalTopicCreation } from "../topics/internal-topic-creation.ts";
 import type { AnyApi } from "./api.ts";
 import type { ClientConnection } from "./client-connection.ts";
+import type { ListenerCounts } from "./listener-counts.ts";
 import type { Mirrors } from "./mirrors.ts";
 import type { OutputBudget } from "./output-budget.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
@@ -104,8 +107,10 @@ export interface Services {
   apis: readonly AnyApi[];
   /** The open connections of the Kafka listeners. Set by the server. */
   connections?: Iterable<ClientConnection>;
-  /** On the Kafka listeners, and on the HTTP ones. Set by the server. */
-  failedLogins?: { readonly kafka: FailedLogins; readonly http: FailedLogins };
+  /** By the name of a Kafka listener. Set by the server. */
+  listenerCounts?: ReadonlyMap<string, ListenerCounts>;
+  /** On the HTTP listeners. Set by the server. */
+  failedLogins?: { readonly http: FailedLogins };
   /** Set at the startup of a broker with `odradek.ldap.urls`. */
   directory?: UserDirectory;
   /** The memory of their unsent responses. Set by the server. */
@@ -139,6 +144,10 @@ export interface Services {
   readonly controller: ControllerChannel;
   /** Tracks the connections that carry brokers' heartbeats. */
   readonly brokerWatch: BrokerWatch;
+  /** The mutation quotas of this node's controller. */
+  readonly mutations: Pick<ControllerMutations, "uses">;
+  /** Counted only on a controller. */
+  readonly elections: ElectionCounts;
   /** The leader of the quorum; null while none is known. */
   controllerId(): number | null;
   /** False on a node that is cut off from the quorum's majority, although it still knows the last leader. */

@@ -89,7 +89,7 @@ export async function toyServer({
     apis,
   });
   const port = await server.listen({ name: "PLAINTEXT", kind: "broker", host: "127.0.0.1", port: 0, login });
-  return { server, clock, lines, port };
+  return { server, clock, lines, port, services };
 }
 
 export function frameOf(
