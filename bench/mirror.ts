@@ -9,7 +9,7 @@ import { classPath, PREVIOUS_RELEASE } from "../compat-tests/lib/java.ts";
 import { temporary } from "../compat-tests/lib/place.ts";
 import { until } from "../compat-tests/lib/wait.ts";
 import { buildBatch } from "../protocol/records/builder.ts";
-import { processIo } from "../src/cli/tools/frame/process-io.ts";
+import { processIo } from "../src/cli/frame/process-io.ts";
 import { listOffsets, offsetTimes } from "../src/client/admin/leaders.ts";
 import { createTopic } from "../src/client/admin/topics.ts";
 import { Client, type SocketClient } from "../src/client/client.ts";

@@ -1,6 +1,6 @@
 /** The entry point of the self-contained executable (tools/build-binary.ts). */
 import { basename } from "node:path";
-import { findTool, isScriptName } from "../src/cli/tools/registry.ts";
+import { findTool, isScriptName } from "../src/cli/command-list.ts";
 import { addonFailure, prepareStandalone } from "../src/common/runtime/standalone.ts";
 
 prepareStandalone();

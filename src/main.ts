@@ -1,12 +1,12 @@
 /** The process: arguments, streams and signals of the machine, handed to the command line. */
 import { version } from "../package.json";
 import { type Arguments, parseArguments, usage } from "./cli/arguments.ts";
-import { sentenceOf } from "./cli/failure.ts";
-import type { StartNode, StartParts, Terminal } from "./cli/start.ts";
-import { thisInstallation } from "./cli/tools/common/installation.ts";
-import { programName } from "./cli/tools/common/program-name.ts";
-import { findTool, toolSummaries, tools } from "./cli/tools/registry.ts";
-import { isZkServerStart, serverArguments } from "./cli/tools/server-arguments.ts";
+import { findTool, toolSummaries, tools } from "./cli/command-list.ts";
+import { sentenceOf } from "./cli/frame/failure.ts";
+import { thisInstallation } from "./cli/frame/installation.ts";
+import { programName } from "./cli/frame/program-name.ts";
+import { isZkServerStart, serverArguments } from "./cli/kafka-scripts/script-aliases.ts";
+import type { StartNode, StartParts, Terminal } from "./cli/node/start.ts";
 import { BunConsole } from "./common/runtime/bun-console.ts";
 import type { Broker, BrokerOptions } from "./node/broker.ts";
 
@@ -34,7 +34,7 @@ async function run(): Promise<number> {
   const typed = process.argv.slice(2);
   const given = typed[0] === "container" ? await containerProgram(typed.slice(1)) : typed;
   if (typeof given === "number") return given;
-  const zooKeeper = isZkServerStart(given) ? await import("./cli/tools/common/zookeeper-config-path.ts") : null;
+  const zooKeeper = isZkServerStart(given) ? await import("./cli/frame/zookeeper-config-path.ts") : null;
   const argv = zooKeeper?.zkServerArguments(given, { env: process.env, workingDirectory }) ?? serverArguments(given);
   const [word = "", ...rest] = argv;
   if (findTool(word) !== undefined) return toolWith(word, rest);
@@ -51,9 +51,9 @@ async function run(): Promise<number> {
   else if (args.command === "recover") return recoverWith(args);
   else if (args.command === "storage") return storageWith(args);
   else if (args.command === "test") return (await import("./test-broker/server/main.ts")).runTestServer(args, terminal);
-  else if (args.mode === "demo") return (await import("./cli/demo/main.ts")).runDemo(args, terminal, startWith);
+  else if (args.mode === "demo") return (await import("./cli/node/demo/main.ts")).runDemo(args, terminal, startWith);
   else if (args.mode === "zookeeper")
-    return (await import("./cli/start-zookeeper.ts")).runZooKeeper(args, await startParts(args));
+    return (await import("./cli/node/start-zookeeper.ts")).runZooKeeper(args, await startParts(args));
   else return startWith(args);
   return 0;
 }
@@ -64,8 +64,8 @@ async function containerProgram(args: readonly string[]): Promise<number | reado
 
 async function toolWith(word: string, args: readonly string[]): Promise<number> {
   const [{ runTool }, { processIo }] = await Promise.all([
-    import("./cli/tools/frame/run.ts"),
-    import("./cli/tools/frame/process-io.ts"),
+    import("./cli/run-command.ts"),
+    import("./cli/frame/process-io.ts"),
   ]);
   const io = processIo(terminal.version, workingDirectory);
   if (io.env.ODRADEK_IMAGE_SCRIPT) {
@@ -79,9 +79,9 @@ async function startWith(
   wrap = (startNode: StartNode): StartNode => startNode,
 ): Promise<number> {
   if (args.nodes !== null) return superviseWith(args, args.nodes);
-  const [{ start }, parts] = await Promise.all([import("./cli/start.ts"), startParts(args)]);
+  const [{ start }, parts] = await Promise.all([import("./cli/node/start.ts"), startParts(args)]);
   if (args.container !== null && args.file === null) {
-    const exitCode = await (await import("./cli/container/services/choose.ts")).runIfStandIn(args, parts);
+    const exitCode = await (await import("./cli/container/stand-ins/choose.ts")).runIfStandIn(args, parts);
     if (exitCode !== null) return exitCode;
   }
   return start(args, { ...parts, startNode: wrap(parts.startNode) });
@@ -130,7 +130,7 @@ async function startParts(args: Extract<Arguments, { command: "start" }>): Promi
 
 async function superviseWith(args: Extract<Arguments, { command: "start" }>, nodes: number): Promise<number> {
   const [{ supervise }, { machinePorts }, { lineLogger }, { spawnSelf }] = await Promise.all([
-    import("./cli/supervise.ts"),
+    import("./cli/node/local-cluster/supervise.ts"),
     import("./common/runtime/ports.ts"),
     import("./common/runtime/logger.ts"),
     import("./common/runtime/bun-child.ts"),
@@ -141,7 +141,7 @@ async function superviseWith(args: Extract<Arguments, { command: "start" }>, nod
 
 async function verifyWith(args: Extract<Arguments, { command: "verify" }>): Promise<number> {
   const [{ verify }, { machinePorts }, { lineLogger }] = await Promise.all([
-    import("./cli/verify.ts"),
+    import("./cli/offline/verify/command.ts"),
     import("./common/runtime/ports.ts"),
     import("./common/runtime/logger.ts"),
   ]);
@@ -152,7 +152,7 @@ async function verifyWith(args: Extract<Arguments, { command: "verify" }>): Prom
 
 async function recoverWith(args: Extract<Arguments, { command: "recover" }>): Promise<number> {
   const [{ recover }, { machinePorts }, { lineLogger }] = await Promise.all([
-    import("./cli/recover.ts"),
+    import("./cli/offline/recover.ts"),
     import("./common/runtime/ports.ts"),
     import("./common/runtime/logger.ts"),
   ]);
@@ -162,7 +162,7 @@ async function recoverWith(args: Extract<Arguments, { command: "recover" }>): Pr
 
 async function storageWith(args: Extract<Arguments, { command: "storage" }>): Promise<number> {
   const [{ storage }, { machinePorts }, { lineLogger }] = await Promise.all([
-    import("./cli/storage.ts"),
+    import("./cli/offline/storage/command.ts"),
     import("./common/runtime/ports.ts"),
     import("./common/runtime/logger.ts"),
   ]);
@@ -186,4 +186,4 @@ if (Bun.isMainThread) {
     await console.flush();
     process.exit(exitCode);
   });
-} else void import("./cli/worker.ts").then(({ runWorker }) => runWorker());
+} else void import("./cli/node/worker-thread.ts").then(({ runWorker }) => runWorker());

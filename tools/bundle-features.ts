@@ -8,16 +8,17 @@ import { dirname, join, relative, resolve } from "node:path";
 
 /** An `import()` or `require()` of a path that starts with one of these leaves the broker's file. */
 const onDemand = [
+  "src/services/apply/",
   "src/services/backup/",
   "src/services/balancer/",
   "src/node/balancer-driver.ts",
   "src/node/telemetry.ts",
   "src/node/tiering.ts",
-  "src/cli/recover.ts",
-  "src/cli/start-zookeeper.ts",
-  "src/cli/storage.ts",
-  "src/cli/verify.ts",
-  "src/cli/demo/",
+  "src/cli/offline/recover.ts",
+  "src/cli/node/start-zookeeper.ts",
+  "src/cli/offline/storage/command.ts",
+  "src/cli/offline/verify/command.ts",
+  "src/cli/node/demo/",
   "src/services/http/records/schemas.ts",
   "src/services/http/rest-proxy/",
   "src/services/http/search/",

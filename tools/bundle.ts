@@ -3,7 +3,7 @@
  * separate files. Built when the package is packed and when a benchmark starts. A checkout always runs its sources
  * (bin/locate.cjs), so a stale bundle never runs.
  */
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import manifest from "../package.json";
 import { FEATURES_ENTRY, split } from "./bundle-features.ts";
 
@@ -12,12 +12,15 @@ const root = join(import.meta.dir, "..");
 /** Small libraries that every broker loads. As separate modules they would be parsed at each startup. */
 const inlined = ["jose", "crc-32"];
 
+/** The commands, and the parts of their frame that a node does not use. */
+const TOOLS = /^src\/cli\/(kafka-scripts\/|odradek-commands\/|run-command\.ts|frame\/(?!node-settings\.ts))/;
+
 /** Bun reads a whole bundle at startup, even the code that is imported lazily, so `start` gets one without the tools. */
 const withoutTools: Bun.BunPlugin = {
   name: "without tools",
   setup(builder) {
     builder.onResolve({ filter: /^\..*\.ts$/ }, ({ kind, importer, path }) => {
-      const isTool = resolve(dirname(importer), path).startsWith(join(root, "src/cli/tools/"));
+      const isTool = TOOLS.test(relative(root, resolve(dirname(importer), path)));
       return kind === "dynamic-import" && isTool ? { path, external: true } : undefined;
     });
   },

@@ -39,8 +39,9 @@ const platformAllowed: readonly RegExp[] = [
   /^src\/client\/(msk-iam|api\/(logger|platform|tracing|producer\/partitioners|types\/config))\.ts$/,
   /^src\/broker\/(groups\/topic-hash|security\/(delegation-tokens|listener-tls))\.ts$/,
   /^src\/services\/(registry\/(guid|parsing\/jobs)|zookeeper\/tree\/acl)\.ts$/,
-  /^src\/services\/(backup|http|ldap|masking|search)\//,
-  /^src\/cli\/(container|demo|tools)\//,
+  /^src\/services\/(apply|backup|doctor|http|ldap|masking|search)\//,
+  /^src\/cli\/(container|kafka-scripts|node\/demo|odradek-commands)\//,
+  /^src\/cli\/frame\/(?!options\/|(failure|node-settings|running-node|start-arguments|terminal)\.ts)/,
   /^src\/(connect|streams|test-broker)\//,
   /^src\/sim\/microtasks\.ts$/,
 ];

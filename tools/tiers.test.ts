@@ -50,8 +50,8 @@ test("the tables of ARCHITECTURE.md have every tier and every folder of a tier, 
 });
 
 test("no command imports the list of commands, which would tie them all into one import circle", () => {
-  const importers = [...new Bun.Glob("src/cli/tools/**/*.ts").scanSync()].filter(
-    (file) => !file.endsWith(".test.ts") && /"\.[./]*registry\.ts"/.test(readFileSync(file, "utf8")),
+  const importers = [...new Bun.Glob("src/cli/**/*.ts").scanSync()].filter(
+    (file) => !file.endsWith(".test.ts") && /"\.[./]*command-list\.ts"/.test(readFileSync(file, "utf8")),
   );
-  expect(importers).toEqual(["src/cli/tools/frame/run.ts"]);
+  expect(importers).toEqual(["src/cli/run-command.ts"]);
 });

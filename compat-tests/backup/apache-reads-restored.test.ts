@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import * as batch from "../../protocol/records/batch.ts";
 import { forEachBatch, RecordCursor } from "../../protocol/records/cursor.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { succeeds } from "../../tests/backup/sites.ts";
 import { connect, newTopic, transactor, valuesOf } from "../../tests/backup/support.ts";
 import { startCluster } from "../lib/cluster.ts";

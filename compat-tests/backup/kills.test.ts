@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { listOffsets, offsetTimes } from "../../src/client/admin/leaders.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { isolateAws } from "../../src/common/runtime/testing/aws-environment.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { connect, newTopic, valuesOf } from "../../tests/backup/support.ts";
 import { type Broker, startOdradek } from "../lib/brokers.ts";
 import { startCluster } from "../lib/cluster.ts";

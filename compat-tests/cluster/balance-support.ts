@@ -1,6 +1,6 @@
 /** Runs the balancer's commands against a cluster of processes, and reads what they have done. */
 import { expect } from "bun:test";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import type { Cluster } from "../lib/cluster.ts";
 import { until } from "../lib/wait.ts";
 

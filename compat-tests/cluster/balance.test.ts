@@ -1,7 +1,7 @@
 /** The balancer with real processes: a broker that joins, a controller that is killed, and a voter that is removed. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
-import { startCommand } from "../../src/cli/tools/testing/run.ts";
+import { startCommand } from "../../src/cli/testing/run.ts";
 import { type Cluster, startCluster } from "../lib/cluster.ts";
 import { apacheAvailable } from "../lib/place.ts";
 import { until } from "../lib/wait.ts";

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { readdirSync, rmSync } from "node:fs";
 import { readStoredMetadata } from "../../src/broker/identity/repair/metadata-files.ts";
-import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand, startCommand } from "../../src/cli/testing/run.ts";
 import { BunDisk } from "../../src/common/runtime/disk/bun-disk.ts";
 import { createTopics, withAdmin } from "../lib/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../lib/cluster.ts";

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { propertiesOf } from "../../src/cli/nodes.ts";
+import { propertiesOf } from "../../src/cli/node/local-cluster/nodes.ts";
 import { freePorts } from "../lib/launch.ts";
 import { folder, root, temporary } from "../lib/place.ts";
 import { until } from "../lib/wait.ts";

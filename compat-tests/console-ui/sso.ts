@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { parsePropertiesFile } from "../../src/common/files/properties-file.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { startOdradek } from "../lib/brokers.ts";

@@ -4,7 +4,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { IncrementalAlterConfigs } from "../../protocol/generated/incremental-alter-configs.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { type Broker, startApache, startOdradek } from "../lib/brokers.ts";
 import { apacheAvailable, temporary } from "../lib/place.ts";

@@ -1,8 +1,8 @@
 /** Shared by the tests of the commands that produce and consume. */
 import { expect } from "bun:test";
 import { CreateTopics } from "../../protocol/generated/create-topics.ts";
-import { processIo } from "../../src/cli/tools/frame/process-io.ts";
-import { type Finished, type RunOptions, runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { processIo } from "../../src/cli/frame/process-io.ts";
+import { type Finished, type RunOptions, runCommand, startCommand } from "../../src/cli/testing/run.ts";
 import { Client } from "../../src/client/client.ts";
 import { ClientProperties } from "../../src/client/properties.ts";
 

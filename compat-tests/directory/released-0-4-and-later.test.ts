@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Kafka, logLevel } from "../../src/lib/client.ts";
 import { connect, newTopic, readPartition, transactor, valuesOf, write } from "../../tests/backup/support.ts";
 import { browse, ssoSettingsFor, startMockProvider } from "../../tests/http/mock-provider.ts";

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { temporary } from "../lib/place.ts";
 import { NSS_WRAPPER } from "../lib/proxies.ts";

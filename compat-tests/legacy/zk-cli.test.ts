@@ -1,7 +1,7 @@
 /** zkCli.sh against the real one, and `--zookeeper`, both on a real ZooKeeper. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
-import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand, startCommand } from "../../src/cli/testing/run.ts";
 import { type Broker, startOdradek } from "../lib/brokers.ts";
 import { java } from "../lib/java.ts";
 import { freePorts } from "../lib/launch.ts";

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { settingsHost } from "../../src/cli/settings.ts";
+import { settingsHost } from "../../src/cli/frame/node-settings.ts";
 import { parseJaasFile } from "../../src/common/config/jaas.ts";
 import { resolvePlaceholders } from "../../src/common/config/providers.ts";
 import { ConfigError } from "../../src/common/files/config-error.ts";

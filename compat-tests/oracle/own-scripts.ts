@@ -2,8 +2,8 @@
  * Odradek's own `kafka-NAME.sh` commands, for the comparisons with Apache's. They run in the test's process, so no JVM
  * is involved; `tests/package/scripts.test.ts` covers the launchers.
  */
-import { findTool } from "../../src/cli/tools/registry.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { findTool } from "../../src/cli/command-list.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import type { Finished } from "../lib/process.ts";
 import type { ScriptHost } from "../lib/script-host.ts";
 

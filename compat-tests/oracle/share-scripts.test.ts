@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { startApache, startOdradek } from "../lib/brokers.ts";
 import { RELEASE } from "../lib/java.ts";
 import { apacheAvailable } from "../lib/place.ts";

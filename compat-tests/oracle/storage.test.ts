@@ -10,7 +10,7 @@ import { METADATA_LOG, readBootstrap } from "../../src/broker/identity/format.ts
 import { DEFAULT_METADATA_VERSION, LATEST_METADATA_VERSION } from "../../src/broker/metadata/features.ts";
 import { writeRecord } from "../../src/broker/metadata/records/serde.ts";
 import { bootstrapSnapshotId, decodeSnapshot, snapshotFileName } from "../../src/broker/raft/driver/snapshot.ts";
-import { storage } from "../../src/cli/storage.ts";
+import { storage } from "../../src/cli/offline/storage/command.ts";
 import { machinePorts } from "../../src/common/runtime/ports.ts";
 import { startFormattedBy } from "../lib/brokers.ts";
 import { PREVIOUS_RELEASE } from "../lib/java.ts";

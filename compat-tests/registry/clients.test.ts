@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { startBroker, type TestBroker } from "../../src/test-broker/kit/index.ts";
 import { avro, registryAt } from "../../tests/registry/support.ts";
 import { available, cache } from "../lib/place.ts";

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { type Broker, startOdradek } from "../lib/brokers.ts";
 import { freePorts } from "../lib/launch.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { errorName } from "../../protocol/errors.ts";
 import { CreateTopics } from "../../protocol/generated/create-topics.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Client } from "../../src/client/client.ts";
 import { ClientProperties } from "../../src/client/properties.ts";
 import { lineLogger } from "../../src/common/runtime/logger.ts";

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inParallel } from "../../base/parallel.ts";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { alterOffsets } from "../../src/client/admin/groups.ts";
 import { listOffsets, offsetTimes } from "../../src/client/admin/leaders.ts";
 import { committedOffsetsOf } from "../../src/client/admin/many-groups.ts";

@@ -1,6 +1,6 @@
 /** The commonest old Compose file: the broker is Odradek's, and ZooKeeper stays Apache's. */
 import { expect, test } from "bun:test";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Machine } from "../../tests/classic/machine.ts";
 import { available, jars } from "../lib/place.ts";
 import { reservePort } from "../lib/ports.ts";

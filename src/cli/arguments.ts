@@ -2,9 +2,9 @@
 import type { Environment } from "../common/config/sources.ts";
 import { similar, withinOneTypo } from "../common/config/spelling.ts";
 import { type LogLevel, logLevels } from "../common/runtime/logger.ts";
-import { type Syntax, UsageError } from "./options/syntax.ts";
-import { optionValues } from "./options/values.ts";
-import { readWords } from "./options/words.ts";
+import { type Syntax, UsageError } from "./frame/options/syntax.ts";
+import { optionValues } from "./frame/options/values.ts";
+import { readWords } from "./frame/options/words.ts";
 
 export interface StartArguments {
   readonly command: "start";

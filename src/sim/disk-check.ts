@@ -1,7 +1,7 @@
 /** Checks of a node's files while it is down. */
 import * as batch from "../../protocol/records/batch.ts";
 import { forEachBatch } from "../../protocol/records/cursor.ts";
-import { verifyDirectory } from "../cli/verify.ts";
+import { verifyDirectory } from "../cli/offline/verify/command.ts";
 import { SimClock, WallClock } from "./clock.ts";
 import type { SimDisk } from "./disk.ts";
 import { ProcessDisk } from "./process-disk.ts";

@@ -8,7 +8,7 @@ import { temporary } from "../../compat-tests/lib/place.ts";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../protocol/acls.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
-import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand, startCommand } from "../../src/cli/testing/run.ts";
 import { createAcls, describeAcls } from "../../src/client/admin/acls.ts";
 import { alterOffsets, committedOffsets } from "../../src/client/admin/groups.ts";
 import { deleteRecords } from "../../src/client/admin/leaders.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { topic } from "../../compat-tests/deploy/apply/support.ts";
 import { temporary } from "../../compat-tests/lib/place.ts";
 import { InitProducerId } from "../../protocol/generated/init-producer-id.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { alterConfigs } from "../../src/client/admin/configs.ts";
 import { deleteRecords } from "../../src/client/admin/leaders.ts";
 import { deleteTopics, listTopics } from "../../src/client/admin/topics.ts";

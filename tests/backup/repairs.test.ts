@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporary } from "../../compat-tests/lib/place.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { alterOffsets, committedOffsets, deleteGroup } from "../../src/client/admin/groups.ts";
 import { deleteRecords } from "../../src/client/admin/leaders.ts";
 import { deleteTopics, listTopics } from "../../src/client/admin/topics.ts";

@@ -1,6 +1,6 @@
 /** Clusters in the test's process, and the commands that run against them. */
 import { expect } from "bun:test";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { startCluster } from "../http/support.ts";
 
 export const OTHER_ID = "AAAAAAAAQACAAAAAAAAAAQ";

@@ -2,7 +2,7 @@
 import * as batch from "../../protocol/records/batch.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
 import { forEachBatch } from "../../protocol/records/cursor.ts";
-import { processIo } from "../../src/cli/tools/frame/process-io.ts";
+import { processIo } from "../../src/cli/frame/process-io.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../src/client/admin/leaders.ts";
 import { createTopic, partitionsOf, topicMetadata } from "../../src/client/admin/topics.ts";
 import { Client } from "../../src/client/client.ts";

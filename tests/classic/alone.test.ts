@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { lineLogger } from "../../src/common/runtime/logger.ts";
 import { machinePorts } from "../../src/common/runtime/ports.ts";
 import { startZooKeeperServer } from "../../src/services/zookeeper/server/server.ts";

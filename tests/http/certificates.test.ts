@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporary } from "../../compat-tests/lib/place.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { startCluster, until } from "./support.ts";
 

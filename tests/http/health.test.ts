@@ -1,7 +1,7 @@
 /** `odradek doctor` and /api/v1/cluster agree on whether clients can use a cluster, and name the setting. */
 import { afterEach, expect, spyOn, test } from "bun:test";
 import { KafkaError } from "../../protocol/errors.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { alterConfigs } from "../../src/client/admin/configs.ts";
 import { alterReassignments } from "../../src/client/admin/replicas.ts";
 import { Client } from "../../src/client/client.ts";

@@ -4,7 +4,7 @@ import { temporary } from "../../compat-tests/lib/place.ts";
 import { parseStatic } from "../../src/broker/config/static.ts";
 import { atomicResult } from "../../src/broker/metadata/controller/result.ts";
 import { record } from "../../src/broker/metadata/records/record.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { lineLogger } from "../../src/common/runtime/logger.ts";
 import { machinePorts } from "../../src/common/runtime/ports.ts";
 import { startBroker } from "../../src/node/broker.ts";

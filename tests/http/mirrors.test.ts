@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { temporary } from "../../compat-tests/lib/place.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { AlterMirrors, DescribeMirrors, MirrorPeer } from "../../src/services/mirror/messages.ts";
 import { generateCertificates } from "../../src/test-broker/server/certificates.ts";
 import { basic, passwordOf, startCluster, until, withUsers } from "./support.ts";

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { AlterConfigs } from "../../protocol/generated/alter-configs.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { ClientProperties } from "../../src/client/properties.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
 import { ensureInternalTopic } from "../../src/connect/storage/create-topic.ts";

@@ -7,7 +7,7 @@ import { CreateTopics } from "../../protocol/generated/create-topics.ts";
 import { UnregisterBroker } from "../../protocol/generated/unregister-broker.ts";
 import { ownContext } from "../../src/broker/metadata/controller/channel.ts";
 import { supportedFeatures } from "../../src/broker/metadata/features.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { basic, startCluster, until } from "./support.ts";
 import { tokenIssuer } from "./tokens.ts";
 

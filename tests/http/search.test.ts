@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { join } from "node:path";
 import { buildBatch } from "../../protocol/records/builder.ts";
 import { Peers } from "../../src/broker/internode/peers.ts";
-import { startCommand } from "../../src/cli/tools/testing/run.ts";
+import { startCommand } from "../../src/cli/testing/run.ts";
 import { alterOffsets } from "../../src/client/admin/groups.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { BunWork } from "../../src/common/runtime/threads/bun-work.ts";

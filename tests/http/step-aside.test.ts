@@ -6,7 +6,7 @@ import { DiskError } from "../../base/ports.ts";
 import { temporary } from "../../compat-tests/lib/place.ts";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
 import { allWell, healthOf } from "../../src/broker/metadata/broker-health.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { alterConfigs } from "../../src/client/admin/configs.ts";
 import { alterReassignments } from "../../src/client/admin/replicas.ts";
 import { BunDisk } from "../../src/common/runtime/disk/bun-disk.ts";

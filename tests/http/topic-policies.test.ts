@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { Metadata } from "../../protocol/generated/metadata.ts";
-import { StartupApply } from "../../src/cli/tools/apply/startup.ts";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
+import { StartupApply } from "../../src/services/apply/startup.ts";
 import { startCluster, until } from "./support.ts";
 
 type Cluster = Awaited<ReturnType<typeof startCluster>>;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { topic, workspace } from "../../compat-tests/deploy/apply/support.ts";
-import { StartupApply } from "../../src/cli/tools/apply/startup.ts";
+import { StartupApply } from "../../src/services/apply/startup.ts";
 import { readSettings } from "../../src/services/backup/copy/cluster-state.ts";
 import { recordOf, write } from "../backup/support.ts";
 import { startCluster } from "../http/support.ts";

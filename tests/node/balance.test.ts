@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { isReassigning } from "../../src/broker/metadata/controller/reassignment-replicas.ts";
 import { configOf } from "../../src/broker/metadata/image.ts";
-import { runCommand, startCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand, startCommand } from "../../src/cli/testing/run.ts";
 import { alterReassignments } from "../../src/client/admin/replicas.ts";
 import { clientAccess } from "../../src/services/balancer/cluster/client-access.ts";
 import { configChange, writeConfigs } from "../../src/services/balancer/cluster/configs.ts";

@@ -1,8 +1,8 @@
 /** `odradek recover`, `odradek verify` and the directory reader, on what a power loss leaves of a node. */
 import { expect, test } from "bun:test";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
-import { recover } from "../../src/cli/recover.ts";
-import { verify } from "../../src/cli/verify.ts";
+import { recover } from "../../src/cli/offline/recover.ts";
+import { verify } from "../../src/cli/offline/verify/command.ts";
 import { openDataDirectory } from "../../src/lib/data-directory.ts";
 import { createTopic, produce } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";

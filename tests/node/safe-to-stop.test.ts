@@ -1,6 +1,6 @@
 /** `odradek brokers safe-to-stop` against three nodes in this process. */
 import { afterAll, expect, test } from "bun:test";
-import { runCommand } from "../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../src/cli/testing/run.ts";
 import { startCluster, until } from "../http/support.ts";
 
 const cluster = await startCluster(3, { "odradek.http.listener": "", "min.insync.replicas": "2" });

@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
 import type { MemoryDisk } from "../../base/testing/memory-disk.ts";
 import { DeleteTopics } from "../../protocol/generated/delete-topics.ts";
-import { verify } from "../../src/cli/verify.ts";
-import { progressBar } from "../../src/cli/verify-report.ts";
+import { verify } from "../../src/cli/offline/verify/command.ts";
+import { progressBar } from "../../src/cli/offline/verify/report.ts";
 import { createTopic, produce } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
 

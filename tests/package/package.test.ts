@@ -99,10 +99,10 @@ test.each(["main.js", "start.js"])("%s has bytecode, and does not name the direc
 });
 
 test("the broker's bundle leaves out the tools, and the other one runs them", () => {
-  const modules = readFileSync(join(installed, "dist", "start.js"), "utf8").match(/^\/\/ src\/cli\/tools\/.*/gm);
-  expect(modules).toContain("// src/cli/tools/registry.ts");
-  expect(modules).not.toContain("// src/cli/tools/frame/run.ts");
-  expect(modules).not.toContain("// src/cli/tools/topics.ts");
+  const modules = readFileSync(join(installed, "dist", "start.js"), "utf8").match(/^\/\/ src\/cli\/.*/gm);
+  expect(modules).toContain("// src/cli/command-list.ts");
+  expect(modules).not.toContain("// src/cli/run-command.ts");
+  expect(modules).not.toContain("// src/cli/kafka-scripts/topics/command.ts");
   const list = ["topics", "--bootstrap-server", `localhost:${portOf(summary)}`, "--list"];
   expect(run(consumer, "node_modules/.bin/odradek", ...list).trim()).toBe("");
 });

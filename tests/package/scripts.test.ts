@@ -20,9 +20,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RELEASE } from "../../compat-tests/lib/java.ts";
 import { reservePort } from "../../compat-tests/lib/ports.ts";
-import { scriptNames } from "../../src/cli/tools/common/script-names.ts";
-import { tools as registry } from "../../src/cli/tools/registry.ts";
-import { parsePs, serversAmong } from "../../src/cli/tools/server-stop/processes.ts";
+import { tools as registry } from "../../src/cli/command-list.ts";
+import { parsePs, serversAmong } from "../../src/cli/kafka-scripts/server-stop/processes.ts";
+import { scriptNames } from "../../src/cli/odradek-commands/common/script-names.ts";
 import { acceptsConnections, freePorts, portOf, untilReady } from "./support/launched.ts";
 
 const root = join(import.meta.dir, "../..");

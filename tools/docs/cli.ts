@@ -1,9 +1,9 @@
 /** docs/generated/cli.md: the commands and their flags, from their declarations. */
 
-import { describeOption, flagSyntax } from "../../src/cli/tools/frame/help.ts";
-import type { OptionSpecs, Tool, ToolGroup } from "../../src/cli/tools/frame/tool.ts";
-import { leftOutEverywhere, type ToolEntry } from "../../src/cli/tools/frame/tool.ts";
-import { tools } from "../../src/cli/tools/registry.ts";
+import { tools } from "../../src/cli/command-list.ts";
+import { describeOption, flagSyntax } from "../../src/cli/frame/help.ts";
+import type { OptionSpecs, Tool, ToolGroup } from "../../src/cli/frame/tool.ts";
+import { leftOutEverywhere, type ToolEntry } from "../../src/cli/frame/tool.ts";
 import { code, page, table } from "./markdown.ts";
 
 const commands = await Promise.all(

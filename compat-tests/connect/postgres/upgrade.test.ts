@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { eachCase } from "../../../base/testing/long.ts";
-import { runCommand } from "../../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../../src/cli/testing/run.ts";
 import { connect, valuesOf } from "../../../tests/backup/support.ts";
 import { startOdradek } from "../../lib/brokers.ts";
 import { startConnectWorker } from "../../lib/connect-worker.ts";

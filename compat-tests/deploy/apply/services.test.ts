@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../../src/cli/tools/testing/run.ts";
+import { runCommand } from "../../../src/cli/testing/run.ts";
 import { formatJaas } from "../../../src/common/config/jaas.ts";
 import { startBroker, type TestBroker } from "../../../src/test-broker/kit/index.ts";
 import { type ConnectWorker, startConnectWorker } from "../../lib/connect-worker.ts";

@@ -1,7 +1,7 @@
 /** Runs commands in the test's process, in a directory that has the sample's password. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type RunOptions, runCommand } from "../../../src/cli/tools/testing/run.ts";
+import { type RunOptions, runCommand } from "../../../src/cli/testing/run.ts";
 import { folder, temporary } from "../../lib/place.ts";
 
 export const AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";

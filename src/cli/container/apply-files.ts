@@ -3,8 +3,8 @@ import type { Cancel, Ports } from "../../../base/ports.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
-import { sentenceOf } from "../failure.ts";
-import { StartupApply, type StartupFiles } from "../tools/apply/startup.ts";
+import { StartupApply, type StartupFiles } from "../../services/apply/startup.ts";
+import { sentenceOf } from "../frame/failure.ts";
 import type { ContainerHost } from "./host.ts";
 
 const RETRY_MS = 2_000;

@@ -10,7 +10,7 @@ import { systemProperties } from "../../common/config/jvm-flags.ts";
 import type { Environment } from "../../common/config/sources.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
 import { absolutePath } from "../../common/files/paths.ts";
-import type { StartupFiles } from "../tools/apply/startup.ts";
+import type { StartupFiles } from "../../services/apply/startup.ts";
 import { applyBitnami, type ScramUser, takeBitnami } from "./bitnami.ts";
 import { bitnamiSource } from "./bitnami-paths.ts";
 import { takeTopics } from "./create-topics.ts";

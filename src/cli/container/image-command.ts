@@ -3,13 +3,13 @@ import { defaultsWithoutFile, type Setting } from "../../broker/config/static.ts
 import { ConfigError } from "../../common/files/config-error.ts";
 import { absolutePath } from "../../common/files/paths.ts";
 import { parseProperties } from "../../common/files/properties.ts";
-import type { FormatOptions } from "../storage/arguments.ts";
+import type { FormatOptions } from "../offline/storage/arguments.ts";
 import { scramArgument } from "./bitnami.ts";
 import { type Container, readContainer } from "./environment.ts";
 import type { ContainerHost } from "./host.ts";
 import type { Outcome, ProgramParts } from "./programs.ts";
-import { serviceOf } from "./services/detect.ts";
-import { ownNameFinder } from "./services/names.ts";
+import { serviceOf } from "./stand-ins/detect.ts";
+import { ownNameFinder } from "./stand-ins/names.ts";
 import { IMAGE_DATA_DIRECTORY } from "./volumes.ts";
 import { checkUnreadFile, editsOf, isWritten, writeConfig } from "./written-config.ts";
 

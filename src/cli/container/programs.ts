@@ -3,8 +3,8 @@
  * for those scripts only, so the help does not list them.
  */
 import { environment } from "../../common/runtime/process-inputs.ts";
-import { sentenceOf } from "../failure.ts";
-import type { Terminal } from "../start.ts";
+import { sentenceOf } from "../frame/failure.ts";
+import type { Terminal } from "../node/start.ts";
 import type { ContainerHost } from "./host.ts";
 
 /** An exit code, or the arguments of the `odradek` command that this process goes on with. */
@@ -23,7 +23,7 @@ const programs: Readonly<Record<string, () => Promise<Program>>> = {
   cub: async () => (await import("./readiness.ts")).readiness,
   dub: async () => (await import("./readiness.ts")).readiness,
   ub: async () => (await import("./readiness.ts")).readiness,
-  "confluent-hub": async () => (await import("./services/confluent-hub.ts")).confluentHub,
+  "confluent-hub": async () => (await import("./stand-ins/confluent-hub.ts")).confluentHub,
 };
 
 export async function runProgram([name = "", ...args]: readonly string[], terminal: Terminal): Promise<Outcome> {
@@ -34,7 +34,7 @@ export async function runProgram([name = "", ...args]: readonly string[], termin
   }
   const [program, { settingsHost }, { machinePorts }, { lineLogger }] = await Promise.all([
     load(),
-    import("../settings.ts"),
+    import("../frame/node-settings.ts"),
     import("../../common/runtime/ports.ts"),
     import("../../common/runtime/logger.ts"),
   ]);

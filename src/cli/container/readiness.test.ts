@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { processIo } from "../tools/frame/process-io.ts";
+import { processIo } from "../frame/process-io.ts";
 import { runCheck } from "./readiness.ts";
 
 async function check(line, env = {}) {

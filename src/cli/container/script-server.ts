@@ -1,7 +1,7 @@
 /** A server that is one of the commands, such as connect-distributed.sh, when a script of the image starts it. */
 import type { Cancel } from "../../../base/ports.ts";
 import { lineLogger } from "../../common/runtime/logger.ts";
-import type { ToolIo } from "../tools/frame/io.ts";
+import type { ToolIo } from "../frame/io.ts";
 import { reportHealth } from "./health.ts";
 import { dropPrivileges } from "./privileges.ts";
 import { namedFiles } from "./readable.ts";

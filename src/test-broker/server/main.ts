@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stackOf } from "../../../base/stack.ts";
 import type { TestArguments } from "../../cli/arguments.ts";
-import { sentenceOf } from "../../cli/failure.ts";
-import { settingsHost } from "../../cli/settings.ts";
-import type { Terminal } from "../../cli/start.ts";
-import type { StartupApply } from "../../cli/tools/apply/startup.ts";
+import { sentenceOf } from "../../cli/frame/failure.ts";
+import { settingsHost } from "../../cli/frame/node-settings.ts";
+import type { Terminal } from "../../cli/node/start.ts";
 import { parseOverride } from "../../common/files/properties.ts";
 import { BunDisk } from "../../common/runtime/disk/bun-disk.ts";
+import type { StartupApply } from "../../services/apply/startup.ts";
 import type { BrokerInfo } from "../kit/types.ts";
 import { actionsOf } from "./actions.ts";
 import { TestCluster } from "./cluster.ts";
@@ -87,7 +87,7 @@ async function start(
 /** @throws ConfigError */
 async function filesOf(options: Options, workingDirectory: string, warnings: string[]): Promise<StartupApply | null> {
   if (options.apply === undefined) return null;
-  const { StartupApply } = await import("../../cli/tools/apply/startup.ts");
+  const { StartupApply } = await import("../../services/apply/startup.ts");
   return new StartupApply({
     paths: [options.apply].flat(),
     secretsDirectory: options.applySecrets,

@@ -9,7 +9,7 @@ import {
   producerId,
   sizeBytes,
 } from "../../../protocol/records/batch.ts";
-import { verifyDirectory } from "../../../src/cli/verify.ts";
+import { verifyDirectory } from "../../../src/cli/offline/verify/command.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
 import { diskWith, flipped, type Image, sameBytes } from "../../../storage/testing/images.ts";

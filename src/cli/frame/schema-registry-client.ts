@@ -1,0 +1,61 @@
+/** The schema registry client of a command, from the properties that Confluent's clients take. */
+import { ClientProperties } from "../../client/properties.ts";
+import {
+  RegistryClient,
+  type RegistryClientOptions,
+  RegistryRequestError,
+} from "../../common/schemas/codec/registry-client.ts";
+import type { ToolContext } from "./context.ts";
+import { CommandFailed, ToolError } from "./tool.ts";
+
+const PREFIX = "schema.registry.";
+/** Confluent's default, and then the gateway of a node that was started without a file. */
+const DEFAULT_URLS = "http://localhost:8081,http://localhost:8092";
+
+/** Each property may also have the prefix `schema.registry.`, which the `ssl.*` ones must. @throws ToolError */
+export async function registryClientOf(
+  properties: ReadonlyMap<string, string>,
+  context: ToolContext,
+): Promise<RegistryClient> {
+  const setting = (name: string): string | undefined => properties.get(PREFIX + name) ?? properties.get(name);
+  const url = properties.get(`${PREFIX}url`) ?? DEFAULT_URLS;
+  requireOneOf("basic.auth.credentials.source", setting, ["URL", "USER_INFO"]);
+  requireOneOf("bearer.auth.credentials.source", setting, ["STATIC_TOKEN"]);
+  const tls = /https:/i.test(url) ? await tlsOptionsOf(properties, context) : undefined;
+  try {
+    return new RegistryClient({
+      url,
+      userInfo: setting("basic.auth.user.info"),
+      token: setting("bearer.auth.token"),
+      tls,
+    });
+  } catch (cause) {
+    throw cause instanceof RegistryRequestError ? new ToolError(cause.message, { cause }) : cause;
+  }
+}
+
+/** For a `catch`: a registry's error is printed as one sentence. */
+export function asCommandFailure(cause: unknown): never {
+  throw cause instanceof RegistryRequestError ? new CommandFailed(cause.message, { cause }) : cause;
+}
+
+function requireOneOf(name: string, setting: (name: string) => string | undefined, values: readonly string[]): void {
+  const value = setting(name);
+  if (value === undefined || values.includes(value)) return;
+  throw new ToolError(`${name}=${value} is not supported; use ${values.join(" or ")}.`);
+}
+
+async function tlsOptionsOf(
+  properties: ReadonlyMap<string, string>,
+  context: ToolContext,
+): Promise<RegistryClientOptions["tls"]> {
+  const { clientTls } = await import("../../client/security.ts");
+  const own = [...properties].filter(([name]) => name.startsWith(`${PREFIX}ssl.`));
+  const settings = new ClientProperties(own.map(([name, value]) => [name.slice(PREFIX.length), value]));
+  const { trusted, identity, checksHost } = await clientTls(settings, (path) => context.readFile(path));
+  return {
+    ...(trusted !== null && { ca: trusted }),
+    ...(identity !== null && { key: identity.key, cert: identity.certificates }),
+    ...(!checksHost && { checkServerIdentity: () => undefined }),
+  };
+}

@@ -1,0 +1,22 @@
+/** The topic patterns of Kafka's tools: Java regular expressions that must match the whole name. */
+import { wholeJavaPattern } from "../../../../base/java-pattern.ts";
+import { CommandFailed } from "../../frame/tool.ts";
+
+/** As `--topic` of the admin tools reads it: a comma means "or", and spaces and outer quotes are dropped. */
+export function topicPattern(text: string): RegExp {
+  return javaPattern(
+    text
+      .replaceAll(",", "|")
+      .replace(/\s/g, "")
+      .replace(/^["']+|["']+$/g, ""),
+  );
+}
+
+/** @throws CommandFailed */
+export function javaPattern(java: string): RegExp {
+  try {
+    return wholeJavaPattern(java);
+  } catch (cause) {
+    throw new CommandFailed(`${java} is an invalid regex.`, { cause });
+  }
+}

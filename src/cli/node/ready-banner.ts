@@ -1,0 +1,79 @@
+/** The ready banner: the addresses of the node, its data directories, and a command to try it. */
+import { type Endpoint, isLoopback } from "../../common/config/endpoints.ts";
+import { shellWord } from "../frame/program-name.ts";
+
+export interface StartFacts {
+  readonly version: string;
+  readonly nodeId: number;
+  readonly clusterId: string;
+  readonly formatted: boolean;
+  /** A node that is only a controller has no broker listeners. */
+  readonly listeners: { readonly broker: readonly Listening[]; readonly controller: readonly Listening[] };
+  readonly logDirs: readonly string[];
+  readonly httpUrl?: string;
+  /** Of `odradek.schema.registry.listener`. */
+  readonly schemaRegistryUrl?: string;
+  readonly metricsUrl?: string;
+  readonly zooKeeper?: Listening;
+  /** False: bun:ffi did not load. */
+  readonly mapped: boolean;
+  readonly readyMs: number;
+  /** What a shell in the working directory needs in front of a command's name. */
+  readonly program: string;
+  /** `auto.create.topics.enable` */
+  readonly createsTopics: boolean;
+}
+
+export interface Listening {
+  readonly name: string;
+  /** As advertised. */
+  readonly host: string;
+  readonly port: number;
+  /** Kafka's id; 0, which is PLAINTEXT, where it is not given. */
+  readonly securityProtocol?: number;
+}
+
+export function startBlock(facts: StartFacts): string {
+  const { version, nodeId, clusterId, formatted, listeners, logDirs } = facts;
+  const addresses = [
+    ...(facts.zooKeeper === undefined ? [] : [facts.zooKeeper]),
+    ...listeners.broker,
+    ...listeners.controller,
+  ];
+  const rows: [label: string, text: string][] = [
+    ...addresses.map((each): [string, string] => [each.name, addressOf(each)]),
+    ["data", `${logDirs.join(", ")}${formatted ? " (new)" : ""}`],
+  ];
+  if (facts.httpUrl !== undefined) rows.push([listeners.broker.length > 0 ? "console" : "http", facts.httpUrl]);
+  if (facts.schemaRegistryUrl !== undefined) rows.push(["registry", facts.schemaRegistryUrl]);
+  if (facts.metricsUrl !== undefined) rows.push(["metrics", facts.metricsUrl]);
+  if (!facts.mapped)
+    rows.push(["note", "bun:ffi is unavailable: files are not memory-mapped, and log directories are not locked"]);
+  const first = listeners.broker.find(isPlaintext) ?? listeners.broker[0];
+  if (first !== undefined) rows.push(["try it", commandToTry(first, facts)]);
+  const width = Math.max(...rows.map(([label]) => label.length));
+  const ready = `${Math.round(facts.readyMs)} ms`;
+  const head = `Odradek ${version} is ready: node ${nodeId} of cluster ${clusterId}, after ${ready}`;
+  return `${[head, ...rows.map(([label, text]) => `  ${label.padEnd(width)}  ${text}`)].join("\n")}\n`;
+}
+
+function isPlaintext({ securityProtocol = 0 }: Listening): boolean {
+  return securityProtocol === 0;
+}
+
+function commandToTry(listener: Listening, { program, createsTopics }: StartFacts): string {
+  const to = `--bootstrap-server ${shellWord(addressOf(listener))}`;
+  const login = isPlaintext(listener) ? "" : " --command-config FILE   # a client's TLS and SASL settings";
+  return createsTopics
+    ? `${program} console-producer ${to} --topic hello${login}`
+    : `${program} topics ${to} --create --topic hello${login}`;
+}
+
+/** PLAINTEXT listeners that other machines can reach. */
+export function openListeners(listeners: readonly Endpoint[]): readonly Endpoint[] {
+  return listeners.filter(({ protocol, host }) => protocol === "PLAINTEXT" && !isLoopback(host));
+}
+
+function addressOf({ host, port }: Listening): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}

@@ -1,0 +1,175 @@
+/** `odradek backup`: copies a running cluster to S3 or a directory, and lists and verifies the backups there. */
+
+import { StoreError } from "../../../../base/object-store.ts";
+import type { Address } from "../../../../base/ports.ts";
+import { ownerOf } from "../../../broker/config/own-topics.ts";
+import type { SocketClient } from "../../../client/client.ts";
+import { parseMetricsListener } from "../../../common/config/endpoints.ts";
+import type { Archive } from "../../../services/backup/archive/archive.ts";
+import { type Manifest, timeText } from "../../../services/backup/archive/format.ts";
+import { inspectArchive, type Verification } from "../../../services/backup/archive/inspect.ts";
+import { applyKeep } from "../../../services/backup/archive/prune.ts";
+import { backUp } from "../../../services/backup/copy/backup.ts";
+import { repairSegment } from "../../../services/backup/copy/repair.ts";
+import { bytesText, counted } from "../../../services/balancer/wording.ts";
+import type { ToolContext } from "../../frame/context.ts";
+import { CommandFailed, connectionOptions, jsonOption, type OptionValues, ToolError, tool } from "../../frame/tool.ts";
+import {
+  excludeOption,
+  newTransfer,
+  patternOf,
+  printable,
+  reportProblems,
+  throttleOption,
+  withArchive,
+} from "./common.ts";
+
+const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+/** A timer cannot wait much longer. */
+const INTERVAL_MS_MAX = 7 * 86_400_000;
+
+const options = {
+  ...connectionOptions,
+  to: { value: "url", conflicts: ["from"], help: "Back up to s3://bucket/prefix or a directory." },
+  topics: { value: "regex", needs: ["to"], help: "Only these topics, and _schemas. Default: all." },
+  exclude: { ...excludeOption.exclude, needs: ["to"] },
+  keep: {
+    value: "duration",
+    needs: ["to"],
+    help: "Remove what is not needed to restore this far back, such as 30d or 12h.",
+  },
+  "broker-settings": { needs: ["to"], help: "Also the dynamic settings of brokers, groups and client metrics." },
+  users: { needs: ["to"], help: "Also the names of the SCRAM users." },
+  credentials: { needs: ["users"], help: "Also the keys that stand for their passwords. Needs a super user." },
+  "accept-loss": {
+    needs: ["to"],
+    conflicts: ["follow"],
+    help: "The cluster is meant to have lost all its topics: let --keep remove their last backup in time.",
+  },
+  "single-writer": {
+    help: "For an S3 server without If-None-Match. No other process may write to the location meanwhile.",
+  },
+  follow: { needs: ["to"], help: "Back up again and again, until stopped." },
+  interval: { value: "duration", needs: ["follow"], help: "The time from one backup to the next. Default: 5m." },
+  "metrics-listener": { value: "host:port", needs: ["follow"], help: "Serve Prometheus metrics at /metrics." },
+  from: { value: "url", help: "The location to list or verify." },
+  list: { needs: ["from"], help: "List the backups." },
+  verify: { needs: ["from"], help: "Read every object, and name those that are missing or corrupt." },
+  repair: { needs: ["verify"], help: "Copy those again from the cluster, if it still has them." },
+  ...throttleOption,
+  ...jsonOption("list", "verify"),
+} as const;
+
+type Options = OptionValues<typeof options>;
+
+function durationMs(flag: string, text: string): number {
+  const [, count, unit = ""] = /^([1-9]\d{0,5})([smhd])$/.exec(text) ?? [];
+  if (count === undefined) throw new ToolError(`--${flag} takes a duration such as 90s, 5m, 12h or 30d.`);
+  return Number(count) * (UNITS_MS[unit] as number);
+}
+
+function listenerOf(text: string | undefined): Address | null {
+  try {
+    return text === undefined ? null : parseMetricsListener(text);
+  } catch (cause) {
+    throw new ToolError("--metrics-listener takes host:port, such as 127.0.0.1:9405.", { cause });
+  }
+}
+
+const CLIENT_DEFAULTS = { defaults: [["client.id", "odradek-backup"]] } as const;
+
+async function write(given: Options, context: ToolContext, archive: Archive): Promise<number> {
+  const topics = patternOf("topics", given.topics);
+  const exclude = patternOf("exclude", given.exclude);
+  const keepMs = given.keep === undefined ? null : durationMs("keep", given.keep);
+  const intervalMs = durationMs("interval", given.interval ?? "5m");
+  if (intervalMs > INTERVAL_MS_MAX) throw new ToolError("--interval should be at most 7d.");
+  const metricsListener = listenerOf(given["metrics-listener"]);
+  const connect = (): Promise<SocketClient> => context.connect(given, CLIENT_DEFAULTS);
+  let hasNotedSecrets = false;
+  const run = async (
+    client: SocketClient,
+    committed?: (manifest: Manifest, copiedBytes: number) => void,
+  ): Promise<number> => {
+    const transfer = newTransfer("Backing up", given.throttle, context);
+    const removeOld = async (): Promise<void> => {
+      const removed = keepMs === null ? 0 : await applyKeep(archive, keepMs, transfer);
+      if (removed > 0) context.print(`Removed ${counted(removed, "old backup")}.`);
+    };
+    let isOwnLocation = false;
+    const onParent = (): void => {
+      isOwnLocation = true;
+    };
+    const acceptsLoss = given["accept-loss"];
+    const settings = { client, archive, transfer, topics, exclude, keepMs, acceptsLoss, onParent };
+    const users = given.credentials ? "credentials" : given.users ? "names" : null;
+    const manifest = await backUp({ ...settings, users, hasDynamicSettings: given["broker-settings"] }).catch(
+      async (failure) => {
+        // The location may be full, and a shorter --keep is the only safe way to free it.
+        if (failure instanceof StoreError && isOwnLocation) await removeOld().catch(() => {});
+        throw failure;
+      },
+    );
+    committed?.(manifest, transfer.sizeBytes);
+    const contents = `${counted(manifest.topics.length, "topic")} and ${counted(manifest.groups.length, "group")}`;
+    context.print(`Backed up ${contents} as of ${timeText(manifest.timeMs)}; copied ${bytesText(transfer.sizeBytes)}.`);
+    const secret = manifest.topics.filter(
+      ({ name, settings }) => ownerOf(name, new Map(Object.entries(settings))) === "connect",
+    );
+    if (secret.length > 0 && !hasNotedSecrets) {
+      hasNotedSecrets = true;
+      const names = printable(secret.map(({ name }) => name).join(", "));
+      context.printError(
+        `Note: this backup has Connect's topics (${names}), and with them the connectors' passwords in the clear. Keep its location private, or leave them out with --exclude.`,
+      );
+    }
+    const exitCode = reportProblems(manifest.problems, context);
+    await removeOld();
+    return exitCode;
+  };
+  if (!given.follow) return run(await connect());
+  return (await import("./follow.ts")).follow({ connect, archive, intervalMs, metricsListener, run }, context);
+}
+
+async function inspect(given: Options, context: ToolContext, archive: Archive): Promise<number> {
+  const transfer = newTransfer("Verifying", given.throttle, context);
+  let verification: Verification = { transfer, clock: context.io.ports.clock };
+  if (given.repair) {
+    const source = { client: await context.connect(given, CLIENT_DEFAULTS), archive, transfer };
+    verification = { ...verification, repair: (place, segment) => repairSegment(source, place, segment) };
+  }
+  const inspection = await inspectArchive(archive, given.verify ? verification : undefined);
+  const { backups, damage } = inspection;
+  if (backups.length === 0 && damage.length === 0) throw new CommandFailed("This location has no complete backup.");
+  if (given.json) context.printJson(inspection);
+  else if (given.list) {
+    const line = (time: string, ...cells: unknown[]): string =>
+      time.padEnd(24) + cells.map((each) => String(each).padStart(10)).join("");
+    context.print(line("TIME", "TOPICS", "GROUPS", "SIZE"));
+    for (const { time, topics, groups, sizeBytes, problems } of backups) {
+      context.print(line(time, topics, groups, bytesText(sizeBytes)));
+      for (const problem of problems) context.print(`  ${printable(problem)}`);
+    }
+  } else if (damage.length === 0) {
+    context.print(
+      `Verified ${counted(backups.length, "backup")}: all ${bytesText(transfer.sizeBytes)} of records are intact.`,
+    );
+  }
+  for (const message of damage) context.printError(`Error: ${printable(message)}`);
+  if (damage.length === 0) return 0;
+  context.printError(
+    given.repair
+      ? "These objects cannot be repaired. The next backup copies what it needs again; a restore of an earlier one can --skip a segment."
+      : "To copy again what the cluster still has, run: odradek backup --verify --repair",
+  );
+  return 1;
+}
+
+export const command = tool({
+  options,
+  actions: ["to", "list", "verify"],
+  run: (given, context) =>
+    given.to === undefined
+      ? withArchive("from", given.from as string, given, context, (archive) => inspect(given, context, archive))
+      : withArchive("to", given.to, given, context, (archive) => write(given, context, archive)),
+});

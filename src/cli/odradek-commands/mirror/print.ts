@@ -1,0 +1,124 @@
+/** The text output of `odradek mirror`. */
+import type { MirrorDescription, Promotion, TopicDescription } from "../../../services/mirror/types.ts";
+import { formatTable, plural } from "../../frame/text.ts";
+
+function table<Row>(
+  rows: readonly Row[],
+  columns: Readonly<Record<string, (row: Row) => string | number | null>>,
+): string[] {
+  const specs = Object.entries(columns).map(([title, cell]) => ({
+    title,
+    cell,
+    width: title.length,
+    grows: true as const,
+  }));
+  return formatTable(specs, rows, "  ").map((line) => line.trimEnd());
+}
+
+const copied = ({ topics }: MirrorDescription): TopicDescription[] =>
+  topics.filter(({ state }) => state !== "promoted");
+
+function combined(values: readonly (number | null)[], combine: (a: number, b: number) => number): number | null {
+  return values.reduce((a, b) => (a === null || b === null ? null : combine(a, b)), 0);
+}
+
+export function listLines(mirrors: readonly MirrorDescription[]): string[] {
+  if (mirrors.length === 0) return ["This cluster has no mirrors."];
+  return table(mirrors, {
+    MIRROR: ({ name }) => name,
+    STATE: ({ state }) => state,
+    SOURCE: ({ bootstrapServers }) => bootstrapServers,
+    TOPICS: ({ topics }) => topics.length,
+    "NOT-COPYING": (mirror) => copied(mirror).filter(({ state }) => state !== "copying").length,
+    "LAG-RECORDS": (mirror) =>
+      combined(
+        copied(mirror).map(({ lagRecords }) => lagRecords),
+        (a, b) => a + b,
+      ),
+    "LAG-SECONDS": (mirror) =>
+      combined(
+        copied(mirror).map(({ lagSeconds }) => lagSeconds),
+        Math.max,
+      ),
+  });
+}
+
+function problemLines(mirror: string, { topic, pause, error, partitions }: TopicDescription): string[] {
+  const lines = error === null ? [] : [`ERROR ${topic}: ${error}`];
+  for (const { partition, missedRecords } of partitions.filter((each) => each.missedRecords > 0)) {
+    lines.push(
+      `MISSED ${topic}-${partition}: the source deleted ${missedRecords} record${plural(missedRecords)} before the copy got there.`,
+    );
+  }
+  if (pause === null || pause.reason === "operator") return lines;
+  const lost = pause.partitions.filter(({ losesFrom, losesTo }) => losesTo > losesFrom);
+  const action = pause.partitions.some(({ recopies }) => recopies) ? "copies the topic again" : "continues";
+  const resume = `odradek mirror resume ${mirror} --topics '${topic.replaceAll(".", "\\.")}'`;
+  return [
+    ...lines,
+    `PAUSED ${topic} (${pause.reason}). ${pause.message}`,
+    `  ${resume} --truncate ${action}, and removes ${lost.length === 0 ? "no records." : "from this cluster:"}`,
+    ...lost.map(
+      ({ partition, losesFrom, losesTo }) => `    partition ${partition}: offsets ${losesFrom} to ${losesTo - 1}`,
+    ),
+    ...(pause.reason === "expired" ? [`  ${resume} --force keeps them; deleted keys may then remain here.`] : []),
+  ];
+}
+
+export function descriptionLines(mirror: MirrorDescription): string[] {
+  const { name, state, bootstrapServers, sourceClusterId, settings, topics } = mirror;
+  const throttle = settings.throttle === 0 ? "none" : `${settings.throttle} bytes/s per broker`;
+  const extras = [
+    settings.users && "  Users: copied",
+    settings.quotas && "  Quotas: copied",
+    settings.onGap === "pause" && "  On a gap: pause",
+  ];
+  const problems = [
+    ...mirror.errors.map((error) => `ERROR ${error}`),
+    ...mirror.warnings.map((warning) => `WARN ${warning}`),
+    ...topics.flatMap((topic) => problemLines(name, topic)),
+  ];
+  const rows = table(topics, {
+    TOPIC: ({ topic }) => topic,
+    STATE: (topic) => topic.state,
+    PARTITIONS: ({ partitions }) => partitions.length || null,
+    "LAG-RECORDS": ({ lagRecords }) => lagRecords,
+    "LAG-SECONDS": ({ lagSeconds }) => lagSeconds,
+  });
+  return [
+    `Mirror ${name} is ${state}. Source: ${bootstrapServers} (cluster ${sourceClusterId})`,
+    `Topics: ${settings.topics}  Groups: ${settings.groups}  ACLs: ${settings.acls ? "copied" : "not copied"}  Throttle: ${throttle}${extras.filter(Boolean).join("")}`,
+    ...(topics.length === 0 ? [] : ["", ...rows]),
+    ...(problems.length === 0 ? [] : ["", ...problems]),
+  ];
+}
+
+export function promotionLines(
+  { name, topics, warnings }: Promotion,
+  action: "switch" | "promote" | "failover" | "delete",
+): string[] {
+  if (topics.length === 0 && action === "delete") return [];
+  const rows = table(topics, {
+    TOPIC: ({ topic }) => topic,
+    "MISSING-RECORDS": ({ missingRecords }) => missingRecords ?? "unknown",
+    "ABORTED-TRANSACTIONS": ({ abortedTransactions }) => abortedTransactions,
+    "SOURCE-LAST-SEEN": ({ sourceSeenMs }) => (sourceSeenMs === null ? "never" : new Date(sourceSeenMs).toISOString()),
+  });
+  const missing = topics.flatMap(({ topic, partitions }) =>
+    partitions.flatMap(({ partition, endOffset, sourceEndOffset }) =>
+      sourceEndOffset !== null && sourceEndOffset > endOffset
+        ? `MISSING ${topic}-${partition}: offsets ${endOffset} to ${sourceEndOffset - 1}`
+        : [],
+    ),
+  );
+  const later = action === "promote" ? "" : " What the source accepted after it was last seen is missing too.";
+  const mirroredBack = `The old one is read-only, and its mirror ${name} copies from here.`;
+  return [
+    ...(topics.length === 0 ? [] : [...rows, ""]),
+    ...missing,
+    ...warnings.map((warning) => `WARN ${warning}`),
+    action === "switch"
+      ? `This cluster is the primary.${warnings.length === 0 ? ` ${mirroredBack}` : ""}`
+      : `Made ${topics.length} topic${plural(topics.length)} writable.${later}`,
+  ];
+}

@@ -1,0 +1,116 @@
+/** `odradek reread`: asks a change capture source to read tables again, through a Connect worker's REST API. */
+import { randomUUID } from "node:crypto";
+import { messageOf } from "../../../base/message-of.ts";
+import type { TableState } from "../../connect/api/table-state.ts";
+import { REREAD_REQUEST } from "../../connect/connectors/sink-support/readings.ts";
+import type { ToolContext } from "../frame/context.ts";
+import { CommandFailed, ToolError, tool } from "../frame/tool.ts";
+
+const DEFAULT_URL = "http://localhost:8083";
+const TIMEOUT_MS = 90_000;
+const SOURCE_CLASS = /(^|\.)(Postgres|MySql|MariaDb)(Connector)?$/;
+
+export interface WorkerAddress {
+  /** It may have `user:password@`. */
+  readonly url: string;
+  /** Without it, the source whose `topic.prefix` the topic has. */
+  readonly connector?: string | undefined;
+}
+
+type Connectors = Record<string, { readonly info?: { readonly config?: Readonly<Record<string, string>> } }>;
+
+function userInfoOf({ username, password }: URL): string {
+  try {
+    return decodeURIComponent(`${username}:${password}`);
+  } catch {
+    throw new ToolError(
+      "The user or password in the worker's URL has a % that starts no valid escape. Write it as %25.",
+    );
+  }
+}
+
+async function call(address: string, method: string, path: string, body?: unknown): Promise<unknown> {
+  const url = /^https?:\/\//i.test(address) ? URL.parse(address.replace(/\/*$/, path)) : null;
+  if (url === null) throw new ToolError("The worker's URL must have the form http://HOST:PORT or https://HOST:PORT.");
+  const userInfo = url.username && userInfoOf(url);
+  [url.username, url.password] = ["", ""];
+  const headers = {
+    "content-type": "application/json",
+    ...(userInfo && { authorization: `Basic ${Buffer.from(userInfo).toString("base64")}` }),
+  };
+  const request = { method, headers, redirect: "error", signal: AbortSignal.timeout(TIMEOUT_MS) } as const;
+  const response = await fetch(url, { ...request, ...(body !== undefined && { body: JSON.stringify(body) }) }).catch(
+    (cause) => {
+      throw new CommandFailed(`Cannot reach a Connect worker at ${url.origin}: ${messageOf(cause)}`, { cause });
+    },
+  );
+  const result = (await response.json().catch(() => null)) as { readonly message?: unknown } | null;
+  if (response.ok && result !== null) return result;
+  const reason = typeof result?.message === "string" ? JSON.stringify(result.message) : "not a worker's response";
+  throw new CommandFailed(`${method} ${url.origin}${url.pathname} failed with ${response.status}: ${reason}`);
+}
+
+function sourceOf(topic: string, connectors: Connectors, wanted: string | undefined): string {
+  const names = Object.entries(connectors).flatMap(([name, { info }]) => {
+    const config = info?.config ?? {};
+    const prefix = (config["topic.prefix"] ?? config["database.server.name"]) + (config["topic.delimiter"] ?? ".");
+    const isSource = SOURCE_CLASS.test(config["connector.class"] ?? "");
+    return isSource && (wanted === undefined ? topic.startsWith(prefix) : name === wanted) ? [name] : [];
+  });
+  if (names.length === 1) return names[0] as string;
+  if (names.length > 1)
+    throw new CommandFailed(`${names.join(" and ")} may write ${topic}: choose one with --connector.`);
+  if (wanted !== undefined) throw new CommandFailed(`The worker has no PostgreSQL, MySQL or MariaDB source ${wanted}.`);
+  throw new CommandFailed(
+    `No source of the worker has the topic.prefix of ${topic}. Give the topic as PREFIX.SCHEMA.TABLE, before any transform.`,
+  );
+}
+
+/** Resolves with the topics of each source, once the worker has stored the requests. */
+export async function requestReread(worker: WorkerAddress, topics: readonly string[]): Promise<Map<string, string[]>> {
+  const invalid = topics.find((topic) => !/^[\w.-]{1,249}$/.test(topic));
+  if (invalid !== undefined) throw new ToolError(`${JSON.stringify(invalid)} is not the name of a topic.`);
+  const connectors = (await call(worker.url, "GET", "/connectors?expand=info")) as Connectors;
+  const bySource = Map.groupBy(topics, (topic) => sourceOf(topic, connectors, worker.connector));
+  for (const [name, own] of bySource) {
+    const changes = Object.fromEntries(own.map((topic) => [REREAD_REQUEST + topic, randomUUID()]));
+    await call(worker.url, "PATCH", `/connectors/${encodeURIComponent(name)}/config`, changes);
+  }
+  return bySource;
+}
+
+export type ReportedState = TableState & { readonly connector: string };
+
+/** The tables that the tasks of these connectors do not report as complete. */
+export async function reportedStates(url: string, connectors: readonly string[]): Promise<ReportedState[]> {
+  type Statuses = Record<string, { status?: { tasks: readonly { tables?: readonly TableState[] }[] } }>;
+  const statuses = (await call(url, "GET", "/connectors?expand=status")) as Statuses;
+  return connectors.flatMap((connector) => {
+    const tables = statuses[connector]?.status?.tasks.flatMap((task) => task.tables ?? []) ?? [];
+    return [...new Map(tables.map((each) => [`${each.state} ${each.table}`, { connector, ...each }])).values()];
+  });
+}
+
+export const urlOption = {
+  value: "url",
+  help: `A Connect worker, with USER:PASSWORD@ if it needs them. Default: $ODRADEK_CONNECT_URL, or ${DEFAULT_URL}.`,
+} as const;
+
+export function workerUrl(given: string | undefined, context: ToolContext): string {
+  return given ?? context.io.env.ODRADEK_CONNECT_URL ?? DEFAULT_URL;
+}
+
+export const command = tool({
+  operands: "topic...",
+  options: {
+    url: urlOption,
+    connector: { value: "name", help: "The source. Default: the one whose topic.prefix the topic has." },
+  },
+  async run(options, context) {
+    if (context.operands.length === 0) throw new ToolError("Name the topic of at least one table.");
+    const url = workerUrl(options.url, context);
+    for (const [name, topics] of await requestReread({ url, connector: options.connector }, context.operands))
+      context.print(`Asked ${name} to read again: ${topics.join(", ")}`);
+    context.print("The task's status lists each table until its snapshot has ended.");
+  },
+});

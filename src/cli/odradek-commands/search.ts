@@ -1,0 +1,90 @@
+/** `odradek search`: prints the records of a topic that pass some filters. It needs only what a consumer needs. */
+
+import { decodeAsChoices } from "../../services/search/decode/choices.ts";
+import type { SearchProgress, SearchQuery, SearchSummary } from "../../services/search/types.ts";
+import type { ToolContext } from "../frame/context.ts";
+import { connectionOptions, ToolError, tool } from "../frame/tool.ts";
+import { timeOf } from "./common/time-option.ts";
+import { openSearch, registryOptions } from "./common/topic-search.ts";
+
+const INTERRUPTED = 130;
+
+export const command = tool({
+  options: {
+    ...connectionOptions,
+    topic: { value: "topic", required: true, help: "The topic to search." },
+    filter: { value: "expression", help: "A CEL expression on key, value, headers, partition, offset and timestamp." },
+    key: { value: "key", help: "The whole key. Its partition is searched first." },
+    text: { value: "text", help: "Text in the key, the value or a header, in any case." },
+    regex: { value: "pattern", help: "A regular expression in RE2 syntax, in the same places." },
+    since: { value: "time", help: "Only records from this time on: ISO 8601, or ms since 1970." },
+    until: { value: "time", help: "Only records before this time." },
+    partition: { value: "id", type: "int", help: "Search only this partition." },
+    "newest-first": { help: "Search backward from the end." },
+    "max-messages": { value: "count", type: "int", help: "Stop after this many matches." },
+    "isolation-level": {
+      value: "level",
+      choices: ["read_uncommitted", "read_committed"],
+      default: "read_uncommitted",
+      help: "read_committed leaves out aborted records, and ends at the first open transaction.",
+    },
+    "key-as": { value: "format", choices: decodeAsChoices, default: "auto", help: "How to decode keys." },
+    "value-as": { value: "format", choices: decodeAsChoices, default: "auto", help: "How to decode values." },
+    ...registryOptions,
+  },
+  async run(options, context) {
+    const { filter, key: exactKey, text, regex, partition, "max-messages": limit } = options;
+    if ((limit ?? 1) < 1) throw new ToolError("--max-messages should be greater than zero.");
+    if ((partition ?? 0) < 0) throw new ToolError("--partition should not be negative.");
+    const query = {
+      filter,
+      exactKey,
+      text,
+      regex,
+      partition,
+      limit,
+      since: timeOf("since", options.since),
+      until: timeOf("until", options.until),
+      isolation: options["isolation-level"],
+      keyAs: options["key-as"],
+      valueAs: options["value-as"],
+      direction: options["newest-first"] ? "backward" : "forward",
+    } as SearchQuery;
+    const search = await openSearch(context, options, query, () =>
+      context.connect(options, { defaults: [["client.id", "odradek-search"]] }),
+    );
+    for await (const lines of search.run()) {
+      if (lines.length > 0) context.print(lines.map(withoutControls).join("\n"));
+      await context.io.flush();
+      if (context.io.isTerminal.stderr) context.progress(progressText(search.progress));
+    }
+    return report(search.summary, context);
+  },
+});
+
+/** JSON leaves the control characters from U+007F on as they are, and a terminal may act on them. */
+const withoutControls = (text: string): string =>
+  text.replace(/\p{Cc}/gu, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
+const counted = (count: number, one: string, many = `${one}s`): string =>
+  `${count.toLocaleString("en")} ${count === 1 ? one : many}`;
+
+const amountText = ({ scannedRecords, scannedBytes }: SearchProgress): string =>
+  `${counted(scannedRecords, "record")} (${(scannedBytes / 2 ** 20).toFixed(1)} MiB)`;
+
+const progressText = (progress: SearchProgress): string =>
+  `${Math.floor((100 * progress.scannedOffsets) / progress.totalOffsets)}%: ${amountText(progress)}`;
+
+function report(summary: SearchSummary, context: ToolContext): number {
+  const { stopped, matches, unread, skipped, failed } = summary;
+  const warn = (message: string): void => context.warn(withoutControls(message));
+  if (failed !== null) warn(`The filter has no result for ${counted(failed.records, "record")}. ${failed.reason}`);
+  if (skipped !== null) warn(`Skipped ${counted(skipped.records, "record")}. ${skipped.reason}`);
+  for (const { partition, error, message } of unread)
+    warn(`Partition ${partition} was not read: ${message} (${error})`);
+  const endings = { end: "", limit: " Stopped at --max-messages.", cancelled: " Interrupted.", incomplete: "" };
+  const hasGaps = unread.length > 0 || skipped !== null;
+  const found = `${counted(matches, "match", "matches")} in ${amountText(summary)}.`;
+  context.printError(`${found}${endings[stopped]}${hasGaps ? " The search is incomplete." : ""}`);
+  return stopped === "cancelled" ? INTERRUPTED : Number(hasGaps);
+}

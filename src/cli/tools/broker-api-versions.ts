@@ -1,8 +1,0 @@
-/** kafka-broker-api-versions: the API versions that each broker supports. */
-import { printApiVersions } from "./common/api-versions.ts";
-import { connectionOptions, jsonOption, tool } from "./frame/tool.ts";
-
-export const command = tool({
-  options: { ...connectionOptions, ...jsonOption() },
-  run: async (options, context) => printApiVersions(await context.connect(options), options.json, context),
-});
