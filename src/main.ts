@@ -5,8 +5,9 @@ import { findTool, toolSummaries, tools } from "./cli/command-list.ts";
 import { sentenceOf } from "./cli/frame/failure.ts";
 import { thisInstallation } from "./cli/frame/installation.ts";
 import { programName } from "./cli/frame/program-name.ts";
+import type { StartNode, StartParts } from "./cli/frame/running-node.ts";
+import type { Terminal } from "./cli/frame/terminal.ts";
 import { isZkServerStart, serverArguments } from "./cli/kafka-scripts/script-aliases.ts";
-import type { StartNode, StartParts, Terminal } from "./cli/node/start.ts";
 import { BunConsole } from "./common/runtime/bun-console.ts";
 import type { Broker, BrokerOptions } from "./node/broker.ts";
 
@@ -81,7 +82,10 @@ async function startWith(
   if (args.nodes !== null) return superviseWith(args, args.nodes);
   const [{ start }, parts] = await Promise.all([import("./cli/node/start.ts"), startParts(args)]);
   if (args.container !== null && args.file === null) {
-    const exitCode = await (await import("./cli/container/stand-ins/choose.ts")).runIfStandIn(args, parts);
+    const { runIfStandIn } = await import("./cli/container/stand-ins/choose.ts");
+    const exitCode = await runIfStandIn(args, parts, async (fromVariables) =>
+      (await import("./cli/node/start-zookeeper.ts")).runZooKeeper(args, parts, fromVariables),
+    );
     if (exitCode !== null) return exitCode;
   }
   return start(args, { ...parts, startNode: wrap(parts.startNode) });

@@ -1,13 +1,15 @@
 import { expect, test } from "bun:test";
-import { readdirSync, readFileSync } from "node:fs";
-import { BROKER_ORDER, mayImport, STORAGE_ORDER, TIERS } from "./tiers.ts";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { BROKER_ORDER, CLI_ORDER, mayImport, STORAGE_ORDER, TIERS } from "./tiers.ts";
 
 const entriesOf = (folder: string): string[] => readdirSync(folder).map((name) => `${folder}/${name}`);
 
-test("every entry of src/, src/broker/ and storage/ has a place in the order", () => {
+test("every entry of src/, src/broker/, src/cli/ and storage/ has a place in the order", () => {
   const tiers = TIERS.flat().filter((folder) => folder.startsWith("src/"));
   expect(entriesOf("src").sort()).toEqual(tiers.sort());
   expect(entriesOf("src/broker").sort()).toEqual(BROKER_ORDER.flat().sort());
+  const cli = entriesOf("src/cli").filter((path) => !path.endsWith(".test.ts"));
+  expect(cli.sort()).toEqual([...CLI_ORDER.flat(), "src/cli/testing"].sort());
   expect(entriesOf("storage").sort()).toEqual([...STORAGE_ORDER.flat(), "storage/testing"].sort());
 });
 
@@ -28,6 +30,10 @@ test.each([
   ["storage/log/log.ts", "storage/segment/segment.ts", true],
   ["storage/segment/segment.ts", "storage/log/log.ts", false],
   ["storage/log/log.ts", "storage/log-dir/log-dir.ts", false],
+  ["src/cli/odradek-commands/doctor.ts", "src/cli/frame/tool.ts", true],
+  ["src/cli/kafka-scripts/acls.ts", "src/cli/odradek-commands/doctor.ts", false],
+  ["src/cli/container/lifecycle.ts", "src/cli/node/start.ts", false],
+  ["src/cli/kafka-scripts/acls.ts", "src/cli/command-list.ts", false],
   ["src/unknown/file.ts", "base/assert.ts", false],
 ])("%s imports %s: %p", (file, target, isAllowed) => {
   expect(mayImport(file, target)).toBe(isAllowed);
@@ -36,7 +42,7 @@ test.each([
 test("the tables of ARCHITECTURE.md have every tier and every folder of a tier, in the order of the imports", () => {
   const cells = Array.from(readFileSync("ARCHITECTURE.md", "utf8").matchAll(/^\| (`.*?`) +\|/gm), ([, cell]) => cell);
   const listed = cells.flatMap((cell) => cell.replaceAll(/`|\/(?=`)/g, "").split(", "));
-  for (const order of [TIERS, BROKER_ORDER]) {
+  for (const order of [TIERS, BROKER_ORDER, CLI_ORDER]) {
     const rowOf = (path: string): number =>
       order.findIndex((row) => row.some((each) => `${path}/`.startsWith(`${each}/`)));
     const rows = listed.map(rowOf).filter((row) => row >= 0);
@@ -49,9 +55,7 @@ test("the tables of ARCHITECTURE.md have every tier and every folder of a tier, 
   expect(folders.filter((folder) => !listed.includes(folder))).toEqual([]);
 });
 
-test("no command imports the list of commands, which would tie them all into one import circle", () => {
-  const importers = [...new Bun.Glob("src/cli/**/*.ts").scanSync()].filter(
-    (file) => !file.endsWith(".test.ts") && /"\.[./]*command-list\.ts"/.test(readFileSync(file, "utf8")),
-  );
-  expect(importers).toEqual(["src/cli/run-command.ts"]);
+test("a command that has a folder has no file of the same name beside it", () => {
+  const files = [...new Bun.Glob("src/cli/**/*.ts").scanSync()];
+  expect(files.filter((file) => existsSync(file.replace(/\.ts$/, "")))).toEqual([]);
 });

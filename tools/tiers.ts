@@ -38,6 +38,17 @@ export const STORAGE_ORDER: readonly (readonly string[])[] = [
   ["index.ts"],
 ].map((row) => row.map((folder) => `storage/${folder}`));
 
+/** The entries of `src/cli/`, by the same rule. */
+export const CLI_ORDER: readonly (readonly string[])[] = [
+  ["frame"],
+  ["container"],
+  ["offline"],
+  ["kafka-scripts"],
+  ["node", "odradek-commands"],
+  ["arguments.ts", "command-list.ts"],
+  ["run-command.ts"],
+].map((row) => row.map((folder) => `src/cli/${folder}`));
+
 /** Folders that import less than their tier allows: all that each may import besides itself. The first match counts. */
 const NARROWER: readonly (readonly [folder: string, imports: readonly string[]])[] = [
   ["storage", ["base", "protocol/bytes", "protocol/records", "protocol/errors"]],
@@ -69,6 +80,7 @@ function follows(order: readonly (readonly string[])[], file: string, target: st
 /** Both paths are relative to the root. */
 export function mayImport(file: string, target: string): boolean {
   if (isIn(file, "storage") && isIn(target, "storage")) return follows(STORAGE_ORDER, file, target);
+  if (isIn(file, "src/cli") && isIn(target, "src/cli")) return follows(CLI_ORDER, file, target);
   const narrower = NARROWER.find(([folder]) => isIn(file, folder));
   if (narrower !== undefined) return narrower.flat().some((folder) => isIn(target, folder));
   // The HTTP service serves the console's built files.

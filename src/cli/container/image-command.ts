@@ -1,17 +1,13 @@
 /** The image's default command, and the steps into which the scripts of Confluent's and Bitnami's images divide it. */
 import { defaultsWithoutFile, type Setting } from "../../broker/config/static.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
-import { absolutePath } from "../../common/files/paths.ts";
-import { parseProperties } from "../../common/files/properties.ts";
-import type { FormatOptions } from "../offline/storage/arguments.ts";
-import { scramArgument } from "./bitnami.ts";
 import { type Container, readContainer } from "./environment.ts";
 import type { ContainerHost } from "./host.ts";
 import type { Outcome, ProgramParts } from "./programs.ts";
 import { serviceOf } from "./stand-ins/detect.ts";
 import { ownNameFinder } from "./stand-ins/names.ts";
 import { IMAGE_DATA_DIRECTORY } from "./volumes.ts";
-import { checkUnreadFile, editsOf, isWritten, writeConfig } from "./written-config.ts";
+import { checkUnreadFile, editsOf, writeConfig } from "./written-config.ts";
 
 /** A single node that listens on every interface. The variables replace these. */
 export const imageDefaults: readonly Setting[] = [
@@ -22,7 +18,7 @@ export const imageDefaults: readonly Setting[] = [
 
 const CONFLUENT_FILE = "/etc/kafka/kafka.properties";
 
-const containerOf = (host: ContainerHost): Container => readContainer(imageDefaults, null, host);
+export const containerOf = (host: ContainerHost): Container => readContainer(imageDefaults, null, host);
 
 /** Confluent's images of the other services have the same scripts, but their variables are not a broker's settings. */
 const isBroker = async (host: ContainerHost): Promise<boolean> =>
@@ -53,33 +49,7 @@ export async function configure([path]: readonly string[], { host, terminal }: P
   return 0;
 }
 
-/**
- * For `kafka-storage format --ignore-formatted` on a written file. Scripts pass it a new random id at every start. In
- * the other images that does no harm: their own scripts have formatted before, as the variables say, and old releases
- * do not compare the id of a formatted directory.
- */
-export function withVariables(options: FormatOptions, host: ContainerHost): FormatOptions {
-  if (!options["ignore-formatted"] || !isWritten(host, absolutePath(options.config, host.workingDirectory)))
-    return options;
-  const container = containerOf(host);
-  const hasVoters = options.standalone || options["no-initial-controllers"];
-  return {
-    ...options,
-    "cluster-id": storedClusterId(container, host) ?? container.clusterId ?? options["cluster-id"],
-    "add-scram": [...container.scramUsers.map(scramArgument), ...options["add-scram"]],
-    "initial-controllers":
-      options["initial-controllers"] ?? (hasVoters ? undefined : (container.initialControllers ?? undefined)),
-  };
-}
-
 /** With the defaults that a node has only when it starts without a file. */
 function fileSettings({ overrides }: Container): Setting[] {
   return [...new Map([...defaultsWithoutFile(new Map(overrides)), ...overrides])];
-}
-
-function storedClusterId({ overrides }: Container, host: ContainerHost): string | undefined {
-  const settings = new Map(overrides);
-  const directories = settings.get("metadata.log.dir") ?? settings.get("log.dirs") ?? settings.get("log.dir") ?? "";
-  const path = absolutePath(`${directories.split(",")[0]?.trim()}/meta.properties`, host.workingDirectory);
-  return host.disk.info(path) === null ? undefined : parseProperties(host.readFile(path)).get("cluster.id");
 }

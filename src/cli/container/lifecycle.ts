@@ -9,7 +9,7 @@ import { type MetadataImage, NO_LEADER } from "../../broker/metadata/image.ts";
 import type { Environment } from "../../common/config/sources.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
 import { parseScramArgument } from "../../common/security/sasl/scram-argument.ts";
-import type { RunningNode } from "../node/start.ts";
+import type { RunningNode } from "../frame/running-node.ts";
 import { scramArgument } from "./bitnami.ts";
 import { createTopics, type TopicCreation } from "./create-topics.ts";
 import type { Container } from "./environment.ts";

@@ -4,7 +4,7 @@
  */
 import { environment } from "../../common/runtime/process-inputs.ts";
 import { sentenceOf } from "../frame/failure.ts";
-import type { Terminal } from "../node/start.ts";
+import type { Terminal } from "../frame/terminal.ts";
 import type { ContainerHost } from "./host.ts";
 
 /** An exit code, or the arguments of the `odradek` command that this process goes on with. */

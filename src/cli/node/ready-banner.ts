@@ -1,6 +1,8 @@
 /** The ready banner: the addresses of the node, its data directories, and a command to try it. */
+
 import { type Endpoint, isLoopback } from "../../common/config/endpoints.ts";
 import { shellWord } from "../frame/program-name.ts";
+import type { Listening } from "../frame/running-node.ts";
 
 export interface StartFacts {
   readonly version: string;
@@ -22,15 +24,6 @@ export interface StartFacts {
   readonly program: string;
   /** `auto.create.topics.enable` */
   readonly createsTopics: boolean;
-}
-
-export interface Listening {
-  readonly name: string;
-  /** As advertised. */
-  readonly host: string;
-  readonly port: number;
-  /** Kafka's id; 0, which is PLAINTEXT, where it is not given. */
-  readonly securityProtocol?: number;
 }
 
 export function startBlock(facts: StartFacts): string {

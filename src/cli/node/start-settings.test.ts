@@ -3,8 +3,9 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machinePorts } from "../../common/runtime/ports.ts";
-import { parseArguments, type StartArguments } from "../arguments.ts";
+import { parseArguments } from "../arguments.ts";
 import { readStorageSettings } from "../frame/node-settings.ts";
+import type { StartArguments } from "../frame/start-arguments.ts";
 import { readStartSettings } from "./start-settings.ts";
 
 const { disk } = machinePorts(() => ({ debug() {}, info() {}, warn() {}, error() {} }));

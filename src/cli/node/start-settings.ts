@@ -4,7 +4,6 @@ import type { JoinedQuorum } from "../../broker/config/input/zookeeper-connect.t
 import type { Setting } from "../../broker/config/static.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { parseOverride } from "../../common/files/properties.ts";
-import type { StartArguments } from "../arguments.ts";
 import type { Container } from "../container/environment.ts";
 import {
   type ConfigFile,
@@ -14,6 +13,7 @@ import {
   type SettingsSource,
   settingsHost,
 } from "../frame/node-settings.ts";
+import type { StartArguments } from "../frame/start-arguments.ts";
 
 export interface StartSettings {
   readonly config: StaticConfig;

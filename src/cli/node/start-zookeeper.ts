@@ -7,9 +7,10 @@ import { startEndpoint } from "../../node/zookeeper-endpoint.ts";
 import { controllerSettings } from "../../services/zookeeper/launch/controller-settings.ts";
 import { checkDataDirectory, logDirectories } from "../../services/zookeeper/launch/data-directory.ts";
 import { readZooKeeperFile, type ZooKeeperFile } from "../../services/zookeeper/launch/settings.ts";
-import type { StartArguments } from "../arguments.ts";
 import { settingsHost } from "../frame/node-settings.ts";
-import { type RunningNode, type StartParts, start } from "./start.ts";
+import type { RunningNode, StartParts } from "../frame/running-node.ts";
+import type { StartArguments } from "../frame/start-arguments.ts";
+import { start } from "./start.ts";
 import { ownOverrides } from "./start-settings.ts";
 
 /** Resolves to the exit code, once the server has ended. `fromVariables` replaces the file of the arguments. */

@@ -8,8 +8,11 @@ import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { lineLogger } from "../../common/runtime/logger.ts";
 import { machinePorts } from "../../common/runtime/ports.ts";
-import { parseArguments, type StartArguments } from "../arguments.ts";
-import { type RunningNode, type StartNode, start, type Terminal } from "./start.ts";
+import { parseArguments } from "../arguments.ts";
+import type { RunningNode, StartNode } from "../frame/running-node.ts";
+import type { StartArguments } from "../frame/start-arguments.ts";
+import type { Terminal } from "../frame/terminal.ts";
+import { start } from "./start.ts";
 
 let folder: string;
 beforeEach(() => {

@@ -1,63 +1,19 @@
 /** `odradek start`: loads the configuration, starts a node, and shuts it down on a signal. */
 
 import { ListenError, type Logger, type Ports } from "../../../base/ports.ts";
-import type { Services } from "../../broker/apis/handler/services.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { isLoopback } from "../../common/config/endpoints.ts";
 import { jsonLine, type LogLevel, ROOT_COMPONENT } from "../../common/runtime/logger.ts";
 import type { ContainerCluster } from "../../services/zookeeper/kafka/alone.ts";
-import type { StartArguments } from "../arguments.ts";
 import type { Container } from "../container/environment.ts";
 import { sentenceOf } from "../frame/failure.ts";
-import { type Listening, openListeners, startBlock } from "./ready-banner.ts";
+import type { RunningNode, StartNode, StartParts } from "../frame/running-node.ts";
+import type { StartArguments } from "../frame/start-arguments.ts";
+import { openListeners, startBlock } from "./ready-banner.ts";
 import { readStartSettings, type StartSettings } from "./start-settings.ts";
-
-/** A node that is ready. */
-export interface RunningNode {
-  readonly clusterId: string;
-  /** The data directory was empty and has been formatted. */
-  readonly formatted: boolean;
-  /** As advertised, with the ports that were bound. */
-  readonly listeners: { readonly broker: readonly Listening[]; readonly controller: readonly Listening[] };
-  readonly metricsUrl?: string;
-  readonly zooKeeper?: Listening;
-  readonly services: Services;
-  /** Controlled shutdown: moves leadership, completes open requests, and fsyncs and closes the logs. */
-  stop(): Promise<void>;
-}
-
-export type StartNode = (options: {
-  readonly config: StaticConfig;
-  readonly ports: Ports;
-  readonly clusterId: string | null;
-  readonly onFatal: (failure: unknown) => void;
-}) => Promise<RunningNode>;
-
-/** The process that runs the command: its streams, working directory and signals. */
-export interface Terminal {
-  readonly version: string;
-  readonly workingDirectory: string;
-  print(text: string): void;
-  printError(text: string): void;
-  /** Calls back for every signal that asks the process to stop. */
-  onStopSignal(stop: (signal: string) => void): void;
-  /** The time since the process started. */
-  sinceBeginMs(): number;
-}
 
 /** Ctrl-C arrives twice, directly and through the launcher. Only a signal after this long counts as a second one. */
 const SECOND_SIGNAL_AFTER_MS = 1000;
-
-export interface StartParts {
-  readonly ports: Ports;
-  readonly mapped: boolean;
-  /** For the banner: how a shell runs this program. */
-  readonly program?: string;
-  readonly terminal: Terminal;
-  readonly startNode: StartNode;
-  /** For a file that is not a broker's. */
-  readonly readSettings?: () => Promise<StaticConfig>;
-}
 
 /** Resolves to the exit code, once the node has ended. */
 export async function start(args: StartArguments, parts: StartParts): Promise<number> {

@@ -1,5 +1,6 @@
 /** `odradek export`: prints a cluster's topics, users, connectors and schemas as the documents that `apply` reads. */
 import { stringify } from "yaml";
+import { printable } from "../../../base/printable.ts";
 import { exportConnectors } from "../../services/apply/connectors.ts";
 import { groupOf } from "../../services/apply/documents.ts";
 import { exportMaskingRules } from "../../services/apply/masking.ts";
@@ -10,7 +11,6 @@ import { exportUsers } from "../../services/apply/users.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { type OptionValues, tool } from "../frame/tool.ts";
 import { asCommandFailure, connect, endpointOptions } from "./apply/endpoints.ts";
-import { printable } from "./schemas/common.ts";
 
 export const command = tool({
   options: endpointOptions,

@@ -9,9 +9,9 @@ import { describeReplay, replayJournal } from "../../../storage/journal/replay.t
 import { keptJournalPaths, lostBatches } from "../../../storage/journal/skipped.ts";
 import { LOCK_FILE } from "../../../storage/log-dir/log-dir.ts";
 import { META_PROPERTIES_FILE } from "../../broker/identity/meta-properties.ts";
-import type { RecoverArguments } from "../arguments.ts";
 import { sentenceOf } from "../frame/failure.ts";
-import type { Terminal } from "../node/start.ts";
+import type { Terminal } from "../frame/terminal.ts";
+import type { RecoverArguments } from "./arguments.ts";
 import { absolute, intendedDirectory } from "./verify/command.ts";
 
 export interface RecoverParts {

@@ -1,11 +1,10 @@
 /** KafkaConnector: plans the changes to a Connect cluster, and exports its connectors. */
 
-import { CommandFailed } from "../../cli/frame/tool.ts";
 import { HIDDEN, hideInline, isSecretName, redactorOf } from "../../common/config/redaction.ts";
 import { HttpError } from "../../common/http/errors.ts";
 import type { Workers } from "../http/connect/workers.ts";
 import type { Declared, Exported } from "./documents.ts";
-import { changed, type Plan, sentence, singly } from "./plan.ts";
+import { ApplyFailed, changed, type Plan, sentence, singly } from "./plan.ts";
 
 type Connector = Declared<"KafkaConnector">;
 type Config = Readonly<Record<string, string>>;
@@ -102,7 +101,7 @@ async function planConnector(workers: Workers, connector: Connector, current: Ex
       if (state !== current.state && state === "running") await setState();
     } catch (cause) {
       if (!(cause instanceof HttpError)) throw cause;
-      throw new CommandFailed(`Connector ${name}: ${sentence(hideInline(redactorOf(config, secrets)(cause.message)))}`);
+      throw new ApplyFailed(`Connector ${name}: ${sentence(hideInline(redactorOf(config, secrets)(cause.message)))}`);
     }
   });
 }

@@ -1,12 +1,16 @@
 /** The differences between declarations and a cluster, and the steps that remove them. */
-import { CommandFailed } from "../../cli/frame/tool.ts";
-import { printable } from "../../cli/odradek-commands/schemas/common.ts";
+import { printable } from "../../../base/printable.ts";
 import type { Kind } from "./documents.ts";
 
 const PROBLEMS_SHOWN_MAX = 50;
 
+/** The cluster cannot be made to match the documents. The message is for the user. */
+export class ApplyFailed extends Error {
+  override readonly name = "ApplyFailed";
+}
+
 /** The files or the cluster rule the run out. Nothing has been changed. */
-export class Refusal extends CommandFailed {
+export class Refusal extends ApplyFailed {
   /** The problems, one on each line. */
   readonly reasons: string;
 

@@ -1,12 +1,11 @@
 /** Plans all kinds against a cluster, runs a plan, and waits until the cluster shows its result. */
 
-import { CommandFailed } from "../../cli/frame/tool.ts";
 import type { Client } from "../../client/client.ts";
 import type { RegistryClient } from "../../common/schemas/codec/registry-client.ts";
 import type { Workers } from "../http/connect/workers.ts";
 import type { Declarations, Declared, Kind } from "./documents.ts";
 import { planMaskingRules } from "./masking.ts";
-import { PHASES, type Phase, Plan, type PlanOptions } from "./plan.ts";
+import { ApplyFailed, PHASES, type Phase, Plan, type PlanOptions } from "./plan.ts";
 import { judgeTopics, planPolicies } from "./policies.ts";
 import { planTopics } from "./topics.ts";
 import { type Passwords, planUsers } from "./users.ts";
@@ -62,12 +61,12 @@ export async function runPlan(
   }
 }
 
-class StillDifferent extends CommandFailed {}
+class StillDifferent extends ApplyFailed {}
 
 /**
  * Brokers learn of a change after the controller has responded. With thousands of topics that can take longer than the
  * client's timeout, so the wait goes on while the differences become fewer.
- * @throws CommandFailed if a difference stays
+ * @throws ApplyFailed if a difference stays
  */
 export async function awaitResult(target: Target, declarations: Declarations, plan: Plan): Promise<void> {
   const touched = new Set(plan.changes.map(({ kind, name }) => `${kind}/${name}`));

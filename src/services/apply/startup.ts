@@ -3,7 +3,6 @@ import { resolve } from "node:path";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { asNode, nodeClient } from "../../broker/internode/node-client.ts";
 import type { ControllerChannel } from "../../broker/metadata/controller/channel.ts";
-import { CommandFailed } from "../../cli/frame/tool.ts";
 import type { Client } from "../../client/client.ts";
 import type { Surroundings } from "../../client/security.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
@@ -14,7 +13,7 @@ import { configChanges } from "../registry/settings.ts";
 import { checkedSubject } from "../registry/subjects.ts";
 import type { Declarations, Declared } from "./documents.ts";
 import type { PasswordSource } from "./passwords.ts";
-import { type PlanOptions, Refusal } from "./plan.ts";
+import { ApplyFailed, type PlanOptions, Refusal } from "./plan.ts";
 import { withinReplicas } from "./policies.ts";
 import { readDeclarations } from "./read.ts";
 import { awaitResult, planAll, runPlan } from "./reconcile.ts";
@@ -118,7 +117,7 @@ export class StartupApply {
 
 function asConfigError(cause: unknown): unknown {
   if (cause instanceof Refusal) return new ConfigError(cause.reasons);
-  return cause instanceof CommandFailed ? new ConfigError(cause.message) : cause;
+  return cause instanceof ApplyFailed ? new ConfigError(cause.message) : cause;
 }
 
 /** No ACL applies at this node, and the controller sees the node's own principal. */

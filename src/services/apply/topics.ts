@@ -4,7 +4,6 @@ import type { ErrorName } from "../../../protocol/errors.ts";
 import type { CreatePartitionsTopic } from "../../../protocol/generated/create-partitions.ts";
 import type { CreatableTopic } from "../../../protocol/generated/create-topics.ts";
 import { topicConfigs } from "../../broker/config/table.ts";
-import { CommandFailed } from "../../cli/frame/tool.ts";
 import type { ConfigEntry } from "../../client/admin/configs.ts";
 import { listTopics, type TopicDescription } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
@@ -13,7 +12,7 @@ import { nearest } from "../../common/config/spelling.ts";
 import { isConnectMark } from "../../common/config/topic-owner.ts";
 import { shownKey } from "../../common/files/shown-key.ts";
 import type { Declared, Exported } from "./documents.ts";
-import { changed, inBatches, type Phase, type Plan, sentence } from "./plan.ts";
+import { ApplyFailed, changed, inBatches, type Phase, type Plan, sentence } from "./plan.ts";
 import { isOutdatedViolation } from "./policies.ts";
 import { deletingChanges, RETENTION_CONFIG } from "./retention.ts";
 import {
@@ -157,7 +156,7 @@ async function compareConfigs(
 
 function requireDone(failures: Failures, alreadyDone?: ErrorName): void {
   for (const [name, { error, message }] of failures) {
-    if (error !== alreadyDone) throw new CommandFailed(`Topic ${name}: ${sentence(message)}`);
+    if (error !== alreadyDone) throw new ApplyFailed(`Topic ${name}: ${sentence(message)}`);
   }
 }
 
@@ -264,7 +263,7 @@ async function planDeletions(client: Client, existing: readonly TopicDescription
       client,
       batch.filter(({ name }) => !announced.has(name)),
     );
-    if (filled !== undefined) throw new CommandFailed(`Topic ${filled} has received records since it was checked.`);
+    if (filled !== undefined) throw new ApplyFailed(`Topic ${filled} has received records since it was checked.`);
     requireDone(await deleteTopics(client, batch), "UNKNOWN_TOPIC_OR_PARTITION");
   });
 }

@@ -8,11 +8,12 @@ import { DeleteAcls } from "../../../protocol/generated/delete-acls.ts";
 import { DescribeClientQuotas } from "../../../protocol/generated/describe-client-quotas.ts";
 import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
 import { supports } from "../../broker/metadata/features.ts";
-import { describeCredentials, isScramMechanism, saltedCredential } from "../../cli/kafka-scripts/configs/scram.ts";
 import { type Acl, describeAcls } from "../../client/admin/acls.ts";
 import { apiVersionsOf, askAny, findNode } from "../../client/admin/cluster.ts";
+import { describeCredentials } from "../../client/admin/scram.ts";
 import type { Client } from "../../client/client.ts";
 import { check, failureOf, nullIfUnsupported } from "../../client/errors.ts";
+import { isScramMechanism, saltedCredential } from "../../common/security/sasl/salted-credential.ts";
 import { type ScramName, scramFacts } from "../../common/security/sasl/scram.ts";
 import { aclText } from "./acls.ts";
 

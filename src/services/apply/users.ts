@@ -1,6 +1,5 @@
 /** KafkaUser: plans the changes to ACLs, quotas and SCRAM credentials, and exports them. */
 import { rankOf } from "../../../protocol/acl-presets.ts";
-import { CommandFailed } from "../../cli/frame/tool.ts";
 import type { Acl } from "../../client/admin/acls.ts";
 import type { Client } from "../../client/client.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
@@ -9,7 +8,7 @@ import { aclsOf, aclText, isDeclarable, rulesOf } from "./acls.ts";
 import { type Declared, type Exported, quotaNames } from "./documents.ts";
 import { type Caller, callerOf, closesOpenCluster, lockedOut } from "./lockout.ts";
 import { type PasswordCheck, type PasswordSource, passwordOf } from "./passwords.ts";
-import { changed, inBatches, type Plan, sentence } from "./plan.ts";
+import { ApplyFailed, changed, inBatches, type Plan, sentence } from "./plan.ts";
 import {
   alterQuotas,
   type Credential,
@@ -145,7 +144,7 @@ class UserPlanner {
     }
     plan.addSteps("Setting quotas", quotas, async (batch) => {
       const [failed] = await alterQuotas(client, batch, false);
-      if (failed !== undefined) throw new CommandFailed(`Quotas of ${failed[0]}: ${sentence(failed[1].message)}`);
+      if (failed !== undefined) throw new ApplyFailed(`Quotas of ${failed[0]}: ${sentence(failed[1].message)}`);
     });
     // Between two requests, no ACL may allow what a missing one was to deny.
     const denyFirst = (acls: readonly Acl[]): Acl[] => acls.toSorted((a, b) => rankOf(a) - rankOf(b));

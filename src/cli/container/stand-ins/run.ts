@@ -1,4 +1,5 @@
 /** Runs the container as another service of its Compose file than the broker. */
+
 import { sleep } from "../../../../base/sleep.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { Client } from "../../../client/client.ts";
@@ -6,12 +7,13 @@ import { ClientError } from "../../../client/errors.ts";
 import { ClientProperties } from "../../../client/properties.ts";
 import { absolutePath } from "../../../common/files/paths.ts";
 import { urlOf } from "../../../services/http/listener.ts";
-import type { StartArguments } from "../../arguments.ts";
+import type { ZooKeeperFile } from "../../../services/zookeeper/launch/settings.ts";
 import { ToolContext } from "../../frame/context.ts";
 import { sentenceOf } from "../../frame/failure.ts";
 import { processIo } from "../../frame/process-io.ts";
+import type { StartParts } from "../../frame/running-node.ts";
+import type { StartArguments } from "../../frame/start-arguments.ts";
 import { CommandFailed, ToolError } from "../../frame/tool.ts";
-import type { StartParts } from "../../node/start.ts";
 import { reportHealth } from "../health.ts";
 import type { ContainerHost } from "../host.ts";
 import { dropPrivileges } from "../privileges.ts";
@@ -24,6 +26,8 @@ export interface StandInParts extends StartParts {
   readonly args: StartArguments;
   readonly host: ContainerHost;
   readonly findOwnName: FindOwnName;
+  /** Runs a node as `odradek start --zookeeper` does, and resolves to its exit code. */
+  runZooKeeper(fromVariables: () => ZooKeeperFile): Promise<number>;
 }
 
 /** How long a service waits for the first broker, which Compose starts at the same time. */
@@ -32,15 +36,14 @@ const RETRY_WARNING_INTERVAL_MS = 10_000;
 
 /** Resolves to the exit code, once the service has ended. */
 export async function runStandIn(service: StandIn, parts: StandInParts): Promise<number> {
-  const { ports, terminal, host, args } = parts;
+  const { ports, terminal, host } = parts;
   ports.logger.info(`Running as the service ${service}; ODRADEK_SERVICE chooses another`);
   if (service === "zookeeper") {
-    const [{ runZooKeeper }, { zooKeeperFromVariables }, ownName] = await Promise.all([
-      import("../../node/start-zookeeper.ts"),
+    const [{ zooKeeperFromVariables }, ownName] = await Promise.all([
       import("./zookeeper.ts"),
       parts.findOwnName(usualNames.zookeeper),
     ]);
-    return runZooKeeper(args, parts, () => zooKeeperFromVariables(host, ownName));
+    return parts.runZooKeeper(() => zooKeeperFromVariables(host, ownName));
   }
   const { ODRADEK_USER: user, ODRADEK_HEALTH_FILE: healthFile } = host.environment;
   let stopReports = (): void => {};
@@ -68,7 +71,7 @@ function toolContext({ terminal }: StartParts): ToolContext {
 
 async function runConnect(parts: StandInParts, onReady: () => void): Promise<void> {
   const [{ asWorkerFailure, runInForeground }, { workerFromVariables }] = await Promise.all([
-    import("../../kafka-scripts/connect.ts"),
+    import("../../frame/connect-worker.ts"),
     import("./connect.ts"),
   ]);
   const { properties, warnings } = workerFromVariables(parts.host);

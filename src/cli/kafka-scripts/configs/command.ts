@@ -1,5 +1,6 @@
 /** kafka-configs: describes and alters dynamic configs, client quotas and SCRAM credentials. */
 
+import { isScramMechanism } from "../../../common/security/sasl/salted-credential.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { duplicatesOf } from "../../frame/text.ts";
 import {
@@ -15,7 +16,6 @@ import {
 import { type Entity, type EntityType, entityTypes, isResourceType } from "./entity.ts";
 import { alterAsZnode, alterQuotaEntity, credentialUser, describeQuotaEntities, printCredentials } from "./quotas.ts";
 import { alterResource, describeResources } from "./resources.ts";
-import { isScramMechanism } from "./scram.ts";
 
 const short = { conflicts: ["entity-type", "entity-name", "entity-default"] } as const;
 

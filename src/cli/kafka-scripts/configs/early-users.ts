@@ -1,4 +1,7 @@
 /** SCRAM credentials before the first broker: znodes in the format of Kafka 2.8, imported when that broker joins. */
+
+import type { UserCredentials } from "../../../client/admin/scram.ts";
+import { isScramMechanism } from "../../../common/security/sasl/salted-credential.ts";
 import { type ScramName, scramFacts } from "../../../common/security/sasl/scram.ts";
 import { scramKeys } from "../../../common/security/sasl/scram-keys.ts";
 import { parseConfig } from "../../../services/zookeeper/kafka/config-writes.ts";
@@ -13,7 +16,7 @@ import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { connectZooKeeper } from "../../frame/zookeeper.ts";
 import type { Changes } from "./entity.ts";
-import { credentialOf, isScramMechanism, type UserCredentials } from "./scram.ts";
+import { credentialOf } from "./scram.ts";
 
 /** Resolves with false, without calling `use`, once a broker has joined or if the server is not an endpoint. */
 export async function withEarlyUsers(

@@ -3,20 +3,16 @@ import { javaHash } from "../../../../base/java-hash.ts";
 import { AlterClientQuotas } from "../../../../protocol/generated/alter-client-quotas.ts";
 import { DescribeClientQuotas, type EntryData } from "../../../../protocol/generated/describe-client-quotas.ts";
 import { askAny } from "../../../client/admin/cluster.ts";
+import { describeCredentials, type UserCredentials } from "../../../client/admin/scram.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { javaDouble } from "../../../common/numbers/java.ts";
+import { isScramMechanism } from "../../../common/security/sasl/salted-credential.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed, ToolError } from "../../frame/tool.ts";
 import { inNameOrder, inPresizedOrder } from "../common/java.ts";
 import type { Changes, Entity } from "./entity.ts";
-import {
-  alterCredentials,
-  credentialOf,
-  describeCredentials,
-  isScramMechanism,
-  type UserCredentials,
-} from "./scram.ts";
+import { alterCredentials, credentialOf } from "./scram.ts";
 
 /** In the order in which they are printed. */
 const quotaTypes = {

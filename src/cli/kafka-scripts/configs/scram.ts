@@ -1,49 +1,20 @@
 /** The SCRAM credentials of users. The password is salted here and never sent. */
-import { pbkdf2Sync } from "node:crypto";
+
 import type { Random } from "../../../../base/ports.ts";
-import { code } from "../../../../protocol/errors.ts";
 import {
   AlterUserScramCredentials,
   type ScramCredentialUpsertion,
 } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
-import { DescribeUserScramCredentials } from "../../../../protocol/generated/describe-user-scram-credentials.ts";
 import { askAny } from "../../../client/admin/cluster.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
+import { saltedCredential } from "../../../common/security/sasl/salted-credential.ts";
 import { ITERATIONS_MIN, type ScramName, scramFacts } from "../../../common/security/sasl/scram.ts";
 import { ToolError } from "../../frame/tool.ts";
 import type { Changes } from "./entity.ts";
 
-export interface UserCredentials {
-  readonly user: string;
-  readonly mechanisms: readonly { readonly mechanism: string; readonly iterations: number }[];
-}
-
 /** Kafka's controller rejects more. */
 const ITERATIONS_MAX = 16_384;
-const SALT_BYTES = 24;
-
-export function isScramMechanism(name: string): name is ScramName {
-  return Object.hasOwn(scramFacts, name);
-}
-
-/** Undefined asks for all users. */
-export async function describeCredentials(client: Client, user: string | undefined): Promise<UserCredentials[]> {
-  const response = await askAny(client, DescribeUserScramCredentials, {
-    users: user === undefined ? null : [{ name: user }],
-  });
-  check(response);
-  const found = response.results.filter(({ errorCode }) => errorCode !== code("RESOURCE_NOT_FOUND"));
-  found.forEach(check);
-  const nameOf = (id: number) => Object.entries(scramFacts).find(([, facts]) => facts.id === id)?.[0] ?? "UNKNOWN";
-  return found.map((result) => ({
-    user: result.user,
-    mechanisms: result.credentialInfos.map(({ mechanism, iterations }) => ({
-      mechanism: nameOf(mechanism),
-      iterations,
-    })),
-  }));
-}
 
 export async function alterCredentials(client: Client, user: string, changes: Changes): Promise<void> {
   if (client.usesControllers) throw new ToolError("SCRAM credentials are changed with --bootstrap-server.");
@@ -70,22 +41,4 @@ export function credentialOf(
     throw new ToolError(`${mechanism} needs ${ITERATIONS_MIN} to ${ITERATIONS_MAX} iterations, not ${iterations}.`);
   }
   return saltedCredential(user, mechanism, password, iterations, random);
-}
-
-export function saltedCredential(
-  user: string,
-  mechanism: ScramName,
-  password: string,
-  iterations: number,
-  random: Random,
-): ScramCredentialUpsertion {
-  const salt = random.bytes(SALT_BYTES);
-  const { id, hash, keyBytes } = scramFacts[mechanism];
-  return {
-    name: user,
-    mechanism: id,
-    iterations,
-    salt,
-    saltedPassword: pbkdf2Sync(password, salt, iterations, keyBytes, hash),
-  };
 }

@@ -1,8 +1,8 @@
 /** kafka-server-stop: stops the servers that were started from this installation, and waits until they have ended. */
 import { parseOverride } from "../../../common/files/properties.ts";
-import { startSyntax } from "../../arguments.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { readWords } from "../../frame/options/words.ts";
+import { startSyntax } from "../../frame/start-arguments.ts";
 import { tool } from "../../frame/tool.ts";
 import type { Server } from "./processes.ts";
 import { runningServers, stopServers } from "./signals.ts";

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { jsonLine } from "../../../common/runtime/logger.ts";
 import { machinePorts } from "../../../common/runtime/ports.ts";
-import { parseArguments, type StartArguments } from "../../arguments.ts";
+import { parseArguments } from "../../arguments.ts";
+import type { StartArguments } from "../../frame/start-arguments.ts";
 import { type SpawnNode, supervise } from "./supervise.ts";
 
 test("with odradek.log.format=json every line of the cluster is an object that names its node", async () => {

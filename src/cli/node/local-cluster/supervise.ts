@@ -5,9 +5,9 @@
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import type { Cancel, Clock } from "../../../../base/ports.ts";
 import { jsonLine, type LogLevel, ROOT_COMPONENT } from "../../../common/runtime/logger.ts";
-import type { StartArguments } from "../../arguments.ts";
 import { sentenceOf } from "../../frame/failure.ts";
-import type { Terminal } from "../start.ts";
+import type { StartArguments } from "../../frame/start-arguments.ts";
+import type { Terminal } from "../../frame/terminal.ts";
 import { commonOverrides } from "../start-settings.ts";
 import { type NodesPorts, prepareNodes } from "./nodes.ts";
 

@@ -1,4 +1,6 @@
 /** `odradek apply`: makes a cluster's topics, users, connectors and schemas match the documents in some files. */
+
+import { printable } from "../../../../base/printable.ts";
 import { Client } from "../../../client/client.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { checkByLogin } from "../../../services/apply/passwords.ts";
@@ -8,7 +10,6 @@ import { awaitResult, planAll, runPlan, type Target } from "../../../services/ap
 import type { ToolContext } from "../../frame/context.ts";
 import { OutputClosed } from "../../frame/io.ts";
 import { jsonOption, type OptionSpecs, type OptionValues, ToolError, tool } from "../../frame/tool.ts";
-import { printable } from "../schemas/common.ts";
 import { asCommandFailure, connect, endpointOptions } from "./endpoints.ts";
 import { emptiedScopes, scopeOf } from "./scope.ts";
 

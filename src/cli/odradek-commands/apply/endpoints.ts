@@ -2,6 +2,7 @@
 
 import { HttpError } from "../../../common/http/errors.ts";
 import { RegistryRequestError } from "../../../common/schemas/codec/registry-client.ts";
+import { ApplyFailed } from "../../../services/apply/plan.ts";
 import type { Endpoints } from "../../../services/apply/reconcile.ts";
 import { Workers } from "../../../services/http/connect/workers.ts";
 import type { ToolContext } from "../../frame/context.ts";
@@ -40,8 +41,9 @@ export async function connect(options: OptionValues<typeof endpointOptions>, con
   };
 }
 
-/** For a `catch`: the failure of a registry or a worker is printed as one sentence. */
+/** For a `catch`: a refused plan, or the failure of a registry or a worker, is printed as one sentence. */
 export function asCommandFailure(cause: unknown): never {
-  const isHttp = cause instanceof RegistryRequestError || cause instanceof HttpError;
-  throw isHttp ? new CommandFailed(cause.message, { cause }) : cause;
+  const isExpected =
+    cause instanceof ApplyFailed || cause instanceof RegistryRequestError || cause instanceof HttpError;
+  throw isExpected ? new CommandFailed(cause.message, { cause }) : cause;
 }

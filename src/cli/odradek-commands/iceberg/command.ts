@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RawConfig } from "../../../connect/api/settings.ts";
+import { asWorkerFailure, runInForeground } from "../../frame/connect-worker.ts";
 import { CommandFailed, tool } from "../../frame/tool.ts";
-import { asWorkerFailure, runInForeground } from "../../kafka-scripts/connect.ts";
 import { options, planOf, readingLines } from "./plan.ts";
 
 export const command = tool({

@@ -68,11 +68,6 @@ function connect(options: OptionValues<typeof registryOptions>, context: ToolCon
   return registryClientOf(properties.set(URL_PROPERTY, url ?? DEFAULT_URL), context);
 }
 
-/** Keeps the control characters in a name or a schema away from the terminal. */
-export function printable(text: string): string {
-  return text.replace(/[^\P{Cc}\n]/gu, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
-
 export function versionOperand(word: string): string {
   if (word === "latest" || /^[1-9]\d{0,9}$/.test(word)) return word;
   throw new ToolError(`A version is a number from 1, or latest, not '${word}'.`);

@@ -1,5 +1,6 @@
 /** odradek schemas diff: two versions of a subject, or a version and a file. */
 
+import { printable } from "../../../../base/printable.ts";
 import { UnusableSchemaError } from "../../../common/schemas/codec/payload-error.ts";
 import { type NewSchema, type RegistryClient, subjectPath } from "../../../common/schemas/codec/registry-client.ts";
 import { comparableText, type DiffLine, diffLines, hunksOf } from "../../../common/schemas/display.ts";
@@ -7,7 +8,7 @@ import { parseSchema } from "../../../common/schemas/parse.ts";
 import type { RegisteredVersion } from "../../../common/schemas/registry-api.ts";
 import { SchemaError, type SchemaType } from "../../../common/schemas/schema.ts";
 import { CommandFailed, ToolError } from "../../frame/tool.ts";
-import { fileOptions, printable, schemaInFile, subcommand, versionOf } from "./common.ts";
+import { fileOptions, schemaInFile, subcommand, versionOf } from "./common.ts";
 
 const withFile = { needs: ["file"] } as const;
 

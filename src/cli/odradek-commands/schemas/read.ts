@@ -1,12 +1,13 @@
 /** The subcommands of `odradek schemas` that show what the registry has. */
 
+import { printable } from "../../../../base/printable.ts";
 import { subjectPath } from "../../../common/schemas/codec/registry-client.ts";
 import { readableSchema } from "../../../common/schemas/display.ts";
 import type { RegisteredVersion, SchemaUse, SubjectUsage, TopicUsage } from "../../../common/schemas/registry-api.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { type Column, formatTable } from "../../frame/text.ts";
 import { ToolError } from "../../frame/tool.ts";
-import { printable, subcommand, versionOf } from "./common.ts";
+import { subcommand, versionOf } from "./common.ts";
 
 const deleted = { help: "Include what is soft-deleted." } as const;
 

@@ -1,8 +1,9 @@
 /** The subcommands of `odradek schemas` that send a schema: to check it, or to register it. */
 
+import { printable } from "../../../../base/printable.ts";
 import { RegistryRequestError, subjectPath } from "../../../common/schemas/codec/registry-client.ts";
 import type { CompatibilityVerdict, SubjectConfig } from "../../../common/schemas/registry-api.ts";
-import { fileOptions, printable, schemaInFile, subcommand, versionOperand } from "./common.ts";
+import { fileOptions, schemaInFile, subcommand, versionOperand } from "./common.ts";
 
 /** Any other failure is 1, so that a CI job can tell a verdict from an outage. */
 const EXIT_INCOMPATIBLE = 2;

@@ -4,10 +4,10 @@
  */
 import type { Clock, Disk, Random } from "../../../../base/ports.ts";
 import { randomUuid } from "../../../../base/uuid.ts";
-import type { StorageCommandArguments } from "../../arguments.ts";
 import { sentenceOf } from "../../frame/failure.ts";
 import { readStorageSettings, settingsHost } from "../../frame/node-settings.ts";
-import type { Terminal } from "../../node/start.ts";
+import type { Terminal } from "../../frame/terminal.ts";
+import type { StorageCommandArguments } from "../arguments.ts";
 import { type FormatOptions, parseStorageArguments, type StorageArguments, StorageUsageError } from "./arguments.ts";
 import { featureDependencies, versionMapping } from "./features.ts";
 import { format } from "./format.ts";
@@ -68,5 +68,5 @@ async function run(args: StorageArguments, parts: StorageParts): Promise<number>
 async function inImage(options: FormatOptions, { disk, terminal }: StorageParts): Promise<FormatOptions> {
   const host = settingsHost(disk, terminal.workingDirectory);
   if (!host.environment.ODRADEK_IMAGE_SCRIPT) return options;
-  return (await import("../../container/image-command.ts")).withVariables(options, host);
+  return (await import("./in-image.ts")).withVariables(options, host);
 }

@@ -11,9 +11,9 @@ import { type VerifyCounts, VerifyReport } from "../../../../storage/verify/repo
 import { logDirectoriesIn } from "../../../broker/identity/data-location.ts";
 import { META_PROPERTIES_FILE, readMetaProperties } from "../../../broker/identity/meta-properties.ts";
 import { METADATA_TOPIC } from "../../../broker/raft/driver.ts";
-import type { VerifyArguments } from "../../arguments.ts";
 import { sentenceOf } from "../../frame/failure.ts";
-import type { Terminal } from "../../node/start.ts";
+import type { Terminal } from "../../frame/terminal.ts";
+import type { VerifyArguments } from "../arguments.ts";
 import { type KnownMetadata, verifyMetadata } from "./metadata.ts";
 import { progressBar, reportJson, reportText } from "./report.ts";
 

@@ -1,0 +1,13 @@
+/** What a node and the offline tools need from their process. `src/main.ts` implements it. */
+
+/** The process that runs the command: its streams, working directory and signals. */
+export interface Terminal {
+  readonly version: string;
+  readonly workingDirectory: string;
+  print(text: string): void;
+  printError(text: string): void;
+  /** Calls back for every signal that asks the process to stop. */
+  onStopSignal(stop: (signal: string) => void): void;
+  /** The time since the process started. */
+  sinceBeginMs(): number;
+}

@@ -1,0 +1,29 @@
+/** Salts a password for AlterUserScramCredentials, so that the password itself is never sent. */
+import { pbkdf2Sync } from "node:crypto";
+import type { Random } from "../../../../base/ports.ts";
+import type { ScramCredentialUpsertion } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
+import { type ScramName, scramFacts } from "./scram.ts";
+
+const SALT_BYTES = 24;
+
+export function isScramMechanism(name: string): name is ScramName {
+  return Object.hasOwn(scramFacts, name);
+}
+
+export function saltedCredential(
+  user: string,
+  mechanism: ScramName,
+  password: string,
+  iterations: number,
+  random: Random,
+): ScramCredentialUpsertion {
+  const salt = random.bytes(SALT_BYTES);
+  const { id, hash, keyBytes } = scramFacts[mechanism];
+  return {
+    name: user,
+    mechanism: id,
+    iterations,
+    salt,
+    saltedPassword: pbkdf2Sync(password, salt, iterations, keyBytes, hash),
+  };
+}
