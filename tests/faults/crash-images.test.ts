@@ -5,7 +5,7 @@ import { metadataCrashRun } from "./support/metadata-images.ts";
 
 test("whatever of the unsynced is left, what was acknowledged is there", async () => {
   const run = crashRun({ flushBeforeAck: true, seed: 1_000 });
-  await run.images(1_500);
+  await run.images(2_500);
   expect(run.failures).toEqual([]);
   expect(run.counts.acknowledged).toBeGreaterThan(100);
   expect(run.counts.unacknowledgedGone).toBeGreaterThan(100); // the images are not all alike
