@@ -8,7 +8,6 @@ import { messageOf } from "../../base/message-of.ts";
 import { NameMap, NameSet } from "../../base/name-map.ts";
 import { inParallelSlices } from "../../base/parallel.ts";
 import { DiskError } from "../../base/ports.ts";
-import { inSlices, nextSlice } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import type { LogCheckpoint } from "../files/checkpoint.ts";
 import { ignoreDiskFull, isDiskFull, type SpaceWait, withDiskSpace } from "../files/disk-full.ts";
@@ -35,18 +34,17 @@ import { findLogs } from "./find-logs.ts";
 import { Progress } from "./load-progress.ts";
 import { LogCheckpoints } from "./log-checkpoints.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
+import { LogMaintenance } from "./log-maintenance.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
 import { StartupCheckpoints } from "./startup-checkpoints.ts";
-import { readStrayLog, type StrayLog } from "./stray-logs.ts";
+import { type StrayLog, StrayLogs } from "./stray-logs.ts";
 
 export type { LogDirectoryOptions } from "./log-dir-options.ts";
 
 export const LOCK_FILE = ".lock";
 /** A checkpoint is written once this many logs have been removed, so that `removedLogs` stays small. */
 const REMOVED_LOGS_MAX = 1_000;
-
-const SEGMENTS_PER_SLICE = 16;
 
 export class LogDirectory {
   readonly path: string;
@@ -77,8 +75,8 @@ export class LogDirectory {
    */
   private readonly removedLogs = new NameSet();
   private removalCheckpoint: Promise<void> | null = null;
-  /** As found at startup. */
-  private strays: readonly StrayLog[] = [];
+  private readonly maintenance: LogMaintenance;
+  private readonly strays: StrayLogs;
   private missingLogs: ReadonlySet<string> = new Set();
   private hadNoCheckpoints = false;
   private loaded = false;
@@ -141,6 +139,18 @@ export class LogDirectory {
       failIfDisk: (error) => this.failIfDisk(error),
     });
     this.cleaner = new CleanerState(options.disk, options.path, options.logger, this.open);
+    const isOpen = (): boolean => this.failure === null && !this.closed;
+    this.maintenance = new LogMaintenance({ clock, logs: this.open, cleaner: this.cleaner, isOpen });
+    this.strays = new StrayLogs({
+      options,
+      files: this.files,
+      checkpoints: this.checkpoints,
+      logs: this.open,
+      corrupt: this.corrupt,
+      checkpoint: () => this.checkpoint(),
+      openLog: (name, topic, partition, loading) => this.openLog(name, topic, partition, loading),
+      failIfDisk: (error) => this.failIfDisk(error),
+    });
   }
 
   /** From the clean-shutdown marker; -1 after an unclean shutdown. */
@@ -179,34 +189,12 @@ export class LogDirectory {
 
   /** @internal */
   straysOf(topicId: string, partition: number): StrayLog[] {
-    return this.strays.filter((stray) => stray.topicId === topicId && stray.partition === partition);
+    return this.strays.of(topicId, partition);
   }
 
   /** @internal Gives the stray its partition's name, which must be free, and loads it. @throws KAFKA_STORAGE_ERROR */
-  async restoreStray(stray: StrayLog, topic: string): Promise<Log> {
-    const { disk, logger } = this.options;
-    const { partition, lastBaseOffset: recoveryPoint } = stray;
-    const name = logDirectoryName(topic, partition);
-    assert(!this.open.has(name) && !this.corrupt.has(name), "a stray replaces no log");
-    this.strays = this.strays.filter((each) => each !== stray);
-    // The recovery point is checkpointed first. Without it, recovery after a crash would truncate at compaction gaps.
-    const at = (offset: number) => ({ topic, partition, offset });
-    this.checkpoints.holdBack({ recoveryPoint: at(recoveryPoint), logStart: at(0), highWatermark: at(0) });
-    try {
-      await withDiskSpace(this.options, () => this.checkpoint());
-      disk.rename(stray.path, `${this.path}/${name}`);
-      await withDiskSpace(this.options, () => this.files.syncDirectory(this.path));
-      const log = await this.openLog(name, topic, partition, { cleanShutdown: false, recoveryPoint });
-      this.checkpoints.dropCorrupt(name);
-      this.open.set(name, log);
-      logger.warn(`Restored stray log ${stray.path} as ${name}, with log end offset ${log.logEndOffset}`);
-      return log;
-    } catch (error) {
-      this.failIfDisk(error);
-      if (error instanceof DiskError) throw error;
-      this.corrupt.set(name, new Error(messageOf(error)));
-      throw new KafkaError("KAFKA_STORAGE_ERROR", messageOf(error));
-    }
+  restoreStray(stray: StrayLog, topic: string): Promise<Log> {
+    return this.strays.restore(stray, topic);
   }
 
   log(topic: string, partition: number): Log | null {
@@ -311,34 +299,20 @@ export class LogDirectory {
 
   /** Compacted logs are left to the cleaner, which calls `deleteFromCompacted` between its compactions. */
   applyRetention(nowMs: number): Promise<void> {
-    return this.retain(this.open.list, nowMs, (log) => !log.compaction.settings.cleanupCompact);
-  }
-
-  /** Renaming the files of a thousand segments would block the event loop, so a log may take many slices. */
-  private retain(logs: readonly Log[], nowMs: number, isDue: (log: Log) => boolean): Promise<void> {
-    const hasMore = (log: Log): boolean =>
-      isDue(log) && log.applyRetention(nowMs, SEGMENTS_PER_SLICE) === SEGMENTS_PER_SLICE;
-    const deleteRest = async (log: Log): Promise<void> => {
-      do await nextSlice(this.options.clock, "deleting segments");
-      while (this.serves(log) && hasMore(log));
-    };
-    return this.eachLog(logs, (log) => (hasMore(log) ? deleteRest(log) : undefined));
+    return this.maintenance.applyRetention(nowMs);
   }
 
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {
-    return this.eachLog(this.open.list, (log) =>
-      inSlices(this.options.clock, "producer expiration", log.producers.expiration(nowMs, expired)),
-    );
+    return this.maintenance.expireProducers(nowMs, expired);
   }
 
   /** A log may be removed, or change its `cleanup.policy`, before the caller gets to it. */
-  async compactedLogs(): Promise<readonly Log[]> {
-    return inSlices(this.options.clock, "log maintenance", this.open.compacted());
+  compactedLogs(): Promise<readonly Log[]> {
+    return this.maintenance.compactedLogs();
   }
 
-  async deleteFromCompacted(nowMs: number): Promise<void> {
-    const isDue = (log: Log): boolean => log.compaction.settings.cleanupCompact && this.cleaner.isFree(log.name);
-    return this.retain(await this.compactedLogs(), nowMs, isDue);
+  deleteFromCompacted(nowMs: number): Promise<void> {
+    return this.maintenance.deleteFromCompacted(nowMs);
   }
 
   sizeBytes(): number {
@@ -382,23 +356,6 @@ export class LogDirectory {
     this.options.onOffline?.(this, error);
   }
 
-  /** Yields to the event loop now and then: the first pass after startup reads file times for every log. */
-  private eachLog(logs: readonly Log[], use: (log: Log) => void | Promise<void>): Promise<void> {
-    return inParallelSlices(logs, 1, this.options.clock, async (log) => {
-      if (!this.serves(log)) return;
-      try {
-        await use(log);
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error; // the directory is offline now
-      }
-    });
-  }
-
-  /** False if the log was removed meanwhile, or the directory is closed or offline. */
-  private serves(log: Log): boolean {
-    return this.failure === null && !this.closed && this.open.get(log.name) === log;
-  }
-
   private get concurrency(): number {
     return this.options.concurrency?.() ?? 4;
   }
@@ -435,7 +392,7 @@ export class LogDirectory {
     // Replay the journal before any log is opened: opening a log deletes its token, which makes its entries stale.
     const journal = await withDiskSpace(wait, () => replayJournal(this.options));
     const { current, deleted, strays } = findLogs(this.options);
-    this.strays = strays.flatMap(({ name }) => readStrayLog(disk, path, name) ?? []);
+    this.strays.found(strays);
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
     this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;

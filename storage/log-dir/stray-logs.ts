@@ -1,7 +1,17 @@
-/** Finds the stray logs of a log directory, so that one can become its partition's log again. */
+/** The stray logs that a log directory has found at startup, and how one becomes its partition's log again. */
+import { assert } from "../../base/assert.ts";
+import { messageOf } from "../../base/message-of.ts";
 import { type Disk, DiskError } from "../../base/ports.ts";
-import { COPY_MARK_FILE, LOG_SUFFIX, offsetOf, parseLogDirectoryName } from "../files/names.ts";
+import { KafkaError } from "../../protocol/errors.ts";
+import { withDiskSpace } from "../files/disk-full.ts";
+import { COPY_MARK_FILE, LOG_SUFFIX, logDirectoryName, offsetOf, parseLogDirectoryName } from "../files/names.ts";
+import type { Log } from "../log/log.ts";
+import type { LogOptions } from "../log/log-options.ts";
 import { readPartitionMetadata } from "../log/partition-metadata.ts";
+import type { FilePool } from "../segment/file-pool.ts";
+import type { FoundLog } from "./find-logs.ts";
+import type { LogCheckpoints } from "./log-checkpoints.ts";
+import type { LogDirectoryOptions } from "./log-dir-options.ts";
 
 export interface StrayLog {
   readonly path: string;
@@ -11,6 +21,65 @@ export interface StrayLog {
   readonly sizeBytes: number;
   /** The segments below it were fsynced before the log was renamed. */
   readonly lastBaseOffset: number;
+}
+
+/** The parts of the log directory that a restore needs. */
+export interface StrayLogsHost {
+  readonly options: LogDirectoryOptions;
+  readonly files: FilePool;
+  readonly checkpoints: LogCheckpoints;
+  /** The current logs and those that failed to load, by "topic-partition". */
+  readonly logs: Map<string, Log>;
+  readonly corrupt: Map<string, Error>;
+  checkpoint(): Promise<void>;
+  openLog(name: string, topic: string, partition: number, loading: Partial<LogOptions>): Promise<Log>;
+  failIfDisk(error: unknown): void;
+}
+
+export class StrayLogs {
+  private readonly host: StrayLogsHost;
+  private strays: readonly StrayLog[] = [];
+
+  constructor(host: StrayLogsHost) {
+    this.host = host;
+  }
+
+  /** Reads the stray directories that startup has listed. */
+  found(directories: readonly FoundLog[]): void {
+    const { disk, path } = this.host.options;
+    this.strays = directories.flatMap(({ name }) => readStrayLog(disk, path, name) ?? []);
+  }
+
+  of(topicId: string, partition: number): StrayLog[] {
+    return this.strays.filter((stray) => stray.topicId === topicId && stray.partition === partition);
+  }
+
+  async restore(stray: StrayLog, topic: string): Promise<Log> {
+    const { host } = this;
+    const { disk, logger, path } = host.options;
+    const { partition, lastBaseOffset: recoveryPoint } = stray;
+    const name = logDirectoryName(topic, partition);
+    assert(!host.logs.has(name) && !host.corrupt.has(name), "a stray replaces no log");
+    this.strays = this.strays.filter((each) => each !== stray);
+    // The recovery point is checkpointed first. Without it, recovery after a crash would truncate at compaction gaps.
+    const at = (offset: number) => ({ topic, partition, offset });
+    host.checkpoints.holdBack({ recoveryPoint: at(recoveryPoint), logStart: at(0), highWatermark: at(0) });
+    try {
+      await withDiskSpace(host.options, () => host.checkpoint());
+      disk.rename(stray.path, `${path}/${name}`);
+      await withDiskSpace(host.options, () => host.files.syncDirectory(path));
+      const log = await host.openLog(name, topic, partition, { cleanShutdown: false, recoveryPoint });
+      host.checkpoints.dropCorrupt(name);
+      host.logs.set(name, log);
+      logger.warn(`Restored stray log ${stray.path} as ${name}, with log end offset ${log.logEndOffset}`);
+      return log;
+    } catch (error) {
+      host.failIfDisk(error);
+      if (error instanceof DiskError) throw error;
+      host.corrupt.set(name, new Error(messageOf(error)));
+      throw new KafkaError("KAFKA_STORAGE_ERROR", messageOf(error));
+    }
+  }
 }
 
 /** Null for a log without records or topic id, and for the copy of an unfinished move, which may lack records. */

@@ -9,13 +9,13 @@ import { inSlices, Slices, type Steps } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { RecordValidator } from "../../../protocol/records/validate.ts";
 import { LogCleaner } from "../../../storage/compaction/cleaner.ts";
-import { HIGH_WATERMARKS_FILE, LOG_CHECKPOINTS } from "../../../storage/files/checkpoint.ts";
-import { ignoreDiskFull, isDiskFull } from "../../../storage/files/disk-full.ts";
+import { isDiskFull } from "../../../storage/files/disk-full.ts";
 import { logDirectoryName } from "../../../storage/files/names.ts";
 import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
 import { healthOf, healthRecordsIn, isKeptOutOfIsr } from "../metadata/broker-health.ts";
 import { emptyImage, type MetadataImage, type TopicImage } from "../metadata/image.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
+import { DirectoryTasks } from "./directories/directory-tasks.ts";
 import { LogMoves } from "./directories/log-moves.ts";
 import { LogMissing, LogPlacement } from "./directories/log-placement.ts";
 import { DiskWork, type TopicPartition } from "./disk-work.ts";
@@ -93,6 +93,7 @@ export class ReplicaManager {
   private busy = 0;
   private stopped = false;
   private readonly tasks: PeriodicTasks;
+  private readonly directoryTasks: DirectoryTasks;
   private readonly fetchers: Fetchers;
   private readonly diskWork: DiskWork;
   /** Followers that take their next role when their truncation has finished. */
@@ -123,6 +124,13 @@ export class ReplicaManager {
     });
     this.placement = new LogPlacement(options, this.moves);
     this.tasks = new PeriodicTasks(options.clock);
+    this.directoryTasks = new DirectoryTasks({
+      options,
+      tasks: this.tasks,
+      onlineDirectories: () => this.onlineDirectories(),
+      retryAfterDiskFull: () => this.retryAfterDiskFull(),
+      logFailure: (work) => this.logFailure(work),
+    });
     this.diskWork = new DiskWork({
       clock: options.clock,
       // At startup every log must have its replica before `start` takes the others for strays.
@@ -259,16 +267,7 @@ export class ReplicaManager {
       () => this.options.replication.lagTimeMaxMs() / 2,
       () => void this.eachReplica("ISR check", (replica) => replica.maybeShrinkIsr()),
     );
-    const { clock, initialTaskDelayMs, retentionCheckMs, producerExpirationCheckMs } = this.options;
-    const applyRetention = (): void => {
-      for (const directory of this.onlineDirectories()) void directory.applyRetention(clock.nowMs());
-    };
-    this.tasks.every(retentionCheckMs, applyRetention, initialTaskDelayMs);
-    this.tasks.every(producerExpirationCheckMs, () => {
-      for (const directory of this.onlineDirectories())
-        void directory.expireProducers(clock.nowMs(), this.options.onProducerExpired);
-    });
-    this.scheduleCheckpoints();
+    this.directoryTasks.startAll();
     this.cleaner.start();
   }
 
@@ -280,25 +279,7 @@ export class ReplicaManager {
         `${path} holds ${logs.size} partition(s), which are kept but not served: process.roles does not include broker`,
       );
     }
-    this.scheduleCheckpoints();
-  }
-
-  private scheduleCheckpoints(): void {
-    const { initialTaskDelayMs, checkpointMs } = this.options;
-    for (const file of LOG_CHECKPOINTS) {
-      const ofReplicas = file === HIGH_WATERMARKS_FILE; // has no initial task delay
-      const write = (): void => {
-        if (ofReplicas) this.retryAfterDiskFull();
-        for (const directory of this.onlineDirectories()) {
-          // A full disk is logged once, and the next checkpoint makes up for this one.
-          this.logFailure(directory.checkpoint([file]).catch(ignoreDiskFull));
-          // Deleted records should not keep it full until the next retention check.
-          if (ofReplicas && this.started && directory.reserve.isFull)
-            void directory.applyRetention(this.options.clock.nowMs());
-        }
-      };
-      this.tasks.every(checkpointMs[file], write, ofReplicas ? checkpointMs[file] : initialTaskDelayMs);
-    }
+    this.directoryTasks.startCheckpoints();
   }
 
   /** Takes the partitions of a failed log directory offline until the broker restarts (KIP-112). */
