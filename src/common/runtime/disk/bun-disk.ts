@@ -15,9 +15,11 @@ import type {
   PathInfo,
 } from "../../../../base/ports.ts";
 import { DiskError } from "../../../../base/ports.ts";
+import { BunClock } from "../bun-clock.ts";
 import { Fsyncs, settle } from "./fsyncs.ts";
 import { MappedFiles } from "./mapped-files.ts";
-import type { SystemCalls } from "./system-calls.ts";
+import type { FileSystemCalls, SystemCalls } from "./system-calls.ts";
+import { WIDE_FILES_MIN, WideSyncs } from "./wide-syncs.ts";
 
 const LOADS_MAX = 4;
 const LOAD_CHUNK_BYTES = 1 << 20;
@@ -38,6 +40,8 @@ const BYTES_PER_WRITE = 16 << 10;
 const WRITES_PER_WRITEBACK = 3;
 /** Fewer writes take less time than handing them to the thread and back. */
 const THREAD_WRITES_MIN = 16;
+/** Rounds overlap, so two of this width can share a `syncfs`. */
+const WIDE_ROUND_FILES_MIN = WIDE_FILES_MIN / 2;
 
 /**
  * The files that this process has locked, through any BunDisk. POSIX locks belong to the process: the kernel would
@@ -55,6 +59,14 @@ interface OpenFile {
   syncFailure: DiskError | null;
   /** Written through this handle since its last fsync began. */
   unsyncedBytes: number;
+  /** Its next fsync is one of many that a commit round has announced. */
+  isInWideRound: boolean;
+  /** How many are running. */
+  syncs: number;
+  /** The running one, if it is shared with other files. */
+  wideSync: Promise<void> | null;
+  /** Undefined until its first wide round. */
+  fileSystem: FileSystemCalls | null | undefined;
   /** A second descriptor, with O_DIRECT and O_DSYNC; null if it was not asked for or the file system has none. */
   direct: number | null;
   /** The file has at least so many bytes, as long as nothing has been shortened since. */
@@ -68,6 +80,7 @@ export class BunDisk implements Disk {
   /** By descriptor. The kernel reuses the same few, for which a large native map is slow (base/name-map.ts). */
   readonly #files: (OpenFile | undefined)[] = [];
   readonly #fsyncs = new Fsyncs();
+  readonly #wideSyncs = new Map<FileSystemCalls, WideSyncs>();
   readonly #loads = new Limiter(LOADS_MAX);
   readonly #system: SystemCalls | null;
   readonly #maps: MappedFiles | null;
@@ -98,6 +111,10 @@ export class BunDisk implements Disk {
       closing: false,
       syncFailure: null,
       unsyncedBytes: 0,
+      isInWideRound: false,
+      syncs: 0,
+      wideSync: null,
+      fileSystem: undefined,
       direct: options.direct && this.#system?.addressOf !== undefined ? openDirect(path) : null,
       sizeBytes: 0,
       sizeAsOf: 0,
@@ -141,7 +158,9 @@ export class BunDisk implements Disk {
 
   writeMany(writes: readonly FileWrite[]): Promise<readonly (DiskError | null)[] | null> | null {
     let cost = 0;
+    let writebacks = 0;
     for (const { bytes, writesBack } of writes) {
+      if (writesBack) writebacks++;
       cost += 1 + (bytes?.length ?? 0) / BYTES_PER_WRITE + (writesBack ? WRITES_PER_WRITEBACK : 0);
     }
     const writing = cost < THREAD_WRITES_MIN ? null : (this.#system?.writer?.write(writes) ?? null);
@@ -149,10 +168,11 @@ export class BunDisk implements Disk {
     const opened = writes.map(({ file }) => this.#file(file));
     for (const open of opened) open.busy++;
     return writing.then((failures) => {
-      const results = writes.map(({ file, position, bytes }, n) => {
+      const results = writes.map(({ file, position, bytes, writesBack }, n) => {
         const open = opened[n] as OpenFile;
         const code = failures?.[n];
         open.grows = true;
+        open.isInWideRound ||= writesBack && writebacks >= WIDE_ROUND_FILES_MIN;
         if (failures !== null && code === undefined) this.#wrote(open, position, position + (bytes?.length ?? 0));
         if (--open.busy === 0 && open.closing) this.#closeNow(file, open);
         return code === undefined ? null : new DiskError("write", open.path, code);
@@ -232,18 +252,37 @@ export class BunDisk implements Disk {
 
   sync(file: FileId): Promise<void> {
     return this.#whileOpen(file, async (open) => {
+      // The kernel reports an error to one caller only, so no other sync of the file overlaps a wide one.
+      while (open.wideSync !== null) await open.wideSync.catch(() => {});
       // After a failed sync the kernel may have dropped the pages and call them clean: a later success would be a lie.
       if (open.syncFailure !== null) throw open.syncFailure;
+      const { unsyncedBytes: bytes } = open;
+      const onLoop = bytes <= FSYNC_ON_LOOP_BYTES_MAX ? () => fs.fdatasyncSync(file) : null;
+      const fdatasync = (): Promise<void> => this.#fsyncs.run({ onLoop, inPool: (done) => fs.fdatasync(file, done) });
+      const wide = open.isInWideRound && open.syncs === 0 ? this.#wideSyncsOf(file, open) : null;
+      open.unsyncedBytes = 0;
+      open.isInWideRound = false;
+      open.syncs++;
       try {
-        const onLoop = open.unsyncedBytes <= FSYNC_ON_LOOP_BYTES_MAX ? () => fs.fdatasyncSync(file) : null;
-        open.unsyncedBytes = 0;
-        await this.#fsyncs.run({ onLoop, inPool: (done) => fs.fdatasync(file, done) });
+        open.wideSync = wide?.sync({ fd: file, bytes, fdatasync }) ?? null;
+        await (open.wideSync ?? fdatasync());
         if (this.#system?.flushDrive) await this.#system.flushDrive(file);
       } catch (cause) {
         open.syncFailure ??= diskError("fdatasync", open.path, cause);
         throw open.syncFailure;
+      } finally {
+        open.syncs--;
+        open.wideSync = null;
       }
     });
+  }
+
+  #wideSyncsOf(file: FileId, open: OpenFile): WideSyncs | null {
+    if (open.fileSystem === undefined) open.fileSystem = this.#system?.fileSystemOf?.(file) ?? null;
+    if (open.fileSystem === null) return null;
+    const syncs = this.#wideSyncs.get(open.fileSystem) ?? new WideSyncs(open.fileSystem, new BunClock());
+    this.#wideSyncs.set(open.fileSystem, syncs);
+    return syncs;
   }
 
   view(file: FileId, position: number, length: number): FileView {
