@@ -27,7 +27,10 @@ export interface Deployment {
 }
 
 /** Only so that a deleted topic is gone before the next measurement. */
-const quickDeletion = { "log.segment.delete.delay.ms": "50", "log.initial.task.delay.ms": "50" };
+export const quickDeletion: Readonly<Record<string, string>> = {
+  "log.segment.delete.delay.ms": "50",
+  "log.initial.task.delay.ms": "50",
+};
 /** Bun compiles hot code sooner than the JVM. */
 const OWN_SHARE_OF_WARM_UP = 1 / 2;
 const WARM_UP_PASSES = 2;

@@ -79,6 +79,7 @@ const { values: options, positionals } = parseArgs({
     gate: flag,
     update: flag,
     profile: flag,
+    trace: flag,
     help: flag,
     "odradek-only": flag,
     rounds: { type: "string", default: String(ROUNDS) },
@@ -167,7 +168,7 @@ async function main(): Promise<void> {
 
 if (options.help) {
   console.log("npm run bench -- [ROW…] [--full | --produce] [--rounds N] [--minutes N] [--warm-up SECONDS]");
-  console.log("                 [--write | --tables | --gate | --profile]");
+  console.log("                 [--write | --tables | --gate | --profile | --trace]");
   console.log("npm run bench -- scale [SCENARIO…] [--odradek-only] [--write]");
   console.log("npm run bench -- append [COMMIT] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");
@@ -246,6 +247,10 @@ if (names[0] === "balance") {
 if (options.gate) process.exit((await gate(options.update)) ? 0 : 1);
 if (options.profile) {
   await profileRows(rows, names);
+  process.exit(0);
+}
+if (options.trace) {
+  await (await import("./trace/main.ts")).traceRows(rows, names);
   process.exit(0);
 }
 if (options.tables) console.log([...writeTables(), ...writeScaleTables(), ...writeServicesTables()].join("\n"));
