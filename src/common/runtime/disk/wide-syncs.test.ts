@@ -98,7 +98,7 @@ async function trace(seed, counts) {
     const share = random.below(FILES);
     for (const [fd, file] of kernel.files.entries()) {
       if (!busy.has(fd) && random.below(FILES) <= share) void sync(fd);
-      else if (random.below(2) === 0) kernel.writeBack(file, ++file.written); // an append and the kernel's own writeback
+      else if (random.below(2) === 0) kernel.writeBack(file, ++file.written); // the kernel's own writeback
     }
     await clock.run(1 + random.below(12), 1);
   }
