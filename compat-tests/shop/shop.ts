@@ -131,5 +131,8 @@ export class Shop {
     await this.command("stop");
     await this.#supervisor.exited;
     this.#watchdog.kill("SIGKILL");
+    const files = readdirSync(join(this.folder, "data/run"));
+    const left = files.filter((file) => file.endsWith(".up"));
+    if (left.length > 0) throw new Error(`The stop command left programs running: ${left}`);
   }
 }

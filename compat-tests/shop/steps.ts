@@ -1,7 +1,7 @@
 /** The steps of a history: what happens to the shop while its database is written. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { appendFileSync, readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import type { Dice } from "../../base/testing/dice.ts";
@@ -13,6 +13,7 @@ import { CLIENTS, NODES, PROGRAMS, type Program, type Shop, until } from "./shop
 
 export type Step =
   | { kind: "slow job" | "migrate" | "new schema" | "rolling restart" | "rotate certificate" | "restore" }
+  | { kind: "new consumer" }
   | { kind: "deploy" | "kill"; programs: Program[] }
   | { kind: "outage" | "lose disk"; node: number };
 
@@ -40,7 +41,7 @@ export function generateSteps(dice: Dice, more: number): Step[] {
       [1, () => ({ kind: dice.pick(["outage", "lose disk"] as const), node: node() })],
     ]),
   ];
-  return [{ kind: "slow job" }, ...dice.shuffled(steps)];
+  return [{ kind: "slow job" }, ...dice.shuffled(steps), { kind: "new consumer" }];
 }
 
 export const nameOf = (step: Step): string =>
@@ -56,6 +57,9 @@ export async function perform(step: Step, run: Run): Promise<string> {
       await writes.during(printed);
       return `migrate ${/Applied (\S+)\.sql/.exec(await printed)?.[1]}`;
     }
+    case "new consumer":
+      await addConsumer(shop);
+      return nameOf(step);
     case "slow job":
       await writes.during(Promise.all([runSlowJob(run), hangHandler(run)]));
       break;
@@ -158,4 +162,16 @@ async function untilBackedUp(shop: Shop): Promise<void> {
   const now = new Date().toISOString();
   const times = () => [...shop.read("logs/backup.log").matchAll(/^Backed up .* as of (\S+Z)/gm)];
   await until(() => times().some(([, time]) => (time as string) > now), 200);
+}
+
+/** Follows "Make it your own" in the README, while the shop runs. */
+async function addConsumer(shop: Shop): Promise<void> {
+  const readme = readFileSync(join(shop.folder, "README.md"), "utf8").replace(/^ {3}/gm, "");
+  const block = (language: string): string => readme.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "";
+  writeFileSync(join(shop.folder, "app/mailer.mjs"), block("js"));
+  appendFileSync(join(shop.folder, "config/cluster/users.yaml"), block("yaml"));
+  const list = join(shop.folder, "config/apps.json");
+  writeFileSync(list, JSON.stringify([...JSON.parse(readFileSync(list, "utf8")), "mailer"]));
+  await shop.command("apply");
+  await until(() => shop.read("logs/mailer.log").includes("is on its way"));
 }

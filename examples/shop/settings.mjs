@@ -1,5 +1,5 @@
 // Where everything is. The shop uses 16 ports on loopback, from SHOP_PORT on, and keeps all its files in data/.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -21,6 +21,15 @@ export const bootstrap = `bootstrap.kafka.localhost:${ports.kafkaPort}`;
 export const httpUrl = `https://127.0.0.1:${ports.httpPort}`;
 export const connectUrl = `http://127.0.0.1:${ports.connectPort}`;
 
+/** The one list of the Kafka programs in app/. Each gets a password under its name, and is started and stopped. */
+export function apps() {
+  const names = JSON.parse(readFileSync(join(home, "config/apps.json"), "utf8"));
+  const missing = names.find((name) => !existsSync(appFile(name)));
+  if (missing !== undefined) throw new Error(`config/apps.json lists ${missing}, but there is no app/${missing}.mjs`);
+  return names;
+}
+
+export const appFile = (name) => join(home, "app", `${name}.mjs`);
 export const passwordOf = (user) => readFileSync(join(data, "secrets", user, "password"), "utf8");
 
 /** The options of `pg` for a database and a role. */

@@ -10,7 +10,7 @@ import { httpUrl, nodeIds, passwordOf } from "./settings.mjs";
 const database = () => import("./ops/database.mjs");
 
 async function shutDown(exitCode) {
-  await downForGood(["traffic", ...cluster.CLIENTS], [...cluster.NODES, "nginx", "postgres"]);
+  await downForGood(["traffic", ...cluster.clients()], cluster.SERVERS);
   process.exit(exitCode);
 }
 

@@ -5,13 +5,15 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs
 import { request } from "node:https";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { caFile, connectUrl, data, home, httpUrl, nodeIds, passwordOf, portsOfNode } from "../settings.mjs";
-import { render, write } from "./files.mjs";
+import { apps, caFile, connectUrl, data, home, httpUrl, nodeIds, passwordOf, portsOfNode } from "../settings.mjs";
+import { render, write, writePasswords } from "./files.mjs";
 import { configFile, odradek } from "./programs.mjs";
-import { down, up, waitFor } from "./supervisor.mjs";
+import { down, up, waitFor, wanted } from "./supervisor.mjs";
 
 export const NODES = nodeIds.map((id) => `node-${id}`);
-export const CLIENTS = ["connect", "backup", "sales", "billing", "shipping"];
+export const SERVERS = [...NODES, "nginx", "postgres"];
+/** The running programs that use the cluster. */
+export const clients = () => wanted().filter((name) => !SERVERS.includes(name) && name !== "traffic");
 
 export const adminEnvironment = {
   ...process.env,
@@ -65,6 +67,7 @@ export async function startCluster() {
 
 /** Makes the cluster match config/, and starts its clients. */
 export async function apply() {
+  writePasswords();
   const [files, secrets] = [join(home, "config/cluster"), join(data, "secrets")];
   console.log(await run("apply", "-f", files, "--secrets", secrets, "--prune"));
   // `apply` has no documents for these two settings. The database decides what the captured schemas are, and a
@@ -72,7 +75,7 @@ export async function apply() {
   await waitFor("the registry", () => http("PUT", `${httpUrl}/config`, { compatibility: "NONE" }));
   await run("configs", "--alter", "--group", "shipping", "--add-config", "share.auto.offset.reset=earliest");
 
-  await up("connect", "backup", "billing", "shipping");
+  await up("connect", "backup", ...apps().filter((name) => name !== "sales")); // see startSales
   await waitFor("Connect", async () => (await fetch(`${connectUrl}/health`)).ok);
   write(configFile("connectors.yaml"), render("connectors.yaml"));
   console.log(await run("apply", "-f", configFile("connectors.yaml"), "--connect-url", connectUrl));
@@ -80,6 +83,7 @@ export async function apply() {
 
 /** Streams takes the schemas of its stores from its inputs, which have none until their first rows are captured. */
 export async function startSales() {
+  if (!apps().includes("sales")) return;
   for (const table of ["customers", "orders"]) {
     await waitFor(`a row of ${table}`, () => http("GET", `${httpUrl}/subjects/shop.public.${table}-value/versions`));
   }
@@ -108,7 +112,7 @@ export async function replaceDisk(id) {
 /** Replaces the whole cluster with a new one, and fills that from the last backup. */
 export async function restore() {
   await run("backup", "--from", join(data, "backups/current"), "--verify");
-  await down(...CLIENTS);
+  await down(...clients());
   await down(...NODES);
   for (const name of NODES) rmSync(join(data, name), { recursive: true, force: true });
   const { generation } = cluster();

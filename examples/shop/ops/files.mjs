@@ -3,10 +3,21 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { bootstrap, connectUrl, data, home, httpUrl, nodeIds, passwordOf, ports, portsOfNode } from "../settings.mjs";
+import {
+  apps,
+  bootstrap,
+  connectUrl,
+  data,
+  home,
+  httpUrl,
+  nodeIds,
+  passwordOf,
+  ports,
+  portsOfNode,
+} from "../settings.mjs";
 import { configFile, streamModule } from "./programs.mjs";
 
-const KAFKA_USERS = ["admin", "connect", "sales", "billing", "shipping", "backup"];
+const KAFKA_USERS = ["admin", "connect", "backup"];
 const POSTGRES_ROLES = ["postgres", "shop", "capture", "warehouse"];
 
 /** Replaces the file in one step, so that a running program never reads half of it. */
@@ -39,13 +50,18 @@ export function render(name, more = {}) {
   return readFileSync(join(home, "config", name), "utf8").replace(/\{\{(\w+)\}\}/g, (_, key) => values[key]);
 }
 
-export function writeFiles() {
-  rmSync(join(data, "run"), { recursive: true, force: true });
-  for (const folder of ["run", "logs", "tls", "lake"]) mkdirSync(join(data, folder), { recursive: true });
-  for (const user of [...KAFKA_USERS, ...POSTGRES_ROLES]) {
+/** Only for the users that have none yet. */
+export function writePasswords() {
+  for (const user of [...KAFKA_USERS, ...apps(), ...POSTGRES_ROLES]) {
     const file = join(data, "secrets", user, "password");
     if (!existsSync(file)) write(file, randomBytes(16).toString("hex"));
   }
+}
+
+export function writeFiles() {
+  rmSync(join(data, "run"), { recursive: true, force: true });
+  for (const folder of ["run", "logs", "tls", "lake"]) mkdirSync(join(data, folder), { recursive: true });
+  writePasswords();
   if (!existsSync(join(data, "tls/node.pem"))) {
     openssl("/CN=shop-ca", "-keyout", "ca.key", "-out", "ca.pem");
     issueCertificate();

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { data, home, nodeIds, ports } from "../settings.mjs";
+import { appFile, apps, data, home, nodeIds, ports } from "../settings.mjs";
 
 const path = process.env.PATH.split(delimiter);
 const find = (file, folders) => folders.map((folder) => join(folder, file)).find((each) => existsSync(each));
@@ -31,7 +31,7 @@ export function checkInstalled() {
 }
 
 export const configFile = (name) => join(data, "config", name);
-const app = (name) => ({ command: [process.execPath, join(home, "app", `${name}.mjs`)] });
+const app = (name) => ({ command: [process.execPath, appFile(name)] });
 
 /** By name, in the order in which they start. */
 export const programs = () => ({
@@ -62,8 +62,6 @@ export const programs = () => ({
       ...["--follow", "--interval", "10s", "--keep", "1h", "--exclude", "sales-.*|shop[.]revenue"],
     ],
   },
-  sales: app("sales"),
-  billing: app("billing"),
-  shipping: app("shipping"),
+  ...Object.fromEntries(apps().map((name) => [name, app(name)])),
   traffic: app("traffic"),
 });

@@ -1,7 +1,7 @@
 // Stands in for systemd or Kubernetes. A program runs while the file data/run/NAME.up exists, and is started again
 // if it exits. Its process group is in data/run/NAME.pid, and its output in data/logs/NAME.log.
 import { spawn } from "node:child_process";
-import { existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { data } from "../settings.mjs";
@@ -32,6 +32,9 @@ export function pidOf(name) {
   }
 }
 
+/** The programs that are to run now. */
+export const wanted = () => readdirSync(join(data, "run")).flatMap((file) => /^(.+)\.up$/.exec(file)?.[1] ?? []);
+
 let isShuttingDown = false;
 
 /** Stops one list of programs after the other. A start that is still under way then starts no more of them. */
@@ -51,7 +54,9 @@ export async function down(...names) {
   await waitFor(`${names} to stop`, () => !names.some(pidOf));
 }
 
-async function keepRunning(name, { command: [program, ...args], user, stopSignal = "SIGTERM" }) {
+async function keepRunning(name) {
+  const { command, user, stopSignal = "SIGTERM" } = programs()[name];
+  const [program, ...args] = command;
   const log = openSync(join(data, "logs", `${name}.log`), "a");
   const isWanted = () => existsSync(runFile(name, "up"));
   for (; ; await sleep(100)) {
@@ -76,5 +81,16 @@ export function supervise() {
   // The programs must still be stopped after the terminal has closed.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   writeFileSync(runFile("supervisor", "pid"), `${process.pid}`);
-  for (const [name, program] of Object.entries(programs())) void keepRunning(name, program);
+  // A program is looked up when it is first wanted, so one can be added while the shop runs.
+  const known = new Set();
+  setInterval(() => {
+    for (const name of wanted().filter((each) => !known.has(each))) {
+      known.add(name);
+      keepRunning(name).catch((error) => {
+        console.error(`Cannot run ${name}: ${error.message}`);
+        rmSync(runFile(name, "up"), { force: true });
+        known.delete(name);
+      });
+    }
+  }, 100);
 }
