@@ -84,6 +84,8 @@ function manifestOf({ name, description, peers }: Library, packages: ReadonlySet
     version: manifest.version,
     description,
     license: manifest.license,
+    // `.ci/release` sets it, for the provenance.
+    repository: (manifest as { repository?: object }).repository,
     engines: manifest.engines,
     type: "commonjs",
     main: "./index.js",

@@ -1,0 +1,52 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # The setup installs Debian's packages as root. Some tests mount small disks and create network namespaces.
+    container:
+      image: node:22-bookworm
+      options: --init --privileged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the upgrade tests run the released commits
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/prepare-debian
+      - run: .ci/run
+
+  smoke:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: ubuntu-24.04-arm, subject: node }
+          - { runner: macos-15, subject: node }
+          - { runner: ubuntu-24.04, subject: compose }
+          - { runner: ubuntu-24.04-arm, subject: compose }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: .ci/smoke "$SUBJECT"
+        env:
+          SUBJECT: ${{ matrix.subject }}

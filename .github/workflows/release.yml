@@ -1,0 +1,90 @@
+# CONTRIBUTING.md lists the variable and the secrets that this needs.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  # Builds without any secret. The later jobs publish its files, and install no package.
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          package-manager-cache: false
+      - run: .ci/release build
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: build/release
+          if-no-files-found: error
+
+  image:
+    needs: [ci, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - run: .ci/release image
+        env:
+          IMAGE: ${{ vars.IMAGE }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+
+  # After the image, because a version on npm cannot be published again.
+  npm:
+    needs: image
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      id-token: write # signs the provenance
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24 # its npm has trusted publishing
+          package-manager-cache: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+          path: build/release
+      - run: .ci/release npm
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+
+  files:
+    needs: npm
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write # creates the release
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+          path: build/release
+      - run: .ci/release files
+        env:
+          GH_TOKEN: ${{ github.token }}
