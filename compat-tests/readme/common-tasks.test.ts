@@ -78,7 +78,7 @@ test.skipIf(!available("curl", has("curl")))(
   async () => {
     const page = "docs/common-tasks.md";
     const headings = [...readFileSync(join(root, page), "utf8").matchAll(/^## (.*)$/gm)].map(([, text]) => text);
-    expect(headings).toEqual(Object.keys(results));
+    expect(headings.filter((heading) => blocks(page, heading).length > 0)).toEqual(Object.keys(results));
     for (const [heading, result] of Object.entries(results)) {
       const output = await run(blocks(page, heading).join(""));
       if (result instanceof RegExp) expect(output, heading).toMatch(result);

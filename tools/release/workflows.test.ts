@@ -7,7 +7,9 @@ import { root, temporary } from "../../compat-tests/lib/place.ts";
 
 const folder = join(root, ".github/workflows");
 const workflows = readdirSync(folder).map((file) => parse(readFileSync(join(folder, file), "utf8")));
-const jobs = workflows.flatMap((workflow) => Object.entries<{ steps?: { run?: string }[]; permissions?: object }>(workflow.jobs));
+const jobs = workflows.flatMap((workflow) =>
+  Object.entries<{ steps?: { run?: string }[]; permissions?: object }>(workflow.jobs),
+);
 
 test("every command of a workflow is one executable script of .ci/", () => {
   const commands = jobs.flatMap(([, job]) => job.steps ?? []).flatMap((step) => step.run ?? []);

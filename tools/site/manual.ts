@@ -132,6 +132,8 @@ const navigation: Manual["navigation"] = {
     "docs/internals/commit-path.md": "The commit path",
     "docs/internals/replication.md": "Replication",
     "docs/internals/zookeeper.md": "The ZooKeeper server",
+    "docs/internals/stalls.md": "Stalls of the event loop",
+    "docs/internals/terms.md": "Terms of the source",
     "docs/internals/testing.md": "Testing",
     "docs/internals/simulator.md": "The simulator",
     "docs/internals/fault-injection.md": "Fault injection",

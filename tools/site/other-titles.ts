@@ -40,6 +40,9 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     "delete-a-single-message-or-key": "tombstone; create a compacted topic; turn on log compaction; GDPR",
     "list-the-brokers-and-check-that-the-cluster-is-running":
       "broker is running; cluster status; test the connection; how many brokers are up; broker ids",
+    "delay-or-schedule-a-message":
+      "delayed delivery; send a message later; deliver a message after some minutes; delay queue; scheduled messages",
+    "scale-down-remove-a-broker": "scaling down a broker; shrink a cluster; fewer brokers",
     "show-the-version": "which version is running",
     "run-a-load-test": "benchmark a cluster; measure throughput",
     "delete-a-topic": "delete several topics at once; deleted topic comes back",
@@ -275,6 +278,9 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     "incremental-snapshots": "Debezium snapshot again; snapshot one table",
     monitoring: "replication slot keeps growing; WAL fills the disk",
   },
+  "docs/connect/migrations.md": {
+    "copy-a-database": "replicate a PostgreSQL or MySQL database; keep two databases in sync",
+  },
   "docs/connect/sinks.md": {
     postgresql:
       "write a topic to a database; JDBC sink; JDBC sink upserts; JDBC sink deletes; JDBC sink creates tables",
@@ -298,6 +304,8 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
   },
   "docs/connect/tasks.md": {
     "bad-records": "connector fails on a bad message; connector dead letter queue",
+    "after-the-database-restarts":
+      "connector after its database has restarted; connector loses its database connection; restart a failed task",
     "configuring-connectors": "create a connector",
     progress: "connector or task has failed; connector is stuck; monitor connectors",
     "config-providers": "connector password from a file or an environment variable; keep secrets out of a connector",

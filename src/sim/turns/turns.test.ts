@@ -10,7 +10,7 @@ const SIZES = [300, 900];
 const GROWTH_MAX = 2;
 /** A short turn may hold a periodic task in one run and none in the other. */
 const STEPS_MIN = 1_500;
-/** As in the list of docs/sizing.md. It may only shrink. */
+/** As in the list of docs/internals/stalls.md. It may only shrink. */
 const unsliced = ["indexing changed ACLs", "startup"];
 
 async function longestTurns(size) {
