@@ -1,5 +1,5 @@
 /**
- * The backups, group ACLs, console sessions, topic policies and retry topics that releases 0.4 and 0.5 wrote hold in
+ * The backups, group ACLs, console sessions, topic policies and retry topics that releases since 0.4 wrote hold in
  * this commit. Their connectors are in connect/postgres/upgrade.test.ts, connect/mysql/upgrade-cases.ts and
  * iceberg-engines/edges.test.ts.
  */

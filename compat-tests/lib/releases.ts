@@ -8,12 +8,20 @@ export const RELEASE_0_5 = "204c3083";
 export const RELEASE_0_6 = "31bd0420";
 
 /** The oldest is first. */
-export const RELEASED_COMMITS: readonly string[] = ["56436a6", "54fdb99d", "ba9ae0d3", RELEASE_0_4, RELEASE_0_5];
+export const RELEASED_COMMITS: readonly string[] = [
+  "56436a6",
+  "54fdb99d",
+  "ba9ae0d3",
+  RELEASE_0_4,
+  RELEASE_0_5,
+  RELEASE_0_6,
+];
 
 /** The releases that have backups, group ACLs, and the MySQL source. */
 export const RELEASES_SINCE_0_4: readonly [version: string, commit: string][] = [
   ["0.4", RELEASE_0_4],
   ["0.5", RELEASE_0_5],
+  ["0.6", RELEASE_0_6],
 ];
 
 /** False in a shallow clone or a source archive. The caller then skips its test. */

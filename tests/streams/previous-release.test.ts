@@ -1,8 +1,8 @@
-/** An application goes on from the local files, changelogs, subjects and group that Odradek 0.5's library has left. */
+/** An application goes on from the local files, changelogs, subjects and group that an earlier library has left. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { checkOut, hasCommit, RELEASE_0_5 } from "../../compat-tests/lib/releases.ts";
+import { checkOut, hasCommit, RELEASE_0_5, RELEASE_0_6 } from "../../compat-tests/lib/releases.ts";
 import * as current from "../../src/streams/index.ts";
 import { producerOf, schemaOf } from "./encodings/schemas.ts";
 import { application, broker, place, reaches, useBroker } from "./support.ts";
@@ -51,10 +51,12 @@ function topologyOf({ JoinWindows, Serdes, StreamsBuilder, Suppressed, TimeWindo
   return builder;
 }
 
-test.skipIf(!hasCommit(RELEASE_0_5))("it continues from what 0.5 wrote, also under two key schemas", async () => {
-  const directory = join(place.path, "0.5");
+const continues = test.skipIf(!hasCommit(RELEASE_0_5)).each([RELEASE_0_5, RELEASE_0_6]);
+
+continues("it continues from what %s wrote, also under two key schemas", async (commit) => {
+  const directory = join(place.path, commit);
   mkdirSync(directory);
-  await checkOut(RELEASE_0_5, directory);
+  await checkOut(commit, directory);
   const previous = await import(join(directory, "src/streams/index.ts"));
   const topics = [
     "events",

@@ -1,4 +1,4 @@
-/** The source continues from offsets that releases 0.4 and 0.5 wrote, on the server of source.test.ts. */
+/** The source continues from offsets that releases since 0.4 wrote, on the server of source.test.ts. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import type { Flavor, Mysql } from "../../lib/mysql.ts";
