@@ -29,6 +29,13 @@ describe.each([
   });
 });
 
+test("each rule for another exporter's names reads one metric that exists", () => {
+  const { groups } = Bun.YAML.parse(readFileSync(join(root, "deploy/prometheus/other-names.yaml"), "utf8"));
+  const read = groups.flatMap(({ rules }) => rules).map(({ expr }) => expr.match(/kafka_\w+/g).join());
+  expect(read.length).toBeGreaterThan(30);
+  expect(read.filter((name) => !metrics.has(name))).toEqual([]);
+});
+
 test("the Compose file's nodes form one quorum, and advertise the ports that are published", () => {
   const { services } = Bun.YAML.parse(readFileSync(join(root, "deploy/compose/compose.yaml"), "utf8"));
   expect(Object.keys(services)).toHaveLength(3);

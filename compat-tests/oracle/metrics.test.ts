@@ -26,10 +26,14 @@ const own = new RegExp(
   [
     "_high_watermark|applied_?record|_requestmetrics_(?!(requests|errors)_total)|_group_count|_numgroups",
     "_server_quota_|_metrics_connection_|_latency_|queuesize|_exempt_",
+    "_raft_channel_|_records_rate|_log_end_offset|_linux_disk_|_controllereventmanager_|_load_time_|_fetchsessioncache_",
   ].join("|"),
 );
 const repeated =
   /request="(ApiVersions|Metadata|ListOffsets|CreateTopics|AlterClientQuotas|FindCoordinator|JoinGroup)"/;
+
+/** The clients that are connected at the moment, and a text that the exporter turns into a label. */
+const uncompared = /_metrics_connections\{|_current_state\{/;
 
 type Samples = ReadonlyMap<string, number>;
 
@@ -215,6 +219,7 @@ async function differences(ours: Broker, apache: Broker): Promise<string[]> {
   const [shown, beans] = await Promise.all([shownBy(ours), beansOf(apache)]);
   expect(shown.size).toBeGreaterThan(25);
   return [...shown].flatMap(([name, value]) => {
+    if (uncompared.test(name)) return [];
     const theirs = beans.get(name);
     const isAlike = own.test(name) || repeated.test(name) ? theirs !== undefined : theirs === value;
     return isAlike ? [] : [`${name}: ${value}, Apache's ${theirs}`];

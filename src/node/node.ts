@@ -189,7 +189,7 @@ function createCoordinators(
 
 function createServices(
   foundation: Foundation,
-  { replicas, health }: Partitions,
+  { replicas, health, lifecycle }: Partitions,
   coordinators: Coordinators,
 ): Omit<Services, "schemas"> {
   const { ports, config, identity, metadata } = foundation;
@@ -218,12 +218,16 @@ function createServices(
     controllerId: () => publisher.leaderId,
     reachesController: () => raft.hasLiveLeader,
     whenControllerKnown: () => publisher.whenLeaderKnown(),
+    raftReplica: raft,
+    raftTraffic: metadata.peers.raftTraffic,
+    controllerTimes: metadata.controller.times,
     raft: raft.server,
     raftVoters: raft.voterRequests,
     controller: channel,
     brokerWatch: metadata.brokerWatch,
     mutations: metadata.mutations,
     elections: metadata.elections,
+    lifecycle,
     replicas,
     health,
     fetchSessions: new FetchSessions(clock, random, () => config.get("max.incremental.fetch.session.cache.slots")),

@@ -62,6 +62,7 @@ test("with the setting they are served, and counted in the request metrics", asy
   expect(messagesIn(await fetch(0, 0)).map(({ value }) => value)).toEqual(["a", "b"]);
   const metrics = services.requestMetrics.byName.get("Produce");
   expect(metrics?.requests[1]).toBe(2);
+  expect(services.replicas.traffic).toMatchObject({ produceConversions: 2, fetchConversions: 2 });
   expect(Object.fromEntries(metrics?.namedErrors ?? [])).toEqual({ NONE: 1, UNKNOWN_TOPIC_OR_PARTITION: 1 });
 });
 

@@ -62,6 +62,12 @@ test("partitions, logs and the controller, under the names of the JMX exporter",
   expect(of("kafka_controller_kafkacontroller_activecontrollercount")).toBe(1);
   expect(of("kafka_controller_kafkacontroller_globalpartitioncount")).toBe(3);
   expect(of("kafka_server_raft_metrics_current_leader")).toBe(1);
+  expect(of("kafka_server_kafkaserver_brokerstate")).toBe(3);
+  expect(of('kafka_cluster_partition_atminisr{topic="t1",partition="0"}')).toBe(1);
+  expect(of('kafka_cluster_partition_underminisr{topic="t1",partition="0"}')).toBe(0);
+  expect(of('kafka_server_raft_metrics_current_state{current_state="leader"}')).toBe(1);
+  expect(of("kafka_server_raft_metrics_append_records_rate")).toBeGreaterThan(0);
+  expect(of("kafka_controller_controllereventmanager_eventqueuetimems_count")).toBeGreaterThan(3);
   const faults = [...metrics].filter(([name]) =>
     /^odradek_(?!log_fsync|clock_|log_directory_\w+_bytes)|offline/.test(name),
   );

@@ -2,16 +2,19 @@
 
 import { EventLoopWatch } from "../../base/event-loop.ts";
 import { Histogram } from "../../base/histogram.ts";
+import { RecentValues } from "../../base/recent-values.ts";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
 import { ListenerCounts } from "../../src/broker/apis/handler/listener-counts.ts";
 import { ApiMetrics } from "../../src/broker/apis/handler/request-metrics.ts";
 import type { Services } from "../../src/broker/apis/handler/services.ts";
 import { countGroups } from "../../src/broker/groups/statistics.ts";
 import { emptyImage } from "../../src/broker/metadata/image.ts";
+import { RaftStatistics } from "../../src/broker/raft/driver/statistics.ts";
 import { type ProcessFigures, processFamilies } from "../../src/common/http/process-metrics.ts";
 import { taskMetrics } from "../../src/connect/rest/metrics.ts";
 import { backupMetrics } from "../../src/services/backup/metrics.ts";
 import { lagFamilies } from "../../src/services/http/monitor/monitor.ts";
+import { diskIoMetrics } from "../../src/services/metrics/disk-io-metrics.ts";
 import { metricsOf } from "../../src/services/metrics/metrics.ts";
 import { code, page, table } from "./markdown.ts";
 
@@ -22,6 +25,7 @@ export function metricsDocument(): string {
   const task = { id: { connector: "c", task: 0 }, isFailed: false, progress };
   const rows = [
     ...metricsOf(standIn()),
+    ...diskIoMetrics("read_bytes: 1\nwrite_bytes: 1"),
     ...lagFamilies(lags),
     ...backupMetrics(follower, 0),
     ...taskMetrics([task], 0),
@@ -50,9 +54,7 @@ function standIn(): Services {
   const request = new ApiMetrics();
   request.requests[0] = 1;
   request.errors.set(0, 1);
-  for (const time of [request.totalMs, request.localMs, request.remoteMs, request.sendMs, request.throttleMs]) {
-    time.record(1, 0);
-  }
+  for (const time of Object.values(request)) if (time instanceof Histogram) time.record(1, 0);
   const log = counters({ topic: "t", tiered: { closedSizeFrom: () => counters({}) } });
   const replica = counters({ topic: "t", role: { isr: [1] }, replicaIds: [1], rules: counters({}), log });
   const directory = { path: "/", offline: null, logs: new Map([["t-0", log]]), logList: [log] };
@@ -88,7 +90,16 @@ function standIn(): Services {
     deadLetterTopics: { counts: new Map([["g", counters({})]]) },
     quotas: { uses: (resource: string) => [{ resource, user: "u", clientId: "c" }].values() },
     mutations: { uses: () => [{ resource: "ControllerMutation", user: "u", clientId: "c" }].values() },
+    lifecycle: { condition: "running" },
     elections: counters({}),
+    controllerTimes: { queueMs: new Histogram(), processingMs: new Histogram() },
+    raftReplica: { currentState: counters({ self: {}, voters: [{ value: [] }] }), statistics: new RaftStatistics() },
+    raftTraffic: counters({}),
+    connections: [{ listener: "l", software: null, throttledBy: null }],
+    fetchSessions: counters({}),
+    shareSessions: counters({}),
+    sharePartitions: { acknowledged: new Map() },
+    transactions: { loadMs: new RecentValues() },
     listenerCounts: new Map([["l", new ListenerCounts()]]),
     telemetry: { series: { all: () => [] }, pushes: new Map([["NONE", 1]]), forwarder: {} },
     requestMetrics: { byName: new Map([["Produce", request]]) },

@@ -38,7 +38,7 @@ import {
 import { watchLogEnd, watchVisible } from "../partition/fetch/watches.ts";
 import { whenAcknowledgedVisible } from "../partition/leader/acknowledged.ts";
 import type { Replica } from "../partition/replica.ts";
-import { bytesIn, countFetched, countRequested, LAG_MONITOR_CLIENT_ID } from "../partition/traffic.ts";
+import { countFetched, countReplicated, countRequested, LAG_MONITOR_CLIENT_ID } from "../partition/traffic.ts";
 import { ParkedFetch } from "../partition/waiters.ts";
 import {
   errorResponseFor,
@@ -445,11 +445,16 @@ class FetchRun {
       return responseOf(this.session.withhold());
     }
     const { traffic, trafficOf } = this.services.replicas;
-    if (this.limits.replicaId >= 0) traffic.replicationBytesOut += bytesIn(read);
+    if (this.limits.replicaId >= 0) countReplicated(read, traffic, (target) => this.isAddedReplica(target));
     else if (!this.isLagMonitor) countFetched(read, trafficOf);
     const response = responseOf(this.session.reply(all, (each) => this.idleState(each)));
     if (this.context.apiVersion >= 16) this.addCurrentLeaders(response);
     return response;
+  }
+
+  private isAddedReplica({ topic, partition }: FetchTarget): boolean {
+    const replica = this.services.replicas.get(topic as string, partition);
+    return replica?.role.addingReplicas?.includes(this.limits.replicaId) === true;
   }
 
   /**

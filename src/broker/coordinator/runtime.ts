@@ -1,4 +1,5 @@
 /** Loads and unloads the shards of one coordinator topic as leadership changes, and routes operations to them. */
+import { RecentValues } from "../../../base/recent-values.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { HostOptions } from "./host-options.ts";
 import type { Shard, TransactionalWriter, TransactionEnd } from "./outcome.ts";
@@ -8,6 +9,8 @@ import { type HostStatus, type MaybePromise, type Operation, ShardHost } from ".
 export type CommitListener<State> = (partition: number, leaderEpoch: number, state: State | null) => void;
 
 export class CoordinatorRuntime<State, Event, S extends Shard<State, Event>> {
+  /** How long the recent loads of partitions took. */
+  readonly loadMs = new RecentValues();
   private readonly options: HostOptions;
   private readonly newShard: (partition: number) => S;
   private readonly onCommitted: CommitListener<State>;
@@ -104,13 +107,16 @@ export class CoordinatorRuntime<State, Event, S extends Shard<State, Event>> {
     return host;
   }
 
-  private start(partition: number, leaderEpoch: number): Promise<void> {
+  private async start(partition: number, leaderEpoch: number): Promise<void> {
     const host = new ShardHost<State, Event, S>(partition, leaderEpoch, this.newShard(partition), this.options, {
       logLost: (lost) => this.reload(lost),
       committed: ({ leaderEpoch }, state) => this.onCommitted(partition, leaderEpoch, state),
     });
     this.hosts.set(partition, host);
-    return host.load();
+    const { clock } = this.options;
+    const startedMs = clock.ticksMs();
+    await host.load();
+    if (host.status === "active") this.loadMs.record(clock.ticksMs() - startedMs, clock.ticksMs());
   }
 
   /**

@@ -14,7 +14,7 @@ import type { CreateTopicsResponse } from "../../../protocol/generated/create-to
 import { Envelope } from "../../../protocol/generated/envelope.ts";
 import { Fetch, type FetchRequest } from "../../../protocol/generated/fetch.ts";
 import type { Message } from "../../../protocol/message.ts";
-import { Channel } from "../../client/network/channel.ts";
+import { Channel, type ChannelTraffic } from "../../client/network/channel.ts";
 import { ChannelError } from "../../client/network/channel-error.ts";
 import type { LiveConfig } from "../config/live.ts";
 import type { ControllerContext } from "../metadata/controller/channel.ts";
@@ -33,6 +33,7 @@ const FRAME_SIZE_BYTES = 4;
 const CONTROLLER_PURPOSE = "controller";
 
 export class QuorumPeers {
+  readonly raftTraffic: ChannelTraffic = { requests: 0, responses: 0, bytesOut: 0, bytesIn: 0 };
   private readonly ports: Ports;
   private readonly config: LiveConfig;
   private readonly nodeId: number;
@@ -157,6 +158,7 @@ export class QuorumPeers {
       address,
       clientId: `${purpose}-${this.nodeId}`,
       login: controllerLogin(this.config, this.ports),
+      traffic: purpose.startsWith("raft") ? this.raftTraffic : undefined,
       events: {
         connected: () => this.warnings.resolved(subject),
         failed: (reason) => this.warnings.failed(subject, reason),

@@ -77,6 +77,7 @@ export class ReplicaManager {
   readonly validator = new RecordValidator();
   readonly leaderQuota: ReplicationQuota;
   readonly traffic = new NodeTraffic();
+  readonly isrChanges = { shrinks: 0, expansions: 0, failures: 0 };
   readonly lingering: LingerWindow;
   /** The parked fetches of all followers. */
   readonly parkedFollowers = new Set<ParkedFetch>();
@@ -154,6 +155,7 @@ export class ReplicaManager {
           healthOf(this.image, nodeId).links[options.nodeId] === "unreachable" ||
           isKeptOutOfIsr(this.image, role, nodeId, minInsync),
         proposals: options.replication.proposals,
+        isrChanges: this.isrChanges,
       },
     };
     const { nodeId, clock, logger, replication } = options;
@@ -220,6 +222,10 @@ export class ReplicaManager {
     const known = this.image.topicsByName.get(topic)?.partitions.has(partition) ?? false;
     const name = known ? "NOT_LEADER_OR_FOLLOWER" : "UNKNOWN_TOPIC_OR_PARTITION";
     throw new KafkaError(name, known ? `${topic}-${partition} has no replica on this broker` : null);
+  }
+
+  get fetching(): Pick<Fetchers, "maxLag" | "minFetchRate"> {
+    return this.fetchers;
   }
 
   /** By leader: the progress of the fetches from it since the last call. */

@@ -6,6 +6,8 @@ export interface PartitionRole extends LedRole {
   readonly leader: number;
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly number[];
+  /** The replicas that a reassignment adds. */
+  readonly addingReplicas?: readonly number[];
 }
 
 /** The role before the first metadata image. */

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { code, type ErrorName } from "../../../protocol/errors.ts";
 import { rejectedPartition } from "./fetch/read.ts";
 import type { FetchTarget } from "./fetch/sessions.ts";
-import { bytesIn, countFetched, countRequested, NodeTraffic, Traffic } from "./traffic.ts";
+import { countFetched, countReplicated, countRequested, NodeTraffic, Traffic } from "./traffic.ts";
 
 test("produce requests count for the topic and the broker, and only unexpected errors as failures", () => {
   const all = new NodeTraffic();
@@ -36,10 +36,10 @@ test("a fetch counts once for each partition", () => {
     trafficOf,
   );
   countFetched(reads, trafficOf);
-  expect([topics.a, topics.b, all, bytesIn(reads)]).toMatchObject([
+  countReplicated(reads, all, ({ topic }) => topic === "b");
+  expect([topics.a, topics.b, all]).toMatchObject([
     { fetchRequests: 2, bytesOut: 10, failedFetchRequests: 1 },
     { fetchRequests: 3, bytesOut: 5, failedFetchRequests: 0 },
-    { fetchRequests: 5, bytesOut: 15, failedFetchRequests: 1 },
-    15,
+    { fetchRequests: 5, bytesOut: 15, failedFetchRequests: 1, replicationBytesOut: 15, reassignmentBytesOut: 5 },
   ]);
 });

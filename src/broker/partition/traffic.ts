@@ -84,6 +84,12 @@ export class Traffic {
 export class NodeTraffic extends Traffic {
   replicationBytesIn = 0;
   replicationBytesOut = 0;
+  /** The part of the replication that goes to the replicas that a reassignment adds. */
+  reassignmentBytesIn = 0;
+  reassignmentBytesOut = 0;
+  /** Records that were converted from and to the message formats of legacy clients. */
+  produceConversions = 0;
+  fetchConversions = 0;
 
   constructor() {
     super(null);
@@ -114,9 +120,15 @@ export function countFetched(reads: readonly PartitionRead<FetchedPartition>[], 
   }
 }
 
-/** The record bytes of a fetch response to a follower. */
-export function bytesIn(reads: readonly PartitionRead<FetchedPartition>[]): number {
-  let bytes = 0;
-  for (const { data } of reads) bytes += data.records?.length ?? 0;
-  return bytes;
+/** Counts a fetch response to a follower. `isAdded` is whether a reassignment adds the follower to the partition. */
+export function countReplicated(
+  reads: readonly PartitionRead<FetchedPartition>[],
+  traffic: NodeTraffic,
+  isAdded: (target: FetchTarget) => boolean,
+): void {
+  for (const { target, data } of reads) {
+    const bytes = data.records?.length ?? 0;
+    traffic.replicationBytesOut += bytes;
+    if (bytes > 0 && isAdded(target)) traffic.reassignmentBytesOut += bytes;
+  }
 }

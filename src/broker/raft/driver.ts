@@ -30,6 +30,7 @@ import {
 import { electionText, readElection, writeElection } from "./driver/quorum-store.ts";
 import { METADATA_TOPIC, RaftServer } from "./driver/server.ts";
 import { Snapshots } from "./driver/snapshots.ts";
+import { RaftStatistics } from "./driver/statistics.ts";
 import { VoterRequests } from "./driver/voter-requests.ts";
 import type { Effect, Election, OffsetAndEpoch, Progress, RaftEvent, RaftState } from "./state.ts";
 import { validateUpgrade } from "./voter-changes.ts";
@@ -60,6 +61,7 @@ export class RaftDriver {
   /** Handles the requests of other replicas. */
   readonly server: RaftServer;
   readonly voterRequests: VoterRequests;
+  readonly statistics = new RaftStatistics();
   private readonly client: RaftClient;
   private readonly membership: Membership;
   private readonly fetcher: Fetcher;
@@ -245,6 +247,10 @@ export class RaftDriver {
   get endOffset(): number {
     return this.state.log.offset;
   }
+  /** For the metrics. */
+  get currentState(): RaftState {
+    return this.state;
+  }
   get latestSnapshotId(): OffsetAndEpoch | null {
     return this.snapshots.latestId;
   }
@@ -338,6 +344,7 @@ export class RaftDriver {
     const before = this.state;
     const next = step(before, event);
     this.state = next.state;
+    this.statistics.stepped(before, event, next.state, this.options.clock.ticksMs());
     this.truncations.decided += next.effects.filter(shortensLog).length;
     this.effects.push(...next.effects);
     this.perform();

@@ -115,6 +115,8 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
   #paused = false;
   /** The queued requests are waiting only for the scheduler, or for memory for their responses. */
   #deferred = false;
+  /** When the next request was first deferred; null if it was not. */
+  #deferredSinceMs: number | null = null;
   /** Set while a disconnected client's requests are served. The first Produce response ends that. */
   #cancelLinger: Cancel | null = null;
   #admitted = true;
@@ -414,6 +416,7 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
       const hasMemory = overlaps || this.#context.output.admits(kind, this, kind.waitsAboveLimits);
       if (!hasMemory || !this.#context.turn.takes(kind, frame.length, this, overlaps)) {
         this.#deferred = true;
+        this.#deferredSinceMs ??= this.#context.turn.nowMs;
         break;
       }
       this.#next++;
@@ -448,6 +451,10 @@ export class Connection implements LinkEvents, ReplyQueueEvents, InputReader, Li
     if (this.requestCount++ === 0 && this.#login === null && this.isEncrypted) this.counts.authenticated(false);
     this.bytesIn += frame.length;
     const slot = this.#replies.reserve(overlaps, frame.length);
+    if (this.#deferredSinceMs !== null) {
+      slot.queuedMs = this.#context.turn.nowMs - this.#deferredSinceMs;
+      this.#deferredSinceMs = null;
+    }
     if (overlaps) slot.frame = frame; // a Produce handler keeps no view of its request
     if (frame.length > KEPT_BUFFER_BYTES) slot.largeFrame = frame;
     this.#context.garbage.reclaimIfDue();

@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { MemoryNet } from "../../../base/testing/memory-net.ts";
 import { api } from "../apis/handler/api.ts";
+import { RequestMetrics } from "../apis/handler/request-metrics.ts";
 import { exclusive, frameOf, overlapping, settle, ToyClient, toyMessage, toyServer } from "./testing/toy.ts";
 
 const fetch = toyMessage(1, "Fetch");
@@ -50,6 +51,26 @@ test("over the limit, fetches wait in order, while producers, followers and Meta
   for (const client of slow) client.link.destroy();
   await settle();
   expect(held()).toBe(0);
+});
+
+test("a request that waits for memory is in the queue, and its wait is part of its total time", async () => {
+  const { ask, clock, services } = await limited();
+  Object.assign(services, { clock, requestMetrics: new RequestMetrics() });
+  const queued = () => Array.from(services.connections, (each) => [each.queuedRequests, each.queuedResponses].join());
+  const slow = [];
+  for (const number of [1, 2, 3]) slow.push(await ask(fetch, number, false));
+  const waiting = await ask(fetch, 4);
+  expect(queued()).toEqual(["0,1", "0,1", "0,1", "1,0"]);
+  await clock.run(30);
+  slow[0].link.resume();
+  await waiting.until(RESPONSE_BYTES);
+  await settle();
+  expect(queued()).toEqual(["0,0", "0,1", "0,1", "0,0"]);
+  const { queueMs, totalMs } = services.requestMetrics.byName.get("Fetch");
+  expect([queueMs.quantiles([0.5, 1]), totalMs.quantiles([0.5, 1])]).toEqual([
+    [0, 30],
+    [30, 30],
+  ]);
 });
 
 test("over twice the limit, admin requests wait too", async () => {

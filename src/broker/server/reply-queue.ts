@@ -60,6 +60,8 @@ export class ReplySlot {
   largeFrame: Uint8Array | null = null;
   /** Since when the response counts against the limit of unsent responses. */
   heldSinceMs = Infinity;
+  /** How long the request waited for the scheduler, or for response memory. */
+  queuedMs = 0;
   /** Null while no client has quotas. */
   usage: RequestUsage | null = null;
   /** Null if no metrics listener is set. */
@@ -304,8 +306,8 @@ export class ReplyQueue {
     if (slot.frame !== null) this.#events.responded(slot);
   }
 
-  #ended({ times, usage }: ReplySlot): void {
-    if (times !== null) times.ended(this.#clock.ticksMs(), usage?.waitMs ?? 0);
+  #ended({ times, usage, queuedMs }: ReplySlot): void {
+    if (times !== null) times.ended(this.#clock.ticksMs(), usage?.waitMs ?? 0, queuedMs);
   }
 
   /** Returns true once the whole response is written or copied to the gather buffer. */

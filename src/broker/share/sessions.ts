@@ -105,6 +105,10 @@ export class ShareSessions {
     return this.sessionCount;
   }
 
+  get cachedPartitions(): number {
+    return this.partitionCount;
+  }
+
   /**
    * @throws SHARE_SESSION_NOT_FOUND (also to make the client resend all its partitions), INVALID_REQUEST for
    * acknowledgements in the first request, SHARE_SESSION_LIMIT_REACHED, INVALID_SHARE_SESSION_EPOCH.

@@ -5,6 +5,7 @@
 
 import { absoluteInt32, javaHash } from "../../../base/java-hash.ts";
 import type { Clock, Logger } from "../../../base/ports.ts";
+import type { RecentValues } from "../../../base/recent-values.ts";
 import { inSlices } from "../../../base/slices.ts";
 import { code, type ErrorName } from "../../../protocol/errors.ts";
 import type { TransactionState as DescribedTransaction } from "../../../protocol/generated/describe-transactions.ts";
@@ -103,6 +104,10 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
 
   onResignation(partition: number, leaderEpoch: number | null): void {
     this.runtime.resign(partition, leaderEpoch);
+  }
+
+  get loadMs(): RecentValues {
+    return this.runtime.loadMs;
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 /** The transaction coordinator's interface for request handlers and metadata events. */
+import type { RecentValues } from "../../../base/recent-values.ts";
 import type { ErrorName } from "../../../protocol/errors.ts";
 import type { TransactionState as DescribedTransaction } from "../../../protocol/generated/describe-transactions.ts";
 import type {
@@ -20,6 +21,8 @@ export interface ProducerResult extends Producer {
 
 /** No method throws or rejects: errors are returned in the result. */
 export interface TransactionCoordinator extends TopicCoordinator {
+  /** How long the recent loads of its partitions took. */
+  readonly loadMs: RecentValues;
   initProducer(request: Omit<InitProducer, "freshProducerId">): MaybePromise<ProducerResult>;
   addPartitions(request: AddPartitions): MaybePromise<ErrorName>;
   /** Checks that partitions are in the producer's open transaction. Returns a lookup of each one's error. */

@@ -78,6 +78,14 @@ export interface RequestObserver {
   queued(address: Address, count: number): void;
 }
 
+/** Totals that several channels may share. */
+export interface ChannelTraffic {
+  requests: number;
+  responses: number;
+  bytesOut: number;
+  bytesIn: number;
+}
+
 export interface ChannelOptions {
   readonly net: Pick<Net, "connect">;
   readonly clock: Clock;
@@ -89,6 +97,7 @@ export interface ChannelOptions {
   readonly settings?: Partial<ChannelSettings>;
   readonly events?: Partial<ChannelEvents>;
   readonly observer?: RequestObserver | undefined;
+  readonly traffic?: ChannelTraffic | undefined;
 }
 
 export interface SendOptions {
@@ -391,12 +400,19 @@ export class Channel {
       this.expectResponse();
     }
     this.outbox?.write(chunks);
+    const { traffic } = this.options;
+    if (traffic === undefined) return;
+    traffic.requests++;
+    for (const chunk of chunks) traffic.bytesOut += chunk.length;
   }
 
   private handleBytes(cutter: FrameCutter, bytes: Uint8Array): void {
     const frames: Uint8Array[] = [];
     try {
+      const { traffic } = this.options;
+      if (traffic !== undefined) traffic.bytesIn += bytes.length;
       if (!cutter.push(bytes, FRAME_BYTES_MAX, frames)) this.link?.discard?.(bytes);
+      if (traffic !== undefined) traffic.responses += frames.length;
       this.noteArrival(cutter.midFrame);
       for (const frame of frames) {
         if (this.current === "ready" || this.current === "setup") this.handleResponse(frame);

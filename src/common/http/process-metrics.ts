@@ -42,8 +42,11 @@ export async function processMetrics(): Promise<Family[]> {
   });
 }
 
+/** A file of /proc; empty where there is none. */
+export const procText = (path: string): Promise<string> => readFile(path, "latin1").catch(() => "");
+
 async function numberIn(path: string, pattern: RegExp): Promise<number | null> {
-  const digits = pattern.exec(await readFile(path, "latin1").catch(() => ""))?.[1];
+  const digits = pattern.exec(await procText(path))?.[1];
   return digits === undefined ? null : Number(digits);
 }
 

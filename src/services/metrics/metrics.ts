@@ -4,14 +4,13 @@
  * compares them with a broker's); what only Odradek has begins with `odradek_`.
  */
 
-import { atOnce, eachStep, type Steps } from "../../../base/slices.ts";
+import { atOnce, type Steps } from "../../../base/slices.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { isCordoned } from "../../broker/config/cordoned.ts";
 import { NO_LEADER } from "../../broker/metadata/image.ts";
 import { isBeingRestored } from "../../broker/metadata/state-topics.ts";
-import type { Replica } from "../../broker/partition/replica.ts";
 import {
   counterOf,
   type Family,
@@ -27,13 +26,15 @@ import { connectionMetrics } from "./connection-metrics.ts";
 import { eventLoopMetrics } from "./event-loop-metrics.ts";
 import { groupMetrics } from "./group-metrics.ts";
 import { healthMetrics } from "./health-metrics.ts";
+import { histogramFamilies } from "./histograms.ts";
 import { loginMetrics } from "./login-metrics.ts";
 import { mirrorMetrics } from "./mirror-metrics.ts";
+import { partitionMetrics } from "./partition-metrics.ts";
 import { quorumMetrics } from "./quorum-metrics.ts";
 import { quotaMetrics } from "./quota-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
 import { responseMemoryMetrics } from "./response-memory-metrics.ts";
-import { deadLetterMetrics } from "./share-metrics.ts";
+import { shareMetrics } from "./share-metrics.ts";
 import { telemetryMetrics } from "./telemetry-metrics.ts";
 import { tierMetrics } from "./tier-metrics.ts";
 import { tlsMetrics } from "./tls-metrics.ts";
@@ -62,67 +63,37 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
   ];
 }
 
+/** The numbers of Kafka's BrokerState. */
+const brokerStates = { starting: 1, recovery: 2, running: 3, pendingControlledShutdown: 6, shuttingDown: 7 } as const;
+
 function* brokerMetrics(services: Services): Steps<LazyFamily[]> {
   const { replicas, groups } = services;
   return [
-    ...(yield* replicaMetrics(services)),
+    ...(yield* partitionMetrics(services)),
+    gaugeOf(
+      "kafka_server_kafkaserver_brokerstate",
+      "1 starting, 2 in recovery, 3 running, 6 in controlled shutdown, 7 shutting down.",
+      brokerStates[services.lifecycle.condition],
+    ),
     ...logMetrics(services),
     ...trafficMetrics(replicas),
     ...tierMetrics(replicas),
     ...mirrorMetrics(services.mirrors),
     ...groupMetrics(yield* groups.statistics()),
-    ...deadLetterMetrics(services.deadLetterTopics.counts),
+    ...shareMetrics(services),
+    ...transactionMetrics(services),
     ...telemetryMetrics(services),
   ];
 }
 
-function* replicaMetrics(services: Services): Steps<Family[]> {
-  const { replicas } = services;
-  const counts = { led: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0, offline: replicas.unloadedCount };
-  yield* eachStep(replicas.all(), (replica) => {
-    if (replica.unavailable === "KAFKA_STORAGE_ERROR") counts.offline++;
-    if (!replica.isLeader) return;
-    const inSync = replica.role.isr.length;
-    counts.led++;
-    if (inSync < replicationFactor(services, replica)) counts.underReplicated++;
-    if (inSync < minInsync(replica)) counts.underMinIsr++;
-    if (inSync === minInsync(replica)) counts.atMinIsr++;
-  });
-  const gauge = (name: string, help: string, value: number) =>
-    gaugeOf(`kafka_server_replicamanager_${name}`, help, value);
+function transactionMetrics({ transactions: { loadMs }, clock }: Services): Family[] {
+  const name = "kafka_server_transaction_coordinator_metrics_partition_load_time";
+  const help = "recent load of a partition of __transaction_state, in milliseconds.";
   return [
-    gauge("partitioncount", "Partition replicas on this broker.", replicas.partitionCount),
-    gauge("leadercount", "Partitions that this node leads.", counts.led),
-    gauge(
-      "offlinereplicacount",
-      "Offline replicas on this broker: the log directory failed, or the log failed to load.",
-      counts.offline,
-    ),
-    gauge(
-      "underreplicatedpartitions",
-      "Partitions led by this broker whose ISR is smaller than the replica set.",
-      counts.underReplicated,
-    ),
-    gauge(
-      "underminisrpartitioncount",
-      "Partitions led by this broker whose ISR is smaller than min.insync.replicas.",
-      counts.underMinIsr,
-    ),
-    gauge(
-      "atminisrpartitioncount",
-      "Partitions led by this broker whose ISR size equals min.insync.replicas.",
-      counts.atMinIsr,
-    ),
+    gaugeOf(`${name}_avg`, `The average ${help}`, loadMs.average(clock.ticksMs())),
+    gaugeOf(`${name}_max`, `The longest ${help}`, loadMs.max(clock.ticksMs())),
   ];
 }
-
-/** Replicas that a reassignment has yet to add do not count. */
-function replicationFactor(services: Services, { topicId, partition, replicaIds }: Replica): number {
-  const adding = services.image().topicsById.get(topicId)?.partitions.get(partition)?.addingReplicas ?? [];
-  return replicaIds.filter((id) => !adding.includes(id)).length;
-}
-
-const minInsync = ({ rules, replicaIds }: Replica): number => Math.min(rules.minInsyncReplicas, replicaIds.length);
 
 function logMetrics({ replicas }: Services): LazyFamily[] {
   const lists = replicas.directories.filter(({ offline }) => offline === null).map(({ logList }) => logList);
@@ -200,7 +171,7 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
 }
 
 /** Of every controller, not of the active one alone: as in Apache all but the first come from the metadata. */
-function* controllerMetrics({ nodeId, quorum, image, elections }: Services): Steps<Family[]> {
+function* controllerMetrics({ nodeId, quorum, image, elections, controllerTimes }: Services): Steps<Family[]> {
   const current = image();
   const { brokers, topicsById } = current;
   let restoring = 0;
@@ -236,6 +207,16 @@ function* controllerMetrics({ nodeId, quorum, image, elections }: Services): Ste
       "kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
       "Elections of a leader from the ELR. Every controller counts them.",
       elections.fromEligibleReplicas,
+    ),
+    ...histogramFamilies(
+      "kafka_controller_controllereventmanager_eventqueuetimems",
+      "Time that the active controller's operations waited for earlier ones, in milliseconds",
+      [[controllerTimes.queueMs, {}]],
+    ),
+    ...histogramFamilies(
+      "kafka_controller_controllereventmanager_eventqueueprocessingtimems",
+      "Time from the start of a controller operation until its records were appended, in milliseconds",
+      [[controllerTimes.processingMs, {}]],
     ),
     gaugeOf("odradek_restore_unfinished_topics", "Topics that are read-only until a restore has finished.", restoring),
   ];

@@ -1,12 +1,11 @@
-/** Kafka's RequestMetrics, as the JMX exporter's example for Kafka writes histograms: a count, and quantiles. */
+/** Kafka's RequestMetrics: the counts, errors and times of each API. */
 import type { ApiMetrics, RequestMetrics } from "../../broker/apis/handler/request-metrics.ts";
 import { type Family, type Sample, sample } from "../../common/http/exposition.ts";
-
-const quantiles = ["0.50", "0.75", "0.95", "0.98", "0.99", "0.999"] as const;
-const shares = quantiles.map(Number);
+import { histogramFamilies } from "./histograms.ts";
 
 const times = [
   ["totaltimems", "totalMs", "Total request time in milliseconds"],
+  ["requestqueuetimems", "queueMs", "Time waiting for the scheduler or for response memory in milliseconds"],
   ["localtimems", "localMs", "Local processing time in milliseconds"],
   ["remotetimems", "remoteMs", "Time waiting for replication, new records or fsync in milliseconds"],
   ["responsesendtimems", "sendMs", "Response send time in milliseconds"],
@@ -34,14 +33,8 @@ export function requestMetrics({ byName }: RequestMetrics): Family[] {
     ),
     ...times.flatMap(([name, time, help]) => {
       const counted = all.filter(([, metrics]) => metrics[time].count > 0);
-      const counts = counted.map(([request, metrics]) => sample(metrics[time].count, { request }));
-      const spread = counted.flatMap(([request, metrics]) =>
-        metrics[time].quantiles(shares).map((ms, n) => sample(ms, { request, quantile: quantiles[n] as string })),
-      );
-      return [
-        family(`${name}_count`, "counter", `${help}: sample count.`, counts),
-        family(name, "gauge", `${help}: quantiles of recent requests.`, spread),
-      ];
+      const histograms = counted.map(([request, metrics]) => [metrics[time], { request }] as const);
+      return histogramFamilies(`kafka_network_requestmetrics_${name}`, help, histograms);
     }),
   ];
 }

@@ -2,7 +2,8 @@
 import { inSlices, type Steps } from "../../../base/slices.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { type LazyFamily, type Sample, textChunks } from "../../common/http/exposition.ts";
-import { processMetrics } from "../../common/http/process-metrics.ts";
+import { processMetrics, procText } from "../../common/http/process-metrics.ts";
+import { diskIoMetrics } from "./disk-io-metrics.ts";
 import { readMetrics } from "./metrics.ts";
 
 export async function scrape(
@@ -10,7 +11,7 @@ export async function scrape(
   further: readonly LazyFamily[],
   isVisible?: (sample: Sample) => boolean,
 ): Promise<Buffer<ArrayBuffer>> {
-  const ofProcess = await processMetrics();
+  const ofProcess = [...(await processMetrics()), ...diskIoMetrics(await procText("/proc/self/io"))];
   function* steps(): Steps<Buffer<ArrayBuffer>> {
     const chunks: Uint8Array[] = [];
     for (const text of textChunks([...(yield* readMetrics(services)), ...ofProcess, ...further], isVisible)) {

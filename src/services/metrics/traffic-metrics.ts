@@ -24,6 +24,15 @@ const counts: readonly (readonly [name: string, count: Count, help: string])[] =
   ],
 ];
 
+const nodeCounts = [
+  ["replicationbytesin", "replicationBytesIn", "Bytes replicated from leaders to this broker."],
+  ["replicationbytesout", "replicationBytesOut", "Bytes replicated from this broker to followers."],
+  ["reassignmentbytesin", "reassignmentBytesIn", "Bytes replicated to replicas that a reassignment adds here."],
+  ["reassignmentbytesout", "reassignmentBytesOut", "Bytes replicated from here to replicas that a reassignment adds."],
+  ["producemessageconversions", "produceConversions", "Records converted from the formats of legacy producers."],
+  ["fetchmessageconversions", "fetchConversions", "Records in the batches converted for legacy consumers."],
+] as const;
+
 /** As in Apache a topic has no counter until there is something to count. */
 export function trafficMetrics(replicas: ReplicaManager): Family[] {
   const { traffic } = replicas;
@@ -37,11 +46,6 @@ export function trafficMetrics(replicas: ReplicaManager): Family[] {
       const byTopic = counted.map(([topic, ofTopic]) => sample(ofTopic[count], { topic }));
       return counter(name, help, [sample(traffic[count], {}), ...byTopic]);
     }),
-    counter("replicationbytesin", "Bytes replicated from leaders to this broker.", [
-      sample(traffic.replicationBytesIn, {}),
-    ]),
-    counter("replicationbytesout", "Bytes replicated from this broker to followers.", [
-      sample(traffic.replicationBytesOut, {}),
-    ]),
+    ...nodeCounts.map(([name, count, help]) => counter(name, help, [sample(traffic[count], {})])),
   ];
 }

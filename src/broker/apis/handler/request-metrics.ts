@@ -15,6 +15,8 @@ export class ApiMetrics {
   /** By error code. */
   readonly errors = new Map<number, number>();
   readonly totalMs = new Histogram();
+  /** The time that its connection waited for the scheduler, or for response memory. */
+  readonly queueMs = new Histogram();
   /** Until the handler returned or first waited. */
   readonly localMs = new Histogram();
   /** The time that the handler waited. */
@@ -52,12 +54,13 @@ export class RequestTimes {
   }
 
   /** The response was sent, or the connection closed. */
-  ended(nowMs: number, throttleMs: number): void {
+  ended(nowMs: number, throttleMs: number, queuedMs = 0): void {
     const respondedMs = this.#respondedMs ?? nowMs;
     const suspendedMs = this.#suspendedMs ?? respondedMs;
     for (const metrics of this.#metrics) {
       metrics.requests[this.#version] = (metrics.requests[this.#version] ?? 0) + 1;
-      metrics.totalMs.record(Math.round(nowMs - this.#startedMs), nowMs);
+      metrics.totalMs.record(Math.round(queuedMs + nowMs - this.#startedMs), nowMs);
+      metrics.queueMs.record(Math.round(queuedMs), nowMs);
       metrics.localMs.record(Math.round(suspendedMs - this.#startedMs), nowMs);
       metrics.remoteMs.record(Math.round(respondedMs - suspendedMs), nowMs);
       metrics.sendMs.record(Math.round(nowMs - respondedMs), nowMs);

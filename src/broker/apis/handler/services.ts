@@ -18,14 +18,17 @@ import type {
   UpdateRaftVoterResponse,
 } from "../../../../protocol/generated/update-raft-voter.ts";
 import type { VoteRequest, VoteResponse } from "../../../../protocol/generated/vote.ts";
+import type { ChannelTraffic } from "../../../client/network/channel.ts";
 import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
 import type { AuditTrail } from "../../../common/audit/trail.ts";
 import type { FailedLogins } from "../../../common/security/failed-logins.ts";
 import type { LiveConfig } from "../../config/live.ts";
 import type { GroupCoordinator } from "../../groups/group-coordinator.ts";
 import type { NodeHealth } from "../../lifecycle/health/node-health.ts";
+import type { BrokerCondition } from "../../lifecycle/lifecycle.ts";
 import type { BrokerWatch } from "../../metadata/controller/broker-watch.ts";
 import type { ControllerChannel } from "../../metadata/controller/channel.ts";
+import type { QuorumController } from "../../metadata/controller/quorum-controller.ts";
 import type { ElectionCounts } from "../../metadata/election-counts.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { FetchSessions } from "../../partition/fetch/sessions.ts";
@@ -33,6 +36,8 @@ import type { ReplicaManager } from "../../partition/replica-manager.ts";
 import type { ClientQuotas } from "../../quota/client-quotas.ts";
 import type { ConnectionRates } from "../../quota/connection-rates.ts";
 import type { ControllerMutations } from "../../quota/controller-mutations.ts";
+import type { RaftStatistics } from "../../raft/driver/statistics.ts";
+import type { RaftState } from "../../raft/state.ts";
 import type { Authorizer } from "../../security/acl/authorizer.ts";
 import type { DelegationTokenSecrets } from "../../security/delegation-tokens.ts";
 import type { CertificateStatus } from "../../security/listener-tls.ts";
@@ -139,6 +144,11 @@ export interface Services {
   kraftVersion(): number;
   /** The quorum as raft sees it, for DescribeQuorum. */
   quorum(): QuorumView;
+  /** What the metrics show of this node's Raft replica. */
+  readonly raftReplica: { readonly currentState: RaftState; readonly statistics: RaftStatistics };
+  /** The requests of that replica to others. */
+  readonly raftTraffic: Readonly<ChannelTraffic>;
+  readonly controllerTimes: QuorumController["times"];
   readonly raft: QuorumServer;
   readonly raftVoters: VoterServer;
   readonly controller: ControllerChannel;
@@ -154,6 +164,7 @@ export interface Services {
   reachesController(): boolean;
   /** Resolves when a leader of the quorum is known. */
   whenControllerKnown(): Promise<void>;
+  readonly lifecycle: { readonly condition: BrokerCondition };
   readonly replicas: ReplicaManager;
   /** The state of this node's disks, and of its links to leaders. */
   readonly health: Pick<NodeHealth, "directories" | "unreachable" | "staleUser">;

@@ -171,6 +171,7 @@ class LegacyFetch {
         const room = Math.min(target.partitionMaxBytes - bytes, this.#request.maxBytes - this.#responseBytes);
         if (bytes > 0 && messages.length > room) break;
         sets.push(messages);
+        if (batch.magic(stored, at) === 2) this.#services.replicas.traffic.fetchConversions += batch.count(stored, at);
         bytes += messages.length;
         this.#responseBytes += messages.length;
         if (!isComplete) break;

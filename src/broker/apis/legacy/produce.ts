@@ -2,11 +2,13 @@
  * Produce v0-2: each partition's message set is converted to one batch, and the current handler appends it. v1 throttle
  * time, v2 magic 1 and the log append time.
  */
+
 import { NameMap } from "../../../../base/name-map.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import { Produce } from "../../../../protocol/generated/legacy/produce.ts";
 import type { ProduceRequest, ProduceResponse } from "../../../../protocol/generated/produce.ts";
+import * as batch from "../../../../protocol/records/batch.ts";
 import { INFLATED_BYTES_MAX } from "../../../../protocol/records/codecs.ts";
 import { errorCodeOf } from "../../partition/error-codes.ts";
 import type { Api, RequestContext } from "../handler/api.ts";
@@ -80,7 +82,9 @@ async function convert(services: Services, request: ProduceRequest, context: Req
         if (heldBytes > INFLATED_BYTES_MAX) throw new KafkaError("MESSAGE_TOO_LARGE");
         services.replicas.online(name, index);
         partition.records = upConvert(records, pacer) ?? noBatch;
-        if (partition.records === noBatch) failures.set(failureKey(name, index), code("NONE")); // nothing to append
+        const isEmpty = partition.records === noBatch;
+        if (isEmpty) failures.set(failureKey(name, index), code("NONE"));
+        else services.replicas.traffic.produceConversions += batch.count(partition.records, 0);
         heldBytes += partition.records.length;
       } catch (cause) {
         failures.set(failureKey(name, index), errorCodeOf(cause));

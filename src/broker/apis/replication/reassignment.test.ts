@@ -45,6 +45,22 @@ test("a reassignment under writes loses no records and leaves no log behind", as
   }
 });
 
+test("only the bytes for an added replica count as reassignment traffic", async () => {
+  const cluster = await Cluster.start(3);
+  await cluster.createTopic([1, 2]);
+  await written(cluster, "before");
+  const { bytesIn: copied } = cluster.node(1).replicas.traffic;
+  await move(cluster, [1, 2, 3]);
+  await cluster.run(1_000);
+  await written(cluster, "after");
+  expect(cluster.node(3).values()).toEqual(["before", "after"]);
+  expect(cluster.nodes.map(({ replicas }) => replicas.traffic)).toMatchObject([
+    { reassignmentBytesIn: 0, reassignmentBytesOut: copied },
+    { reassignmentBytesIn: 0, reassignmentBytesOut: 0 },
+    { reassignmentBytesIn: copied, reassignmentBytesOut: 0 },
+  ]);
+});
+
 test("a reassignment to an offline broker waits, and cancelling restores the partition", async () => {
   const cluster = await Cluster.start(3);
   await cluster.createTopic([1, 2]);

@@ -116,6 +116,7 @@ test("an offline follower leaves the ISR after replica.lag.time.max.ms, and rejo
   expect(errorName((await waiting).errorCode)).toBe("REQUEST_TIMED_OUT");
   await cluster.run(2_500);
   expect(cluster.partition().isr).toEqual([1, 2]);
+  expect(cluster.node(1).replicas.isrChanges).toEqual({ shrinks: 1, expansions: 0, failures: 0 });
   expect(cluster.node(1).replica().highWatermark).toBe(1);
   expect(await produced(cluster, 1, ["b"])).toBe("NONE");
   await cluster.node(3).restart();
@@ -123,6 +124,7 @@ test("an offline follower leaves the ISR after replica.lag.time.max.ms, and rejo
   await cluster.run(1_000);
   expect(cluster.partition().isr).toEqual([1, 2, 3]);
   expect(cluster.node(3).values()).toEqual(["a", "b"]);
+  expect(cluster.node(1).replicas.isrChanges).toMatchObject({ shrinks: 1, expansions: 1 });
 });
 
 test("a partition's listeners are notified when an ISR shrink commits records", async () => {

@@ -2,7 +2,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { buildBatch } from "../../../../protocol/records/builder.ts";
 import { forEachBatch, RecordCursor, readRecords } from "../../../../protocol/records/cursor.ts";
-import { deadLetterMetrics } from "../../../services/metrics/share-metrics.ts";
+import { deadLetterMetrics, shareMetrics } from "../../../services/metrics/share-metrics.ts";
 import { ack, Shares } from "../testing/shares.ts";
 
 const [GAP, ACCEPT, RELEASE, REJECT] = [0, 1, 2, 3];
@@ -80,6 +80,11 @@ test("rejected records and those at the delivery limit become dead letters; othe
   expect(world.letters()).toEqual(["1x1 rejected", "3x2 delivery", "4x2 rejected", "5x2 delivery"]);
   expect(shares.persister.of("g", shares.topicId, 0).startOffset).toBe(6);
   expect(world.records().map(({ key, value }) => key ?? value)).toEqual([null, null, null, null]);
+  const [sessions, partitions, acknowledged] = shareMetrics(world.plane.services);
+  expect([sessions.samples[0].value, partitions.samples[0].value]).toEqual([1, 1]);
+  expect(acknowledged.samples.map(({ labels, value }) => `${labels.ackType} ${value}`).join()).toBe(
+    "Accept 1,Release 4,Reject 2,Renew 0",
+  );
   const metrics = deadLetterMetrics(world.plane.services.deadLetterTopics.counts);
   expect(metrics.map(({ samples }) => samples)).toMatchObject(
     [4, 3, 0].map((value) => [{ value, labels: { group: "g" } }]),

@@ -100,6 +100,7 @@ async function acknowledgeOne(services: Services, member: Member, acks: Partitio
     const led = services.sharePartitions.get(member.groupId, acks);
     if (led === undefined) throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION");
     await led.acknowledge(member.memberId, acks.batches);
+    services.sharePartitions.countAcknowledged(acks.batches);
     return resultOf(acks, "NONE");
   } catch (cause) {
     if (cause instanceof KafkaError) return resultOf(acks, cause.error, cause.message);

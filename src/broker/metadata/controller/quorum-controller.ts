@@ -9,6 +9,7 @@
  */
 
 import { assert } from "../../../../base/assert.ts";
+import { Histogram } from "../../../../base/histogram.ts";
 import type { Cancel, Clock, Logger, Random } from "../../../../base/ports.ts";
 import { BACKGROUND, CLUSTER } from "../../../../base/scheduler.ts";
 import { eachFew, mapFew, SerialSlices, type Steps } from "../../../../base/slices.ts";
@@ -135,6 +136,8 @@ const errorsWithoutResignation: ReadonlySet<ErrorName> = new Set(["KAFKA_STORAGE
 const RECORDS_PER_BATCH_MAX = 10_000;
 
 export class QuorumController implements MetadataLogListener {
+  /** How long operations waited for earlier ones, and how long they then ran. */
+  readonly times = { queueMs: new Histogram(), processingMs: new Histogram() };
   private readonly options: ControllerOptions;
   private readonly loader = new ImageLoader();
   /** A transaction began in the log and has not ended. */
@@ -202,8 +205,20 @@ export class QuorumController implements MetadataLogListener {
     return new Promise((resolve, reject) => {
       const { active } = this;
       if (active === null) reject(this.notController());
-      else this.operations.add(this.whileActive(active, this.execute(active, decide, resolve, reject), reject));
+      else {
+        const steps = this.timed(this.execute(active, decide, resolve, reject), this.options.clock.ticksMs());
+        this.operations.add(this.whileActive(active, steps, reject));
+      }
     });
+  }
+
+  private *timed(steps: Steps, queuedAtMs: number): Steps {
+    const { clock } = this.options;
+    const startedMs = clock.ticksMs();
+    this.times.queueMs.record(Math.round(startedMs - queuedAtMs), startedMs);
+    yield* steps;
+    const endedMs = clock.ticksMs();
+    this.times.processingMs.record(Math.round(endedMs - startedMs), endedMs);
   }
 
   private *whileActive(active: Active, steps: Steps, fail: (error: unknown) => void): Steps {

@@ -144,6 +144,7 @@ test("a follower's session evicts the smallest consumer session, never a young f
   expect(create(all, 1, true)).toBeGreaterThan(0);
   expect(reply(all.open(head(large, 1), [], [], noName)).error).toBe("FETCH_SESSION_ID_NOT_FOUND");
   expect(create(all, 50, true)).toBe(0);
+  expect([all.evictions, all.count, all.partitionCount]).toEqual([2, 2, 2]);
 });
 
 test("a partition listed twice is read once, with its last entry", () => {
@@ -180,6 +181,7 @@ test("evicts stale sessions to stay within the partition limit", async () => {
     "FETCH_SESSION_ID_NOT_FOUND",
   ]);
   expect(reply(all.open(head(used, 1), [], [], noName)).error).toBe("NONE");
+  expect(all.evictions).toBe(2);
 });
 
 test("the zero topic id, which has no name, may be among many topics", () => {

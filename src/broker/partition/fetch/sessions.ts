@@ -118,6 +118,8 @@ const neverIdle = (): null => null;
 const nextEpoch = (epoch: number): number => (epoch < 0 ? FINAL_EPOCH : epoch === 0x7fff_ffff ? 1 : epoch + 1);
 
 export class FetchSessions {
+  /** Sessions that were removed to make space for others. */
+  evictions = 0;
   private readonly sessions = new Map<number, Session>();
   private cachedPartitions = 0;
   private readonly clock: Clock;
@@ -135,6 +137,10 @@ export class FetchSessions {
 
   get count(): number {
     return this.sessions.size;
+  }
+
+  get partitionCount(): number {
+    return this.cachedPartitions;
   }
 
   /** `nameOf` resolves topic ids that were unknown when they were added to the session. */
@@ -227,7 +233,9 @@ export class FetchSessions {
   private hasRoomFor(partitions: number): boolean {
     if (this.cachedPartitions + partitions <= this.cachedPartitionsMax) return true;
     const staleMs = this.clock.ticksMs() - EVICTION_MS;
-    for (const { id, lastUsedMs } of this.sessions.values()) if (lastUsedMs < staleMs) this.forget(id);
+    for (const { id, lastUsedMs } of this.sessions.values()) {
+      if (lastUsedMs < staleMs && this.forget(id)) this.evictions++;
+    }
     return this.cachedPartitions + partitions <= this.cachedPartitionsMax;
   }
 
@@ -251,7 +259,9 @@ export class FetchSessions {
     const stale = oldest !== null && nowMs - oldest.lastUsedMs > EVICTION_MS ? oldest : null;
     const victim =
       stale ?? (least !== null && evictionPriority({ privileged, size }) > evictionPriority(least) ? least : null);
-    return victim !== null && this.forget(victim.id);
+    if (victim === null) return false;
+    this.evictions++;
+    return this.forget(victim.id);
   }
 
   private forget(id: number): boolean {

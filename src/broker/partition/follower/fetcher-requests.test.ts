@@ -33,7 +33,7 @@ async function follower({ version = 17, waitMaxMs = 500, settings = {} } = {}) {
   const sent: Sent[] = [];
   const events: string[] = [];
   const quota = { excessMs: 0, bytes: 0, record: (bytes: number) => (quota.bytes += bytes) };
-  const traffic = { replicationBytesIn: 0 };
+  const traffic = { replicationBytesIn: 0, reassignmentBytesIn: 0 };
   const channel = {
     send({ name }: { name: string }, request: FetchRequest | ((version: number) => FetchRequest)) {
       sent.push({
@@ -121,6 +121,15 @@ test("later requests name only the partitions that have changed", async () => {
   expect([last().request.sessionEpoch, traffic.replicationBytesIn, quota.bytes]).toEqual([1, batchAt(0).length, 0]);
   await respond(null);
   expect(named()).toEqual([]);
+});
+
+test("the lag is the furthest partition's distance to the high watermark", async () => {
+  const { lone, other, follow, respond, fetchers } = await follower();
+  await follow(lone.replica, other);
+  expect([fetchers.maxLag, fetchers.minFetchRate]).toEqual([0, 0]);
+  await respond({ records: batchAt(0, { epoch: 2 }), highWatermark: 8 });
+  expect(fetchers.maxLag).toBe(7);
+  expect(fetchers.minFetchRate).toBeGreaterThan(0);
 });
 
 test("a partition with a slow fsync is left out, and the others do not wait long for it", async () => {

@@ -22,6 +22,7 @@ async function following({ clock, options }: Fixture, log: Log) {
     log,
     onLeaderFetchResponse() {},
     logStart: { persist: async () => {} },
+    role: { addingReplicas: [] },
     changes: new ChangeWatchers(),
     rules: { isThrottled: () => false },
     get heldOffset() {
@@ -46,7 +47,7 @@ async function following({ clock, options }: Fixture, log: Log) {
     channel: channel as unknown as LeaderChannel,
     clock,
     logger: options.logger,
-    traffic: { replicationBytesIn: 0 },
+    traffic: { replicationBytesIn: 0, reassignmentBytesIn: 0 },
     quota: new ReplicationQuota(clock, { rate: Infinity, windowMs: 1_000, windows: 11 }),
     settings: {
       waitMaxMs: 500,

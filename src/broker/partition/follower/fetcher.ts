@@ -9,6 +9,7 @@
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
+import { RecentValues } from "../../../../base/recent-values.ts";
 import { ResponseSize } from "../../../../base/response-size.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import { ApiVersions } from "../../../../protocol/generated/api-versions.ts";
@@ -79,7 +80,7 @@ export interface FetcherOptions {
   readonly channel: LeaderChannel;
   readonly settings: FetcherSettings;
   readonly quota: ReplicationQuota;
-  readonly traffic: { replicationBytesIn: number };
+  readonly traffic: { replicationBytesIn: number; reassignmentBytesIn: number };
   readonly clock: Clock;
   readonly logger: Logger;
   /**
@@ -139,6 +140,7 @@ export class Fetcher {
   private readonly session = new FollowerSession();
   private readonly partitions = new PartitionMap<FetchState>();
   private readonly responseSize = new ResponseSize(DISTANT_RESPONSE_MS);
+  private readonly responses = new RecentValues();
   private sentMs = 0;
   private nextRank = 0;
   /** Partitions that are left out of requests during disk work or an offset reset. */
@@ -172,6 +174,17 @@ export class Fetcher {
 
   get isDistant(): boolean {
     return isDistant(this.options.channel.roundTripMs);
+  }
+
+  /** The most records by which a partition was behind the high watermark of its last response. */
+  get maxLag(): number {
+    const lagOf = ({ leaderHighWatermark, replica }: FetchState) => leaderHighWatermark - replica.log.logEndOffset;
+    return this.partitions.values().reduce((max, followed) => Math.max(max, lagOf(followed)), 0);
+  }
+
+  /** Responses per second. */
+  get fetchRate(): number {
+    return this.responses.perSecond(this.options.clock.ticksMs());
   }
 
   /** Whether another fetcher could continue the partition at once, and without truncating it as `add` may. */
@@ -405,6 +418,7 @@ export class Fetcher {
       return;
     }
     this.failures = 0;
+    this.responses.record(1, this.sentMs);
     let large: Uint8Array | null = null;
     let sizeBytes = 0;
     for (const { topicId, partitions } of response.responses) {
@@ -444,7 +458,9 @@ export class Fetcher {
     const { highWatermark, logStartOffset, records } = data;
     if (records !== null && records.length > 0) followed.rank = this.nextRank++;
     if (isThrottled(followed)) this.options.quota.record(records?.length ?? 0);
-    this.options.traffic.replicationBytesIn += records?.length ?? 0;
+    const { traffic, nodeId } = this.options;
+    traffic.replicationBytesIn += records?.length ?? 0;
+    if (replica.role.addingReplicas?.includes(nodeId)) traffic.reassignmentBytesIn += records?.length ?? 0;
     followed.leaderHighWatermark = highWatermark;
     followed.leaderStartOffset = logStartOffset;
     log.producers.historyEndsAt(highWatermark); // lets producer state tell catch-up from new records

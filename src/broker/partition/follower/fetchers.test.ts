@@ -22,7 +22,7 @@ function following() {
     logger: { debug() {}, info() {}, warn() {}, error() {} },
     listener: LISTENER,
     quota: new ReplicationQuota(clock, { rate: Infinity, windowMs: 1_000, windows: 11 }),
-    traffic: { replicationBytesIn: 0 },
+    traffic: { replicationBytesIn: 0, reassignmentBytesIn: 0 },
     settings: {
       waitMaxMs: 500,
       minBytes: 1,

@@ -9,7 +9,13 @@ import { connectionOf, DISTANT_CONNECTIONS } from "../../../client/network/long-
 import type { Endpoint, MetadataImage } from "../../metadata/image.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
-import { Fetcher, type FetcherSettings, type FetchProgress, type LeaderChannel } from "./fetcher.ts";
+import {
+  Fetcher,
+  type FetcherOptions,
+  type FetcherSettings,
+  type FetchProgress,
+  type LeaderChannel,
+} from "./fetcher.ts";
 
 export interface FetchersOptions {
   readonly nodeId: number;
@@ -17,7 +23,7 @@ export interface FetchersOptions {
   readonly settings: FetcherSettings;
   /** Limits the bytes that this broker fetches for throttled replicas. */
   readonly quota: ReplicationQuota;
-  readonly traffic: { replicationBytesIn: number };
+  readonly traffic: FetcherOptions["traffic"];
   readonly clock: Clock;
   readonly logger: Logger;
   /** `inter.broker.listener.name` */
@@ -157,6 +163,15 @@ export class Fetchers {
       if (byLeader.get(leaderId) !== "responded" && progress !== "waiting") byLeader.set(leaderId, progress);
     }
     return byLeader;
+  }
+
+  get maxLag(): number {
+    return Math.max(0, ...this.running.values().map(({ fetcher }) => fetcher.maxLag));
+  }
+
+  /** 0 without fetchers. */
+  get minFetchRate(): number {
+    return this.running.size === 0 ? 0 : Math.min(...this.running.values().map(({ fetcher }) => fetcher.fetchRate));
   }
 
   /** Closes the fetchers that have no partitions. */

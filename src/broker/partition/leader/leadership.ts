@@ -38,6 +38,13 @@ export interface IsrProposals {
   propose(proposal: IsrProposal): Promise<IsrGrant>;
 }
 
+/** The outcomes of this broker's ISR proposals, for the metrics. */
+export interface IsrChanges {
+  shrinks: number;
+  expansions: number;
+  failures: number;
+}
+
 /** The broker-wide dependencies of partition leaders. */
 export interface LeaderShared {
   readonly clock: Clock;
@@ -51,6 +58,7 @@ export interface LeaderShared {
   /** Whether the follower has stepped aside, and the partition can do without it (ADR 46). */
   readonly isKeptOut?: (role: LedRole, nodeId: number, minInsync: number) => boolean;
   readonly proposals: IsrProposals;
+  readonly isrChanges?: IsrChanges;
 }
 
 /** The partition as the leadership sees it. */
@@ -80,6 +88,7 @@ export interface LedRole {
 interface Pending {
   readonly isr: readonly number[];
   readonly proposal: IsrProposal;
+  readonly kind: "shrinks" | "expansions";
 }
 
 /** After these errors the proposal stays pending until a metadata update brings the ISR. */
@@ -114,7 +123,7 @@ export class Leadership {
     const { pending } = this;
     if (role.partitionEpoch !== pending?.proposal.partitionEpoch) {
       // The metadata update may arrive before the AlterPartition response, which would otherwise log the new ISR.
-      if (pending !== null && isSameSet(role.isr, pending.isr)) this.logIsr(role);
+      if (pending !== null && isSameSet(role.isr, pending.isr)) this.reportIsr(pending, role);
       this.clearProposal();
     }
     const { nodeId } = this.shared;
@@ -297,14 +306,14 @@ export class Leadership {
       partitionEpoch: role.partitionEpoch,
       isr: isr.map((brokerId) => ({ brokerId, brokerEpoch: epochOf(brokerId) })),
     };
-    this.pending = { isr, proposal };
+    this.pending = { isr, proposal, kind: isr.length < this.isr.length ? "shrinks" : "expansions" };
     this.submit(this.pending);
   }
 
   private submit(pending: Pending): void {
     this.shared.proposals.propose(pending.proposal).then(
       (grant) => {
-        if (this.pending === pending) this.handleCommitted(grant);
+        if (this.pending === pending) this.handleCommitted(pending, grant);
       },
       (cause: unknown) => {
         if (!(cause instanceof KafkaError)) throw cause;
@@ -313,21 +322,27 @@ export class Leadership {
     );
   }
 
-  private handleCommitted(grant: IsrGrant): void {
+  private handleCommitted(pending: Pending, grant: IsrGrant): void {
     const { role } = this.led;
     if (grant.leaderEpoch !== role.leaderEpoch || grant.partitionEpoch < role.partitionEpoch) return;
     this.clearProposal();
-    this.logIsr(grant);
+    this.reportIsr(pending, grant);
     this.led.isrChanged(grant);
   }
 
-  private logIsr({ isr, partitionEpoch }: Pick<IsrGrant, "isr" | "partitionEpoch">): void {
+  private count(outcome: keyof IsrChanges): void {
+    if (this.shared.isrChanges !== undefined) this.shared.isrChanges[outcome]++;
+  }
+
+  private reportIsr({ kind }: Pending, { isr, partitionEpoch }: Pick<IsrGrant, "isr" | "partitionEpoch">): void {
+    this.count(kind);
     this.shared.logger.info(`${this.led.name}: ISR updated to ${isr} and version updated to ${partitionEpoch}`);
   }
 
   private handleRejection(pending: Pending, { error, message }: KafkaError): void {
     const { clock, logger } = this.shared;
     logger.debug(`${this.led.name}: The controller rejected the ISR change to ${pending.isr}: ${error} ${message}`);
+    this.count("failures");
     if (awaitsImage.has(error)) return;
     if (notApplied.has(error)) {
       this.clearProposal();

@@ -4,6 +4,7 @@ import type { Clock, Logger } from "../../../../base/ports.ts";
 import type { Replica } from "../../partition/replica.ts";
 import type { DeadLetterTopics } from "../dead-letter-topics.ts";
 import type { SharePersister } from "../persister.ts";
+import type { Acknowledgement } from "./acknowledge.ts";
 import { LedPartition } from "./led-partition.ts";
 import type { ShareRules } from "./rules.ts";
 
@@ -25,6 +26,8 @@ export interface TopicIdPartition {
 const keyOf = ({ topicId, partition }: TopicIdPartition): string => `${partition}:${topicId}`;
 
 export class LedPartitions {
+  /** The records whose acknowledgement has succeeded since startup, by acknowledge type. */
+  readonly acknowledged = new Map<number, number>();
   private readonly options: LedPartitionsOptions;
   private readonly groups = new NameMap<Map<string, LedPartition>>();
   /** Partitions of groups without a session here, which are still writing dead letters. */
@@ -62,6 +65,13 @@ export class LedPartitions {
       if (led.failure !== null) this.forget(led); // the next fetch tries again
     });
     return led;
+  }
+
+  countAcknowledged(batches: readonly Acknowledgement[]): void {
+    for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
+      const records = types.length === 1 ? lastOffset - firstOffset + 1 : 1;
+      for (const type of types) this.acknowledged.set(type, (this.acknowledged.get(type) ?? 0) + records);
+    }
   }
 
   /** The next fetch reloads the state. */
