@@ -81,7 +81,10 @@ const load: Case = {
   ],
 };
 
-const member = { groupId: "classic", sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 10_000, protocolType: "consumer" };
+/** No member may expire on one broker while the other, on a slow machine, is still being filled. */
+const PATIENCE_MS = 600_000;
+const timeouts = { sessionTimeoutMs: PATIENCE_MS, rebalanceTimeoutMs: PATIENCE_MS };
+const member = { groupId: "classic", ...timeouts, protocolType: "consumer" };
 const offsets = [{ name: "measured", partitions: [{ partitionIndex: 0, committedOffset: 3 }, { partitionIndex: 1 }] }];
 
 /** A classic group and one of consumers, each with a member. */
@@ -127,7 +130,7 @@ const groups: Case = {
     {
       api: "ConsumerGroupHeartbeat",
       request: {
-        ...{ groupId: "consumers", memberId: "member", rebalanceTimeoutMs: 10_000 },
+        ...{ groupId: "consumers", memberId: "member", rebalanceTimeoutMs: PATIENCE_MS },
         ...{ subscribedTopicNames: ["measured"], topicPartitions: [] },
       },
     },
@@ -234,6 +237,8 @@ test.skipIf(!have)(
       "auto.create.topics.enable": "false",
       "log.retention.ms": "-1",
       "group.initial.rebalance.delay.ms": "0",
+      "group.consumer.session.timeout.ms": String(PATIENCE_MS),
+      "group.consumer.max.session.timeout.ms": String(PATIENCE_MS),
     };
     const brokers = await Promise.all([startOdradek({ settings }), startApache({ settings })]);
     try {

@@ -56,9 +56,11 @@ function raftReplicaMetrics({ raftReplica, raftTraffic, clock }: Services): Fami
   const state = raftReplica.currentState;
   const { appendedRecords, fetchedRecords, commitMs, electionMs } = raftReplica.statistics;
   const nowMs = clock.ticksMs();
-  const role = isVoter(votersOf(state), state.self) || state.role.name === "leader" ? state.role.name : "observer";
+  const isLeader = state.role.name === "leader";
+  const role = isLeader || isVoter(votersOf(state), state.self) ? state.role.name : "observer";
+  const vote = isLeader ? state.self.id : (state.votedFor?.id ?? -1);
   const gauges = [
-    ["current_vote", "The node for which this one has voted in this epoch, or -1.", state.votedFor?.id ?? -1],
+    ["current_vote", "The node for which this one has voted in this epoch, or -1.", vote],
     ["log_end_offset", "The end offset of this node's metadata log.", state.log.offset],
     ["append_records_rate", "Records per second that the leader appends.", appendedRecords.perSecond(nowMs)],
     ["fetch_records_rate", "Records per second fetched from the leader.", fetchedRecords.perSecond(nowMs)],
