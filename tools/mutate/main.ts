@@ -12,6 +12,7 @@ import { isSurvivor, type Result, Trials } from "./trial.ts";
 const USAGE = `Usage: npm run mutate -- FOLDER | FILE | FILE:LINE | FILE:FIRST-LAST ... [options]
   --seed N      chooses the sample (default 1)
   --count N     the size of the sample (default 40)
+  --kind NAME   takes only the mutants of this kind, such as boundary
   --tests PATH  uses only the test files whose paths begin with this; may be repeated, or separated by commas
   --budget N    seconds of tests for one mutant (default 30, or 600 with --tests)
   --hang N      a test file has hung after twice its usual time and this many seconds (default 10)
@@ -30,6 +31,7 @@ function readArguments() {
     options: {
       seed: { type: "string", default: "1" },
       count: { type: "string", default: "40" },
+      kind: { type: "string" },
       budget: { type: "string" },
       hang: { type: "string", default: "10" },
       tests: { type: "string", multiple: true, default: [] },
@@ -94,14 +96,16 @@ async function main(): Promise<void> {
   const all = [...new Map(found.flat().map((mutant) => [mutant.id, mutant])).values()];
   const name = Bun.hash(options.targets.toSorted().join()).toString(36);
   const survivorsFile = join(cache, `${name}-survivors-${options.seed}.json`);
-  let mutants = sample(all, options.seed, options.count);
+  const chosen = all.filter(({ kind }) => kind === (options.kind ?? kind));
+  if (chosen.length === 0) throw new Error(`No mutant is of the kind "${options.kind}"`);
+  let mutants = sample(chosen, options.seed, options.count);
   if (options.survivors) {
     if (!existsSync(survivorsFile)) throw new Error("--survivors needs an earlier run with the same paths and seed");
     const ids: string[] = JSON.parse(readFileSync(survivorsFile, "utf8"));
     mutants = ids.flatMap((id) => all.filter((mutant) => mutant.id === id));
     if (mutants.length < ids.length) console.log(`Survivors whose lines have changed: ${ids.length - mutants.length}`);
   }
-  console.log(`${mutants.length} of ${all.length} possible mutants, seed ${options.seed}`);
+  console.log(`${mutants.length} of ${chosen.length} possible mutants, seed ${options.seed}`);
   if (options.list) return console.log(mutants.map(describe).join("\n"));
   const coverage = new Coverage(sandbox, all, join(cache, `${name}-coverage.json`));
   const trials = new Trials(sandbox, new Candidates(sandbox, options.tests), coverage, options);

@@ -56,6 +56,29 @@ function leader(segments: [name: string, startOffset: number, epoch: number, isF
   return { replica, followers, deleted, done, followerFetches };
 }
 
+test("a segment is kept while its last record is the log's first", async () => {
+  const { deleted, done, followerFetches } = leader([
+    ["expired", 0, 0, true],
+    ["kept", 1, 0, true],
+  ]);
+  await followerFetches();
+  await followerFetches();
+  await done;
+  expect([...deleted]).toEqual(["expired"]);
+});
+
+test("an unfinished upload is kept while its last record is in no finished segment", async () => {
+  const { deleted, done, followerFetches } = leader([
+    ["finished", 10, 0, true],
+    ["covered", 10, 0, false],
+    ["kept", 11, 0, false],
+  ]);
+  await followerFetches();
+  await followerFetches();
+  await done;
+  expect([...deleted]).toEqual(["covered"]);
+});
+
 test("nothing is deleted until each ISR member has fetched twice", async () => {
   const { deleted, done, followerFetches } = leader([["expired", 0, 0, true]]);
   await followerFetches();

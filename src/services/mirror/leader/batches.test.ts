@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import { HEADER_SIZE, LOG_OVERHEAD, putInt32 } from "../../../../protocol/records/batch.ts";
 import { buildBatch } from "../../../../protocol/records/builder.ts";
-import { hasWholeBatch, inspect, isSameBatch } from "./batches.ts";
+import { hasWholeBatch, inspect, isSameBatch, lastBatch } from "./batches.ts";
 
 /** One record for each character of `values`. */
 function batchAt(baseOffset: number, values: string, options = {}) {
@@ -9,6 +10,18 @@ function batchAt(baseOffset: number, values: string, options = {}) {
 }
 const clean = { highestEpoch: 3, holeAt: null, earlierEpochAt: null, largeIdAt: null };
 const inEpoch = (partitionLeaderEpoch: number) => ({ partitionLeaderEpoch });
+
+test("a batch without records, which compaction leaves, is whole", () => {
+  const header = batchAt(0, "a").slice(0, HEADER_SIZE);
+  putInt32(header, 8, HEADER_SIZE - LOG_OVERHEAD);
+  expect(hasWholeBatch(header, 0)).toBe(true);
+});
+
+test("a log whose records are all remote has no last batch", () => {
+  const bytes = batchAt(9, "a");
+  const logFrom = (localLogStartOffset) => ({ localLogStartOffset, logEndOffset: 10, readCopy: () => bytes });
+  expect([lastBatch(logFrom(9)), lastBatch(logFrom(10))]).toEqual([bytes, null]);
+});
 
 test("a batch is whole only with its last byte", () => {
   const bytes = batchAt(0, "ab");
@@ -30,6 +43,8 @@ test.each([
     { highestEpoch: 5, earlierEpochAt: 11 },
   ],
   ["a batch without an epoch", [batchAt(10, "a", inEpoch(-1))], 0, {}],
+  ["epoch 0 after a later one", [batchAt(10, "a", inEpoch(0))], 0, { earlierEpochAt: 10 }],
+  ["the largest safe producer id", [batchAt(10, "a", { producerId: Number.MAX_SAFE_INTEGER })], 0, {}],
   ["a producer id above 2^53", [batchAt(10, "a", { producerId: 2 ** 60 })], 0, { largeIdAt: 10 }],
   ["a truncated last batch", [batchAt(10, "a"), batchAt(20, "b", inEpoch(9)).subarray(0, -1)], 0, {}],
 ])("after offset 9 in epoch 3: %s", (_, batches, holesFrom, expected) => {
