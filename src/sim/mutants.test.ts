@@ -31,6 +31,17 @@ test.each(all.map((mutant) => [mutant.name, mutant] as const))("%s: the mutant a
   }
 });
 
+test.each(clusterMutants.filter((mutant) => mutant.test !== undefined))(
+  "$name: its test finds the mutant",
+  ({ name, test: file }) => {
+    const args = ["test", "--preload", "./tools/simulator/plant-cluster-mutant.ts", "--bail", `./${file}`];
+    const env = { ...process.env, CLUSTER_MUTANT: name };
+    const { stderr } = Bun.spawnSync([process.execPath, ...args], { cwd: root, env });
+    expect(stderr.toString()).toMatch(/error: expect\(received\).*\(fail\) /s);
+  },
+  120_000,
+);
+
 test("detects an fsync that does nothing", () => {
   const args = ["tools/sim.ts", "--mutant", "the active segment is not fsynced", "--seeds", "40"];
   const { stdout, exitCode } = Bun.spawnSync([process.execPath, ...args], { cwd: root });

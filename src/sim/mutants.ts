@@ -11,6 +11,8 @@ export interface Mutant extends Change {
   readonly also?: Change | readonly Change[];
   /** The search skips seeds that do not inject all of these faults. */
   readonly needs?: readonly string[];
+  /** A test file that fails with the mutant. For one that few seeds find: a change to the broker shifts every seed. */
+  readonly test?: string;
 }
 
 export interface Change {

@@ -8,6 +8,8 @@ import { seedsHaving } from "./seeds.ts";
 
 /** How many seeds are tried for one mutant. */
 const MUTANT_SEEDS = 2_000;
+/** For a mutant that has a test of its own. */
+const TESTED_MUTANT_SEEDS = 10;
 /** By kind of simulation and mutant: the seed that found it last. */
 const SEEDS_FILE = join(import.meta.dir, "mutant-seeds.json");
 
@@ -89,18 +91,20 @@ export async function runMutants(options: Options): Promise<number> {
     writeFileSync(SEEDS_FILE, `${JSON.stringify({ ...known, [kind.name]: Object.fromEntries(seeds) }, null, 2)}\n`);
   };
   const oneAfterTheOther = async () => {
-    for (const { name } of waiting) {
+    for (const { name, test } of waiting) {
       const startedMs = performance.now();
-      const found = await search(name, known[kind.name]?.[name], options);
+      const seeds = options.seeds ?? (test === undefined ? MUTANT_SEEDS : TESTED_MUTANT_SEEDS);
+      const found = await search(name, known[kind.name]?.[name], { ...options, seeds });
       finds.set(name, found);
       if (write && found !== null) save();
       const seconds = `${((performance.now() - startedMs) / 1000).toFixed(0)} s`.padStart(6);
       const how = found && `seed ${String(found.seed).padStart(4)}  ${found.violation.slice(0, 90)}`;
-      console.log(`${name.padEnd(52)} ${seconds}  ${how ?? "NOT FOUND"}`);
+      console.log(`${name.padEnd(52)} ${seconds}  ${how ?? (test === undefined ? "NOT FOUND" : `left to ${test}`)}`);
     }
   };
   await Promise.all(Array.from({ length: jobs }, oneAfterTheOther));
   const count = [...finds.values()].filter((found) => found !== null).length;
-  console.log(`\n${count} of ${finds.size} mutants found`);
-  return count === finds.size ? 0 : 1;
+  const left = kind.mutants.filter(({ name, test }) => test !== undefined && finds.get(name) === null).length;
+  console.log(`\n${count} of ${finds.size} mutants found${left === 0 ? "" : `, and ${left} left to their tests`}`);
+  return count + left === finds.size ? 0 : 1;
 }

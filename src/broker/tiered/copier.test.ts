@@ -4,7 +4,12 @@ import { Copier } from "./copier.ts";
 
 /** Offsets 0 to 9 are next. At the time 1,000 they are 100 ms old, with 200 closed and 50 active bytes after them. */
 function copier(settings, { lastStableOffset = 30, maxTimestamp = 900 } = {}) {
-  const unlimited = { "retention.ms": -1, "retention.bytes": -1, "local.retention.ms": -2, "local.retention.bytes": -2 };
+  const unlimited = {
+    "retention.ms": -1,
+    "retention.bytes": -1,
+    "local.retention.ms": -2,
+    "local.retention.bytes": -2,
+  };
   const topic = new Map(
     Object.entries({ ...unlimited, "remote.copy.lag.ms": 0, "remote.copy.lag.bytes": 0, ...settings }),
   );

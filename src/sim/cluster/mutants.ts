@@ -1,4 +1,4 @@
-/** Mutants of replication and the controller. Seeds with several nodes must find each. */
+/** Mutants of replication and the controller. A seed with several nodes, or its own test, must find each. */
 import type { Mutant } from "../mutants.ts";
 import { sickMutants } from "./sick-mutants.ts";
 
@@ -107,6 +107,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a replica with a stale broker epoch may join the ISR",
+    test: "src/broker/metadata/controller/alter-partition.test.ts",
     needs: ["lateProposal"],
     file: "src/broker/metadata/controller/alter-partition.ts",
     find: "return brokerEpoch === -1 || brokerEpoch === broker.epoch;",
@@ -175,6 +176,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a controller with a new disk does not remove its old voter entry",
+    test: "src/broker/raft/driver/membership.test.ts",
     needs: ["voterWipe"],
     file: "src/broker/raft/driver/membership.ts",
     find: "return former === undefined ? this.add(leader) : this.remove(leader, former.directoryId);",
@@ -182,6 +184,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "the controller ignores unclean.leader.election.enable=false",
+    test: "src/broker/metadata/controller/leader-balance.test.ts",
     file: "src/broker/metadata/controller/leader-updates.ts",
     find: '"unclean.leader.election.enable") === "true" ? "unclean" : "online";',
     replace: '"unclean.leader.election.enable") !== "" ? "unclean" : "online";',
@@ -284,6 +287,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "the coordinator aborts a transaction without fencing its producer",
+    test: "src/broker/txn/requests.test.ts",
     file: "src/broker/txn/end.ts",
     find: '    status: "PrepareAbort",\n    producerEpoch: Math.min(producerEpoch + 1, FENCING_EPOCH),',
     replace: '    status: "PrepareAbort",\n    producerEpoch,',

@@ -1,4 +1,4 @@
-/** The requests of an auto-joining controller, for each version of AddRaftVoter. */
+/** The requests of an auto-joining controller. */
 import { expect, test } from "bun:test";
 import { FakeClock } from "../../../../base/testing/fake-clock.ts";
 import type { AddRaftVoterRequest } from "../../../../protocol/generated/add-raft-voter.ts";
@@ -17,18 +17,16 @@ const leader: Voter = {
   kraftVersions: [0, 1],
 };
 
-test.each([
-  [0, true],
-  [1, false],
-])("AddRaftVoter v%i waits for the commit: %p", async (version, ackWhenCommitted) => {
+/** The requests of node 2 at its first check. */
+async function requestsWith(voters: Voter[], version = 1) {
   const clock = new FakeClock();
-  const requests: AddRaftVoterRequest[] = [];
+  const requests: object[] = [];
   const state = restore({
     self: { id: 2, directoryId: "BdirectoryOfThisNodeAA" },
     endpoints: [controllerAt(9094)],
     election: { epoch: 1, leaderId: 1, votedFor: null },
     log: { offset: 5, epoch: 1, durableOffset: 5 },
-    voters: [{ offset: 1, value: [leader] }],
+    voters: [{ offset: 1, value: voters }],
     kraftVersion: [{ offset: 1, value: 1 }],
   });
   const host = {
@@ -40,8 +38,8 @@ test.each([
     isClosed: false,
     settings: { autoJoin: true, fetchTimeoutMs: 2_000, requestTimeoutMs: 2_000 },
     network: {
-      send: (_to: unknown, _message: unknown, request: RequestOf<AddRaftVoterRequest>) => {
-        requests.push(requestIn(request, version));
+      send: (_to: unknown, { name }: { name: string }, request: RequestOf<AddRaftVoterRequest>) => {
+        requests.push({ name, ...requestIn(request, version) });
         return Promise.resolve({ throttleTimeMs: 0, errorCode: 0, errorMessage: null });
       },
     },
@@ -50,5 +48,19 @@ test.each([
   membership.start();
   await clock.run(2_000, 100);
   membership.close();
-  expect(requests).toEqual([expect.objectContaining({ voterId: 2, ackWhenCommitted })]);
+  return requests;
+}
+
+test.each([
+  [0, true],
+  [1, false],
+])("AddRaftVoter v%i waits for the commit: %p", async (version, ackWhenCommitted) => {
+  expect(await requestsWith([leader], version)).toMatchObject([{ name: "AddRaftVoter", voterId: 2, ackWhenCommitted }]);
+});
+
+test("a controller with a new disk first removes the voter with its old directory id", async () => {
+  const former = { ...leader, id: 2, directoryId: "CdirectoryOfThisNodeAA" };
+  expect(await requestsWith([leader, former])).toMatchObject([
+    { name: "RemoveRaftVoter", voterId: 2, voterDirectoryId: former.directoryId },
+  ]);
 });

@@ -110,10 +110,13 @@ test("a read fills its byte limit exactly, and begins no earlier than the log", 
   await expect(read(0, LOCAL_START)).rejects.toMatchObject({ error: "OFFSET_OUT_OF_RANGE" });
 });
 
-test.each([...offsets, LOCAL_START])("a search finds the first record at or after its time, from %d on", async (start) => {
-  const { search } = open(start);
-  for (const timestamp of new Set(timestamps.flatMap((time) => [time, time + 1]))) {
-    const expected = offsets.find((offset) => offset >= start && timestamps[offset] >= timestamp) ?? "local";
-    expect(await search(timestamp), `timestamp ${timestamp}`).toBe(expected);
-  }
-});
+test.each([...offsets, LOCAL_START])(
+  "a search finds the first record at or after its time, from %d on",
+  async (start) => {
+    const { search } = open(start);
+    for (const timestamp of new Set(timestamps.flatMap((time) => [time, time + 1]))) {
+      const expected = offsets.find((offset) => offset >= start && timestamps[offset] >= timestamp) ?? "local";
+      expect(await search(timestamp), `timestamp ${timestamp}`).toBe(expected);
+    }
+  },
+);
