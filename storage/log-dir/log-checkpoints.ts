@@ -131,6 +131,8 @@ export class LogCheckpoints {
     const changed = inSlices(clock, "checkpoints", this.contentsOf(files));
     const contents = changed instanceof Promise ? await changed : changed;
     try {
+      // With nothing to write, this notices that the directory is gone. "/." also fails for a file in its place.
+      if (contents.length === 0 && files.includes(HIGH_WATERMARKS_FILE)) disk.space(`${path}/.`);
       for (const content of contents) {
         const { file, text } = content;
         if (this.written.get(file)?.text !== text) {

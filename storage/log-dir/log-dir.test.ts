@@ -323,6 +323,17 @@ describe("a log directory", () => {
     expect(names(disk)).not.toContain(".kafka_cleanshutdown");
   });
 
+  test("that is removed while it is idle goes offline at the next checkpoint", async () => {
+    const { disk, open } = made();
+    const directory = await open();
+    await directory.checkpoint();
+    await directory.checkpoint();
+    expect(directory.offline).toBeNull();
+    disk.fault = (_, path) => (path.startsWith("/data/") ? "ENOENT" : null);
+    await expect(directory.checkpoint()).rejects.toThrow("ENOENT");
+    expect(directory.offline?.code).toBe("ENOENT");
+  });
+
   test("that fails while it is opened is offline, and leaves no marker", async () => {
     const { disk, open } = made();
     const directory = await open();
