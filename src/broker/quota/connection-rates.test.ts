@@ -26,6 +26,11 @@ describe("connections from one address", () => {
     expect(arrive(1, "10.0.0.1")).toEqual([served]);
   });
 
+  test("are held for half a second even if they are barely over the quota", () => {
+    const { arrive } = rates(quotasOf([{ ip: null }, { connection_creation_rate: 100 }]));
+    expect(arrive(1_001, "10.0.0.1").slice(-2)).toEqual([served, { isRejected: true, waitMs: 500 }]);
+  });
+
   test("use the default quota if the address has none, with a separate rate for each address", () => {
     const { arrive } = rates();
     expect(arrive(21, "10.0.0.2").filter(({ isRejected }) => isRejected)).toHaveLength(1);

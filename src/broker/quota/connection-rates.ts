@@ -26,6 +26,9 @@ export interface Arrival {
 /** The maximum wait in a listener's queue, in quota windows. Apache's listen backlog holds this many connections. */
 const QUEUE_WINDOWS_MAX = 50;
 
+/** An idle acceptor of Apache's closes throttled connections this often, which slows a client that reconnects. */
+const CLOSE_DELAY_MIN_MS = 500;
+
 interface Queue {
   readonly rate: Rate;
   /** The time at which the last queued connection is admitted. */
@@ -82,9 +85,10 @@ export class ConnectionRates {
     if (perSecond === undefined) return 0;
     const { meter } = this.#byHost.of({ holder: host, perSecond }, atMs);
     meter.record(1, atMs);
-    const waitMs = Math.min(this.#options.windows.lengthMs, meter.waitMs(perSecond, atMs));
-    if (waitMs > 0) meter.record(-1, atMs);
-    return waitMs;
+    const waitMs = meter.waitMs(perSecond, atMs);
+    if (waitMs === 0) return 0;
+    meter.record(-1, atMs);
+    return Math.min(this.#options.windows.lengthMs, Math.max(waitMs, CLOSE_DELAY_MIN_MS));
   }
 
   #limitOf(host: string): number | undefined {
