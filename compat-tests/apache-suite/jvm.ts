@@ -7,7 +7,7 @@ import { type Kind, odradekProgram } from "../lib/launch.ts";
 import { jars } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
 
-export const SUITE_JARS = `suite-${RELEASE}`;
+export const SUITE_JARS = `apache-tests-${RELEASE}`;
 
 const SOURCES = join(import.meta.dir, "java");
 /** ApacheDS brings an old Bouncy Castle, and the mock OAuth server a second logger. */

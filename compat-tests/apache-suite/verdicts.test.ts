@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { root } from "../lib/place.ts";
 import { listMethods } from "./jvm.ts";
 import { LANE_COUNT, suiteAvailable } from "./lane.ts";
-import { mismatches, REASONS, readVerdicts, withResults } from "./verdicts.ts";
+import { isRepeated, mismatches, REASONS, readVerdicts, withResults } from "./verdicts.ts";
 
 const verdicts = readVerdicts();
 
@@ -54,6 +54,18 @@ test("a run reports tests that fail, pass, are new or are missing against their 
     "A#missing did not run",
     "A#added has no verdict",
   ]);
+});
+
+test("a test that needs internals must stop where it was recorded to stop", () => {
+  const stopped = (stop, outcome = "internals") => [{ ...result("A#a", outcome, "Log.roll"), stop }];
+  const recorded = withResults([], stopped("A.java:20"));
+  expect(recorded.filter(isRepeated)).toEqual([{ ...verdict("A#a", "internals", "Log.roll"), stop: "A.java:20" }]);
+  expect(mismatches(recorded, stopped("A.java:20"))).toEqual([]);
+  expect(mismatches(recorded, stopped("A.java:10", "failed"))).toEqual([
+    "A#a stops at A.java:10 instead of A.java:20: Log.roll",
+  ]);
+  expect(withResults(recorded, stopped("A.java:10", "failed"))).toEqual(recorded);
+  expect(withResults(recorded, stopped("", "passed"))).toEqual([verdict("A#a", "passed", "Log.roll")]);
 });
 
 test("recording keeps the verdict of a test that passes without checking the node", () => {

@@ -1,4 +1,7 @@
-/** verdicts.json: for each of Apache's test classes and each of its tests, "passed" or "KIND: the reason". */
+/**
+ * verdicts.json: for each of Apache's test classes and each of its tests, "passed" or "KIND: the reason".
+ * A test that needs internals ends with " @ STOP", the place up to which it passes.
+ */
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,6 +29,8 @@ export interface Verdict {
   readonly variant: string;
   readonly kind: VerdictKind;
   readonly reason: string;
+  /** As in `TestResult`. */
+  readonly stop?: string;
 }
 
 const FILE = join(import.meta.dir, "verdicts.json");
@@ -36,7 +41,7 @@ const REPEATED: readonly VerdictKind[] = ["passed", "difference", "fault"];
 /** Starts the reason of a test whose assertions reach only the harness or the test's own JVM. */
 const UNCHECKED = "Passes without checking the node";
 
-export const isRepeated = ({ kind }: Verdict): boolean => REPEATED.includes(kind);
+export const isRepeated = ({ kind, stop }: Verdict): boolean => REPEATED.includes(kind) || stop !== undefined;
 
 export const nameOf = ({ method, variant }: Pick<Verdict, "method" | "variant">): string =>
   variant === "" ? method : `${method} [${variant}]`;
@@ -46,8 +51,9 @@ export function readVerdicts(): Verdict[] {
   return Object.entries(classes).flatMap(([className, tests]) =>
     Object.entries(tests).map(([test, text]) => {
       const [, method, variant = ""] = /^(.*?)(?: \[(.*)])?$/.exec(test) as string[];
-      const [kind, ...reason] = text.split(": ");
-      return { method: `${className}#${method}`, variant, kind: kind as VerdictKind, reason: reason.join(": ") };
+      const [verdict, stop] = text.split(" @ ") as [string, string?];
+      const [kind, ...reason] = verdict.split(": ") as [VerdictKind, ...string[]];
+      return { method: `${className}#${method}`, variant, kind, reason: reason.join(": "), ...(stop && { stop }) };
     }),
   );
 }
@@ -57,25 +63,28 @@ export function writeVerdicts(verdicts: readonly Verdict[]): void {
   for (const verdict of verdicts.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }))) {
     const [className, test] = nameOf(verdict).split("#") as [string, string];
     classes[className] ??= {};
-    classes[className][test] = verdict.reason === "" ? verdict.kind : `${verdict.kind}: ${verdict.reason}`;
+    const { kind, reason, stop } = verdict;
+    classes[className][test] = `${kind}${reason === "" ? "" : `: ${reason}`}${stop ? ` @ ${stop}` : ""}`;
   }
   writeFileSync(FILE, `${JSON.stringify(classes, null, 2)}\n`);
 }
 
 /**
  * Adds new tests, and those that pass now. A test that has passed keeps its verdict, so the list of failures only
- * shrinks. A new failure counts as a fault until a person has found another reason.
+ * shrinks. A new failure counts as a fault until a person has found another reason. A stop is recorded once: to move
+ * it, remove it from the file.
  */
 export function withResults(verdicts: readonly Verdict[], results: readonly TestResult[]): Verdict[] {
   const ran = new Set(results.map(({ method }) => method));
   const kept = verdicts.filter(({ method, kind }) => kind !== "not-run" || !ran.has(method));
   const byName = new Map(kept.map((verdict) => [nameOf(verdict), verdict]));
-  for (const { method, variant, outcome, message } of results) {
+  for (const { method, variant, outcome, message, stop } of results) {
     const name = nameOf({ method, variant });
     const known = byName.get(name);
-    if (known !== undefined && (outcome !== "passed" || known.reason.startsWith(UNCHECKED))) continue;
+    const isKept = known !== undefined && (outcome !== "passed" || known.reason.startsWith(UNCHECKED));
     const kind = outcome === "failed" ? "fault" : outcome;
-    byName.set(name, { method, variant, kind, reason: message.split("\n")[0] as string });
+    const verdict: Verdict = isKept ? known : { method, variant, kind, reason: message.split("\n")[0] as string };
+    byName.set(name, verdict.kind === "internals" && stop ? { stop, ...verdict } : verdict);
   }
   return [...byName.values()];
 }
@@ -89,6 +98,9 @@ export function mismatches(expected: readonly Verdict[], results: readonly TestR
     const name = nameOf(verdict);
     const result = resultsByName.get(name);
     if (result === undefined) return [`${name} did not run`];
+    if (verdict.stop !== undefined && result.outcome !== "passed" && result.stop !== verdict.stop) {
+      return [`${name} stops at ${result.stop || "no line"} instead of ${verdict.stop}: ${result.message}`];
+    }
     if ((verdict.kind === "passed") === (result.outcome === "passed")) return [];
     return [verdict.kind === "passed" ? `${name} fails: ${result.message}` : `${name} passes now: record it`];
   });

@@ -20,6 +20,8 @@ export interface TestResult {
   readonly variant: string;
   readonly outcome: Outcome;
   readonly message: string;
+  /** The lines of the test at which it threw, as `ATest.scala:12 > TestUtils.scala:34`. Otherwise empty. */
+  readonly stop: string;
   readonly seconds: number;
 }
 
@@ -33,7 +35,7 @@ export interface WorkerOptions {
 
 type WorkerEvent =
   | { event: "started"; variant: string }
-  | { event: "finished"; variant: string; outcome: Outcome; message: string; files: string }
+  | { event: "finished"; variant: string; outcome: Outcome; message: string; stop: string; files: string }
   | { event: "done"; hasLeaked: boolean };
 
 /** Each JVM has a folder here, with its nodes' data. */
@@ -95,10 +97,10 @@ export class SuiteWorker {
     let variant = "";
     let started = performance.now();
     let problem = "The JVM exited";
-    const finish = (outcome: Outcome, message: string, files: string): void => {
+    const finish = (outcome: Outcome, message: string, stop: string, files: string): void => {
       const seconds = Math.round((performance.now() - started) / 100) / 10;
       this.#keepLogs(nameOf({ method, variant }), outcome, files);
-      report({ method, variant, outcome, message: message.slice(0, 1_000), seconds });
+      report({ method, variant, outcome, message: message.slice(0, 1_000), stop, seconds });
       started = performance.now();
     };
     let killTimer: Timer | undefined;
@@ -116,7 +118,7 @@ export class SuiteWorker {
           return true;
         }
         variant = event.variant;
-        if (event.event === "finished") finish(event.outcome, event.message, event.files);
+        if (event.event === "finished") finish(event.outcome, event.message, event.stop, event.files);
       }
     } finally {
       clearTimeout(timer);
@@ -124,7 +126,7 @@ export class SuiteWorker {
     }
     const files = join(this.#home.path, "nodes");
     writeFileSync(join(files, "failure.txt"), `${problem}\n${this.#printed}`);
-    finish("failed", problem, files);
+    finish("failed", problem, "", files);
     await this.stop();
     return false;
   }

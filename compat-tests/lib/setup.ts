@@ -66,10 +66,12 @@ const sets: Readonly<Record<string, readonly string[]>> = {
     `org.apache.kafka:kafka-storage:${RELEASE}:test-fixtures`,
   ],
   // Apache's integration tests, their test kits, and the libraries that they use: a KDC, an OAuth server, mocks.
-  [`suite-${RELEASE}`]: [
+  [`apache-tests-${RELEASE}`]: [
     ...artifacts(RELEASE, "kafka_2.13", "kafka-tools", "kafka-streams"),
     ...["runtime", "internal-api"].map((name) => `org.apache.kafka:kafka-test-common-${name}:${RELEASE}`),
-    ...["kafka_2.13", "kafka-tools", "kafka-server"].map((name) => `org.apache.kafka:${name}:${RELEASE}:test`),
+    ...["kafka_2.13", "kafka-tools", "kafka-server", "kafka-storage"].map(
+      (name) => `org.apache.kafka:${name}:${RELEASE}:test`,
+    ),
     ...[
       "clients",
       "group-coordinator",

@@ -22,14 +22,26 @@ function mismatches(): string[] {
   return entries.length === 0 ? [] : ["## Known mismatches", table(["Case", "Reason"], entries)];
 }
 
+/** Parts of Apache's tests that have a count of their own, by the names of their classes. */
+const suiteAreas = {
+  "Quota enforcement": /Quota(s|Callback)?Test#/,
+  "End-to-end authorization": /EndToEndAuthorization\w*Test#/,
+  "Failure and recovery of a log directory": /\.(LogDirFailure|LogRecovery|LogManagerIntegration)Test#/,
+};
+
 function apacheSuite(): string[] {
   const verdicts = readVerdicts();
   const rows = Object.entries({ passed: "Pass", ...REASONS } satisfies Partial<Record<VerdictKind, string>>)
     .map(([kind, label]) => ({ label, count: verdicts.filter((verdict) => verdict.kind === kind).length }))
     .filter(({ count }) => count > 0);
+  const areas = Object.entries(suiteAreas).map(([area, classes]) => {
+    const kinds = verdicts.filter(({ method }) => classes.test(method)).map(({ kind }) => kind);
+    const count = (kind: VerdictKind): number => kinds.filter((each) => each === kind).length;
+    return [area, `${count("passed")} of ${kinds.length - count("no-cluster")}`, String(count("plugin"))];
+  });
   return [
     "## Apache's own tests",
-    "These are the tests that start a cluster in Apache's test jars of `kafka_2.13`, `kafka-server` and `kafka-tools`, " +
+    "These are the tests that start a cluster in Apache's test jars of `kafka_2.13`, `kafka-server`, `kafka-storage` and `kafka-tools`, " +
       "[run unchanged against Odradek's processes](internals/testing.md#apaches-own-tests). Each parameter and cluster type counts as a test. " +
       "`compat-tests/apache-suite/verdicts.json` gives each reason, which is model-labelled where the harness cannot tell it. " +
       "The integration tests of Apache's other modules, such as its clients, Streams and Connect, have not been run.",
@@ -37,6 +49,7 @@ function apacheSuite(): string[] {
       ["Verdict", "Tests"],
       rows.map(({ label, count }) => [label, count.toLocaleString("en")]),
     ),
+    table(["Area", "Pass", "Need a Java plugin"], areas),
   ];
 }
 

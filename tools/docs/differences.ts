@@ -8,6 +8,8 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Socket buffer sizes and the backlog are applied only if they differ from Apache's defaults.",
     "Properties files are read as UTF-8, or as UTF-16 with a byte order mark. Apache reads Latin-1.",
     "Config providers must be declared in the node's file, and an unresolved placeholder there or in a new dynamic value is an error. Apache keeps its text.",
+    "`listeners` and `listener.security.protocol.map` change only with a restart. Apache adds and removes listeners dynamically.",
+    "A host name in `max.connections.per.ip.overrides` has no effect; use its IP address. Apache resolves it.",
     "An empty `metadata.log.dir` and out-of-range ports are rejected. `controller.listener.names` may be lower case.",
     "A file without `process.roles` starts a standalone combined node or [joins through `zookeeper.connect`](zookeeper.md), and settings from before KRaft are translated. A ZooKeeper-mode data directory is refused.",
     "Without `CLUSTER_ID`, the container uses the default id of Apache's image only for a static quorum.",

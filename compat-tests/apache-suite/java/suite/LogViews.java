@@ -2,16 +2,20 @@ package suite;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import kafka.cluster.Partition;
 import kafka.server.ReplicaManager;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
@@ -41,17 +45,13 @@ public record LogViews(Node node) {
 
             Object cleaner() {
                 return Stub.of(LogCleaner.class, new Object() {
-                    boolean awaitCleaned(TopicPartition partition, long offset, long timeoutMs) throws IOException {
+                    boolean awaitCleaned(TopicPartition partition, long offset, long timeoutMs) {
                         var file = new File(
                                 directory(partition, false).orElseThrow().getParent(), "cleaner-offset-checkpoint");
                         for (long end = System.currentTimeMillis() + timeoutMs;
                                 System.currentTimeMillis() < end;
                                 Node.pause(100)) {
-                            if (file.exists()
-                                    && new OffsetCheckpointFile(file, null)
-                                                    .read()
-                                                    .getOrDefault(partition, -1L)
-                                            >= offset) return true;
+                            if (checkpointed(file, partition) >= offset) return true;
                         }
                         return false;
                     }
@@ -66,11 +66,7 @@ public record LogViews(Node node) {
             }
 
             boolean isLogDirOnline(String path) {
-                return node.metric(
-                                        "kafka_log_logmanager_logdirectoryoffline",
-                                        '"' + new File(path).getAbsolutePath() + '"')
-                                .orElse(0)
-                        == 0;
+                return new DirectoryFailures(node).isOnline(path);
             }
         });
     }
@@ -97,6 +93,26 @@ public record LogViews(Node node) {
                 return localLog(partition).get();
             }
 
+            boolean handleLogDirFailure$default$2() {
+                return true;
+            }
+
+            void handleLogDirFailure(String path, boolean notifyController) throws IOException {
+                new DirectoryFailures(node).fail(path);
+            }
+
+            void checkpointHighWatermarks() {
+                var failures = new DirectoryFailures(node);
+                if (failures.unnoticed().isPresent())
+                    failures.awaitCheckpoint(() -> failures.unnoticed().isEmpty());
+                else failures.awaitCheckpoint(LogViews.this::areHighWatermarksWritten);
+            }
+
+            long getLogEndOffsetLag(TopicPartition partition, long logEndOffset, boolean isFuture) {
+                if (isFuture) throw Unsupported.internals("ReplicaManager.getLogEndOffsetLag of a future log");
+                return Math.max(0, localLog(partition).get().highWatermark() - logEndOffset);
+            }
+
             Object onlinePartition(TopicPartition partition) {
                 boolean isOnline = node.isBrokerRunning()
                         && registration(partition) != null
@@ -104,6 +120,27 @@ public record LogViews(Node node) {
                 return isOnline ? Option.apply(partition(partition)) : Option.empty();
             }
         });
+    }
+
+    private boolean areHighWatermarksWritten() {
+        return node.series("kafka_log_log_logendoffset").stream().allMatch(series -> {
+            var partition = new TopicPartition(
+                    series.labels().get("topic"),
+                    Integer.parseInt(series.labels().get("partition")));
+            var log = log(partition, false).orElseThrow();
+            return checkpointed(new File(log.parentDir(), "replication-offset-checkpoint"), partition)
+                    == log.highWatermark();
+        });
+    }
+
+    /** -1 if the file does not list the partition. */
+    private static long checkpointed(File file, TopicPartition partition) {
+        if (!file.exists()) return -1;
+        try {
+            return new OffsetCheckpointFile(file, null).read().getOrDefault(partition, -1L);
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        }
     }
 
     private Partition partition(TopicPartition partition) {
@@ -144,6 +181,9 @@ public record LogViews(Node node) {
                     }
 
                     Object config() {
+                        var requests = new NodeRequests(node);
+                        if (requests.arePossible())
+                            return new LogConfig(requests.configs(ConfigResource.Type.TOPIC, partition.topic()));
                         return LogConfig.fromProps(
                                 node.config().extractLogConfigMap(),
                                 node.metadata().topicConfig(partition.topic()));
@@ -153,8 +193,16 @@ public record LogViews(Node node) {
                         return gauge("logstartoffset");
                     }
 
+                    long localLogStartOffset() {
+                        return Math.max(logStartOffset(), logSegments().get(0).baseOffset());
+                    }
+
                     long logEndOffset() {
                         return gauge("logendoffset");
+                    }
+
+                    long highWatermark() {
+                        return new NodeRequests(node).highWatermark(partition, logStartOffset());
                     }
 
                     long size() {
@@ -174,6 +222,10 @@ public record LogViews(Node node) {
 
                     /** No request rolls a log, so the broker restarts with an empty segment at the log's end. */
                     Object roll() throws IOException {
+                        if (dir().getParentFile().isFile()) {
+                            new DirectoryFailures(node).rollInFailedDirectory(partition);
+                            return null; // the test expected an exception
+                        }
                         var file = new File(dir(), String.format("%020d.log", logEndOffset()));
                         node.stopBroker(Duration.ofMinutes(1));
                         file.createNewFile();
@@ -182,14 +234,17 @@ public record LogViews(Node node) {
                     }
 
                     private long gauge(String name) {
-                        return node.metric(
-                                        "kafka_log_log_" + name,
-                                        "topic=\"" + partition.topic() + '"',
-                                        "partition=\"" + partition.partition() + '"')
+                        return logMetric(name, partition)
                                 .orElseThrow(() -> new AssertionError(
                                         "Node " + node.id + " reports no " + name + " for " + partition));
                     }
                 }));
+    }
+
+    private OptionalLong logMetric(String name, TopicPartition partition) {
+        return node.metric(
+                "kafka_log_log_" + name,
+                Map.of("topic", partition.topic(), "partition", Integer.toString(partition.partition())));
     }
 
     private static LogSegment segment(File file) {
@@ -224,6 +279,12 @@ public record LogViews(Node node) {
                 .flatMap(path -> Stream.ofNullable(
                         new File(path).getAbsoluteFile().listFiles((parent, name) -> name.matches(pattern))))
                 .flatMap(Stream::of)
-                .findFirst();
+                .findFirst()
+                // The broker keeps a log open until it notices that the directory has failed.
+                .or(() -> new DirectoryFailures(node)
+                        .unnoticed()
+                        .filter(failed ->
+                                !isFuture && logMetric("size", partition).isPresent())
+                        .map(failed -> new File(failed, partition.toString())));
     }
 }

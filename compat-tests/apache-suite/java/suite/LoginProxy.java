@@ -8,6 +8,8 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
@@ -25,19 +27,25 @@ import org.apache.kafka.server.IntegrationTestUtils;
  * listeners, and an ordinary user for the clients'. We get the same without a plugin. The nodes stay anonymous, which
  * becomes a super user. The clients' port belongs to this proxy, which logs each connection in with SASL/PLAIN and then
  * only copies bytes.
+ *
+ * <p>The tests of the mutation quota use a plugin that returns whichever principal the test has set, and connect anew
+ * for each request. There the proxy logs in as that principal, on a listener that is added for it.
  */
 final class LoginProxy implements AutoCloseable {
     private static final String BUILDER = "principal.builder.class";
+    private static final String CHANGING_BUILDER = "kafka.server.ControllerMutationQuotaTest$TestPrincipalBuilder";
+    private static final List<String> CHANGING_USERS = List.of("ANONYMOUS", "ThrottledPrincipal", "UnboundedPrincipal");
     private static final String PASSWORD = "secret";
 
     private final ServerSocket server;
     private final int nodePort = Ports.next();
-    private final String user;
+    private final Supplier<String> user;
 
     /**
      * Changes `values`, which are for the process, and returns the proxies. Does neither for any other kind of plugin.
      */
     static List<LoginProxy> replacePrincipalBuilder(NodeSettings settings, Map<String, String> values) {
+        if (CHANGING_BUILDER.equals(values.get(BUILDER))) return replaceChangingBuilder(settings, values);
         var proxies = new ArrayList<LoginProxy>();
         if (!settings.plugins().contains(BUILDER)
                 || !StandardAuthorizer.class.getName().equals(values.get("authorizer.class.name"))) return proxies;
@@ -57,21 +65,44 @@ final class LoginProxy implements AutoCloseable {
         values.merge("super.users", ";" + KafkaPrincipal.ANONYMOUS, String::concat);
         for (String listener : clients) {
             int port = settings.ports.get(listener);
-            var proxy = new LoginProxy(port, principal(settings, listener).getName());
+            String user = principal(settings, listener).getName();
+            var proxy = new LoginProxy(port, () -> user);
             proxies.add(proxy);
             values.putIfAbsent("advertised.listeners", values.get("listeners"));
             values.compute("listeners", (name, all) -> all.replace(":" + port, ":" + proxy.nodePort));
             values.compute(
                     "listener.security.protocol.map",
                     (name, all) -> all.replace(listener + ":PLAINTEXT", listener + ":SASL_PLAINTEXT"));
-            String prefix = "listener.name." + listener.toLowerCase();
-            values.put(prefix + ".sasl.enabled.mechanisms", "PLAIN");
-            values.put(
-                    prefix + ".plain.sasl.jaas.config",
-                    "org.apache.kafka.common.security.plain.PlainLoginModule required user_" + proxy.user + "=\""
-                            + PASSWORD + "\";");
+            enablePlain(values, listener, List.of(user));
         }
         return proxies;
+    }
+
+    private static List<LoginProxy> replaceChangingBuilder(NodeSettings settings, Map<String, String> values) {
+        values.remove(BUILDER);
+        Integer port = settings.ports.get("PLAINTEXT");
+        if (port == null) return List.of(); // a controller gets the principal in the broker's envelope
+        var proxy = new LoginProxy(port, () -> principal(settings, "PLAINTEXT").getName());
+        String moved = ":" + Ports.next();
+        values.putIfAbsent("advertised.listeners", values.get("listeners"));
+        Map.of("listeners", proxy.nodePort, "advertised.listeners", port)
+                .forEach((setting, proxiedPort) -> values.put(
+                        setting,
+                        values.get(setting).replace(":" + port, moved) + ",PROXIED://localhost:" + proxiedPort));
+        values.merge("listener.security.protocol.map", ",PROXIED:SASL_PLAINTEXT", String::concat);
+        enablePlain(values, "PROXIED", CHANGING_USERS);
+        return List.of(proxy);
+    }
+
+    private static void enablePlain(Map<String, String> values, String listener, List<String> users) {
+        String prefix = "listener.name." + listener.toLowerCase();
+        String passwords = users.stream()
+                .map(user -> " user_" + user + "=\"" + PASSWORD + '"')
+                .collect(Collectors.joining());
+        values.put(prefix + ".sasl.enabled.mechanisms", "PLAIN");
+        values.put(
+                prefix + ".plain.sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required" + passwords + ";");
     }
 
     private static KafkaPrincipal principal(NodeSettings settings, String listener) {
@@ -83,7 +114,7 @@ final class LoginProxy implements AutoCloseable {
         }
     }
 
-    private LoginProxy(int port, String user) {
+    private LoginProxy(int port, Supplier<String> user) {
         this.user = user;
         try {
             server = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
@@ -106,7 +137,8 @@ final class LoginProxy implements AutoCloseable {
             IntegrationTestUtils.sendAndReceive(
                     new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData().setMechanism("PLAIN")).build(),
                     node);
-            var token = new SaslAuthenticateRequestData().setAuthBytes(("\0" + user + "\0" + PASSWORD).getBytes());
+            var token =
+                    new SaslAuthenticateRequestData().setAuthBytes(("\0" + user.get() + "\0" + PASSWORD).getBytes());
             SaslAuthenticateResponse response =
                     IntegrationTestUtils.sendAndReceive(new SaslAuthenticateRequest.Builder(token).build(), node);
             response.error().maybeThrow();

@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.NoOpRecord;
-import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -28,7 +27,6 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.MetadataRecordSerde;
-import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.Feature;
@@ -81,18 +79,6 @@ final class MetadataLog {
 
     long endOffset() {
         return batches().stream().mapToLong(RecordBatch::nextOffset).max().orElse(0);
-    }
-
-    long uncleanElections() {
-        long count = 0;
-        for (RecordBatch batch : batches()) {
-            if (batch.isControlBatch()) continue;
-            for (Record record : batch) {
-                if (parse(record).message() instanceof PartitionChangeRecord change
-                        && PartitionRegistration.electionWasUnclean(change.leaderRecoveryState())) count++;
-            }
-        }
-        return count;
     }
 
     Optional<OffsetAndEpoch> latestSnapshotId() {

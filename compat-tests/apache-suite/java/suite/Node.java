@@ -1,5 +1,7 @@
 package suite;
 
+import static suite.NodeProcess.STOP_TIMEOUT;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,6 +11,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -26,7 +29,6 @@ import scala.Option;
 public final class Node {
     private static final Map<SharedServer, Node> NODES = new IdentityHashMap<>();
     private static final List<NodeProcess> PROCESSES = new CopyOnWriteArrayList<>();
-    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
     public final SharedServer shared;
     public final int id;
@@ -60,19 +62,21 @@ public final class Node {
         }
     }
 
-    /** Kills what the test left running. Returns the logs of the processes that had exited by themselves. */
-    static List<String> endTest() {
-        var crashes = PROCESSES.stream()
-                .filter(NodeProcess::hasCrashed)
-                .map(NodeProcess::output)
-                .toList();
+    static boolean hasAnyCrashed() {
+        return PROCESSES.stream().anyMatch(NodeProcess::hasCrashed);
+    }
+
+    /** Kills what the test left running, whose directories it has deleted. Returns the first fault of any process. */
+    static Optional<String> endTest() {
         for (NodeProcess process : PROCESSES) process.stop(Duration.ZERO);
+        var fault =
+                PROCESSES.stream().flatMap(process -> process.fault().stream()).findFirst();
         PROCESSES.clear();
         synchronized (NODES) {
             for (Node node : NODES.values()) node.settings.releasePorts();
             NODES.clear();
         }
-        return crashes;
+        return fault;
     }
 
     /** A combined node starts with both roles, whichever of them the test starts first. */
@@ -95,7 +99,7 @@ public final class Node {
         if (process == null || !hasBroker) return;
         boolean isTeardown = isTeardown();
         // Apache closes its logs even when the timeout for the controlled shutdown has passed.
-        process.stop(isTeardown ? Duration.ZERO : timeout.plusSeconds(2));
+        process.stop(timeout.plusSeconds(2));
         synchronized (this) {
             if (hasBroker && hasRole("controller") && !isTeardown) {
                 start(settings.controllerOnly());
@@ -119,14 +123,19 @@ public final class Node {
     }
 
     public void stopController() {
-        boolean isTeardown = isTeardown();
-        if (isBrokerRunning() && !isTeardown)
+        if (isBrokerRunning() && !isTeardown())
             throw Unsupported.internals("ControllerServer.shutdown of a combined node");
-        if (process != null) process.stop(isTeardown ? Duration.ZERO : STOP_TIMEOUT);
+        if (process != null) process.stop(STOP_TIMEOUT);
     }
 
     public void awaitBrokerStopped() {
         while (isBrokerRunning()) pause(20);
+        if (hasBrokerExited()) process.expectExit();
+    }
+
+    /** By itself, as after a fatal error. */
+    public boolean hasBrokerExited() {
+        return hasBroker && process.hasCrashed();
     }
 
     private void start(Map<String, String> values) {
@@ -160,7 +169,7 @@ public final class Node {
         });
     }
 
-    /** The directories are about to be deleted, so a clean shutdown would only cost time. */
+    /** A teardown stops both roles of a combined node, one after the other. */
     private static boolean isTeardown() {
         return Thread.getAllStackTraces().values().stream()
                 .flatMap(Stream::of)
@@ -196,8 +205,15 @@ public final class Node {
         return settings.controllerPort();
     }
 
-    OptionalLong metric(String name, String... labels) {
-        return isRunning() ? process.metric(name, labels) : OptionalLong.empty();
+    List<Series> series(String name) {
+        return isRunning() ? process.series(name) : List.of();
+    }
+
+    OptionalLong metric(String name, Map<String, String> labels) {
+        return series(name).stream()
+                .filter(series -> series.has(labels))
+                .mapToLong(series -> (long) series.value())
+                .findFirst();
     }
 
     /**
@@ -210,7 +226,8 @@ public final class Node {
     }
 
     private long appliedOffset() {
-        return metric("kafka_server_broker_metadata_metrics_last_applied_record_offset").orElse(-1);
+        return metric("kafka_server_broker_metadata_metrics_last_applied_record_offset", Map.of())
+                .orElse(-1);
     }
 
     /** The static settings, and the dynamic ones of the node's metadata. */

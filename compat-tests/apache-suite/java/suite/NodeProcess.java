@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,9 +29,17 @@ final class NodeProcess {
     /** The properties files and logs of the current test's processes. */
     static final Path FOLDER = Path.of(System.getProperty("suite.nodes"));
 
+    /** A shutdown takes about a second. This limit finds one that hangs, and leaves room for a busy machine. */
+    static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
+
     private static final List<String> COMMAND =
             List.of(System.getProperty("suite.command").split("\n"));
     private static final String READY = "Kafka Server started";
+    /** How Odradek logs a failed assertion or another exception that it did not expect, with or without its stack. */
+    private static final Pattern INTERNAL_ERROR = Pattern.compile(
+            "\\b(Assertion|Type|Range|Reference)Error\\b|bug (in|of) Odradek"
+                    + "|[Uu]nexpected (error|failure)|^\\s+at .*:\\d+");
+
     private static final AtomicInteger COUNT = new AtomicInteger();
     /** With Bun's --no-orphans, Linux kills a node when the thread that started it ends. This thread never ends. */
     private static final Executor PARENT_THREAD = Executors.newSingleThreadExecutor(task -> {
@@ -50,6 +59,7 @@ final class NodeProcess {
     private final List<LoginProxy> proxies;
     private volatile boolean isReady;
     private volatile boolean isStopping;
+    private volatile boolean wasSlowToStop;
 
     NodeProcess(Node node, Map<String, String> settings) {
         String name = "node-" + node.id + "-process-" + COUNT.incrementAndGet();
@@ -124,13 +134,31 @@ final class NodeProcess {
         return isReady && !isStopping && !process.isAlive();
     }
 
+    /** The test has waited for the process to exit by itself. */
+    void expectExit() {
+        isStopping = true;
+    }
+
+    /** What fails the test, whatever its own assertions say. */
+    Optional<String> fault() {
+        if (IS_APACHE) return Optional.empty();
+        if (wasSlowToStop) return Optional.of("A node did not stop within " + STOP_TIMEOUT.toSeconds() + " s");
+        return output().lines()
+                .filter(INTERNAL_ERROR.asPredicate())
+                .findFirst()
+                .map(line -> "A node logged an internal error: " + line.trim());
+    }
+
     /** SIGTERM, and SIGKILL after the timeout. A timeout of zero kills at once. */
     void stop(Duration timeout) {
         if (process.isAlive()) isStopping = true;
         try {
             if (!timeout.isZero()) process.destroy();
-            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS))
+            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                // A test that chooses a shorter timeout expects it to pass.
+                if (timeout.compareTo(STOP_TIMEOUT) >= 0) wasSlowToStop = true;
                 process.destroyForcibly().waitFor();
+            }
         } catch (InterruptedException interrupted) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
@@ -146,8 +174,8 @@ final class NodeProcess {
         }
     }
 
-    /** The value of the Prometheus series that has this name and all of these labels; empty if the node is down. */
-    OptionalLong metric(String name, String... labels) {
+    /** The Prometheus series of this name; none if the node is down. */
+    List<Series> series(String name) {
         // A plain socket, because the JDK's HTTP clients start threads, which Apache's tests report as leaks.
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), metricsPort)) {
             socket.getOutputStream()
@@ -155,11 +183,10 @@ final class NodeProcess {
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(name) && " {".indexOf(line.charAt(name.length())) >= 0)
-                    .filter(line -> Stream.of(labels).allMatch(line::contains))
-                    .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-                    .findFirst();
+                    .map(Series::parse)
+                    .toList();
         } catch (IOException down) {
-            return OptionalLong.empty();
+            return List.of();
         }
     }
 }

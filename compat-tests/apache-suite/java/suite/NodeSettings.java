@@ -108,7 +108,7 @@ final class NodeSettings {
         }
     }
 
-    private static boolean isTestClass(String name) {
+    static boolean isTestClass(String name) {
         if (!name.matches("[\\w.$]+")) return false;
         var location = ClassLoader.getSystemResource(name.replace('.', '/') + ".class");
         return location != null && location.getPath().matches(".*-test(-fixtures)?\\.jar!.*");

@@ -2,16 +2,14 @@ package suite;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.yammer.metrics.core.Meter;
-import com.yammer.metrics.core.Metric;
-import com.yammer.metrics.core.MetricName;
-import com.yammer.metrics.core.MetricsRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
 import kafka.server.SharedServer;
@@ -25,10 +23,12 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.BrokerRegistrationRequest;
 import org.apache.kafka.common.requests.BrokerRegistrationResponse;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
+import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.metadata.BrokerRegistrationReply;
 import org.apache.kafka.raft.KafkaRaftClient;
@@ -36,7 +36,6 @@ import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.raft.QuorumState;
 import org.apache.kafka.raft.RaftLog;
 import org.apache.kafka.server.IntegrationTestUtils;
-import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 import org.objenesis.ObjenesisHelper;
 
 /** What tests ask a node about its sockets, its Raft client and its controller. */
@@ -45,6 +44,17 @@ public final class NodeViews {
         return Stub.of(SocketServer.class, new Object() {
             int boundPort(ListenerName listener) {
                 return node.port(listener);
+            }
+
+            Object connectionQuotas() {
+                return new QuotaViews(node).connectionQuotas();
+            }
+
+            /** All connections come from loopback. */
+            int connectionCount(InetAddress address) {
+                return (int) MetricViews.values(
+                                List.of(node), "kafka_server_socket_server_metrics_connection_count", Map.of())
+                        .sum();
             }
 
             Object config() {
@@ -76,6 +86,16 @@ public final class NodeViews {
                 });
             }
         });
+    }
+
+    /** Empty if the group has no settings of its own. */
+    public static Optional<GroupConfig> groupConfig(Node node, String groupId) {
+        var own = new NodeRequests(node)
+                .configs(
+                        ConfigResource.Type.GROUP,
+                        groupId,
+                        config -> config.configSource() == DescribeConfigsResponse.ConfigSource.GROUP_CONFIG.id());
+        return own.isEmpty() ? Optional.empty() : Optional.of(new GroupConfig(own));
     }
 
     public static KafkaRaftManager<?> raftManager(Node node) {
@@ -168,33 +188,6 @@ public final class NodeViews {
                         new BrokerRegistrationReply(response.data().brokerEpoch()));
             }
         });
-    }
-
-    /** Tests read this meter from their JVM's registry. Ours counts the unclean elections in the metadata log. */
-    static void registerUncleanElections() {
-        var meter = Stub.of(Meter.class, new Object() {
-            long count() {
-                return Node.all().stream()
-                        .filter(NodeViews::isActiveController)
-                        .findFirst()
-                        .orElseThrow()
-                        .metadataLog
-                        .uncleanElections();
-            }
-
-            void processWith(Object jmxReporter, Object name, Object context) {}
-
-            void stop() {}
-        });
-        try {
-            var add = MetricsRegistry.class.getDeclaredMethod("getOrAdd", MetricName.class, Metric.class);
-            add.setAccessible(true);
-            var name = KafkaYammerMetrics.getMetricName(
-                    "kafka.controller", "ControllerStats", "UncleanLeaderElectionsPerSec");
-            add.invoke(KafkaYammerMetrics.defaultRegistry(), name, meter);
-        } catch (ReflectiveOperationException error) {
-            throw new IllegalStateException(error);
-        }
     }
 
     static boolean isActiveController(Node node) {

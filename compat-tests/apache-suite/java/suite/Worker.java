@@ -13,9 +13,11 @@ import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
@@ -126,13 +128,13 @@ public final class Worker implements TestExecutionListener {
         if (!test.isTest()) return;
         OUTPUT.reset();
         Unsupported.first = null;
-        NodeViews.registerUncleanElections();
+        MetricViews.registerYammerMetrics();
         emit(Map.of("event", "started", "variant", variantOf(test)));
     }
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        if (!leftOut.contains(variantOf(test))) finish(test, "disabled", reason, "");
+        if (!leftOut.contains(variantOf(test))) finish(test, "disabled", reason, null);
     }
 
     @Override
@@ -140,18 +142,21 @@ public final class Worker implements TestExecutionListener {
         Throwable error = result.getThrowable().orElse(null);
         if (!test.isTest() && error == null) return;
         boolean hasCluster = !Node.all().isEmpty();
-        List<String> crashes = Node.endTest();
+        boolean hasCrashed = Node.hasAnyCrashed();
+        Optional<String> fault = Node.endTest();
         ReusedKeys.endTest();
         String trace = error == null ? "" : Utils.stackTrace(error);
         var missing = MISSING_METHOD.matcher(
                 trace.lines().filter(line -> line.contains("NoSuchMethodError")).collect(Collectors.joining("\n")));
-        if (Unsupported.first != null) finish(test, Unsupported.first.outcome, Unsupported.first.getMessage(), trace);
-        else if (missing.find()) finish(test, "internals", missing.group(1), trace);
+        if (fault.isPresent()) finish(test, "failed", fault.get(), null);
+        else if (Unsupported.first != null)
+            finish(test, Unsupported.first.outcome, Unsupported.first.getMessage(), Unsupported.first);
+        else if (missing.find()) finish(test, "internals", missing.group(1), error);
         else if (result.getStatus() == TestExecutionResult.Status.ABORTED)
-            finish(test, "disabled", error.getMessage(), trace);
-        else if (error != null) finish(test, "failed", error.toString(), trace);
-        else if (!crashes.isEmpty()) finish(test, "failed", "A node exited by itself", crashes.get(0));
-        else finish(test, hasCluster ? "passed" : "no-cluster", "", "");
+            finish(test, "disabled", error.getMessage(), error);
+        else if (error != null) finish(test, "failed", error.toString(), error);
+        else if (hasCrashed) finish(test, "failed", "A node exited by itself", null);
+        else finish(test, hasCluster ? "passed" : "no-cluster", "", null);
         for (File file : new File(System.getProperty("java.io.tmpdir")).listFiles()) {
             if (file.isDirectory() && file.getName().startsWith("kafka-")) delete(file);
         }
@@ -159,7 +164,8 @@ public final class Worker implements TestExecutionListener {
     }
 
     /** The nodes' files move to a new folder, which runner.ts keeps or deletes. */
-    private void finish(TestIdentifier test, String outcome, String message, String trace) {
+    private void finish(TestIdentifier test, String outcome, String message, Throwable cause) {
+        String trace = cause == null ? message : Utils.stackTrace(cause);
         try {
             var files = Files.createTempDirectory(NodeProcess.FOLDER.getParent(), "finished-");
             for (File file : NodeProcess.FOLDER.toFile().listFiles())
@@ -176,11 +182,23 @@ public final class Worker implements TestExecutionListener {
                     outcome,
                     "message",
                     String.valueOf(message),
+                    "stop",
+                    cause == null ? "" : stopOf(cause),
                     "files",
                     files.toString()));
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         }
+    }
+
+    /** Where the test stopped: the outermost and the innermost line of Apache's test code on the stack. */
+    private static String stopOf(Throwable cause) {
+        var lines = Stream.of(cause.getStackTrace())
+                .filter(frame -> NodeSettings.isTestClass(frame.getClassName()))
+                .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+                .toList();
+        if (lines.isEmpty()) return "";
+        return Stream.of(lines.get(lines.size() - 1), lines.get(0)).distinct().collect(Collectors.joining(" > "));
     }
 
     private String variantOf(TestIdentifier test) {

@@ -5,6 +5,7 @@ import java.util.Map;
 import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCache;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
@@ -13,11 +14,16 @@ import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.BrokerLifecycleManager;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory.QuotaManagers;
+import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.LogManager;
 import scala.Option;
+import suite.DirectoryFailures;
 import suite.LogViews;
+import suite.MetricViews;
 import suite.Node;
 import suite.NodeViews;
+import suite.QuotaViews;
 import suite.SecurityViews;
 import suite.Stub;
 
@@ -50,6 +56,7 @@ public class BrokerServer implements KafkaBroker {
     }
 
     public BrokerState brokerState() {
+        if (node.hasBrokerExited()) return BrokerState.SHUTTING_DOWN;
         return isShutdown() ? BrokerState.NOT_RUNNING : BrokerState.RUNNING;
     }
 
@@ -93,6 +100,18 @@ public class BrokerServer implements KafkaBroker {
         return SecurityViews.tokenCache(node);
     }
 
+    public Metrics metrics() {
+        return MetricViews.metrics(node);
+    }
+
+    public QuotaManagers quotaManagers() {
+        return new QuotaViews(node).managers();
+    }
+
+    public LogDirFailureChannel logDirFailureChannel() {
+        return new DirectoryFailures(node).channel();
+    }
+
     public LogManager logManager() {
         return new LogViews(node).logManager();
     }
@@ -119,6 +138,10 @@ public class BrokerServer implements KafkaBroker {
                 return BrokerServer.this.metadataCache();
             }
 
+            Object quotas() {
+                return quotaManagers();
+            }
+
             Object authorizerPlugin() {
                 return BrokerServer.this.authorizerPlugin();
             }
@@ -132,6 +155,10 @@ public class BrokerServer implements KafkaBroker {
 
     public GroupCoordinator groupCoordinator() {
         return Stub.of(GroupCoordinator.class, new Object() {
+            Object groupConfig(String groupId) {
+                return NodeViews.groupConfig(node, groupId);
+            }
+
             /** Tests create __consumer_offsets themselves, with these settings. */
             Map<String, String> groupMetadataTopicConfigs() {
                 String segmentBytes =

@@ -9,9 +9,11 @@ import org.apache.kafka.image.publisher.ControllerRegistrationsPublisher;
 import org.apache.kafka.metadata.KafkaConfigSchema;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory.QuotaManagers;
 import scala.Option;
 import suite.Node;
 import suite.NodeViews;
+import suite.QuotaViews;
 import suite.SecurityViews;
 import suite.Stub;
 
@@ -31,6 +33,9 @@ public class ControllerServer {
     public void shutdown() {
         node.stopController();
     }
+
+    /** `shutdown` has waited for the process. */
+    public void awaitShutdown() {}
 
     public String clusterId() {
         return node.shared.clusterId();
@@ -54,6 +59,10 @@ public class ControllerServer {
 
     public KafkaRaftManager<?> raftManager() {
         return NodeViews.raftManager(node);
+    }
+
+    public QuotaManagers quotaManagers() {
+        return new QuotaViews(node).managers();
     }
 
     public Controller controller() {

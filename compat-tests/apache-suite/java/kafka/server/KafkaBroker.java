@@ -3,6 +3,7 @@ package kafka.server;
 import java.time.Duration;
 import kafka.network.SocketServer;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCache;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
@@ -10,6 +11,8 @@ import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory.QuotaManagers;
+import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.LogManager;
 import scala.Option;
 
@@ -45,6 +48,12 @@ public interface KafkaBroker {
     KafkaApis dataPlaneRequestProcessor();
 
     GroupCoordinator groupCoordinator();
+
+    Metrics metrics();
+
+    QuotaManagers quotaManagers();
+
+    LogDirFailureChannel logDirFailureChannel();
 
     LogManager logManager();
 
