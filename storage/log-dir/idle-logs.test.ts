@@ -90,6 +90,15 @@ test("a crash after a clean start keeps the producer snapshot, until a truncatio
   expect(made.disk.info(snapshot)).toBeNull();
 });
 
+test("a producer snapshot that a power loss has torn is deleted", async () => {
+  const { made, log } = await written();
+  await log.close();
+  const snapshot = `${made.options.path}/00000000000000000003.snapshot`;
+  made.disk.truncate(made.disk.open(snapshot), 0);
+  const again = await opened(made, { cleanShutdown: false, recoveryPoint: 2, highWatermark: 3 });
+  expect([made.disk.info(snapshot), again.producers.entry(7)?.lastSequence]).toEqual([null, 2]);
+});
+
 test("a log with a record above its checkpoints is read from the disk and fsynced", async () => {
   const { made, count } = await written();
   const calls = count();

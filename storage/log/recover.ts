@@ -22,6 +22,7 @@ import {
 import { isTokenFileName } from "../journal/format.ts";
 import { ensureReplayed } from "../journal/read.ts";
 import { rebuildProducers, SLICE_BYTES } from "../producer-state/producer-rebuild.ts";
+import { decodeProducerSnapshot } from "../producer-state/producer-snapshot.ts";
 import { ProducerState } from "../producer-state/producer-state.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf, maxTimestampOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
@@ -252,7 +253,13 @@ class Loader {
     const atEnd = active.sizeBytes > 0 ? snapshotName(this.fsyncedOffset) : "";
     const producers = this.newProducers(names.filter((name) => name !== atEnd));
     await this.replaySegment(active, producers);
-    if (names.includes(atEnd)) producers.snapshots.adopt(this.fsyncedOffset);
+    if (names.includes(atEnd)) {
+      // A power loss may have torn it, for example during a shutdown.
+      const { snapshots } = producers;
+      const isTorn = typeof decodeProducerSnapshot(snapshots.read(this.fsyncedOffset)) === "string";
+      if (isTorn) snapshots.delete(this.fsyncedOffset);
+      else snapshots.adopt(this.fsyncedOffset);
+    }
     this.recovered = 1;
     this.toRecover = 1;
     this.progress();
