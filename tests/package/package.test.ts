@@ -178,6 +178,18 @@ describe.each([
   });
 });
 
+test("the test broker applies files, although the broker's bundle leaves out the commands", () => {
+  writeFileSync(
+    join(consumer, "topic.yaml"),
+    "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: { name: a }",
+  );
+  const script = `import { startBroker } from "odradek/testing";
+    const broker = await startBroker({ apply: "topic.yaml" });
+    console.log(await broker.read("a"));
+    await broker.stop();`;
+  expect(run(consumer, "node", "--input-type=module", "-e", script)).toBe("[]\n");
+});
+
 test("the example of docs/packages.md runs", () => {
   const create = ["topics", "--bootstrap-server", `localhost:${portOf(summary)}`, "--create", "--topic", "orders"];
   run(consumer, "node_modules/.bin/odradek", ...create);
