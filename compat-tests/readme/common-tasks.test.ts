@@ -37,6 +37,7 @@ const results: Record<string, RegExp | ((output: string) => unknown)> = {
   "Create a topic": () => shows(describeOrders, /PartitionCount: 3/),
   "List topics, or describe one": /^orders\n.*Leader: \d/s,
   "Send messages with a key or headers, or from a file": () => holds("orders", 3),
+  "Delay or schedule a message": /^$/,
   "Read messages from the beginning": /CreateTime:\d+\tsource:web\tanna\tchair/,
   "Read messages from an offset or a time": /^chair$.*"value":"desk"/ms,
   "Show the last messages, or export a topic to a file": async (output) => {
@@ -68,6 +69,7 @@ const results: Record<string, RegExp | ((output: string) => unknown)> = {
   "Delete a single message or key": () => shows("odradek search --topic customers", /"key":"anna".*"value":null/),
   "Delete a topic": () => shows("odradek topics --list", /^(?!.*orders)/s),
   "List the brokers, and check that the cluster is running": /\n3 .*No problem found/s,
+  "Scale down: remove a broker": /^$/,
   "Find the cluster id and the active controller": /ClusterId: +\S+\nLeaderId: +[123]/,
   "Show the version": new RegExp(`^${version}\n.*metadata.version`, "s"),
   "Run a load test": /10000 records sent/,
@@ -78,7 +80,7 @@ test.skipIf(!available("curl", has("curl")))(
   async () => {
     const page = "docs/common-tasks.md";
     const headings = [...readFileSync(join(root, page), "utf8").matchAll(/^## (.*)$/gm)].map(([, text]) => text);
-    expect(headings.filter((heading) => blocks(page, heading).length > 0)).toEqual(Object.keys(results));
+    expect(headings).toEqual(Object.keys(results));
     for (const [heading, result] of Object.entries(results)) {
       const output = await run(blocks(page, heading).join(""));
       if (result instanceof RegExp) expect(output, heading).toMatch(result);
