@@ -25,7 +25,7 @@ jobs:
           node-version: 22
           package-manager-cache: false
       - run: .ci/release build
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: build/release
@@ -39,8 +39,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
       - run: .ci/release image
         env:
           IMAGE: ${{ vars.IMAGE }}
@@ -63,7 +63,7 @@ jobs:
         with:
           node-version: 24 # its npm has trusted publishing
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: build/release
@@ -81,7 +81,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: build/release
