@@ -6,7 +6,7 @@
 import type { Clock } from "../../../base/ports.ts";
 import { RecentValues } from "../../../base/recent-values.ts";
 import { Accounts, type Meter } from "./accounts.ts";
-import type { Client, Quotas } from "./limits.ts";
+import { type Client, namesOf, type Quotas } from "./limits.ts";
 import { Rate, type Windows } from "./rate.ts";
 
 export interface ClientQuotasOptions {
@@ -123,7 +123,7 @@ export class ClientQuotas {
   *uses(resource: Resource): Generator<ClientUse> {
     const nowMs = this.nowMs();
     for (const [holder, { meter }] of this.#accounts[resource].entries()) {
-      const [user = "", clientId = ""] = holder.split("\0");
+      const { user, clientId } = namesOf(holder);
       const averageWaitMs = meter.waits.average(nowMs);
       yield { resource, user, clientId, perSecond: meter.rate.perSecond(nowMs), averageWaitMs };
     }

@@ -4,7 +4,7 @@ import { RecentValues } from "../../../base/recent-values.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { type Account, Accounts } from "./accounts.ts";
 import type { ClientUse } from "./client-quotas.ts";
-import type { Client, Quotas } from "./limits.ts";
+import { type Client, namesOf, type Quotas } from "./limits.ts";
 import { Rate, type Windows } from "./rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -44,7 +44,7 @@ export class ControllerMutations {
   *uses(): Generator<MutationUse> {
     const nowMs = this.#clock.ticksMs();
     for (const [holder, { meter, perSecond }] of this.#accounts.entries()) {
-      const [user = "", clientId = ""] = holder.split("\0");
+      const { user, clientId } = namesOf(holder);
       yield {
         resource: "ControllerMutation",
         user,

@@ -16,6 +16,12 @@ export interface Limit {
   readonly holder: string;
 }
 
+/** Each is empty if the quota is shared across it. A client id may itself contain a NUL. */
+export function namesOf(holder: string): { readonly user: string; readonly clientId: string } {
+  const [user = ""] = holder.split("\0", 1);
+  return { user, clientId: holder.slice(user.length + 1) };
+}
+
 /** The default entity, which applies to every user or client id without its own quota. */
 const DEFAULT_ENTITY = null;
 

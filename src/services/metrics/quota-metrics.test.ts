@@ -56,3 +56,15 @@ test("clients with a quota are named by what they share it with, up to a thousan
   expect(shown("request_time")).toEqual(['kafka_server_quota_request_time{resource="Request",user="ben"} 1']);
   expect(shown("throttle_time")[1]).toBe('kafka_server_quota_throttle_time{resource="Produce",user="ben"} 500');
 });
+
+test("client ids that differ only after a NUL have different series", () => {
+  const limits = quotasOf([{ "client-id": null }, { producer_byte_rate: 100, controller_mutation_rate: 2 }]);
+  const [quotas, mutations] = [clientQuotasWith(limits), new ControllerMutations(new FakeClock(), windows)];
+  const ids = ["a\0b", "a\0c"];
+  for (const clientId of ids) {
+    quotas.produced({ principal: "User:ann", clientId }, 1);
+    mutations.of(limits, { principal: "User:ann", clientId }, false).record(1);
+  }
+  const { samples } = quotaMetrics(quotas, mutations).find(({ name }) => name.endsWith("throttle_time"));
+  expect(samples.map(({ labels }) => labels.clientId)).toEqual([...ids, ...ids]);
+});
