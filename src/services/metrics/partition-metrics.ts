@@ -88,7 +88,7 @@ function replicationMetrics({ replicas: { isrChanges, fetching } }: Services): F
   });
   return [
     counter("isrshrinks", "ISR shrinks that this broker proposed, and the controller committed.", isrChanges.shrinks),
-    counter("isrexpands", "ISR expansions, likewise.", isrChanges.expansions),
+    counter("isrexpands", "Committed ISR expansions that this broker proposed.", isrChanges.expansions),
     counter("failedisrupdates", "ISR changes that were rejected, or got no response.", isrChanges.failures),
     ofFetchers("maxlag", "The most records by which a follower here is behind the high watermark.", fetching.maxLag),
     ofFetchers("minfetchrate", "Responses per second of the slowest replica fetcher.", fetching.minFetchRate),
