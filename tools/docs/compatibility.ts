@@ -37,7 +37,8 @@ function apacheSuite(): string[] {
   const areas = Object.entries(suiteAreas).map(([area, classes]) => {
     const kinds = verdicts.filter(({ method }) => classes.test(method)).map(({ kind }) => kind);
     const count = (kind: VerdictKind): number => kinds.filter((each) => each === kind).length;
-    return [area, `${count("passed")} of ${kinds.length - count("no-cluster")}`, String(count("plugin"))];
+    const passed = `${count("passed")} of ${kinds.length - count("no-cluster")}`;
+    return [area, passed, String(count("plugin")), String(count("not-run"))];
   });
   return [
     "## Apache's own tests",
@@ -49,7 +50,7 @@ function apacheSuite(): string[] {
       ["Verdict", "Tests"],
       rows.map(({ label, count }) => [label, count.toLocaleString("en")]),
     ),
-    table(["Area", "Pass", "Need a Java plugin"], areas),
+    table(["Area", "Pass", "Need a Java plugin", "Not run"], areas),
   ];
 }
 
