@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -29,8 +30,13 @@ public record DirectoryFailures(Node node) {
     }
 
     boolean isOnline(String path) {
+        return offlineGauge(path).orElseThrow(() -> new IllegalStateException("No metric for " + path)) == 0;
+    }
+
+    /** Empty if the node does not respond, for example because it is exiting. */
+    private OptionalLong offlineGauge(String path) {
         var labels = Map.of("logDirectory", new File(path).getAbsolutePath());
-        return node.metric("kafka_log_logmanager_logdirectoryoffline", labels).orElse(0) == 0;
+        return node.metric("kafka_log_logmanager_logdirectoryoffline", labels);
     }
 
     void fail(String path) throws IOException {
@@ -45,7 +51,8 @@ public record DirectoryFailures(Node node) {
     /** A directory that has failed, and that the broker still reports as online. */
     Optional<File> unnoticed() {
         return node.config().logDirs().stream()
-                .filter(path -> new File(path).isFile() && node.isBrokerRunning() && isOnline(path))
+                .filter(path -> new File(path).isFile() && node.isBrokerRunning())
+                .filter(path -> offlineGauge(path).orElse(0) == 0)
                 .map(path -> new File(path).getAbsoluteFile())
                 .findFirst();
     }

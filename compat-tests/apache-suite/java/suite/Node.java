@@ -133,9 +133,9 @@ public final class Node {
         if (hasBrokerExited()) process.expectExit();
     }
 
-    /** By itself, as after a fatal error. */
+    /** By itself, and for a reason that it has logged. Any other exit fails the test as a crash. */
     public boolean hasBrokerExited() {
-        return hasBroker && process.hasCrashed();
+        return hasBroker && process.hasCrashed() && process.output().contains("Shutting down because");
     }
 
     private void start(Map<String, String> values) {
