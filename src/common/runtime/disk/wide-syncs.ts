@@ -20,7 +20,7 @@ export interface WideFile {
 }
 
 interface WaitingFile extends WideFile {
-  readonly done: PromiseWithResolvers<void>;
+  readonly done: { resolve(): void; reject(failure: unknown): void };
 }
 
 export type WideClock = Pick<Clock, "after" | "ticksMs" | "turnEnd">;
@@ -57,10 +57,10 @@ export class WideSyncs {
   }
 
   #join(file: WideFile): Promise<void> {
-    const done = Promise.withResolvers<void>();
-    this.#waiting.push({ ...file, done });
-    if (!this.#isRunning) this.#startSoon();
-    return done.promise;
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ ...file, done: { resolve, reject } });
+      if (!this.#isRunning) this.#startSoon();
+    });
   }
 
   #startSoon(): void {
@@ -83,20 +83,20 @@ export class WideSyncs {
    */
   #writeAll(files: readonly WaitingFile[]): Promise<boolean> {
     assert(!this.#isOverdue, "one syncfs runs at a time");
-    const { promise, resolve } = Promise.withResolvers<boolean>();
     const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-    const cancel = this.#clock.after(this.#trial.deadlineMs(bytes), () => {
-      this.#isOverdue = true;
-      this.#trial.failed();
-      resolve(false);
+    return new Promise((resolve) => {
+      const cancel = this.#clock.after(this.#trial.deadlineMs(bytes), () => {
+        this.#isOverdue = true;
+        this.#trial.failed();
+        resolve(false);
+      });
+      void this.#calls.syncFileSystem(files.map(({ fd }) => fd)).then((isWritten) => {
+        cancel();
+        if (!isWritten && !this.#isOverdue) this.#trial.failed();
+        this.#isOverdue = false;
+        resolve(isWritten);
+      });
     });
-    void this.#calls.syncFileSystem(files.map(({ fd }) => fd)).then((isWritten) => {
-      cancel();
-      if (!isWritten && !this.#isOverdue) this.#trial.failed();
-      this.#isOverdue = false;
-      resolve(isWritten);
-    });
-    return promise;
   }
 
   /**
