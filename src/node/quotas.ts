@@ -26,7 +26,10 @@ export function controllerMutations(clock: Clock, config: LiveConfig): Controlle
   });
 }
 
-/** What nodes ask for themselves is free, and with them whoever speaks to the controller without a broker between. */
+/**
+ * The controller mutation quota does not apply to a node's own requests, or to a request that a client sends directly
+ * to the controller's listener. It applies to requests that a broker forwards.
+ */
 export function mutationQuotas(mutations: ControllerMutations): MutationQuotas {
   return ({ clientQuotas }, { principal, clientId, apiVersion, listenerKind, isForwarded }, refusedFrom) => {
     if (principal === null || (listenerKind === "controller" && isForwarded !== true)) return unlimited;
