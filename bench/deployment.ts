@@ -26,6 +26,12 @@ export interface Deployment {
   readonly warmUpSeconds?: number;
 }
 
+/** Another commit of Odradek, which is measured in the same rounds. */
+export interface OtherCommit {
+  readonly commit: string;
+  readonly program: string;
+}
+
 /** Only so that a deleted topic is gone before the next measurement. */
 export const quickDeletion: Readonly<Record<string, string>> = {
   "log.segment.delete.delay.ms": "50",
@@ -42,12 +48,13 @@ export class Deployments {
   private readonly clusters: Cluster[] = [];
 
   /** The rows all have the same number of nodes. They are also the load that warms the brokers up. */
-  async start(rows: readonly DeploymentRow[], warmUpSeconds: number): Promise<void> {
+  async start(rows: readonly DeploymentRow[], warmUpSeconds: number, beside: OtherCommit | null): Promise<void> {
     const { nodes } = rows[0] as DeploymentRow;
     const hasVariants = rows.some(({ variants }) => variants.includes(UNFLUSHED));
     const needsApache = rows.some(({ withoutApache }) => !withoutApache);
     const apache = needsApache ? await this.deploy("Apache", "apache", nodes, {}) : null;
     const ours = [await this.deploy("Odradek", "odradek", nodes, {})];
+    if (beside !== null) ours.push(await this.deploy(beside.commit, "odradek", nodes, {}, beside.program));
     if (hasVariants) {
       const unflushed = await this.deploy(UNFLUSHED, "odradek", nodes, { "odradek.flush.before.ack": "false" });
       ours.push({ ...unflushed, isVariant: true });
@@ -69,7 +76,13 @@ export class Deployments {
     await Promise.all(this.clusters.splice(0).map((cluster) => cluster.dispose()));
   }
 
-  private async deploy(label: string, kind: Kind, nodes: number, own: Record<string, string>): Promise<Deployment> {
+  private async deploy(
+    label: string,
+    kind: Kind,
+    nodes: number,
+    own: Record<string, string>,
+    program: string = bundledProgram(),
+  ): Promise<Deployment> {
     const { ca } = localhostCertificate();
     const tlsBrokers: string[] = [];
     while (tlsBrokers.length < nodes) tlsBrokers.push(`localhost:${await reservePort()}`);
@@ -77,7 +90,7 @@ export class Deployments {
       kind,
       nodes,
       asInProduction: true,
-      program: bundledProgram(),
+      program,
       moreListeners: tlsBrokers.map((address) => `SSL://${address}`),
       settings: {
         ...quickDeletion,

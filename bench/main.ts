@@ -9,9 +9,10 @@
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { RELEASE } from "../compat-tests/lib/java.ts";
-import { jars } from "../compat-tests/lib/place.ts";
+import { jars, temporary } from "../compat-tests/lib/place.ts";
 import { run } from "../compat-tests/lib/process.ts";
 import { runBalance } from "./balance.ts";
+import type { OtherCommit } from "./deployment.ts";
 import { gate } from "./gate.ts";
 import { profileRows } from "./profile.ts";
 import { rowTable, summary } from "./report/report.ts";
@@ -38,6 +39,7 @@ import { BenchRun } from "./run.ts";
 import { runScale } from "./scale/main.ts";
 import { writeScaleTables } from "./scale/table.ts";
 import { writeServicesTables } from "./services/table.ts";
+import { programAt } from "./subject.ts";
 
 const rows: readonly Row[] = [
   ...perfTestRows,
@@ -83,6 +85,7 @@ const { values: options, positionals } = parseArgs({
     help: flag,
     "odradek-only": flag,
     rounds: { type: "string", default: String(ROUNDS) },
+    beside: { type: "string" },
     minutes: { type: "string" },
     "warm-up": { type: "string" },
     rate: { type: "string", default: "300" },
@@ -123,6 +126,12 @@ async function about(): Promise<Omit<Run, "load">> {
   };
 }
 
+async function buildCommit(commit: string): Promise<OtherCommit> {
+  const { path, remove } = temporary("beside");
+  process.once("exit", remove);
+  return { commit, program: await programAt(commit, path) };
+}
+
 async function main(): Promise<void> {
   if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
   const { rows: wanted, isHeadline } = chosen();
@@ -142,6 +151,7 @@ async function main(): Promise<void> {
       rounds: Number(options.rounds),
       seconds: minutes * 60,
       warmUpSeconds: Number(options["warm-up"] ?? 20),
+      beside: options.beside === undefined ? null : await buildCommit(options.beside),
       done: (measured) => {
         found.push(measured);
         for (const line of rowTable(measured)) console.log(line);
@@ -168,7 +178,7 @@ async function main(): Promise<void> {
 
 if (options.help) {
   console.log("npm run bench -- [ROW…] [--full | --produce] [--rounds N] [--minutes N] [--warm-up SECONDS]");
-  console.log("                 [--write | --tables | --gate | --profile | --trace]");
+  console.log("                 [--beside COMMIT] [--write | --tables | --gate | --profile | --trace]");
   console.log("npm run bench -- scale [SCENARIO…] [--odradek-only] [--write]");
   console.log("npm run bench -- append [COMMIT] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");

@@ -4,7 +4,7 @@
  * With a time for the whole run each row gets an equal share of what is left, at least one round.
  */
 import type { Broker } from "../compat-tests/lib/brokers.ts";
-import { Deployments } from "./deployment.ts";
+import { Deployments, type OtherCommit } from "./deployment.ts";
 import type { DeploymentRow, Figures, Measured, OwnRow, Row, Service, ServiceRow, SharedRow } from "./row.ts";
 import {
   type LimitProcess,
@@ -26,6 +26,8 @@ export interface Plan {
   readonly seconds: number;
   /** How long each of Apache's JVMs works before a deployment row is measured. */
   readonly warmUpSeconds: number;
+  /** For the deployment rows. */
+  readonly beside: OtherCommit | null;
   done(measured: Measured): void;
 }
 
@@ -118,7 +120,7 @@ export class BenchRun {
   private async deploy(rows: readonly DeploymentRow[]): Promise<Deployments> {
     const deployments = new Deployments();
     this.deployments = deployments;
-    await deployments.start(rows, this.plan.warmUpSeconds);
+    await deployments.start(rows, this.plan.warmUpSeconds, this.plan.beside);
     return deployments;
   }
 
