@@ -134,7 +134,12 @@ async function buildCommit(commit: string): Promise<OtherCommit> {
 
 async function main(): Promise<void> {
   if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
-  const { rows: wanted, isHeadline } = chosen();
+  const { rows: named, isHeadline } = chosen();
+  if (options["odradek-only"] && options.write)
+    throw new Error("The published tables need Apache: drop --odradek-only");
+  const wanted = options["odradek-only"]
+    ? named.map((row): Row => ("nodes" in row ? { ...row, withoutApache: true } : row))
+    : named;
   const minutes = Number(options.minutes ?? (isHeadline ? HEADLINE_MINUTES : Number.POSITIVE_INFINITY));
   const facts = await about();
   if (options.write && !isHeadline && !options.full) {
@@ -178,7 +183,9 @@ async function main(): Promise<void> {
 
 if (options.help) {
   console.log("npm run bench -- [ROW…] [--full | --produce] [--rounds N] [--minutes N] [--warm-up SECONDS]");
-  console.log("                 [--beside COMMIT] [--write | --tables | --gate | --profile | --trace]");
+  console.log(
+    "                 [--beside COMMIT] [--odradek-only] [--write | --tables | --gate | --profile | --trace]",
+  );
   console.log("npm run bench -- scale [SCENARIO…] [--odradek-only] [--write]");
   console.log("npm run bench -- append [COMMIT] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");

@@ -5,6 +5,7 @@
  */
 import type { Broker } from "../compat-tests/lib/brokers.ts";
 import { Deployments, type OtherCommit } from "./deployment.ts";
+import { inOrderOfRound } from "./round-order.ts";
 import type { DeploymentRow, Figures, Measured, OwnRow, Row, Service, ServiceRow, SharedRow } from "./row.ts";
 import {
   type LimitProcess,
@@ -130,7 +131,7 @@ export class BenchRun {
     rows: readonly DeploymentRow[],
   ): AsyncGenerator<[string, Figures]> {
     const { all } = this.deployments ?? (await this.deploy(rows));
-    for (const [i, deployment] of all.entries()) {
+    for (const [i, deployment] of inOrderOfRound(all, round, this.plan.beside?.commit).entries()) {
       const { label, isVariant } = deployment;
       if (row.withoutApache && label === "Apache") continue;
       if (isVariant && (round > 0 || !row.variants.includes(label))) continue;
