@@ -12,21 +12,25 @@ const ROOT = "kafka-tiered-storage";
 export class FileStore implements BackupStore {
   private readonly root: string;
 
-  /** Only the owner may read what is written. Tiered stores and warehouses are shared with other users. */
-  private readonly isPrivate: boolean;
+  /** The top folders of a store that only its owner may read. Tiered stores and warehouses are shared, and have none. */
+  private readonly privateFolders: readonly string[];
 
-  constructor(path: string, folder: string = ROOT, { isPrivate = false }: { isPrivate?: boolean } = {}) {
+  constructor(
+    path: string,
+    folder: string = ROOT,
+    { privateFolders = [] }: { privateFolders?: readonly string[] } = {},
+  ) {
     this.root = join(path, folder);
-    this.isPrivate = isPrivate;
+    this.privateFolders = privateFolders;
   }
 
   async put(key: string, _: number, content: Parameters<ObjectStore["put"]>[2]): Promise<void> {
     const path = join(this.root, key);
     const created = await mkdir(dirname(path), { recursive: true }).catch(fail);
-    // Closing the top folder also covers the files of release 0.6 and earlier. Some file systems have no modes.
-    if (this.isPrivate && key.includes("/"))
-      await chmod(join(this.root, key.split("/")[0] as string), 0o700).catch(() => {});
-    const file = await open(path, "w", this.isPrivate ? 0o600 : 0o666).catch(fail);
+    // Closing every top folder also covers the files of release 0.6 and earlier. A folder may not exist yet, and some
+    // file systems have no modes.
+    for (const folder of this.privateFolders) await chmod(join(this.root, folder), 0o700).catch(() => {});
+    const file = await open(path, "w", this.privateFolders.length > 0 ? 0o600 : 0o666).catch(fail);
     try {
       for await (const chunk of content()) await file.writeFile(chunk).catch(fail);
       await file.sync().catch(fail);

@@ -2,6 +2,8 @@
 import type { BackupStore, StoreLocation } from "../../../../base/object-store.ts";
 import { FileStore } from "./file-store.ts";
 
+const BACKUP_FOLDERS: readonly string[] = ["data", "manifests", "pending", "damaged"];
+
 /**
  * Sends no request: a broker starts while its store is down. In a directory, tiered storage has a folder of its own.
  * A backup is private there: it may hold connectors' passwords, SCRAM keys and anybody's records.
@@ -9,7 +11,9 @@ import { FileStore } from "./file-store.ts";
  */
 export async function openStore(location: StoreLocation, use: "tiering" | "backup" = "tiering"): Promise<BackupStore> {
   if (location.kind === "file")
-    return use === "backup" ? new FileStore(location.path, "", { isPrivate: true }) : new FileStore(location.path);
+    return use === "backup"
+      ? new FileStore(location.path, "", { privateFolders: BACKUP_FOLDERS })
+      : new FileStore(location.path);
   const { S3Store } = await import("./s3-store.ts");
   return S3Store.open(location);
 }
