@@ -96,8 +96,14 @@ test.skipIf(!apacheAvailable() || !isLong)(
     };
     const withoutElection = async (event) => {
       const before = await quorum();
+      const marks = nodes.map(({ output }) => output.length);
       await event();
-      expect(await quorum()).toEqual(before);
+      const causes = nodes.flatMap(({ id, output }, n) =>
+        (output.slice(marks[n]).match(/^.*( warn | error |Completed transition).*/gm) ?? []).map(
+          (line) => `${id}: ${line}`,
+        ),
+      );
+      expect(await quorum(), causes.join("\n")).toEqual(before);
     };
 
     await withoutElection(async () => {
