@@ -2,8 +2,10 @@ import { expect, test } from "bun:test";
 import { applyRecords } from "../apply.ts";
 import { type PartitionRegistration, RECOVERED, RECOVERING } from "../image.ts";
 import { record } from "../records/record.ts";
+import { mergePartition } from "../records/topics.ts";
 import { clusterImage, directoryOf } from "../testing/controller-fixture.ts";
 import { type PartitionChange, partitionChange } from "./partition-change.ts";
+import { beginReassignment } from "./reassignment-replicas.ts";
 
 const image = clusterImage([{ id: 1 }, { id: 2 }, { id: 3 }]);
 const level = (name: string, featureLevel: number) => record("FeatureLevelRecord", { name, featureLevel });
@@ -33,9 +35,9 @@ interface Case {
   readonly up: readonly number[];
 }
 
-function change({ partition: more, change: wanted, up }: Case) {
+function recordOf({ partition: more, change: wanted, up }: Case) {
   const before = partition(more);
-  const made = partitionChange({
+  return partitionChange({
     image,
     topicId: "topicId",
     partitionId: 0,
@@ -47,6 +49,10 @@ function change({ partition: more, change: wanted, up }: Case) {
     acceptable: (id) => up.includes(id),
     ...wanted,
   });
+}
+
+function change(given: Case) {
+  const made = recordOf(given);
   if (made === null) return null;
   // Only the fields that the record changes.
   const silent = { replicas: null, removingReplicas: null, addingReplicas: null, directories: null };
@@ -108,22 +114,12 @@ test.each<[string, Case, Record<string, unknown> | null]>([
     { isr: [1], leader: 1, leaderRecoveryState: RECOVERING, lastKnownElr: [] },
   ],
   [
-    "the last known leader is not one that was moved away, and comes back with nothing",
+    "a last known leader that an unfinished reassignment has added leads again",
     {
-      partition: {
-        ...{
-          replicas: [1, 2],
-          directories: [1, 2].map((id) => directoryOf(id)),
-          isr: [],
-          lastKnownElr: [1],
-          leader: -1,
-        },
-        addingReplicas: [1],
-        removingReplicas: [2],
-      },
-      up: [1, 2],
+      partition: { isr: [], lastKnownElr: [1], leader: -1, addingReplicas: [1, 2], removingReplicas: [3] },
+      up: [1, 2, 3],
     },
-    null,
+    { isr: [1], leader: 1, leaderRecoveryState: RECOVERING, lastKnownElr: [] },
   ],
   [
     "an unclean election picks any live replica",
@@ -148,4 +144,14 @@ test.each<[string, Case, Record<string, unknown> | null]>([
   ],
 ])("%s", (_, given, expected) => {
   expect(change(given)).toEqual(expected);
+});
+
+test("a last known leader that was moved away and comes back empty is not elected, also in a further reassignment", () => {
+  let state = partition({ replicas: [2], directories: [directoryOf(2)], isr: [], lastKnownElr: [1], leader: -1 });
+  for (const target of [[1], [1, 3]]) {
+    const assignment = beginReassignment(state.replicas, target);
+    state = mergePartition(state, recordOf({ partition: state, change: { assignment }, up: [1, 2, 3] }).value);
+    expect(state.leader).toBe(-1);
+    expect(change({ partition: state, up: [1, 2, 3] })).toBeNull();
+  }
 });

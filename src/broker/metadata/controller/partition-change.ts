@@ -120,7 +120,7 @@ export function partitionChange(change: PartitionChange): MetadataRecord | null 
     leaderRecoveryState: changedRecovery(change, uncleanIsr !== null),
     directories: changedDirectories(target),
     eligibleLeaderReplicas: changedIds(nextEligible, partition.elr),
-    lastKnownElr: elr ? lastKnownElr(change, named) : null,
+    lastKnownElr: elr ? lastKnownElr(target, named) : null,
   };
   const changes =
     value.isr !== null ||
@@ -183,14 +183,20 @@ function elect(target: Target, elr: readonly number[]): Elected {
   return any === undefined ? { leader: NO_LEADER, unclean: false } : { leader: any, unclean: true };
 }
 
-/**
- * With an empty ISR and ELR, the last leader has the most complete log. It does not qualify if it has since been
- * reassigned away and is being added back empty.
- */
+/** With an empty ISR and ELR, the last leader has the most complete log. */
 function lastKnownLeader(target: Target, elr: readonly number[]): number | undefined {
-  const { image, partition, isr, acceptable, assignment } = target;
+  const { image, partition, isr, acceptable } = target;
   if (!elrEnabled(image) || elr.length > 0 || isr.length > 0 || partition.lastKnownElr.length !== 1) return undefined;
-  return partition.lastKnownElr.find((id) => !assignment.addingReplicas.includes(id) && acceptable(id));
+  return partition.lastKnownElr.find((id) => !startsEmpty(target, id) && acceptable(id));
+}
+
+/**
+ * Whether this change gives the broker an empty log: on a new disk, or as a new replica. `addingReplicas` does not say
+ * that, because an adding replica can catch up and lead before its reassignment completes.
+ */
+function startsEmpty({ partition, assignment, hasLostDisk }: Target, brokerId: number): boolean {
+  const isAdded = assignment.replicas.includes(brokerId) && !partition.replicas.includes(brokerId);
+  return isAdded || brokerId === hasLostDisk;
 }
 
 /** Without ELR the ISR never becomes empty, because only its last members may lead again. */
@@ -214,9 +220,10 @@ function changedDirectories({ image, partition, assignment, directories }: Targe
   return unchanged ? null : wanted;
 }
 
-/** Records the last leader when the partition becomes leaderless, and clears it at the next election. */
-function lastKnownElr({ partition, hasLostDisk }: PartitionChange, leader: number): number[] | null {
-  if (partition.leader === NO_LEADER && partition.lastKnownElr.some((id) => id === hasLostDisk)) return [];
+/** Records the last leader when the partition becomes leaderless, until the next election or until it starts empty. */
+function lastKnownElr(target: Target, leader: number): number[] | null {
+  const { partition } = target;
+  if (partition.leader === NO_LEADER && partition.lastKnownElr.some((id) => startsEmpty(target, id))) return [];
   if (leader === NO_LEADER && partition.lastKnownElr.length === 0) return [partition.leader];
   return leader >= 0 && partition.lastKnownElr.length > 0 ? [] : null;
 }
