@@ -132,6 +132,11 @@ async function buildCommit(commit: string): Promise<OtherCommit> {
   return { commit, program: await programAt(commit, path) };
 }
 
+/** The published results are of one commit. */
+function withoutOtherCommit(measured: Measured): Measured {
+  return { ...measured, bySubject: new Map([...measured.bySubject].filter(([label]) => label !== options.beside)) };
+}
+
 async function main(): Promise<void> {
   if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
   const { rows: named, isHeadline } = chosen();
@@ -161,7 +166,7 @@ async function main(): Promise<void> {
         found.push(measured);
         for (const line of rowTable(measured)) console.log(line);
         console.log(`\n${Math.round(performance.now() / 1_000)} s since the start`);
-        if (options.write) keep({ ...facts, load: [loadBefore, loadNow()] }, found, order);
+        if (options.write) keep({ ...facts, load: [loadBefore, loadNow()] }, found.map(withoutOtherCommit), order);
       },
     },
     wanted,
