@@ -155,3 +155,17 @@ test("a last known leader that was moved away and comes back empty is not electe
     expect(change({ partition: state, up: [1, 2, 3] })).toBeNull();
   }
 });
+
+test.each([
+  ["is the last known leader", { leader: -1, isr: [], lastKnownElr: [3] }],
+  ["leads", { leader: 3, isr: [3] }],
+  ["never led", { leader: -1, isr: [] }],
+])(
+  "a cancellation that removes a replica that %s leaves no last known leader for another controller to elect",
+  (_, more) => {
+    const before = partition({ ...more, addingReplicas: [2, 3], removingReplicas: [1] });
+    const assignment = { replicas: [1], addingReplicas: [], removingReplicas: [] };
+    const { value } = recordOf({ partition: before, change: { assignment, isr: [1], election: "unclean" }, up: [] });
+    expect(mergePartition(before, value)).toMatchObject({ leader: -1, lastKnownElr: [] });
+  },
+);

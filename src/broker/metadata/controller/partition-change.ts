@@ -187,16 +187,15 @@ function elect(target: Target, elr: readonly number[]): Elected {
 function lastKnownLeader(target: Target, elr: readonly number[]): number | undefined {
   const { image, partition, isr, acceptable } = target;
   if (!elrEnabled(image) || elr.length > 0 || isr.length > 0 || partition.lastKnownElr.length !== 1) return undefined;
-  return partition.lastKnownElr.find((id) => !startsEmpty(target, id) && acceptable(id));
+  return partition.lastKnownElr.find((id) => keepsLog(target, id) && acceptable(id));
 }
 
 /**
- * Whether this change gives the broker an empty log: on a new disk, or as a new replica. `addingReplicas` does not say
- * that, because an adding replica can catch up and lead before its reassignment completes.
+ * Whether the broker has a replica before and after this change, on the same disk. `addingReplicas` does not say which
+ * logs are empty, because an adding replica can catch up and lead before its reassignment completes.
  */
-function startsEmpty({ partition, assignment, hasLostDisk }: Target, brokerId: number): boolean {
-  const isAdded = assignment.replicas.includes(brokerId) && !partition.replicas.includes(brokerId);
-  return isAdded || brokerId === hasLostDisk;
+function keepsLog({ partition, assignment, hasLostDisk }: Target, brokerId: number): boolean {
+  return partition.replicas.includes(brokerId) && assignment.replicas.includes(brokerId) && brokerId !== hasLostDisk;
 }
 
 /** Without ELR the ISR never becomes empty, because only its last members may lead again. */
@@ -220,11 +219,13 @@ function changedDirectories({ image, partition, assignment, directories }: Targe
   return unchanged ? null : wanted;
 }
 
-/** Records the last leader when the partition becomes leaderless, until the next election or until it starts empty. */
+/** Records the last leader when the partition becomes leaderless, until the next election or until it loses its log. */
 function lastKnownElr(target: Target, leader: number): number[] | null {
   const { partition } = target;
-  if (partition.leader === NO_LEADER && partition.lastKnownElr.some((id) => startsEmpty(target, id))) return [];
-  if (leader === NO_LEADER && partition.lastKnownElr.length === 0) return [partition.leader];
+  if (partition.leader === NO_LEADER && partition.lastKnownElr.some((id) => !keepsLog(target, id))) return [];
+  if (leader === NO_LEADER && partition.lastKnownElr.length === 0) {
+    return keepsLog(target, partition.leader) ? [partition.leader] : null;
+  }
   return leader >= 0 && partition.lastKnownElr.length > 0 ? [] : null;
 }
 
