@@ -12,7 +12,7 @@ const ROOT = "kafka-tiered-storage";
 export class FileStore implements BackupStore {
   private readonly root: string;
 
-  /** The top folders of a store that only its owner may read. Tiered stores and warehouses are shared, and have none. */
+  /** The top folders of a store that only its owner may read. Tiered stores and warehouses have none. */
   private readonly privateFolders: readonly string[];
 
   constructor(
