@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { Subprocess } from "bun";
 import { java } from "../lib/java.ts";
+import { cache } from "../lib/place.ts";
 import type { Acknowledged, Read } from "./history.ts";
 
 export const LOAD_SOURCE = join(import.meta.dir, "Load.java");
@@ -42,6 +43,11 @@ export class LoadTool {
     return Bun.spawn([...this.command(), ...args], { stdin: "pipe", stdout: "pipe", stderr: "ignore" });
   }
 }
+
+export const librdkafkaLoad = new LoadTool(() => [
+  join(cache, "python/bin/python"),
+  join(import.meta.dir, "librdkafka_load.py"),
+]);
 
 export class Producer {
   readonly acknowledged: Acknowledged[] = [];
@@ -91,6 +97,10 @@ export class Producer {
     await stdin.flush();
     await this.ended;
     await this.child.exited;
+  }
+
+  signal(name: "SIGSTOP" | "SIGCONT"): void {
+    this.child.kill(name);
   }
 
   kill(): void {

@@ -51,6 +51,20 @@ export class LoopDevice {
     this.#watchdog = null;
   }
 
+  /** After the node has ended: mounts what the device holds now, without what is only in the page cache. */
+  async cutPower(): Promise<void> {
+    const [image, copy] = [join(this.#outer, "inner.img"), join(this.#home.path, "at-power-loss.img")];
+    this.freeze();
+    must("cp", "--sparse=always", image, copy);
+    await this.thaw();
+    const directory = this.#mounts.pop() as string;
+    must("umount", directory);
+    rmSync(image);
+    must("cp", "--sparse=always", copy, image);
+    must("mount", "-o", "loop", image, directory);
+    this.#mounts.push(directory);
+  }
+
   /** After `thaw`, and after the node has ended. */
   remove(): void {
     for (const path of this.#mounts.splice(0).reverse()) must("umount", "--lazy", path);

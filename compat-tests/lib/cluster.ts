@@ -1,6 +1,6 @@
 /** Several nodes of one cluster, each a process of its own, on ports and in directories of their own. */
 
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { newClusterId } from "./brokers.ts";
 import { RELEASE } from "./java.ts";
@@ -136,8 +136,7 @@ export class ClusterNode {
   /** Its disk is gone: in its place lies one that was just formatted for the same cluster. */
   wipe(): void {
     const text = readFileSync(join(this.directory, "meta.properties"), "utf8");
-    rmSync(this.directory, { recursive: true });
-    mkdirSync(this.directory);
+    for (const name of readdirSync(this.directory)) rmSync(join(this.directory, name), { recursive: true });
     writeFileSync(join(this.directory, "meta.properties"), withNewDirectoryId(text));
   }
   /** From its next start on its controller listener is there. */

@@ -6,6 +6,7 @@ import { root } from "./place.ts";
 export const RELEASE_0_4 = "33c39866";
 export const RELEASE_0_5 = "204c3083";
 export const RELEASE_0_6 = "31bd0420";
+export const RELEASE_0_7 = "6da06084";
 
 /** The oldest is first. */
 export const RELEASED_COMMITS: readonly string[] = [
@@ -15,6 +16,7 @@ export const RELEASED_COMMITS: readonly string[] = [
   RELEASE_0_4,
   RELEASE_0_5,
   RELEASE_0_6,
+  RELEASE_0_7,
 ];
 
 /** The releases that have backups, group ACLs, and the MySQL source. */

@@ -33,6 +33,7 @@ export function Problem({ problem }: { problem: PartitionProblem }): JSX.Element
           Replica {broker}: {reason}
         </div>
       ))}
+      {problem.election !== undefined && <div>{problem.election}</div>}
     </>
   );
 }

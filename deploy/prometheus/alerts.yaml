@@ -138,6 +138,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A client of {{ $labels.job }} sends no TLS server name, and reaches the wrong brokers; odradek doctor names it."
+      - alert: OdradekCommittedRecordsSetAside
+        expr: odradek_log_set_aside_committed > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has committed records that their leader lacks; odradek recover --print shows them."
       - alert: OdradekCorruptPartition
         expr: odradek_log_damaged_partitions > 0
         labels: { severity: critical }

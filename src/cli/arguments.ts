@@ -47,7 +47,7 @@ export const usage = `Usage: odradek start [server.properties] [--override k=v]â
 
   recover             Replays the journal of a log directory that is not in use, as a start does. Run it after a
                       power loss, before Apache Kafka or an earlier release opens the directory.
-  --print             Prints the records of a journal that could not be replayed, as lines of JSON.
+  --print             Prints the records that were set aside, or are in a skipped journal, as lines of JSON.
 
   storage             Apache's kafka-storage, with the same options and output: format, info, random-uuid,
                       version-mapping, feature-dependencies. "odradek format" is short for "odradek storage format".

@@ -12,6 +12,7 @@ import { usabilityWarnings } from "../broker/apis/responses/cluster-facts.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
 import { ldapSettings } from "../broker/config/ldap.ts";
 import { LiveConfig } from "../broker/config/live.ts";
+import { overriddenSettings } from "../broker/config/overridden.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
 import { loginRules } from "../broker/server/listener-sasl.ts";
 import { CLIENT_SHARE, Server } from "../broker/server/server.ts";
@@ -191,6 +192,8 @@ function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, 
   else replicas.startWithoutReplicas();
   for (const warning of usabilityWarnings(services)) ports.logger.warn(warning);
   for (const warning of unservedIn(services.image(), services)) ports.logger.warn(warning);
+  for (const { message, command } of overriddenSettings(config))
+    ports.logger.warn(`${message}. To apply it: ${command}`);
   gate.open();
   const stopWatching = ports.clock.loop?.start(ports.logger, () => config.get("odradek.event.loop.stall.ms"));
   ports.logger.info(`Kafka Server started (node ${identity.nodeId})`);

@@ -7,7 +7,9 @@ import { ControllerRegistrar } from "../broker/lifecycle/controller-registration
 import { DirectoryAssignments } from "../broker/lifecycle/directory-assignments.ts";
 import type { NodeHealth } from "../broker/lifecycle/health/node-health.ts";
 import { Lifecycle } from "../broker/lifecycle/lifecycle.ts";
+import type { LogReporter } from "../broker/lifecycle/log-reporter.ts";
 import { GROUPS_FEATURE } from "../broker/metadata/acl-groups.ts";
+import { comparisonFeatures } from "../broker/metadata/candidates.ts";
 import { ownContext } from "../broker/metadata/controller/channel.ts";
 import { supportedFeatures, supports } from "../broker/metadata/features.ts";
 import { LOST_DIRECTORY, type MetadataImage, type TopicImage, type VersionRange } from "../broker/metadata/image.ts";
@@ -18,7 +20,12 @@ import { previousBrokerEpoch } from "./directories.ts";
 import type { DirectoryLoading } from "./directory-loading.ts";
 import type { Foundation } from "./foundation.ts";
 
-export function createLifecycle(parts: Foundation, loading: DirectoryLoading, health: NodeHealth): Lifecycle {
+export function createLifecycle(
+  parts: Foundation,
+  loading: DirectoryLoading,
+  health: NodeHealth,
+  logs: LogReporter,
+): Lifecycle {
   const { ports, config, identity, directories, listeners, metadata, onFatal } = parts;
   const { clock, random, logger } = loggingAs("lifecycle", ports);
   const ids = new Map(identity.directories.map(({ path, id }) => [path, id]));
@@ -33,7 +40,11 @@ export function createLifecycle(parts: Foundation, loading: DirectoryLoading, he
     hasController: () => metadata.raft.hasLiveLeader,
     isController: config.static.isController,
     listeners: listeners.broker,
-    features: registeredFeatures(metadata),
+    // No metadata has been applied yet, so these are the values of the node's file.
+    features: new Map([
+      ...registeredFeatures(metadata),
+      ...comparisonFeatures(config.get("odradek.flush.before.ack"), config.get("min.insync.replicas")),
+    ]),
     rack: config.get("broker.rack"),
     directories: directories.all.flatMap(({ path }) => ids.get(path) ?? []),
     cordonedDirectories: () => {
@@ -41,6 +52,7 @@ export function createLifecycle(parts: Foundation, loading: DirectoryLoading, he
       return directories.all.flatMap(({ path }) => (isCordoned(config, path) ? (ids.get(path) ?? []) : []));
     },
     health: () => health.report,
+    logs,
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
     registrationTimeoutMs: config.get("initial.broker.registration.timeout.ms"),

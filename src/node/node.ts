@@ -19,6 +19,7 @@ import type { DirectoryAssignments } from "../broker/lifecycle/directory-assignm
 import type { NodeHealth } from "../broker/lifecycle/health/node-health.ts";
 import { IsrUpdates } from "../broker/lifecycle/isr-updates.ts";
 import type { Lifecycle } from "../broker/lifecycle/lifecycle.ts";
+import { LogReporter } from "../broker/lifecycle/log-reporter.ts";
 import { isDiskFault } from "../broker/metadata/broker-health.ts";
 import { changesBetween } from "../broker/metadata/changes.ts";
 import { configOf, type MetadataImage } from "../broker/metadata/image.ts";
@@ -47,6 +48,7 @@ interface Partitions {
   readonly loading: DirectoryLoading;
   readonly health: NodeHealth;
   readonly lifecycle: Lifecycle;
+  readonly logReporter: LogReporter;
   readonly registrar: ControllerRegistrar;
   readonly replicas: ReplicaManager;
   readonly assignments: DirectoryAssignments;
@@ -147,7 +149,8 @@ function createPartitions(
   );
   const loading = new DirectoryLoading(directories.all, loggingAs("storage", ports).logger);
   cleanup.defer(() => loading.idle());
-  const lifecycle: Lifecycle = createLifecycle(foundation, loading, health);
+  const logReporter = new LogReporter(nodeId, (...asked) => replicas.logEnd(...asked));
+  const lifecycle: Lifecycle = createLifecycle(foundation, loading, health, logReporter);
   const registrar = createRegistrar(foundation);
   const assignments: DirectoryAssignments = createAssignments(foundation, lifecycle, replicas);
   cleanup.defer(() => {
@@ -155,7 +158,7 @@ function createPartitions(
     assignments.stop();
     proposals.stop();
   });
-  return { loading, health, lifecycle, registrar, replicas, assignments };
+  return { loading, health, lifecycle, logReporter, registrar, replicas, assignments };
 }
 
 function createCoordinators(
@@ -261,6 +264,9 @@ function followMetadata({ ports, config, identity: { nodeId }, metadata }: Found
   // The metadata may still assign partitions to this id, if the node was a broker too. Their logs stay as they are.
   if (!config.static.isBroker) return;
   publisher.subscribe((changes) => replicas.apply(changes));
+  publisher.subscribe((changes) => {
+    if (node.logReporter.changed(changes)) lifecycle.logsWanted();
+  });
   publisher.subscribe((changes) => followImage(groups, nodeId, changes));
   for (const each of [transactions, shareStates, assignments]) publisher.subscribe((changes) => each.changed(changes));
 }

@@ -1,8 +1,11 @@
 /** Serves APIs that only Odradek has: DescribeEventLoop, for `odradek doctor`, WriteSchemas, and those of backups. */
 
+import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
+import { overriddenSettings } from "../broker/config/overridden.ts";
 import { faultsOf } from "../broker/lifecycle/health/faults.ts";
+import { leaderlessReplicas } from "../broker/lifecycle/health/leaderless.ts";
 import { unfinishedRestores } from "../broker/metadata/state-topics.ts";
 import { DescribeEventLoop, type DescribeEventLoopResponse } from "../client/network/describe-event-loop.ts";
 import { isTurnedOff } from "../common/config/fail-closed.ts";
@@ -19,6 +22,8 @@ const describeEventLoop = api({
   errorResponse: (_, errorCode): DescribeEventLoopResponse => ({ errorCode }),
   async handle(services, _, context): Promise<DescribeEventLoopResponse> {
     const { clock, audit, routing, image } = services;
+    const isVisible = (topic: string): boolean => allows(services, context, "DESCRIBE", "TOPIC", topic);
+    const seesSettings = allows(services, context, "DESCRIBE_CONFIGS", "CLUSTER", CLUSTER_NAME);
     await routing?.check();
     return {
       errorCode: 0,
@@ -29,7 +34,9 @@ const describeEventLoop = api({
       turnedOff: services.config.static.notes.filter(isTurnedOff),
       nowMs: clock.nowMs(),
       listener: context.listener,
-      restoring: unfinishedRestores(image()).filter((topic) => allows(services, context, "DESCRIBE", "TOPIC", topic)),
+      restoring: unfinishedRestores(image()).filter(isVisible),
+      leaderless: leaderlessReplicas(services, isVisible),
+      overridden: seesSettings ? overriddenSettings(services.config) : [],
     };
   },
 });

@@ -196,6 +196,7 @@ export function directoryOptions(
     concurrency: () => config.get("num.recovery.threads.per.data.dir"),
     corruptionIsFailure: () => config.get("odradek.on.corruption") === "directory",
     reserveBytes: () => config.get("odradek.disk.reserve.bytes"),
+    setAsideBytes: () => config.get("odradek.set.aside.bytes"),
     recoveryPointBytes: () => config.get("odradek.recovery.point.bytes"),
     journalBytes: config.get("odradek.journal.bytes"),
     openFilesMax: Math.ceil(openFilesMax(descriptorsMax) / config.static.logDirs.length),

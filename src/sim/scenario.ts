@@ -38,8 +38,6 @@ export interface Counts {
   declaredGone: number;
   /** As detected by the cluster's observer. */
   uncleanElections: number;
-  /** Elections by the operator, for partitions of which the controller trusted no replica (ADR 0015). */
-  copiesPicked: number;
   /** Log directories that failed while their node kept serving. */
   directoriesOffline: number;
   /** Accepted requests to move a replica to another log directory. */
@@ -79,7 +77,6 @@ export function noCounts(): Counts {
     uncleanElections: 0,
     directoriesOffline: 0,
     directoryMoves: 0,
-    copiesPicked: 0,
     replicasDamaged: 0,
     metadataDamaged: 0,
     damageFound: 0,

@@ -73,6 +73,12 @@ export class DiskReserve {
     return this.leavesHalf(0);
   }
 
+  /** Whether that many bytes fit without the reserve. */
+  hasSpare(bytes: number): boolean {
+    this.measure(this.options.clock.ticksMs());
+    return this.spareBytes >= bytes;
+  }
+
   /** Measures the free space, so that `isFull` is current in a directory that gets no appends. */
   check(): void {
     this.measure(this.options.clock.ticksMs());

@@ -1,6 +1,7 @@
 /** Lists the partition directories of a log directory at startup. */
 import { LOST_AND_FOUND, parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
+import { setAsideKindOf } from "./set-aside.ts";
 
 const METADATA_TOPIC = "__cluster_metadata";
 
@@ -29,7 +30,8 @@ export function findLogs(options: LogDirectoryOptions): Record<"current" | "dele
     if (skipTopics.has(topic)) continue;
     if (kind === "delete") deleted.push({ name, topic, partition });
     else if (kind === "current") current.push({ name, topic, partition });
-    else logger.warn(`Not loading ${kind} log ${path}/${name}; its files are kept`);
+    else if (setAsideKindOf(name) !== "unconfirmed")
+      logger.warn(`Not loading ${kind} log ${path}/${name}; its files are kept`);
     if (kind === "stray") strays.push({ name, topic, partition });
   }
   return { current, deleted, strays };

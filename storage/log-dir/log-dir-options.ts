@@ -17,6 +17,8 @@ export interface LogDirectoryOptions extends LogPorts {
   readonly skipTopics?: ReadonlySet<string>;
   /** `odradek.disk.reserve.bytes` (default 0) */
   readonly reserveBytes?: () => number;
+  /** `odradek.set.aside.bytes` (default -1: a tenth of the disk) */
+  readonly setAsideBytes?: () => number;
   /** `odradek.on.corruption=directory`: corruption takes the directory offline. By default only its reads fail. */
   readonly corruptionIsFailure?: () => boolean;
   /** `odradek.recovery.point.bytes` */

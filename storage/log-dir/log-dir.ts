@@ -37,6 +37,7 @@ import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
+import { SetAside } from "./set-aside.ts";
 import { StartupCheckpoints } from "./startup-checkpoints.ts";
 import { type StrayLog, StrayLogs } from "./stray-logs.ts";
 
@@ -57,6 +58,8 @@ export class LogDirectory {
   readonly cleaner: CleanerState;
   readonly reserve: DiskReserve;
   readonly moving: MovingLogs;
+  /** @internal */
+  readonly setAside: SetAside;
   private readonly options: LogDirectoryOptions;
   private readonly files: FilePool;
   private lock: { release(): void } | null = null;
@@ -115,6 +118,7 @@ export class LogDirectory {
     });
     const { path, clock, logger, reserveBytes = () => 0 } = options;
     this.reserve = new DiskReserve({ path, clock, logger, space: () => this.space(), reserveBytes });
+    this.setAside = new SetAside(options, this.reserve, (error) => this.failIfDisk(error));
     this.rounds = new CommitRounds({
       ...options,
       journalBytes: options.journalBytes ?? 0,
@@ -299,6 +303,7 @@ export class LogDirectory {
 
   /** Compacted logs are left to the cleaner, which calls `deleteFromCompacted` between its compactions. */
   applyRetention(nowMs: number): Promise<void> {
+    if (this.failure === null && !this.closed) void this.setAside.expire(nowMs);
     return this.maintenance.applyRetention(nowMs);
   }
 
@@ -328,7 +333,7 @@ export class LogDirectory {
     if (this.closed) return;
     this.closed = true;
     this.removals.stop();
-    await Promise.allSettled([...this.opening.values(), this.cleaner.stopAll()]);
+    await Promise.allSettled([...this.opening.values(), this.cleaner.stopAll(), this.setAside.idle()]);
     if (this.failure !== null || !this.loaded) return this.lock?.release(); // nothing may be written
     try {
       await inParallelSlices([...this.open.values()], this.concurrency, this.options.clock, (log) => log.close());
@@ -393,6 +398,7 @@ export class LogDirectory {
     const journal = await withDiskSpace(wait, () => replayJournal(this.options));
     const { current, deleted, strays } = findLogs(this.options);
     this.strays.found(strays);
+    this.setAside.found(strays.map(({ name }) => name));
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
     this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;
@@ -463,6 +469,7 @@ export class LogDirectory {
         this.found.corruptBatches++;
         if (this.options.corruptionIsFailure?.()) this.fail(this.corruption(name, error));
       },
+      setAside: (log, request) => this.setAside.keep(log, request),
       onRecoveryCut: this.found.noteCut,
       checkpointLogStarts: () => this.checkpoints.writeLogStarts(),
       truncation: (offset, change, withSpace) =>

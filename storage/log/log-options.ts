@@ -6,6 +6,20 @@ import type { AppendOrigin } from "../producer-state/append-origin.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import type { LogPlace } from "../settings.ts";
 import type { CommitRounds } from "./commit-rounds.ts";
+import type { Log } from "./log.ts";
+
+/**
+ * "committed": some of the records were committed, or an unclean election has dropped them. Only an operator deletes
+ * these. "unconfirmed": they lie above the high watermark that the replica knows, which lags, above all after a crash.
+ */
+export type SetAsideKind = "committed" | "unconfirmed";
+
+export interface SetAsideRequest {
+  readonly offset: number;
+  readonly kind: SetAsideKind;
+  /** Once false, the copy is given up. Until then, nothing else appends to the log or truncates it. */
+  isWanted(): boolean;
+}
 
 export interface LogOptions extends LogPlace {
   /** From the directory's checkpoint; 0 if that does not list this partition. */
@@ -37,6 +51,8 @@ export interface LogOptions extends LogPlace {
     change: () => Promise<void>,
     withSpace: (work: () => Promise<void>) => Promise<void>,
   ) => Promise<void>;
+  /** @internal Copies records that are about to be truncated. */
+  readonly setAside?: (log: Log, request: SetAsideRequest) => Promise<void>;
   /** Writes the directory's checkpoint of log start offsets. */
   readonly checkpointLogStarts?: () => Promise<void>;
   /** Called at the first failed write or sync: the directory goes offline, and all later calls throw the same error. */

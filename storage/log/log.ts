@@ -23,7 +23,7 @@ import type { GroupCommit } from "./group-commit.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
 import { LocalLog } from "./local-log.ts";
 import type { LogHealth } from "./log-health.ts";
-import type { LogOptions } from "./log-options.ts";
+import type { LogOptions, SetAsideRequest } from "./log-options.ts";
 import { LogTail } from "./log-tail.ts";
 import { PARTITION_METADATA_FILE, partitionMetadataText, readPartitionMetadata } from "./partition-metadata.ts";
 import { type ReadRequest, Reads } from "./reads.ts";
@@ -357,6 +357,11 @@ export class Log {
    */
   truncateTo(offset: number): Promise<boolean> {
     return truncateTo(this.local, offset);
+  }
+
+  /** @internal Copies the records from that offset on. Null if the log is in no log directory. */
+  setAside(request: SetAsideRequest): Promise<void> | null {
+    return this.options.setAside?.(this, request) ?? null;
   }
 
   /** Empties the log; the next append gets `offset`. */

@@ -13,6 +13,7 @@ import {
 import { LOST_AND_FOUND, parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
 import { CLEAN_SHUTDOWN_FILE } from "../log-dir/clean-shutdown.ts";
 import { LOCK_FILE } from "../log-dir/log-dir.ts";
+import { setAsideKindOf } from "../log-dir/set-aside.ts";
 import type { RecordCheck } from "./batches.ts";
 import { verifyJournal } from "./journal.ts";
 import { verifyPartition } from "./partition.ts";
@@ -117,6 +118,8 @@ export async function verifyPartitions(given: DirectoryToVerify, checkpoints: Ch
     const where = `${path}/${name}`;
     if (parsed === null) report.damage(where, "the name is not in the form of topic-partition, which prevents startup");
     else if (parsed.kind === "delete") report.note(where, "marked for deletion");
+    else if (setAsideKindOf(name) !== undefined)
+      report.note(where, "records that were set aside: see odradek recover --print");
     else if (parsed.topic !== skipTopic) {
       const plain = `${parsed.topic}-${parsed.partition}`;
       const current = parsed.kind === "current";

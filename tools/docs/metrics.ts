@@ -68,7 +68,9 @@ function standIn(): Services {
     routing: { faults: () => ({ blocked: [{ listener: "l", target: 1 }], nameless: [] }) },
     replicas: counters({
       all: () => [replica],
-      directories: [{ ...directory, cleaner: {}, corruptLogs: {}, found: {}, reserve: {} }],
+      directories: [
+        { ...directory, cleaner: {}, corruptLogs: {}, found: {}, reserve: {}, setAside: { all: [], waiting: [] } },
+      ],
       traffic: counters({}),
       topicTraffic: () => [["t", counters({})]],
       tier: { status: {}, counters: {}, sizeOf: () => counters({}), copiedEndOffset: () => 0 },

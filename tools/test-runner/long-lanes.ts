@@ -9,6 +9,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
     "tools/fuzz/",
   ],
   "long mistakes": ["src/sim/mistakes/"],
+  "long blackouts": ["src/sim/blackouts/", "compat-tests/cluster/blackouts.test.ts"],
   "long shop": ["compat-tests/shop/"],
   "long recordings": [
     "compat-tests/admin/scripts.test.ts",

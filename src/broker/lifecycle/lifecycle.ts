@@ -15,6 +15,7 @@ import { type ControllerChannel, ownContext } from "../metadata/controller/chann
 import { HeartbeatWithHealth } from "../metadata/controller/heartbeat-message.ts";
 import { supports } from "../metadata/features.ts";
 import type { Endpoint, MetadataImage, VersionRange } from "../metadata/image.ts";
+import type { LogReporter } from "./log-reporter.ts";
 
 export type BrokerCondition = "starting" | "recovery" | "running" | "pendingControlledShutdown" | "shuttingDown";
 
@@ -48,6 +49,7 @@ export interface LifecycleOptions {
   readonly cordonedDirectories: () => readonly string[] | null;
   /** The faults of this broker's disks and links; null if there are none to report. */
   readonly health?: () => HealthReport | null;
+  readonly logs?: Pick<LogReporter, "next" | "isInPass">;
   /** From `.kafka_cleanshutdown`; -1 after an unclean shutdown. */
   readonly previousBrokerEpoch: number;
   /** `broker.heartbeat.interval.ms` */
@@ -193,6 +195,11 @@ export class Lifecycle {
     if (this.registered) this.sendNext();
   }
 
+  /** A partition without a leader has changed, so the controller may need the end of its log. */
+  logsWanted(): void {
+    if (this.registered) this.sendNext();
+  }
+
   /** The quorum leader has changed or its connection has closed: sends a heartbeat at once. */
   controllerLost(): void {
     if (this.registered) this.sendNext();
@@ -312,6 +319,7 @@ export class Lifecycle {
     const caughtUp = metadata.appliedOffset >= this.epoch;
     const cordoned = caughtUp ? cordonedDirectories() : null;
     const health = this.options.health?.() ?? null;
+    const logs = this.current === "running" ? (this.options.logs?.next() ?? []) : [];
     const request = {
       brokerId: nodeId,
       brokerEpoch: this.epoch,
@@ -323,12 +331,14 @@ export class Lifecycle {
       // A broker does not know its dynamic settings until it has caught up.
       cordonedLogDirs: cordoned === null ? null : [...cordoned],
       ...(health === null ? {} : { health }),
+      ...(logs.length === 0 ? {} : { logs }),
     };
     const version = BrokerHeartbeat.versions[1];
     const response = await channel.send(HeartbeatWithHealth, request, ownContext(version));
     throwIfError(response.errorCode);
     for (const id of request.offlineLogDirs) this.offlineDirectories.get(id)?.();
     const delayMs = this.handleHeartbeatResponse(response);
+    if (logs.length > 0 && this.options.logs?.isInPass === true) return 0;
     return health === null ? delayMs : Math.min(delayMs, REPORTING_HEARTBEAT_MS);
   }
 

@@ -130,6 +130,11 @@ export interface PartitionRegistration {
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly number[];
   readonly lastKnownElr: readonly number[];
+  /**
+   * The replicas that have left the ISR, as long as nothing can have been committed without them. Unlike the ELR, it
+   * keeps those that had an unclean shutdown, and exists at every feature level. Missing if empty.
+   */
+  readonly formerIsr?: readonly number[] | undefined;
   readonly leader: number;
   readonly leaderRecoveryState: number;
   readonly leaderEpoch: number;

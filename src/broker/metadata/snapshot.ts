@@ -14,6 +14,7 @@ import {
   type VersionRange,
 } from "./image.ts";
 import { RecordError } from "./records/error.ts";
+import { formerIsrField } from "./records/former-isr.ts";
 import { type MetadataRecord, record } from "./records/record.ts";
 
 interface Target {
@@ -140,6 +141,7 @@ export function partitionRecord(
       directories: assigned ? [...partition.directories] : [],
       eligibleLeaderReplicas: elr,
       lastKnownElr,
+      ...formerIsrField(partition.formerIsr),
     },
     target.versions.partition,
   );

@@ -12,6 +12,7 @@ import { LogCleaner } from "../../../storage/compaction/cleaner.ts";
 import { isDiskFull } from "../../../storage/files/disk-full.ts";
 import { logDirectoryName } from "../../../storage/files/names.ts";
 import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
+import type { LogEnd } from "../metadata/best-log.ts";
 import { healthOf, healthRecordsIn, isKeptOutOfIsr } from "../metadata/broker-health.ts";
 import { emptyImage, type MetadataImage, type TopicImage } from "../metadata/image.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
@@ -22,6 +23,7 @@ import { DiskWork, type TopicPartition } from "./disk-work.ts";
 import { LingerWindow } from "./fetch/linger.ts";
 import type { FetchProgress } from "./follower/fetcher.ts";
 import { Fetchers } from "./follower/fetchers.ts";
+import { logEndOf } from "./log-end.ts";
 import { PeriodicTasks } from "./periodic-tasks.ts";
 import type { RemoteTier } from "./remote-tier.ts";
 import { Replica } from "./replica.ts";
@@ -231,6 +233,14 @@ export class ReplicaManager {
   /** By leader: the progress of the fetches from it since the last call. */
   pollFetches(): ReadonlyMap<number, FetchProgress> {
     return this.fetchers.poll();
+  }
+
+  /** For a partition without a leader. Null until the replica has that epoch, because its log may change until then. */
+  logEnd(topicId: string, partition: number, leaderEpoch: number): LogEnd | "offline" | null {
+    const replica = this.getById(topicId, partition);
+    if (replica === undefined) return this.byId.get(topicId)?.broken.has(partition) === true ? "offline" : null;
+    if (replica.leaderEpoch !== leaderEpoch || replica.isLeader) return null;
+    return replica.isFollower ? logEndOf(replica.log) : "offline";
   }
 
   /** Its log failed to load or is missing, so this replica cannot serve as leader. */

@@ -12,7 +12,7 @@ import { type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import type { EpochEnd } from "../../../storage/log/leader-epochs.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import { noTransaction, type TransactionFacts } from "../../../storage/producer-state/verification.ts";
-import { NO_LEADER } from "../metadata/image.ts";
+import { NO_LEADER, RECOVERING } from "../metadata/image.ts";
 import { ChangeWatchers } from "./change-watchers.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
 import { readableBytes } from "./fetch/read.ts";
@@ -69,6 +69,8 @@ export class Replica implements LedPartition, FsyncTarget {
   private leadership: Leadership | null = null;
   /** The log end offset at the start of this leader epoch. Until the high watermark reaches it, "latest" is unknown. */
   epochStartOffset = 0;
+  /** There has been an unclean election since this replica's log last matched a leader's. */
+  followsUncleanElection = false;
   private failure: ErrorName | null = null;
   /** The end of the records that were acknowledged without waiting for the high watermark (acks=0 or 1). */
   private acknowledgedEnd = 0;
@@ -162,6 +164,8 @@ export class Replica implements LedPartition, FsyncTarget {
     this.role = role;
     if (this.failure !== null) return; // a failed replica commits nothing more, whatever the metadata says
     this.leading = role.leader === this.nodeId;
+    if (this.leading) this.followsUncleanElection = false;
+    else if (role.leaderRecoveryState === RECOVERING) this.followsUncleanElection = true;
     if (!this.leading) this.acknowledgedEnd = 0; // a follower may truncate
     if (!this.leading && wasLeading) this.fsyncs.release();
     if (this.leading && !wasLeading) this.leadsSince = role.leaderEpoch;
@@ -262,6 +266,7 @@ export class Replica implements LedPartition, FsyncTarget {
   /** Advances the high watermark to min(leader's, local durable offset); it never decreases. */
   onLeaderFetchResponse(leaderHighWatermark: number, leaderLogStartOffset: number): void {
     if (this.leading || this.failure !== null) return;
+    this.followsUncleanElection = false;
     const { log } = this;
     const highWatermark = Math.min(leaderHighWatermark, this.heldOffset);
     if (highWatermark > log.highWatermark) this.raise(highWatermark);

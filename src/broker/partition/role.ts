@@ -6,6 +6,8 @@ export interface PartitionRole extends LedRole {
   readonly leader: number;
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly number[];
+  readonly formerIsr?: readonly number[] | undefined;
+  readonly leaderRecoveryState?: number;
   /** The replicas that a reassignment adds. */
   readonly addingReplicas?: readonly number[];
 }
@@ -29,8 +31,8 @@ export const withoutLead = (role: PartitionRole): PartitionRole => ({ ...role, l
 
 /** Whether this is the only replica, or the only possible leader of a leaderless partition with min ISR 1. */
 export function leadsAloneAgain(role: PartitionRole, nodeId: number, minInsync: number): boolean {
-  const { replicas, leader, isr, elr } = role;
+  const { replicas, leader, isr, elr, formerIsr = [] } = role;
   if (replicas.length === 1) return true;
-  const mayLead = [...isr, ...elr];
+  const mayLead = [...isr, ...elr, ...formerIsr];
   return leader === NO_LEADER && minInsync <= 1 && mayLead.length > 0 && mayLead.every((id) => id === nodeId);
 }

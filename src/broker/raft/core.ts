@@ -19,6 +19,7 @@ import {
   truncate,
 } from "./follow.ts";
 import { append, countForCheckQuorum, durable, fetched, resign } from "./leader.ts";
+import { hasCaughtUp, unrestricted } from "./restart.ts";
 import type {
   Effect,
   Election,
@@ -34,6 +35,7 @@ import type {
 import {
   abandonElection,
   becomeProspective,
+  concludePreVote,
   countVote,
   electionOf,
   enterEpoch,
@@ -80,9 +82,24 @@ export function restore({ self, endpoints, election, log, voters, kraftVersion }
 }
 
 export function step(state: RaftState, event: RaftEvent): Step {
-  const next = decide(state, event);
+  const next = andThen(decide(state, event), afterRestart);
   check(state, next.state);
   return next;
+}
+
+function andThen(first: Step, next: (state: RaftState) => Step): Step {
+  const { state, effects } = next(first.state);
+  return state === first.state ? first : { state, effects: [...first.effects, ...effects] };
+}
+
+/** Any event may lift the restriction of a restarted replica's vote. */
+function afterRestart(before: RaftState): Step {
+  if (!hasCaughtUp(before)) return concludePreVote(before);
+  const state = unrestricted(before);
+  return {
+    state,
+    effects: before.restart?.startedEmpty ? [{ do: "persistElection", election: electionOf(state) }] : [],
+  };
 }
 
 function decide(state: RaftState, event: RaftEvent): Step {
@@ -91,6 +108,8 @@ function decide(state: RaftState, event: RaftEvent): Step {
       return started(state);
     case "electionTimeout":
       return electionTimeout(state);
+    case "restartTimeout":
+      return { state: state.restart?.startedEmpty === false ? unrestricted(state) : state, effects: [] };
     case "voteRequest":
       return handleVoteRequest(state, event);
     case "voteReply":

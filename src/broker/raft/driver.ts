@@ -32,6 +32,7 @@ import { METADATA_TOPIC, RaftServer } from "./driver/server.ts";
 import { Snapshots } from "./driver/snapshots.ts";
 import { RaftStatistics } from "./driver/statistics.ts";
 import { VoterRequests } from "./driver/voter-requests.ts";
+import { RESTART_TIMEOUTS, restartOf } from "./restart.ts";
 import type { Effect, Election, OffsetAndEpoch, Progress, RaftEvent, RaftState } from "./state.ts";
 import { validateUpgrade } from "./voter-changes.ts";
 import { isOnlyVoter, kraftVersionOf, latest, sameReplica, votersOf } from "./voters.ts";
@@ -84,6 +85,7 @@ export class RaftDriver {
   private syncScheduled = false;
   private announced: LeaderAndEpoch;
   private cancelTimer: Cancel = () => {};
+  private cancelRestartTimer: Cancel = () => {};
   private cancelClean: Cancel = () => {};
   private endQuorumEpochSent: Promise<void> = Promise.resolve();
   private started = false;
@@ -134,7 +136,9 @@ export class RaftDriver {
     const histories = readHistories(log, snapshots, options.staticVoters);
     const self = ownKey(options, histories);
     const state = restore({ self, endpoints: options.endpoints, election, log: end, ...histories });
-    return new RaftDriver(options, log, snapshots, state, unlock);
+    const hasPeers = options.canBecomeVoter !== false && !isOnlyVoter(state);
+    const restarted = hasPeers ? { ...state, restart: restartOf(election, end) } : state;
+    return new RaftDriver(options, log, snapshots, restarted, unlock);
   }
 
   private constructor(options: RaftOptions, log: Log, snapshots: Snapshots, state: RaftState, unlock: () => void) {
@@ -191,6 +195,10 @@ export class RaftDriver {
     this.scheduleClean();
     this.membership.start();
     this.handle({ type: "started" });
+    if (this.state.restart === undefined) return;
+    const { clock, settings } = this.options;
+    const waitMs = RESTART_TIMEOUTS * settings.electionTimeoutMs;
+    this.cancelRestartTimer = clock.after(waitMs, () => this.handle({ type: "restartTimeout" }));
   }
 
   /** One listener `mayRunAhead`: it goes on getting committed batches while the local log cannot be written. */
@@ -329,6 +337,7 @@ export class RaftDriver {
     if (this.closed) return;
     this.closed = true;
     this.cancelTimer();
+    this.cancelRestartTimer();
     this.cancelClean();
     this.membership.close();
     this.fetcher.close();

@@ -95,6 +95,14 @@ export interface RaftState {
   readonly highWatermark: number | null;
   /** The highest known high watermark of a leader. It may be above the local log end offset. */
   readonly leaderHighWatermark: number | null;
+  /** Set from startup until the replica votes freely: see restart.ts. */
+  readonly restart?: Restart;
+}
+
+export interface Restart {
+  readonly startedEmpty: boolean;
+  /** By node id: where the logs of the voters that have asked for votes end. */
+  readonly logs: ReadonlyMap<number, OffsetAndEpoch>;
 }
 
 /** The part of the state that must survive a restart: the `quorum-state` file. */
@@ -102,6 +110,8 @@ export interface Election {
   readonly epoch: number;
   readonly leaderId: number | null;
   readonly votedFor: ReplicaKey | null;
+  /** The replica has not caught up with a leader since it started with an empty disk. */
+  readonly startedEmpty?: true;
 }
 
 export interface VoteRequest {
@@ -136,6 +146,8 @@ export type Entries = { readonly control: readonly ControlRecord[] } | { readonl
 export type RaftEvent =
   | { readonly type: "started" }
   | { readonly type: "electionTimeout" }
+  /** The other voters have had time to start too. */
+  | { readonly type: "restartTimeout" }
   | VoteRequest
   | VoteReply
   /** The controller appends, as the leader of `epoch`. */

@@ -4,11 +4,12 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { becomeLeader } from "./leader.ts";
-import type { Effect, Election, OffsetAndEpoch, RaftState, ReplicaKey, Step, VoteReply, VoteRequest } from "./state.ts";
+import { afterVoteFor, isAtLeast, mayVoteFor, withLogOf } from "./restart.ts";
+import type { Effect, Election, RaftState, ReplicaKey, Step, VoteReply, VoteRequest } from "./state.ts";
 import { majority, mayCampaign, ownVote, sameReplica, votersOf } from "./voters.ts";
 
-export function electionOf(state: RaftState): Election {
-  return { epoch: state.epoch, leaderId: state.leaderId, votedFor: state.votedFor };
+export function electionOf({ epoch, leaderId, votedFor, restart }: RaftState): Election {
+  return { epoch, leaderId, votedFor, ...(restart?.startedEmpty === true ? { startedEmpty: true } : {}) };
 }
 
 /** Starts a pre-vote, because the election or fetch timer has expired or this is the only voter. */
@@ -25,7 +26,7 @@ export function becomeProspective(state: RaftState): Step {
 function becomeCandidate(state: RaftState, before: readonly Effect[]): Step {
   const own = ownVote(state);
   const next: RaftState = {
-    ...state,
+    ...afterVoteFor(state, state.log),
     epoch: state.epoch + 1,
     leaderId: null,
     votedFor: state.self,
@@ -65,12 +66,13 @@ export function handleVoteRequest(state: RaftState, request: VoteRequest): Step 
     next = step.state;
     effects.push(...step.effects);
   }
+  next = withLogOf(next, request);
   if (!sameReplica(request.to, next.self))
     return { state: next, effects: [...effects, voteReply(next, request, false)] };
   const granted = canGrant(next, request);
   const votes = granted && !request.preVote && next.votedFor === null;
   if (votes) {
-    next = { ...next, votedFor: request.from };
+    next = { ...afterVoteFor(next, request.logEnd), votedFor: request.from };
     effects.push({ do: "persistElection", election: electionOf(next) }, { do: "armElectionTimer" });
   }
   effects.push(voteReply(next, request, granted));
@@ -83,7 +85,7 @@ export function handleVoteRequest(state: RaftState, request: VoteRequest): Step 
  * that leader.
  */
 function canGrant(state: RaftState, { from, logEnd, preVote }: VoteRequest): boolean {
-  const upToDate = isAtLeast(logEnd, state.log);
+  const upToDate = isAtLeast(logEnd, state.log) && mayVoteFor(state, logEnd);
   switch (state.role.name) {
     case "leader":
       return false;
@@ -98,10 +100,6 @@ function canGrant(state: RaftState, { from, logEnd, preVote }: VoteRequest): boo
       if (state.votedFor !== null) return state.votedFor.id === from.id && sameReplica(state.votedFor, from);
       return state.leaderId === null && upToDate;
   }
-}
-
-function isAtLeast(log: OffsetAndEpoch, other: OffsetAndEpoch): boolean {
-  return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);
 }
 
 function voteReply(state: RaftState, request: VoteRequest, granted: boolean): Effect {
@@ -136,7 +134,14 @@ export function countVote(state: RaftState, reply: VoteReply): Step {
     : including(role.rejected, reply.from);
   const next: RaftState = { ...state, role: { ...role, granted, rejected } };
   if (!hasMajority(next, granted)) return isLost(next, rejected) ? abandonElection(next) : { state: next, effects: [] };
-  return role.name === "prospective" ? becomeCandidate(next, []) : becomeLeader(next, granted, []);
+  return role.name === "prospective" ? concludePreVote(next) : becomeLeader(next, granted, []);
+}
+
+/** Becomes a candidate if a pre-vote has a majority, and the replica may vote for itself. */
+export function concludePreVote(state: RaftState): Step {
+  const { role, log } = state;
+  const isWon = role.name === "prospective" && hasMajority(state, role.granted) && mayVoteFor(state, log);
+  return isWon ? becomeCandidate(state, []) : { state, effects: [] };
 }
 
 /**

@@ -1,13 +1,16 @@
 /** `odradek recover DIR`: replays the journal of a log directory, and changes nothing else. Exit 0 done, 1 not done. */
 
 import { type Clock, type Disk, DiskError, type Logger } from "../../../base/ports.ts";
-import { isControl, magic } from "../../../protocol/records/batch.ts";
+import { isControl, isTransactional, magic, producerId } from "../../../protocol/records/batch.ts";
+import { controlTypes } from "../../../protocol/records/builder.ts";
 import { readRecords } from "../../../protocol/records/cursor.ts";
 import { parseLogDirectoryName } from "../../../storage/files/names.ts";
 import { journalPaths } from "../../../storage/journal/read.ts";
 import { describeReplay, replayJournal } from "../../../storage/journal/replay.ts";
 import { keptJournalPaths, lostBatches } from "../../../storage/journal/skipped.ts";
 import { LOCK_FILE } from "../../../storage/log-dir/log-dir.ts";
+import { batchesSetAside, findSetAside } from "../../../storage/log-dir/set-aside.ts";
+import { isIntact } from "../../../storage/segment/batch-facts.ts";
 import { META_PROPERTIES_FILE } from "../../broker/identity/meta-properties.ts";
 import { sentenceOf } from "../frame/failure.ts";
 import type { Terminal } from "../frame/terminal.ts";
@@ -60,20 +63,50 @@ export async function recover(args: RecoverArguments, { disk, clock, terminal }:
 
 /** One JSON object for each record, with key, value and header values in base64. */
 function printLost(disk: Disk, path: string, terminal: RecoverParts["terminal"]): number {
-  const paths = keptJournalPaths(disk, path);
-  if (paths.length === 0) {
-    terminal.printError(`${path} has no skipped journal.\n`);
+  const journals = keptJournalPaths(disk, path);
+  const copies = findSetAside(
+    disk,
+    path,
+    disk.list(path).flatMap(({ name, directory }) => (directory ? name : [])),
+  );
+  if (journals.length + copies.length === 0) {
+    terminal.printError(`${path} has no skipped journal, and no records that were set aside.\n`);
     return 1;
   }
-  const base64 = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString("base64");
-  for (const { log, bytes } of paths.values().flatMap((each) => lostBatches(disk, path, [each], () => true))) {
-    if (magic(bytes, 0) >= 2 && isControl(bytes, 0)) continue;
-    const { topic, partition } = parseLogDirectoryName(log) ?? {};
-    for (const { offset, timestamp, key, value, headers } of readRecords(bytes)) {
-      const named = headers.map((header) => ({ key: header.key, value: base64(header.value) }));
-      const record = { topic, partition, offset, timestamp, key: base64(key), value: base64(value), headers: named };
-      terminal.print(`${JSON.stringify(record)}\n`);
+  for (const { log, bytes } of journals.values().flatMap((each) => lostBatches(disk, path, [each], () => true))) {
+    if (!isMarker(bytes)) printBatch(terminal, log, bytes, {});
+  }
+  let exitCode = 0;
+  for (const { name, kind } of copies) {
+    for (const bytes of batchesSetAside(disk, `${path}/${name}`)) {
+      if (bytes !== null && isIntact(bytes, 0))
+        printBatch(terminal, name, bytes, { setAside: kind, ...transactionOf(bytes) });
+      else {
+        terminal.printError(`${path}/${name} has a corrupt or incomplete batch, which is not printed.\n`);
+        exitCode = 1;
+      }
     }
   }
-  return 0;
+  return exitCode;
+}
+
+const isMarker = (bytes: Uint8Array): boolean => magic(bytes, 0) >= 2 && isControl(bytes, 0);
+
+/** A transaction's records count only if the next marker of their producer commits them. */
+function transactionOf(bytes: Uint8Array): object {
+  if (magic(bytes, 0) < 2 || !isTransactional(bytes, 0)) return {};
+  const transactionOf = producerId(bytes, 0);
+  if (!isMarker(bytes)) return { transactionOf };
+  const [marker] = readRecords(bytes);
+  return { transactionOf, marker: marker?.key?.[3] === controlTypes.COMMIT ? "commit" : "abort" };
+}
+
+function printBatch(terminal: RecoverParts["terminal"], log: string, bytes: Uint8Array, more: object): void {
+  const base64 = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString("base64");
+  const { topic, partition } = parseLogDirectoryName(log) ?? {};
+  for (const { offset, timestamp, key, value, headers } of readRecords(bytes)) {
+    const named = headers.map((header) => ({ key: header.key, value: base64(header.value) }));
+    const content = isMarker(bytes) ? {} : { key: base64(key), value: base64(value), headers: named };
+    terminal.print(`${JSON.stringify({ topic, partition, offset, timestamp, ...content, ...more })}\n`);
+  }
 }

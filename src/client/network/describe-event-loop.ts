@@ -13,6 +13,40 @@ export interface RoutingFaults {
   readonly nameless: readonly { readonly listener: string; readonly client: string }[];
 }
 
+/** A partition without a leader, as one of its brokers sees it. That broker knows only the end of its own log. */
+export interface LeaderlessReplica {
+  readonly topic: string;
+  readonly partition: number;
+  readonly minInsync: number;
+  readonly comparesLogs: boolean;
+  readonly replicas: readonly {
+    readonly id: number;
+    readonly isCandidate: boolean;
+    readonly fsyncs: boolean;
+    readonly log:
+      | Readonly<Record<"endOffset" | "lastEpoch" | "lastEpochStartOffset" | "highWatermark", number>>
+      | "down"
+      | "pending"
+      | "offline";
+  }[];
+}
+
+/** A setting of the broker's file for which the cluster stores another value. */
+export interface OverriddenSetting {
+  readonly name: string;
+  readonly message: string;
+  /** Makes the file's value apply. */
+  readonly command: string;
+}
+
+/** The committed records in a log directory that their leaders lack. */
+export interface SetAsideFault {
+  readonly path: string;
+  readonly copies: number;
+  /** The replicas that wait for room to set theirs aside. */
+  readonly waiting: number;
+}
+
 export interface DescribeEventLoopResponse {
   readonly errorCode: number;
   /** Missing after an error, and where nodes share a process. */
@@ -25,6 +59,7 @@ export interface DescribeEventLoopResponse {
     readonly unreachable: readonly number[];
     readonly staleUser?: string | undefined;
     readonly routing?: RoutingFaults | undefined;
+    readonly setAside?: readonly SetAsideFault[];
     readonly hasNoVote?: boolean;
     readonly rejectedAddresses?: readonly {
       readonly id: number;
@@ -42,6 +77,10 @@ export interface DescribeEventLoopResponse {
   readonly hasDirectory?: boolean;
   /** The warnings about features that the configuration asks for and the broker runs without. */
   readonly turnedOff?: readonly string[];
+  /** As far as the caller may describe the topics. Missing up to release 0.7, like the field below. */
+  readonly leaderless?: readonly LeaderlessReplica[];
+  /** Empty unless the caller may describe the broker's settings. */
+  readonly overridden?: readonly OverriddenSetting[];
 }
 
 export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {

@@ -6,11 +6,14 @@ import {
   explainNamelessClients,
   type FaultsOfNode,
 } from "../../broker/lifecycle/health/faults.ts";
+import type { LeaderlessOfNode } from "../../broker/lifecycle/health/leaderless.ts";
 import type { Client } from "../../client/client.ts";
+import type { OverriddenSetting } from "../../client/network/describe-event-loop.ts";
 import { selfReportOf } from "./event-loop.ts";
 import { type Finding, isRequestFailure, problem, someOf } from "./finding.ts";
 
-export interface BrokerReport extends FaultsOfNode {
+export interface BrokerReport extends FaultsOfNode, LeaderlessOfNode {
+  readonly overridden?: readonly OverriddenSetting[] | undefined;
   readonly clock?: ClockReading | undefined;
   /** Through which this command reaches the broker. */
   readonly listener?: string | undefined;
@@ -24,9 +27,10 @@ export function askForFaults(client: Client, brokerIds: readonly number[]): Prom
   const ask = async (broker: number): Promise<BrokerReport> => {
     try {
       const sentMs = clock.nowMs();
-      const { faults, nowMs, listener, restoring, turnedOff } = (await selfReportOf(client, broker)) ?? {};
+      const { faults, nowMs, listener, restoring, turnedOff, leaderless, overridden } =
+        (await selfReportOf(client, broker)) ?? {};
       const reading = nowMs === undefined ? undefined : clockReading(broker, nowMs, sentMs, clock.nowMs());
-      return { broker, faults, listener, restoring, turnedOff, clock: reading };
+      return { broker, faults, listener, restoring, turnedOff, leaderless, overridden, clock: reading };
     } catch (failure) {
       if (isRequestFailure(failure)) return { broker };
       throw failure;
@@ -41,10 +45,11 @@ export function findingOf({ code, message, fix }: Explanation): Finding {
 
 /** A fault of another listener is only a note, because this command stands for the clients of the one that it uses. */
 export function faultFindings(nodes: readonly BrokerReport[]): Finding[] {
-  return [...explainFaults(nodes), ...explainNamelessClients(nodes)].map((each) => {
+  const faults = [...explainFaults(nodes), ...explainNamelessClients(nodes)].map((each): Finding => {
     const isElsewhere = each.listener !== undefined && !nodes.some(({ listener }) => listener === each.listener);
     return isElsewhere ? { ...findingOf(each), status: "note" } : findingOf(each);
   });
+  return [...faults, ...overriddenFindings(nodes)];
 }
 
 export function restoreFindings(nodes: readonly BrokerReport[]): Finding[] {
@@ -59,4 +64,18 @@ export function restoreFindings(nodes: readonly BrokerReport[]): Finding[] {
 export function turnedOffFindings(nodes: readonly BrokerReport[]): Finding[] {
   const messages = new Set(nodes.flatMap(({ turnedOff = [] }) => turnedOff));
   return Array.from(messages, (message) => ({ status: "note", code: "turned-off", message }));
+}
+
+/** One note for each setting, with the brokers whose files have it. */
+function overriddenFindings(nodes: readonly BrokerReport[]): Finding[] {
+  const all = nodes.flatMap(({ broker, overridden = [] }) => overridden.map((each) => ({ ...each, broker })));
+  return Array.from(
+    Map.groupBy(all, ({ message }) => message),
+    ([message, same]) => ({
+      status: "note",
+      code: "setting-overridden",
+      message: `On broker ${same.map(({ broker }) => broker).join(", ")}, ${message}.`,
+      fix: `To apply it: ${same[0]?.command}`,
+    }),
+  );
 }

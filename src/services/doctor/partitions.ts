@@ -4,23 +4,27 @@ import { code } from "../../../protocol/errors.ts";
 import { ListPartitionReassignments } from "../../../protocol/generated/list-partition-reassignments.ts";
 import type { MetadataResponse, MetadataResponsePartition } from "../../../protocol/generated/metadata.ts";
 import { acceptsWrites } from "../../broker/config/usability.ts";
-import type { FaultsOfNode } from "../../broker/lifecycle/health/faults.ts";
+import { explainLeaderless } from "../../broker/lifecycle/health/leaderless.ts";
 import { describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";
+import type { BrokerReport } from "./faults.ts";
 import { counted, type Finding, isRequestFailure, isUnavailableToUser, problem, someOf } from "./finding.ts";
 import { numberIn } from "./usability.ts";
+
+/** How many partitions without a leader are explained one by one. */
+const EXPLAINED_MAX = 10;
 
 interface Facts {
   /** By partition name: how many replicas a reassignment is adding. */
   readonly moves: ReadonlyMap<string, number>;
   readonly minIsrOf: (topic: string) => number;
-  readonly faults: readonly FaultsOfNode[];
+  readonly faults: readonly BrokerReport[];
 }
 
 export async function checkPartitions(
   client: Client,
   metadata: MetadataResponse,
-  faults: readonly FaultsOfNode[],
+  faults: readonly BrokerReport[],
 ): Promise<Finding[]> {
   // Brokers forward this to the active controller, so it also shows whether there is one.
   const request = { timeoutMs: client.apiTimeoutMs, topics: null };
@@ -94,13 +98,22 @@ function findingsOf({ topics }: MetadataResponse, { moves, minIsrOf, faults }: F
   const names = (partitions: typeof all): string => someOf(partitions.map(({ name }) => name).sort());
   const findings: Finding[] = [];
   if (offline.length > 0) {
+    const explained = new Map(explainLeaderless(faults).map((each) => [`${each.topic}-${each.partition}`, each]));
+    const awaited = offline.flatMap(({ name, replicaNodes, offlineReplicas }) => {
+      const known = [explained.get(name)?.waitsFor ?? [], offlineReplicas].find(({ length }) => length > 0);
+      return known ?? replicaNodes;
+    });
     findings.push(
       problem(
         "offline-partitions",
         `${counted(offline.length, "partition")} without a leader, which can be neither read nor written: ${names(offline)}.`,
-        `Start the brokers with their replicas (${brokers(offline.flatMap(({ replicaNodes }) => replicaNodes))}), or repair their log directories. If these are lost, \`odradek leader-election --election-type unclean\` elects another replica and may lose records.`,
+        `Start the brokers with their replicas (${brokers(awaited)}), or repair their log directories. If these are lost, \`odradek leader-election --election-type unclean\` elects another replica and may lose records.`,
       ),
     );
+    for (const [name, { replicas, election }] of explained.entries().take(EXPLAINED_MAX)) {
+      const message = `${name}: ${replicas.map(({ reason }) => reason).join(" ")} ${election}`;
+      findings.push({ status: "note", code: "log-ends", message });
+    }
   }
   if (lagging.length > 0) {
     findings.push(

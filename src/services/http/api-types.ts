@@ -88,6 +88,8 @@ export interface PartitionProblem {
   readonly state: "offline" | "under-min-isr" | "under-replicated";
   /** Each replica that is out of the ISR or offline, with a sentence that says why. */
   readonly replicas: readonly { readonly broker: number; readonly reason: string }[];
+  /** In the cluster's health, for a partition without a leader: whom it waits for, and what an election would lose. */
+  readonly election?: string;
 }
 
 export interface Cluster {

@@ -147,6 +147,16 @@ function directoryMetrics(directories: readonly LogDirectory[]): Family[] {
       "Partitions that are offline because fsynced data is corrupt.",
       by(({ corruptLogs }) => corruptLogs.size),
     ),
+    gauge(
+      "odradek_log_set_aside_committed",
+      "Logs with committed records that their leader lacks: the copies that were set aside, until an operator deletes them, and the replicas that wait for room to make one.",
+      by(({ setAside }) => setAside.all.filter(({ kind }) => kind === "committed").length + setAside.waiting.length),
+    ),
+    gauge(
+      "odradek_log_set_aside_bytes",
+      "The size of all records that were set aside, which odradek.set.aside.bytes limits.",
+      by(({ setAside }) => setAside.all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)),
+    ),
     counter(
       "odradek_log_corrupt_batches_total",
       "Corrupt batches detected by reads since startup, each counted once.",

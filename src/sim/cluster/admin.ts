@@ -8,20 +8,14 @@ import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { AlterPartitionReassignments } from "../../../protocol/generated/alter-partition-reassignments.ts";
 import { DescribeQuorum } from "../../../protocol/generated/describe-quorum.ts";
 import { ElectLeaders } from "../../../protocol/generated/elect-leaders.ts";
-import { configOf, type MetadataImage, NO_LEADER, type PartitionRegistration } from "../../broker/metadata/image.ts";
+import { configOf, type MetadataImage } from "../../broker/metadata/image.ts";
 import { SETTING, SimAdmin } from "../admin.ts";
-import { Indeterminate } from "../wire.ts";
 import { type Cluster, isBroker } from "./cluster.ts";
 import type { ClusterPlan } from "./plan.ts";
-import type { ReplicaCorruption } from "./replica-corruption.ts";
-import { replicaOf, unhealthyNode } from "./replicas-check.ts";
 
 const REQUEST_TIMEOUT_MS = 10_000;
-/** Election types of ElectLeaders. */
+/** The election type of ElectLeaders. */
 const PREFERRED = 0;
-const UNCLEAN = 1;
-/** How often the operator of a healed cluster looks for partitions that need a manual election. */
-const PICK_EVERY_MS = 1_000;
 
 export class ClusterAdmin extends SimAdmin {
   private readonly plan: ClusterPlan;
@@ -83,62 +77,6 @@ export class ClusterAdmin extends SimAdmin {
     this.scenario.error(errorCode, "ElectLeaders");
   }
 
-  /**
-   * After the faults end, elects leaders for the partitions that wait for an operator (ADR 0015): their ISR, ELR and
-   * last known ELR are empty, or have only a replica that is offline because it is corrupt. The first state needs a
-   * directory that was missing when its broker restarted. Runs that can reach neither get no help.
-   */
-  async electStuckPartitions(corruption: ReplicaCorruption): Promise<void> {
-    const { plan, client, cluster } = this;
-    const mayLoseDirectory = plan.directories > 1 || plan.faults.has("wipe") || plan.faults.has("voterWipe");
-    if (!mayLoseDirectory && !corruption.any) return;
-    for (;;) {
-      await client.sleep(PICK_EVERY_MS);
-      const image = cluster.observer?.newestImage();
-      if (image === undefined || unhealthyNode(cluster, image) !== null) continue;
-      for (const { id, name, partitions } of image.topicsById.values()) {
-        for (const [index, partition] of partitions) {
-          const corrupt = partition.replicas.filter(
-            (node) => corruption.isCorrupt(node, name, index) && replicaOf(cluster, node, id, index) === undefined,
-          );
-          if (!hasNoTrustedReplica(partition, corrupt)) continue;
-          const intact = partition.replicas.filter((node) => !corrupt.includes(node));
-          const copies = this.rankReplicas(id, index, intact);
-          if (copies === null) continue;
-          // After a lost response, the next iteration sees whether the election happened.
-          await this.forceElection(name, index, [...copies, ...corrupt]).catch((failure) => {
-            if (!(failure instanceof Indeterminate)) throw failure;
-          });
-        }
-      }
-    }
-  }
-
-  /** The replicas, most complete log first. Null while any of their logs is not open. */
-  private rankReplicas(topicId: string, index: number, replicas: readonly number[]): number[] | null {
-    const copies = replicas.flatMap((id) => {
-      const log = replicaOf(this.cluster, id, topicId, index)?.log;
-      return log === undefined ? [] : [{ id, epoch: log.epochs.latest?.epoch ?? -1, end: log.logEndOffset }];
-    });
-    if (copies.length < replicas.length) return null;
-    return copies.sort((a, b) => b.epoch - a.epoch || b.end - a.end).map(({ id }) => id);
-  }
-
-  /** Reorders the replicas and forces an unclean election, which picks the first live one. */
-  private async forceElection(topic: string, index: number, copies: number[]): Promise<void> {
-    const { client, scenario } = this;
-    scenario.world.note(
-      `${topic}-${index} has no eligible leader: the operator picks the replica of node ${copies[0]}`,
-    );
-    const order = [{ name: topic, partitions: [{ partitionIndex: index, replicas: copies }] }];
-    const move = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics: order };
-    const { responses } = await client.call(AlterPartitionReassignments, 1, move, REQUEST_TIMEOUT_MS);
-    if (responses[0]?.partitions[0]?.errorCode !== 0) return;
-    const request = { electionType: UNCLEAN, topicPartitions: [{ topic, partitions: [index] }], timeoutMs: 5_000 };
-    const { replicaElectionResults } = await client.call(ElectLeaders, 2, request, REQUEST_TIMEOUT_MS);
-    if (replicaElectionResults[0]?.partitionResult[0]?.errorCode === 0) scenario.counts.copiesPicked++;
-  }
-
   /** DescribeQuorum may be stale in a cluster, so the observer checks leadership instead. */
   protected override async describeQuorum(): Promise<void> {
     const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
@@ -176,9 +114,4 @@ export class ClusterAdmin extends SimAdmin {
   protected override lost(detail: string): void {
     this.scenario.world.fail("R3 committed metadata is never lost", detail);
   }
-}
-
-function hasNoTrustedReplica(partition: PartitionRegistration, corrupt: readonly number[]): boolean {
-  const { leader, isr, elr, lastKnownElr } = partition;
-  return leader === NO_LEADER && [...isr, ...elr, ...lastKnownElr].every((node) => corrupt.includes(node));
 }

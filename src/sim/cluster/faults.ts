@@ -99,25 +99,25 @@ export class ClusterFaultStream {
     else if (kind === "powerCut") this.crash(member, "power");
     else if (kind === "blackout") this.blackout(dice);
     else if (kind === "crashInTurn")
-      this.unlessRebuilding(member, () => operator.crashSoon("process", dice.between(0, 120)));
+      this.unlessUnprotected(member, () => operator.crashSoon("process", dice.between(0, 120)));
     else if (kind === "powerCutInTurn")
-      this.unlessRebuilding(member, () => operator.crashSoon("power", dice.between(0, 120)));
+      this.unlessUnprotected(member, () => operator.crashSoon("power", dice.between(0, 120)));
     else if (kind === "powerCutInSync")
-      this.unlessRebuilding(member, () => operator.powerCutInSync(dice.between(0, 20)));
+      this.unlessUnprotected(member, () => operator.powerCutInSync(dice.between(0, 20)));
     else if (kind === "controllerCrash") this.crashController(dice.chance(0.5) && plan.flushes ? "power" : "process");
     else if (kind === "cleanStop") this.stop(member, dice.chance(0.5));
     else if (kind === "rollingRestart") this.rollingRestart(dice.between(200, 2_000));
     else if (kind === "pause") this.pause(member, dice.between(50, 8_000));
     else if (kind === "zombie") this.pauseLeader(dice);
     else if (kind === "syncStall") diskFaults.stall();
-    else if (kind === "syncFailure") this.unlessRebuilding(member, () => diskFaults.failSyncs());
-    else if (kind === "full") this.unlessRebuilding(member, () => diskFaults.fill());
-    else if (kind === "sickDisk") this.unlessRebuilding(member, () => this.sickenDisk(member, dice));
+    else if (kind === "syncFailure") this.unlessUnprotected(member, () => diskFaults.failSyncs());
+    else if (kind === "full") this.unlessUnprotected(member, () => diskFaults.fill());
+    else if (kind === "sickDisk") this.unlessUnprotected(member, () => this.sickenDisk(member, dice));
     else if (kind === "wipe") this.loseDisk(dice.shuffled(members));
     else if (kind === "voterWipe") this.loseDisk(dice.shuffled(members.filter((each) => isVoter(each.plan))));
     else if (kind === "badWire") corruptTrafficTo(member, this.cluster, dice);
     else if (kind === "voterChange") this.voters.inject(dice);
-    else if (kind === "directoryFailure") this.unlessRebuilding(member, () => this.directories.fail(member, dice));
+    else if (kind === "directoryFailure") this.unlessUnprotected(member, () => this.directories.fail(member, dice));
     else if (kind === "damage") (dice.chance(0.25) ? this.metadataCorruption : this.replicaCorruption).inject(dice);
     else if (kind === "directoryMove") this.directories.move(dice);
     else if (kind === "powerCutInMove") this.cutPowerInMove(dice);
@@ -159,7 +159,7 @@ export class ClusterFaultStream {
   private cutPowerInMove(dice: Dice): void {
     this.directories.move(dice, (member, segments) => {
       member.diskFaults.stall(segments);
-      this.unlessRebuilding(member, () => member.operator.powerCutInSync(0, segments));
+      this.unlessUnprotected(member, () => member.operator.powerCutInSync(0, segments));
     });
   }
 
@@ -183,29 +183,17 @@ export class ClusterFaultStream {
     });
   }
 
-  /**
-   * Without fsync before acknowledgement, a power loss destroys a copy. While a lost disk is being rebuilt, so does any
-   * crash: the controller trusts no replica after an unclean shutdown (KIP-966).
-   */
+  /** Without fsync before acknowledgement, a power loss destroys a copy, which only one node may lack at a time. */
   private mayEnd(member: ClusterNode, ending: Ending): boolean {
-    if (this.isUnprotected(member) || this.isOneTooMany(member)) return false;
-    const isHarmless = !this.hasMissingCopy && (this.cluster.plan.flushes || ending === "process");
-    return isHarmless || this.holdsNoLastCopy(member);
+    if (this.isUnprotected(member)) return false;
+    if (this.cluster.plan.flushes || ending === "process") return true;
+    return !isBroker(member.plan) || (!this.hasMissingCopy && this.holdsNoLastCopy(member));
   }
 
   private crash(member: ClusterNode, ending: Ending): void {
     if (!this.mayEnd(member, ending)) return;
     if (ending === "power" && !this.cluster.plan.flushes) this.recordDataLoss(member);
     member.operator.crash(ending);
-  }
-
-  /**
-   * The controller counts on a broker whose disk was lost until it registers again. If a second broker crashes, the ISR
-   * still looks full, so a third that shuts down cleanly is not added to the ELR (KIP-966). Once the first two have
-   * registered, the controller trusts no replica.
-   */
-  private isOneTooMany({ plan }: ClusterNode): boolean {
-    return isBroker(plan) && [...this.lostDisks.keys()].some((id) => id !== plan.id && !this.hasRegisteredSince(id));
   }
 
   private hasRegisteredSince(id: number): boolean {
@@ -218,29 +206,27 @@ export class ClusterFaultStream {
   }
 
   /**
-   * Without ELR (KIP-966), or with min.insync.replicas=1, only ISR members are electable. If another broker stops, one
-   * that lost its disk and is not yet fenced may become the sole ISR member and lead. That includes stopping a broker
-   * outside the committed ISR, because a pending AlterPartition may add it.
+   * With min.insync.replicas=1, one disk may be all that the cluster relies on. If another broker stops, one that lost
+   * its disk and is not yet fenced may become the sole ISR member. That includes stopping a broker outside the
+   * committed ISR, because a pending AlterPartition may add it.
    */
   private isUnprotected({ plan }: ClusterNode): boolean {
-    return this.hasMissingCopy && !this.hasElr && isBroker(plan);
+    return this.hasMissingCopy && !this.survivesLostDisk && isBroker(plan);
   }
 
-  private get hasElr(): boolean {
-    const { elr, minInsync } = this.cluster.plan;
-    return elr && minInsync > 1;
+  private get survivesLostDisk(): boolean {
+    return this.cluster.plan.minInsync > 1;
   }
 
-  /** Without ELR, an ISR member must keep its data: session timeouts may leave it as the only member. */
+  /** With min.insync.replicas=1, an ISR member must keep its data: session timeouts may leave it as the only one. */
   private mayLoseData({ plan: { id } }: ClusterNode): boolean {
     const topics = [...(this.cluster.observer?.newestImage().topicsById.values() ?? [])];
     const isInSync = topics.some(({ partitions }) => [...partitions.values()].some(({ isr }) => isr.includes(id)));
-    return this.hasElr || !isInSync;
+    return this.survivesLostDisk || !isInSync;
   }
 
-  /** Skips a delayed fault on a broker during a rebuild, because it could hit the last copy. */
-  private unlessRebuilding(member: ClusterNode, inject: () => void): void {
-    if (!this.hasMissingCopy || !isBroker(member.plan)) inject();
+  private unlessUnprotected(member: ClusterNode, inject: () => void): void {
+    if (!this.isUnprotected(member)) inject();
   }
 
   /** Whether a repair by the operator is pending. */
@@ -268,7 +254,7 @@ export class ClusterFaultStream {
 
   private blackout(dice: Dice): void {
     const { members } = this.cluster;
-    if (this.hasMissingCopy) return;
+    if (members.some((member) => this.isUnprotected(member))) return;
     for (const { operator } of members) if (dice.chance(0.9)) operator.crash("power");
   }
 
@@ -308,7 +294,7 @@ export class ClusterFaultStream {
     if (leading.length > 0) this.pause(dice.pick(leading), dice.between(1_000, 12_000));
   }
 
-  /** Wipes a node whose data another replica has. A voter is wiped only in a quorum with directory ids (KIP-853). */
+  /** Wipes a node whose data another replica has. */
   private loseDisk(inOrder: readonly ClusterNode[], tries = WIPE_TRIES): void {
     const { world, healed } = this.cluster;
     if (healed) return;
@@ -332,7 +318,7 @@ export class ClusterFaultStream {
   private mayBeWiped(inOrder: readonly ClusterNode[]): ClusterNode | undefined {
     const { plan, members } = this.cluster;
     const voters = members.filter((each) => isVoter(each.plan));
-    const mayLoseVote = plan.dynamicQuorum && voters.length >= 3 && this.votesLost === 0;
+    const mayLoseVote = voters.length >= 3 && this.votesLost === 0;
     const isSpareVote = (each: ClusterNode): boolean =>
       plan.faults.has("voterChange") ? this.voters.canLose(each) : mayLoseVote;
     if (this.hasCorruption) return undefined;
@@ -348,8 +334,7 @@ export class ClusterFaultStream {
       current === null ||
       (current.disk.failures === 0 && current.disk.operationsLeft === Infinity && current.disk.syncsLeft === Infinity);
     if (!members.every(isHealthy) || this.isRebuilding) return false;
-    // A broker that has crashed and not yet registered again will also be treated as having lost data.
-    if (!members.every((each) => each === member || isUpOrNoBroker(each))) return false;
+    if (!this.survivesLostDisk && !members.every((each) => each === member || isUpOrNoBroker(each))) return false;
     return (healed || this.mayLoseData(member)) && this.holdsNoLastCopy(member);
   }
 

@@ -127,7 +127,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     name: "a replica outside the ISR and ELR may be elected",
-    file: "src/broker/metadata/controller/partition-change.ts",
+    file: "src/broker/metadata/controller/choose-leader.ts",
     find: "(isr.includes(id) || (isr.length === 0 && elr.includes(id))) && acceptable(id);",
     replace: "acceptable(id);",
   },
@@ -140,7 +140,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     name: "a voter votes for a candidate with a shorter log",
     needs: ["laggingVoter"],
-    file: "src/broker/raft/vote.ts",
+    file: "src/broker/raft/restart.ts",
     find: "return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);",
     replace: "return log.offset > -2 || other.epoch > -2;",
   },
@@ -192,8 +192,8 @@ export const clusterMutants: readonly Mutant[] = [
   {
     name: "an unclean election keeps the previous ISR",
     file: "src/broker/metadata/controller/partition-change.ts",
-    find: "const uncleanIsr = moved && unclean ? [leader] : null;",
-    replace: "const uncleanIsr = moved && unclean ? [...new Set([leader, ...partition.isr])] : null;",
+    find: "const isr = isUnclean ? [leader] :",
+    replace: "const isr = isUnclean ? [...new Set([leader, ...partition.isr])] :",
   },
   {
     name: "a broker's heartbeat omits its offline log directories",

@@ -89,10 +89,10 @@ export type ClusterFault = keyof typeof meanMs;
 export const clusterFaults = Object.keys(meanMs) as ClusterFault[];
 
 /**
- * Without fsync before acknowledgement, a power loss destroys a copy, and the controller learns of that only when the
- * node returns. If it fences the other replicas meanwhile, records are lost, as in Apache. So such a run has either no
- * fault that loses unsynced data, or power losses and no fault that expires sessions. Controllers lose power too, so
- * sessions must outlast the search for the next controller.
+ * Without fsync before acknowledgement, a power loss destroys a copy. So such a run has either no fault that loses
+ * unsynced data, or power losses of one node at a time. With min.insync.replicas=1, that node may be left as the only
+ * ISR member if the others are fenced meanwhile, so no fault may expire sessions. Controllers lose power too, so
+ * sessions must then outlast the search for the next controller.
  */
 const unsafeWithoutFlush: Record<"memory" | "sessions", readonly ClusterFault[]> = {
   memory: [
@@ -120,8 +120,10 @@ const unsafeWithoutFlush: Record<"memory" | "sessions", readonly ClusterFault[]>
 const longSessions = [["broker.session.timeout.ms", "10000"]] as const;
 
 /** The faults to disable in a run without fsync. A directed race runs alone, and loses data only outside the ISR. */
-function unsafe(dice: Dice, directed: DirectedKind | null): readonly ClusterFault[] {
-  const drawn = unsafeWithoutFlush[dice.chance(0.5) ? "memory" : "sessions"];
+function unsafe(dice: Dice, directed: DirectedKind | null, minInsync: number): readonly ClusterFault[] {
+  const { memory, sessions } = unsafeWithoutFlush;
+  const withPowerCuts = minInsync > 1 ? memory.filter((kind) => kind !== "powerCut") : sessions;
+  const drawn = dice.chance(0.5) ? memory : withPowerCuts;
   return directed === null ? drawn : clusterFaults.filter((kind) => kind !== directed);
 }
 
@@ -222,9 +224,9 @@ function drawFaultyCluster(seed: number, without: ReadonlySet<Omissible<ClusterF
   const drawnMinimum = Math.min(drawnFactor - (directed === null ? 0 : 1), dice.pick([1, 2, 2]));
   const flushes = dice.chance(directed === "lateProposal" ? 0.5 : 0.75);
   const faults = drawFaults(seed, directed);
-  if (!flushes) for (const kind of unsafe(dice, directed)) faults.delete(kind);
+  if (!flushes) for (const kind of unsafe(dice, directed, drawnMinimum)) faults.delete(kind);
   for (const kind of clusterFaults) if (without.has(kind)) faults.delete(kind);
-  // Corruption needs a second copy, in the ISR or the ELR.
+  // Corruption needs a second copy.
   const needsSpareCopy = faults.has("damage");
   const replicationFactor = needsSpareCopy ? Math.max(2, drawnFactor) : drawnFactor;
   const minInsync = needsSpareCopy ? 2 : drawnMinimum;
@@ -247,14 +249,14 @@ function drawFaultyCluster(seed: number, without: ReadonlySet<Omissible<ClusterF
     directories: drawDirectories(seed, faults),
     dynamicQuorum,
     ...drawJoining(seed, nodes, faults),
-    elr: dice.chance(0.7) || needsSpareCopy,
+    elr: dice.chance(0.7),
     faultsMs: directed === null ? dice.between(3_000, 10_000) : dice.between(6_000, 12_000),
     settings: [
       ...drawSettings(dice, replicationFactor, minInsync, flushes),
       settingOfJournal(seed),
       settingOfRetryBackoff(seed),
       ...(directed === null ? [] : settingsOfRace(dice, directed)),
-      ...(flushes || !faults.has("powerCut") ? [] : longSessions),
+      ...(flushes || minInsync > 1 || !faults.has("powerCut") ? [] : longSessions),
       ...settingsOfGroups(seed, groups.groupProtocols),
       ...settingsOfShares(groups.shares, replicationFactor, minInsync),
       ...groups.streams.settings,

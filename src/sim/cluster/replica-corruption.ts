@@ -40,10 +40,6 @@ export class ReplicaCorruption {
     return this.corrupt.has(member);
   }
 
-  isCorrupt(nodeId: number, topic: string, index: number): boolean {
-    return [...this.corrupt].some(([{ plan }, path]) => plan.id === nodeId && path.endsWith(`/${topic}-${index}`));
-  }
-
   get any(): boolean {
     return this.corrupt.size > 0;
   }

@@ -174,7 +174,6 @@ class ClusterSimulation {
     world.note("the world heals");
     this.faults.heal();
     this.store?.heal();
-    void this.admin.electStuckPartitions(this.faults.replicaCorruption);
     within(world, "all corruption is repaired", () => !this.faults.hasCorruption);
     within(world, "every node serves", () => cluster.members.every(({ node }) => node.isUp));
     if (plan.faults.has("voterChange")) this.restoreVoters();

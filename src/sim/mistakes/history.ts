@@ -4,7 +4,13 @@ import { type History, stepsOf } from "../../../base/testing/model.ts";
 
 export interface Setup {
   /** The first three nodes are controllers and brokers. A fourth is only a broker. */
-  readonly size: 1 | 3 | 4;
+  readonly size: 1 | 3 | 4 | 6;
+  /** The first three nodes are only controllers instead. */
+  readonly hasDedicatedControllers?: boolean;
+  /** The level at which the cluster is formatted. It decides the levels of the other features too. */
+  readonly metadataVersion?: number;
+  /** Added to every node's file. */
+  readonly settings?: Readonly<Record<string, string>>;
   readonly isDynamic: boolean;
   /** With two, the partitions are spread over /data and /data2. The metadata log is in /data. */
   readonly directories: 1 | 2;

@@ -56,6 +56,10 @@ export class Machine {
     return voterIdsOf(this.#setup).includes(this.id);
   }
 
+  get isBroker(): boolean {
+    return !this.isVoter || this.#setup.hasDedicatedControllers !== true;
+  }
+
   get hasPeers(): boolean {
     return this.#setup.size > 1;
   }
@@ -111,7 +115,7 @@ export class Machine {
         nodeId: id,
         directories,
         metadataDirectory: "/data",
-        bootstrap: bootstrapRecords(bootstrapFeatures()),
+        bootstrap: bootstrapRecords(bootstrapFeatures(this.#setup.metadataVersion)),
         voters: isInitial ? voters : null,
       }),
     );
@@ -140,7 +144,7 @@ export class Machine {
 
   #settings(): Record<string, string> {
     const { size, isDynamic } = this.#setup;
-    const roles = this.isVoter ? "broker,controller" : "broker";
+    const roles = [...(this.isBroker ? ["broker"] : []), ...(this.isVoter ? ["controller"] : [])].join(",");
     const voters = voterIdsOf(this.#setup).map((id) => `${isDynamic ? "" : `${id}@`}${hostOf(id)}:${PORT + 1}`);
     const replicas = String(Math.min(3, size));
     return {
@@ -157,6 +161,7 @@ export class Machine {
       "min.insync.replicas": String(Math.min(2, size)),
       "log.index.size.max.bytes": "4096",
       "log.cleaner.dedupe.buffer.size": String(2 << 20),
+      ...this.#setup.settings,
     };
   }
 }

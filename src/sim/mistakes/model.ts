@@ -148,8 +148,7 @@ class Run {
     const count = isWipe ? mistake.count : mistake.kind === "disksSwapped" ? Math.min(2, all.length) : 1;
     const affected = Array.from({ length: count }, (_, n) => candidates[(node + n) % candidates.length] as Machine);
     await this.#settle();
-    // A stale replica that is elected after all replicas were down is beyond what a cluster can notice.
-    const stopped = stopsAll && mistake.kind !== "stale" ? all : affected;
+    const stopped = stopsAll ? all : affected;
     await Promise.all(stopped.map((machine) => machine.stop(isKill)));
     const made = await make(mistake, affected, this.#copies.get(affected[0] as Machine) as Directory);
     if (made === null) return this.#settle();
@@ -170,9 +169,9 @@ class Run {
     world.note("the operator undoes the mistake");
     await Promise.all(affected.map((machine) => machine.stop()));
     made.undo();
-    // The controller trusts no replica if two came back with other disks, or if all crashed and the last leader did.
+    // The controller may be left without a candidate if two nodes came back with other disks.
     // The manual's step for that is an unclean election.
-    await this.#settle(others, made.hidesRecords && (count > 1 || (isKill && stopped === all)));
+    await this.#settle(others, made.hidesRecords && count > 1);
   }
 
   async #loseMajority(survivor: Machine): Promise<void> {

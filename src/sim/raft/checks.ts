@@ -2,6 +2,8 @@
  * The safety invariants of a quorum (simulator.md: R1-R10). Most are checked on each event; logs and durable state are
  * checked periodically.
  */
+
+import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code } from "../../../protocol/errors.ts";
 import type { VoteRequest, VoteResponse } from "../../../protocol/generated/vote.ts";
 import * as batch from "../../../protocol/records/batch.ts";
@@ -146,7 +148,11 @@ export class RaftChecks {
     this.checkedEnd = committedEnd;
     const holders = committedBy.filter((voter) => {
       const replica = replicas.find((each) => isSame(voter, each));
-      return replica === undefined || durableEnd(replica) >= committedEnd;
+      return (
+        replica === undefined ||
+        (voter.directoryId === ZERO_UUID && replica.isWiped) ||
+        durableEnd(replica) >= committedEnd
+      );
     });
     if (holders.length >= majorityOf(committedBy)) return;
     const detail = `${committedEnd} is committed by ${votersText(committedBy)}, durable on ${votersText(holders) || "none"}`;

@@ -29,12 +29,12 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "a voter votes for a candidate with a shorter log",
     file: "src/broker/raft/vote.ts",
-    find: "const upToDate = isAtLeast(logEnd, state.log);",
+    find: "const upToDate = isAtLeast(logEnd, state.log) && mayVoteFor(state, logEnd);",
     replace: "const upToDate = logEnd.offset >= 0;",
   },
   {
     name: "logs are compared by offset alone",
-    file: "src/broker/raft/vote.ts",
+    file: "src/broker/raft/restart.ts",
     find: "return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);",
     replace: "return log.offset >= other.offset;",
   },

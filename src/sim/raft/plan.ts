@@ -78,7 +78,6 @@ export function drawRaftPlan(seed: number, without: ReadonlySet<RaftFault> = new
   const voters = figure8 ? dice.pick([3, 3, 5]) : dice.pick([1, 2, 3, 3, 3, 4, 5, 5]);
   const kraftVersion = dice.pick([0, 1] as const);
   const faults = figure8 ? new Map<RaftFault, number>() : drawFaults(new Dice(seed, "raft faults"));
-  if (kraftVersion === 0) faults.delete("wipe"); // without directory ids a wiped voter goes undetected, as in Apache
   if (figure8) faults.set("figure8", 0);
   const operator = new Dice(seed, "raft operator");
   const changes = kraftVersion === 1 && !figure8 && operator.chance(0.5);

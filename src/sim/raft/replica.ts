@@ -278,6 +278,10 @@ export class Replica {
     this.world.note(`replica ${this.id} has an empty disk`);
   }
 
+  get isWiped(): boolean {
+    return this.disks > 1;
+  }
+
   failed(run: ReplicaProcess, failure: unknown): void {
     if (!run.life.isActive) return;
     this.fail("no replica gives up for nothing", stackOf(failure));

@@ -67,7 +67,7 @@ export class VoterGuard {
 
   private isReachable(voter: Voter, isOnly: boolean, isMove: boolean, lost: Replica | null): boolean {
     const replica = this.replicas[voter.id - 1] as Replica;
-    if (!isSame(voter, replica)) return false;
+    if (!isSame(voter, replica) || (voter.directoryId === ZERO_UUID && replica.isWiped)) return false;
     // A sole voter need not be reachable.
     if (isOnly) return isMove || replica !== lost;
     const isMoved = voter.directoryId !== ZERO_UUID && voter.endpoints[0]?.port !== replica.port;

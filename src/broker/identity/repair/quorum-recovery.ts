@@ -7,6 +7,7 @@ import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { removeFile } from "../../../../storage/files/remove-tree.ts";
 import type { StaticConfig } from "../../config/static-config.ts";
 import { applyRecords } from "../../metadata/apply.ts";
+import { isComparisonFeature } from "../../metadata/candidates.ts";
 import { type MetadataImage, NO_LEADER, type PartitionRegistration } from "../../metadata/image.ts";
 import { record } from "../../metadata/records/record.ts";
 import { writeRecord } from "../../metadata/records/serde.ts";
@@ -100,7 +101,16 @@ function recoveredImage(
       records.push(partitionRecord(topic.id, index, { ...(after ?? before), leaderEpoch, partitionEpoch }, target));
     }
   }
-  return { recovered: applyRecords(image, records), endangered: endangered.sort() };
+  return { recovered: withoutLogReports(applyRecords(image, records), lost), endangered: endangered.sort() };
+}
+
+/** Until a lost broker registers again, no election waits to compare its logs with the survivor's. */
+function withoutLogReports(image: MetadataImage, lost: readonly number[]): MetadataImage {
+  const brokers = Array.from(image.brokers, ([id, broker]) => {
+    const features = new Map([...broker.features].filter(([name]) => !lost.includes(id) || !isComparisonFeature(name)));
+    return [id, { ...broker, features }] as const;
+  });
+  return { ...image, brokers: new Map(brokers) };
 }
 
 /**
@@ -112,7 +122,7 @@ function withoutBrokers(partition: PartitionRegistration, lost: readonly number[
   const [isr, elr] = [remaining(partition.isr), remaining(partition.elr)];
   if (isr.length === 0 && elr.length === 0) return remaining(partition.lastKnownElr).length > 0 ? partition : null;
   const leader = lost.includes(partition.leader) ? (isr[0] ?? NO_LEADER) : partition.leader;
-  return { ...partition, isr, elr, leader, lastKnownElr: remaining(partition.lastKnownElr) };
+  return { ...partition, isr, elr, leader, lastKnownElr: remaining(partition.lastKnownElr), formerIsr: [] };
 }
 
 /**
@@ -125,7 +135,9 @@ function withCommittedIsr(
   lost: readonly number[],
 ): PartitionRegistration | null {
   const isr = committed?.isr.filter((id) => latest.replicas.includes(id) && !lost.includes(id)) ?? [];
-  return isr.length === 0 ? null : { ...latest, isr, leader: isr[0] as number, elr: [], lastKnownElr: [] };
+  return isr.length === 0
+    ? null
+    : { ...latest, isr, leader: isr[0] as number, elr: [], lastKnownElr: [], formerIsr: [] };
 }
 
 /** The caller holds the directory's lock. Returns the path of the copy of the log as it was. */

@@ -1,5 +1,7 @@
 /** A node's faults as an operator reads them in `/readyz`, the cluster's health and `odradek doctor`. */
-import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
+
+import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
+import type { RoutingFaults, SetAsideFault } from "../../../client/network/describe-event-loop.ts";
 import { type DiskFault, isDiskFault } from "../../metadata/broker-health.ts";
 import {
   isControllerWithoutVote,
@@ -16,6 +18,7 @@ export interface NodeFaults {
   /** The node's own SCRAM user, if the cluster has another password for it than the node's file, or none. */
   readonly staleUser?: string | undefined;
   readonly routing?: RoutingFaults | undefined;
+  readonly setAside?: readonly SetAsideFault[];
   /** The node has the controller role, but is no voter. */
   readonly hasNoVote?: boolean;
   /** Of any controller, as this node's metadata shows them. */
@@ -57,6 +60,7 @@ interface WatchedNode extends QuorumMember {
     readonly unreachable: readonly number[];
     readonly staleUser: string | null;
   };
+  readonly replicas: { readonly directories: readonly LogDirectory[] };
   readonly routing?: { faults(): RoutingFaults } | undefined;
 }
 
@@ -67,6 +71,10 @@ export function faultsOf(node: WatchedNode): NodeFaults {
     unreachable: health.unreachable,
     staleUser: health.staleUser ?? undefined,
     routing: routing?.faults(),
+    setAside: node.replicas.directories.flatMap(({ path, setAside: { all, waiting } }) => {
+      const copies = all.filter(({ kind }) => kind === "committed").length;
+      return copies + waiting.length > 0 ? { path, copies, waiting: waiting.length } : [];
+    }),
     hasNoVote: isControllerWithoutVote(node),
     rejectedAddresses: rejectedAddresses(node),
   };
@@ -101,10 +109,30 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
     ...disks,
     ...links,
     ...observers,
+    ...explainSetAside(nodes, showsPaths),
     ...explainRejectedAddresses(nodes, showsPaths),
     ...explainStaleLogins(nodes, showsPaths),
     ...explainBlockedRoutes(nodes, showsPaths),
   ];
+}
+
+function explainSetAside(nodes: readonly FaultsOfNode[], showsPaths: boolean): Explanation[] {
+  return nodes.flatMap(({ broker, faults }) =>
+    (faults?.setAside ?? []).flatMap(({ path, copies, waiting }): Explanation[] => {
+      const where = `${showsPaths ? `Directory ${path}` : "A directory"} of node ${broker}`;
+      const kept = {
+        code: "records-set-aside",
+        message: `${where} holds committed records that their leaders lack, in ${copies} stray log(s)`,
+        fix: `On that node, \`odradek recover --print ${path}\` prints them. Produce again what you need, and then delete its directories *.committed_*-stray.`,
+      };
+      const blocked = {
+        code: "no-room-to-set-aside",
+        message: `${where} has ${waiting} replica(s) with committed records that their leaders lack, and no room to set those aside`,
+        fix: "They stay out of the ISR until you free disk space or raise odradek.set.aside.bytes. With 0, the records are deleted.",
+      };
+      return [...(copies > 0 ? [kept] : []), ...(waiting > 0 ? [blocked] : [])];
+    }),
+  );
 }
 
 export const STALE_LOGIN_FIX =

@@ -16,6 +16,7 @@ import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import type { HeartbeatRequest } from "./heartbeat-message.ts";
 import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny, type PartitionFilter } from "./leader-updates.ts";
+import { electFromLogs } from "./log-elections.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
 import { type ControllerResult, result } from "./result.ts";
 import type { ControllerState } from "./state.ts";
@@ -32,7 +33,7 @@ export function* heartbeat(
   const { image, heartbeats } = state;
   const { brokerId: id, currentMetadataOffset } = request;
   const broker = checkEpoch(image, id, request.brokerEpoch);
-  heartbeats.contact(id, ticksMs);
+  heartbeats.contact(id, ticksMs, request.wantShutDown ? "stopping" : broker.fenced ? "starting" : "running");
   heartbeats.reports.received(id, request.health ?? allWell, ticksMs);
   // A broker in this process is connected for as long as the controller runs.
   if (context.listenerKind === undefined) heartbeats.connection(id, broker.epoch, "open");
@@ -46,7 +47,9 @@ export function* heartbeat(
   const after = yield* nextControlState(without, broker, before, request);
   const records = before === after ? lost : [...lost, ...(yield* recordsFor(without, broker, after))];
   // These changes start from the image, so a heartbeat that has changed partitions leaves them to the next one.
-  if (records.length === 0 && !request.wantShutDown) records.push(...(yield* stepAside(state, broker)));
+  const mayChange = records.length === 0 && !request.wantShutDown;
+  const elections = mayChange ? yield* electFromLogs(state, id, request.logs ?? [], ticksMs) : null;
+  if (elections !== null) records.push(...elections.records, ...(yield* stepAside(state, broker)));
   heartbeats.touch(id, after === "fenced" || after === "shutdownNow", currentMetadataOffset);
   if (supports.cordonedDirectories(level)) records.push(...directoriesCordoned(broker, request.cordonedLogDirs));
   if (after === "controlledShutdown") heartbeats.beginControlledShutdown(id, state.nextOffset + records.length - 1);
@@ -57,7 +60,7 @@ export function* heartbeat(
     isFenced: after === "fenced" || after === "shutdownNow",
     shouldShutDown: after === "shutdownNow",
   });
-  return { ...decided, heartbeatOf: id };
+  return { ...decided, heartbeatOf: id, warnings: elections?.warnings ?? [] };
 }
 
 /** Returns the broker's registration, or throws STALE_BROKER_EPOCH if `epoch` is not the current one. */

@@ -22,7 +22,7 @@ import type { BrokerHeartbeats } from "./heartbeats.ts";
 import { hasInIsr, hasInIsrOrElr, leaderUpdates } from "./leader-updates.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
 import { atomicResult, type ControllerResult, result } from "./result.ts";
-import { type ControllerState, elrEnabled, versionsOf } from "./state.ts";
+import { type ControllerState, versionsOf } from "./state.ts";
 
 /** From this version on, a broker reports the epoch of its last clean shutdown (KIP-966). */
 const PREVIOUS_EPOCH_FROM = 3;
@@ -104,7 +104,7 @@ function replacesDeadProcess(
 
 /**
  * Removes the previous incarnation from every ISR. After an unclean shutdown its logs may have lost records, so it is
- * also kept out of every ELR (KIP-966).
+ * also kept out of every ELR (KIP-966), and leads again only once its log has been compared with the others.
  */
 function* removePreviousIncarnation(
   state: ControllerState,
@@ -115,7 +115,7 @@ function* removePreviousIncarnation(
   const id = request.brokerId;
   const storedEpoch = image.brokers.get(id)?.epoch ?? -2; // not -1, which a broker without a previous epoch sends
   const clean = version >= PREVIOUS_EPOCH_FROM && storedEpoch === request.previousBrokerEpoch;
-  if (clean || !elrEnabled(image)) return yield* leaderUpdates(state, { remove: id }, hasInIsr(id));
+  if (clean) return yield* leaderUpdates(state, { remove: id }, hasInIsr(id));
   return yield* leaderUpdates(state, { uncleanShutdown: id }, hasInIsrOrElr(id));
 }
 

@@ -8,6 +8,7 @@ import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { BROKER_HEALTH_PREFIX } from "../../config/rows/own.ts";
 import { isSecret } from "../../config/table.ts";
 import { healthOf } from "../broker-health.ts";
+import { comparesLogs } from "../candidates.ts";
 import { hasOnlineDirectory, type MetadataImage, NO_LEADER, type PartitionRegistration, RECOVERING } from "../image.ts";
 import type { MetadataRecord, RecordOf } from "../records/record.ts";
 
@@ -147,6 +148,7 @@ const directoryOf = ({ directories, replicas }: PartitionRegistration, id: numbe
 
 /** Whether the last leader is assigned to another directory, because its own is corrupt or gone. */
 function lastLeaderLostLog(before: PartitionRegistration, after: PartitionRegistration, image: MetadataImage): boolean {
+  if (comparesLogs(image, before)) return false;
   return before.lastKnownElr.some((id) => {
     const [broker, directory] = [image.brokers.get(id), directoryOf(before, id)];
     if (broker === undefined || directory === undefined || directory === directoryOf(after, id)) return false;
@@ -165,10 +167,10 @@ const partitionEvents: readonly PartitionEvent[] = [
   {
     level: "warn",
     text: "led by a replica that was not in sync (UNCLEAN leader election, records may be lost)",
-    // The last leader has every committed record, if it fsyncs them. One that does not logs its own warning.
-    applies: (before, after) =>
+    // Apache's rules elect the last leader after every crash. One that does not fsync logs its own warning.
+    applies: (before, after, image) =>
       after.leader !== NO_LEADER &&
-      !before.lastKnownElr.includes(after.leader) &&
+      (comparesLogs(image, before) || !before.lastKnownElr.includes(after.leader)) &&
       after.leaderRecoveryState === RECOVERING &&
       (before.leaderRecoveryState !== RECOVERING || before.leader !== after.leader),
   },
@@ -176,6 +178,14 @@ const partitionEvents: readonly PartitionEvent[] = [
     level: "warn",
     text: "whose last leader has lost its log directory (UNCLEAN leader election, records may be lost)",
     applies: lastLeaderLostLog,
+  },
+  {
+    level: "info",
+    text: "led by the replica with the best log",
+    applies: (before, after, image) =>
+      before.leader === NO_LEADER &&
+      ![NO_LEADER, ...before.isr, ...before.elr].includes(after.leader) &&
+      comparesLogs(image, before),
   },
   {
     level: "info",
@@ -237,7 +247,7 @@ function* ofPartitions(
   ];
 }
 
-function firstOf(names: readonly string[]): string {
+export function firstOf(names: readonly string[]): string {
   const more = names.length - NAMED_MAX;
   return names.slice(0, NAMED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

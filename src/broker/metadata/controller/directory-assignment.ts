@@ -13,6 +13,7 @@ import {
   type BrokerRegistration,
   hasOnlineDirectory,
   LOST_DIRECTORY,
+  NO_LEADER,
   type PartitionRegistration,
   type TopicImage,
 } from "../image.ts";
@@ -20,7 +21,7 @@ import type { MetadataRecord } from "../records/record.ts";
 import { checkEpoch } from "./broker-heartbeat.ts";
 import { isReserved } from "./brokers.ts";
 import { leaderUpdates } from "./leader-updates.ts";
-import { baseChange, partitionChange } from "./partition-change.ts";
+import { baseChange, type PartitionChange, partitionChange } from "./partition-change.ts";
 import { type ControllerResult, result } from "./result.ts";
 import { type ControllerState, isActive } from "./state.ts";
 
@@ -81,13 +82,16 @@ function assign(assigning: Assigning, topic: TopicImage | undefined, partitionId
   if (replica < 0) return "NOT_LEADER_OR_FOLLOWER";
   const before = partition.directories[replica] as string;
   const base = baseChange(state, topic, partitionId, partition);
+  // A log that was missing is created again, empty, once another replica leads.
+  const isRebuilt = base.comparesLogs && before === LOST_DIRECTORY && partition.leader !== NO_LEADER && !offline;
+  const hasLostDisk = lostDisk(broker, before) || isRebuilt;
   // If the only replica lost its disk, no election can recover the data. It restarts empty, as in Apache Kafka.
-  const hasLostDisk = lostDisk(broker, before);
   const restartsEmpty = hasLostDisk && partition.replicas.length === 1;
   // The broker may be unfenced already, so no later event would trigger the election promptly.
   const isBack = (before === LOST_DIRECTORY || restartsEmpty) && !offline;
   const change = partitionChange({
     ...base,
+    ...(hasLostDisk && base.comparesLogs ? distrusted(partition, brokerId) : {}),
     acceptable: (id) => (isBack && id === brokerId ? isActive(state.image, id) : base.acceptable(id)),
     directories: partition.directories.with(replica, directoryId),
     hasLostDisk: hasLostDisk && !restartsEmpty ? brokerId : null,
@@ -95,6 +99,14 @@ function assign(assigning: Assigning, topic: TopicImage | undefined, partitionId
   if (change !== null) records.push(change);
   if (offline) lost.add(partition);
   return "NONE";
+}
+
+/** Even after a clean shutdown, a replica on another disk must not be elected as a member of the ISR or the ELR. */
+function distrusted(
+  { isr }: PartitionRegistration,
+  brokerId: number,
+): Pick<PartitionChange, "isr" | "uncleanShutdown"> {
+  return { isr: isr.filter((id) => id !== brokerId), uncleanShutdown: [brokerId] };
 }
 
 /**

@@ -6,12 +6,18 @@
 
 import type { MetadataImage } from "../image.ts";
 import { HealthReports } from "./health-reports.ts";
+import { LogReports } from "./log-reports.ts";
+
+/** "starting": it is fenced while it catches up and opens its logs. */
+export type BrokerPhase = "starting" | "running" | "stopping";
 
 interface BrokerState {
   epoch: number;
   /** The offset of its RegisterBrokerRecord, which the broker must apply before it is unfenced. */
   registrationOffset: number;
   lastContactMs: number | null;
+  /** What its last heartbeat to this controller showed; null before the first. */
+  phase: BrokerPhase | null;
   /** Its heartbeats whose responses wait for a commit. */
   unanswered: number;
   metadataOffset: number;
@@ -23,6 +29,9 @@ interface BrokerState {
 
 export class BrokerHeartbeats {
   readonly reports = new HealthReports();
+  readonly logs = new LogReports();
+  /** The time of the last heartbeat or check of the sessions. */
+  private nowMs = 0;
   private readonly sessionTimeoutMs: number;
   private readonly brokers = new Map<number, BrokerState>();
 
@@ -42,6 +51,7 @@ export class BrokerHeartbeats {
     else {
       const fresh = {
         lastContactMs: null,
+        phase: null,
         unanswered: 0,
         connection: null,
         metadataOffset: -1,
@@ -54,15 +64,31 @@ export class BrokerHeartbeats {
   remove(brokerId: number): void {
     this.brokers.delete(brokerId);
     this.reports.remove(brokerId);
+    this.logs.remove(brokerId);
   }
 
   registrationOffset(brokerId: number): number {
     return this.brokers.get(brokerId)?.registrationOffset ?? -1;
   }
 
-  contact(brokerId: number, nowMs: number): void {
+  /** Renews the session. `phase` is null if the cause is not a heartbeat. */
+  contact(brokerId: number, nowMs: number, phase: BrokerPhase | null = null): void {
+    this.nowMs = nowMs;
     const broker = this.brokers.get(brokerId);
-    if (broker !== undefined) broker.lastContactMs = nowMs;
+    if (broker === undefined) return;
+    broker.lastContactMs = nowMs;
+    broker.phase = phase;
+  }
+
+  /** Whether the broker has sent this controller a heartbeat within half a session, and is still connected. */
+  isResponsive(brokerId: number): boolean {
+    const broker = this.brokers.get(brokerId);
+    if (broker?.phase == null || broker.lastContactMs === null || broker.connection === "ended") return false;
+    return broker.unanswered > 0 || this.nowMs - broker.lastContactMs <= this.sessionTimeoutMs / 2;
+  }
+
+  isStarting(brokerId: number): boolean {
+    return this.brokers.get(brokerId)?.phase === "starting" && this.isResponsive(brokerId);
   }
 
   /**
@@ -132,6 +158,7 @@ export class BrokerHeartbeats {
 
   /** Ends one expired session and returns its broker id, or null if no session has expired. */
   takeExpired(nowMs: number): number | null {
+    this.nowMs = Math.max(this.nowMs, nowMs);
     for (const [id, broker] of this.brokers) {
       if (!this.expired(broker, nowMs)) continue;
       endSession(broker);

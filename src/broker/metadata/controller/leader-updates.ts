@@ -21,7 +21,7 @@ export type PartitionFilter = (partition: PartitionRegistration) => boolean;
 
 /** The records for all partitions that the filter selects, in the order of the image. */
 export function* leaderUpdates(
-  state: Pick<ControllerState, "image" | "topicConfigs">,
+  state: Pick<ControllerState, "image" | "topicConfigs" | "heartbeats">,
   move: BrokerChange,
   selects: PartitionFilter,
 ): Steps<MetadataRecord[]> {
@@ -34,6 +34,8 @@ export function* leaderUpdates(
     const change = partitionChange({
       ...baseChange(state, topic, partitionId, partition),
       election: electionOf(topicConfigs, image, topic.name),
+      followsBrokerChange: true,
+      leaving: move.remove ?? move.uncleanShutdown,
       isr: partition.isr.filter((id) => !gone.includes(id)),
       uncleanShutdown: move.uncleanShutdown === undefined ? [] : [move.uncleanShutdown],
       acceptable: (id) => up(id) && hasDirectoryOnline(image, partition, id),

@@ -3,7 +3,7 @@
  * (KIP-966) and epoch bumps. A reassignment completes once the ISR contains all adding replicas. As Kafka's
  * PartitionChangeBuilder.
  */
-import { isPoorLeader } from "../broker-health.ts";
+import { appliedMinInsync, candidatesOf, comparesLogs } from "../candidates.ts";
 import { supports } from "../features.ts";
 import {
   hasOnlineDirectory,
@@ -14,7 +14,10 @@ import {
   RECOVERING,
   type TopicImage,
 } from "../image.ts";
+import { formerIsrField } from "../records/former-isr.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
+import { chooseLeader, type Elected, keepsLog } from "./choose-leader.ts";
+import type { BrokerHeartbeats } from "./heartbeats.ts";
 import { type Assignment, completedReassignment } from "./reassignment-replicas.ts";
 import {
   type ControllerState,
@@ -25,12 +28,14 @@ import {
   versionsOf,
 } from "./state.ts";
 
-/** Preferred: elect the first replica if it is eligible. Unclean: fall back to any acceptable replica. */
+/** Preferred: elect the first replica if it is eligible. Unclean: fall back to a replica that may lack records. */
 export type Election = "preferred" | "online" | "unclean";
 
 export interface PartitionChange {
   readonly image: MetadataImage;
+  readonly heartbeats: Pick<BrokerHeartbeats, "isResponsive" | "isStarting" | "logs">;
   readonly topicId: string;
+  readonly topicName: string;
   readonly partitionId: number;
   readonly partition: PartitionRegistration;
   readonly election: Election;
@@ -41,6 +46,12 @@ export interface PartitionChange {
   readonly minInsync: number;
   /** Whether the replica's broker and directory are online, so that it can be elected. */
   readonly acceptable: (brokerId: number) => boolean;
+  /** Whether a replica that may have lost records is elected only by a comparison of the logs. */
+  readonly comparesLogs: boolean;
+  /** The cause is a broker that joins or leaves. */
+  readonly followsBrokerChange?: boolean;
+  /** A broker that the same operation takes out of service. */
+  readonly leaving?: number | undefined;
   /** The new assignment, if a reassignment starts or is cancelled. */
   readonly assignment?: Assignment;
   /** The log directory of each current replica, if any of them changes. */
@@ -53,14 +64,17 @@ export interface PartitionChange {
 
 /** A change that targets the partition's current state. Callers override the fields that they change. */
 export function baseChange(
-  { image, topicConfigs }: Pick<ControllerState, "image" | "topicConfigs">,
+  { image, topicConfigs, heartbeats }: Pick<ControllerState, "image" | "topicConfigs" | "heartbeats">,
   topic: TopicImage,
   partitionId: number,
   partition: PartitionRegistration,
 ): PartitionChange {
   return {
     image,
+    heartbeats,
     topicId: topic.id,
+    topicName: topic.name,
+    comparesLogs: comparesLogs(image, partition),
     partitionId,
     partition,
     election: "online",
@@ -84,13 +98,8 @@ function minInsyncOf(rules: TopicConfigRules, image: MetadataImage, { name, part
   return Math.min(minInsync, partitions.get(0)?.replicas.length ?? minInsync);
 }
 
-interface Elected {
-  readonly leader: number;
-  readonly unclean: boolean;
-}
-
 /** The target state of the partition before the election. */
-interface Target extends PartitionChange {
+export interface Target extends PartitionChange {
   readonly assignment: Assignment;
 }
 
@@ -99,14 +108,15 @@ export function partitionChange(change: PartitionChange): MetadataRecord | null 
   const target = withCompletedReassignment(change);
   const elr = elrEnabled(image);
   const eligible = elr ? nextElr(target) : [...partition.elr];
-  const { leader, unclean } = elect(target, eligible);
+  const elected = chooseLeader(target, eligible);
+  const { leader, unclean } = elected;
   const moved = leader !== partition.leader;
-  const fromElr = moved && eligible.includes(leader);
-  const uncleanIsr = moved && unclean ? [leader] : null;
-  const wantedIsr = fromElr ? [leader] : [...target.isr];
-  const isr = uncleanIsr ?? changedIsr(wantedIsr, partition, elr);
+  const isUnclean = moved && unclean;
+  const leadsAlone = isUnclean || (moved && leader !== NO_LEADER && !target.isr.includes(leader));
+  const wantedIsr = nextIsr(target, leadsAlone ? [leader] : target.isr);
+  const isr = isUnclean ? [leader] : changedIds(wantedIsr, partition.isr);
   // An unclean election invalidates the ELR.
-  const nextEligible = uncleanIsr !== null || !elr ? [] : eligible.filter((id) => !(fromElr && id === leader));
+  const nextEligible = isUnclean || !elr ? [] : leadsAlone ? elrBeside(target, leader, eligible) : eligible;
   const named = moved || losesReplicas(target) ? leader : NO_LEADER_CHANGE;
   const { replicas, removingReplicas, addingReplicas } = target.assignment;
   const value = {
@@ -117,10 +127,11 @@ export function partitionChange(change: PartitionChange): MetadataRecord | null 
     replicas: changedIds(replicas, partition.replicas),
     removingReplicas: changedIds(removingReplicas, partition.removingReplicas),
     addingReplicas: changedIds(addingReplicas, partition.addingReplicas),
-    leaderRecoveryState: changedRecovery(change, uncleanIsr !== null),
+    leaderRecoveryState: changedRecovery(change, isUnclean),
     directories: changedDirectories(target),
     eligibleLeaderReplicas: changedIds(nextEligible, partition.elr),
     lastKnownElr: elr ? lastKnownElr(target, named) : null,
+    ...formerIsrField(nextFormerIsr(target, elected, wantedIsr)),
   };
   const changes =
     value.isr !== null ||
@@ -168,39 +179,28 @@ function nextElr({ partition, assignment, isr, minInsync, uncleanShutdown }: Tar
   return [...left].filter((id) => assignment.replicas.includes(id)).sort((a, b) => a - b);
 }
 
-function elect(target: Target, elr: readonly number[]): Elected {
-  const { image, partition, isr, acceptable, election, assignment } = target;
-  const { replicas } = assignment;
-  const valid = (id: number) => (isr.includes(id) || (isr.length === 0 && elr.includes(id))) && acceptable(id);
-  // A poor leader is elected only if no other replica can be, and it is not deposed here: see step-aside.ts.
-  const good = replicas.filter((id) => !isPoorLeader(image, partition, id));
-  const preferred = election === "preferred" ? good.filter((id) => id === replicas[0]) : [];
-  const leader = [...preferred, partition.leader, ...good, ...replicas].find(valid);
-  if (leader !== undefined) return { leader, unclean: false };
-  const lastKnown = lastKnownLeader(target, elr);
-  if (lastKnown !== undefined) return { leader: lastKnown, unclean: true };
-  const any = election === "unclean" ? replicas.find(acceptable) : undefined;
-  return any === undefined ? { leader: NO_LEADER, unclean: false } : { leader: any, unclean: true };
-}
-
-/** With an empty ISR and ELR, the last leader has the most complete log. */
-function lastKnownLeader(target: Target, elr: readonly number[]): number | undefined {
-  const { image, partition, isr, acceptable } = target;
-  if (!elrEnabled(image) || elr.length > 0 || isr.length > 0 || partition.lastKnownElr.length !== 1) return undefined;
-  return partition.lastKnownElr.find((id) => keepsLog(target, id) && acceptable(id));
+/** The ELR once a replica from outside the ISR is elected, and forms the ISR alone. */
+function elrBeside(target: Target, leader: number, eligible: readonly number[]): number[] {
+  return target.comparesLogs ? nextElr({ ...target, isr: [leader] }) : eligible.filter((id) => id !== leader);
 }
 
 /**
- * Whether the broker has a replica before and after this change, on the same disk. `addingReplicas` does not say which
- * logs are empty, because an adding replica can catch up and lead before its reassignment completes.
+ * Without ELR the last members stay in the ISR, because only they may lead again. Where logs are compared, one that may
+ * have lost records leaves it all the same.
  */
-function keepsLog({ partition, assignment, hasLostDisk }: Target, brokerId: number): boolean {
-  return partition.replicas.includes(brokerId) && assignment.replicas.includes(brokerId) && brokerId !== hasLostDisk;
+function nextIsr(target: Target, wanted: readonly number[]): readonly number[] {
+  const { image, partition, comparesLogs, uncleanShutdown } = target;
+  if (wanted.length > 0 || elrEnabled(image)) return wanted;
+  return partition.isr.filter((id) => !comparesLogs || (keepsLog(target, id) && !uncleanShutdown.includes(id)));
 }
 
-/** Without ELR the ISR never becomes empty, because only its last members may lead again. */
-function changedIsr(isr: number[], partition: PartitionRegistration, elr: boolean): number[] | null {
-  return (isr.length > 0 || elr) && !same(isr, partition.isr) ? isr : null;
+/** The candidates outside the ISR stay candidates while the partition cannot commit. */
+function nextFormerIsr(target: Target, { leader, unclean }: Elected, isr: readonly number[]): number[] {
+  const { image, topicName, partition, assignment, comparesLogs } = target;
+  if (!comparesLogs || unclean) return [];
+  const left = candidatesOf(partition).filter((id) => !isr.includes(id) && keepsLog(target, id));
+  if (left.length === 0 || leader === NO_LEADER) return left;
+  return isr.length < appliedMinInsync(image, topicName, assignment.replicas) ? left : [];
 }
 
 /** Before metadata.version 3.6-IV0 an ISR shrink needs a leader epoch bump, so the record repeats the leader. */

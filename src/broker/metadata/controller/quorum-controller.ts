@@ -237,7 +237,8 @@ export class QuorumController implements MetadataLogListener {
   ): Steps {
     try {
       const decided = yield* stepsOf(decide(this.state(active)));
-      const { reply, heartbeatOf } = decided;
+      const { reply, heartbeatOf, warnings = [] } = decided;
+      for (const warning of warnings) this.options.logger.warn(warning);
       const responded = heartbeatOf === undefined ? null : active.heartbeats.awaitsResponse(heartbeatOf);
       const commit = (offset: number): void => {
         responded?.(this.options.clock.ticksMs());

@@ -119,7 +119,7 @@ function cancelled(
   return partitionChange({
     ...base,
     election,
-    isr,
+    isr: unclean && base.comparesLogs ? [] : isr,
     assignment: { replicas, addingReplicas: [], removingReplicas: [] },
   });
 }

@@ -14,6 +14,8 @@ export interface ControllerResult<Reply> {
   readonly kraftVersion?: number;
   /** The broker whose heartbeat this responds to. */
   readonly heartbeatOf?: number;
+  /** For the controller's log. */
+  readonly warnings?: readonly string[];
 }
 
 export function result<Reply>(records: readonly MetadataRecord[], reply: Reply): ControllerResult<Reply> {

@@ -6,8 +6,10 @@ import type { PartitionChangeRecord } from "../../../../protocol/generated/recor
 import type { PartitionRecord } from "../../../../protocol/generated/records/metadata/partition-record.ts";
 import type { RemoveTopicRecord } from "../../../../protocol/generated/records/metadata/remove-topic-record.ts";
 import type { TopicRecord } from "../../../../protocol/generated/records/metadata/topic-record.ts";
+import { appliedMinInsync } from "../candidates.ts";
 import type { Draft } from "../draft.ts";
-import { configKey, MIGRATING_DIRECTORY, NO_LEADER_CHANGE, type PartitionRegistration } from "../image.ts";
+import { configKey, MIGRATING_DIRECTORY, NO_LEADER, NO_LEADER_CHANGE, type PartitionRegistration } from "../image.ts";
+import { formerIsrField, type WithFormerIsr } from "./former-isr.ts";
 
 export function applyTopic(draft: Draft, value: TopicRecord): void {
   draft.addTopic(value.name, value.topicId);
@@ -24,7 +26,7 @@ export function applyPartition(draft: Draft, value: PartitionRecord): void {
   draft.setPartition(value.topicId, value.partitionId, partitionFromRecord(value));
 }
 
-function partitionFromRecord(value: PartitionRecord): PartitionRegistration {
+function partitionFromRecord(value: PartitionRecord & WithFormerIsr): PartitionRegistration {
   return {
     replicas: value.replicas,
     directories: directoriesOrMigrating(value.directories, value.replicas.length),
@@ -37,6 +39,7 @@ function partitionFromRecord(value: PartitionRecord): PartitionRegistration {
     leaderRecoveryState: value.leaderRecoveryState,
     leaderEpoch: value.leaderEpoch,
     partitionEpoch: value.partitionEpoch,
+    ...formerIsrField(value.formerIsr),
   };
 }
 
@@ -47,7 +50,10 @@ export function applyPartitionChange(draft: Draft, value: PartitionChangeRecord)
 }
 
 /** A null field keeps its value. Setting the leader bumps the leader epoch; every change bumps the partition epoch. */
-export function mergePartition(before: PartitionRegistration, change: PartitionChangeRecord): PartitionRegistration {
+export function mergePartition(
+  before: PartitionRegistration,
+  change: PartitionChangeRecord & WithFormerIsr,
+): PartitionRegistration {
   const replicas = change.replicas ?? before.replicas;
   const leads = change.leader !== NO_LEADER_CHANGE;
   return {
@@ -62,6 +68,7 @@ export function mergePartition(before: PartitionRegistration, change: PartitionC
     leaderRecoveryState: change.leaderRecoveryState === -1 ? before.leaderRecoveryState : change.leaderRecoveryState,
     leaderEpoch: leads ? before.leaderEpoch + 1 : before.leaderEpoch,
     partitionEpoch: before.partitionEpoch + 1,
+    ...formerIsrField(change.formerIsr),
   };
 }
 
@@ -81,6 +88,19 @@ function clearElrOf(draft: Draft, topicId: string): void {
     if (partition.elr.length === 0 && partition.lastKnownElr.length === 0) continue;
     const cleared = { ...partition, elr: [], lastKnownElr: [], partitionEpoch: partition.partitionEpoch + 1 };
     draft.setPartition(topicId, id, cleared);
+  }
+}
+
+/** After a change of `min.insync.replicas`, a leader may commit with an ISR that was too small. Null: all topics. */
+export function clearOutdatedFormerIsrs(draft: Draft, topicName: string | null): void {
+  const { topicsByName } = draft.next;
+  for (const topic of topicName === null ? [...topicsByName.values()] : [topicsByName.get(topicName)]) {
+    for (const [id, partition] of topic?.partitions ?? []) {
+      if (topic === undefined || partition.formerIsr === undefined || partition.leader === NO_LEADER) continue;
+      if (partition.isr.length < appliedMinInsync(draft.next, topic.name, partition.replicas)) continue;
+      const { formerIsr: _, ...cleared } = partition;
+      draft.setPartition(topic.id, id, cleared);
+    }
   }
 }
 

@@ -3,6 +3,7 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { StrayLog } from "../../../../storage/log-dir/stray-logs.ts";
+import { candidatesOf } from "../../metadata/candidates.ts";
 import {
   LOST_DIRECTORY,
   MIGRATING_DIRECTORY,
@@ -19,8 +20,8 @@ export class LogMissing extends KafkaError {
   constructor(name: string) {
     super(
       "KAFKA_STORAGE_ERROR",
-      `its log is missing, and an empty one must not lead. Put the directory ${name} back and restart, or elect ` +
-        "another replica with kafka-leader-election.sh --election-type unclean",
+      `its log is missing, and an empty one must not lead. It is copied again once another replica leads. If none ` +
+        `can, put the directory ${name} back and restart, or see what odradek doctor says of an unclean election`,
     );
   }
 }
@@ -90,8 +91,8 @@ export class LogPlacement {
     return null;
   }
 
-  private isElectable({ isr, elr, lastKnownElr }: PartitionRegistration): boolean {
-    return [...isr, ...elr, ...lastKnownElr].includes(this.options.nodeId);
+  private isElectable(role: PartitionRegistration): boolean {
+    return candidatesOf(role).includes(this.options.nodeId);
   }
 
   /**

@@ -28,7 +28,8 @@ import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./append.ts";
-import { resetAfterRemoteTier, resetToLeaderRange } from "./offset-reset.ts";
+import { keepDiverged } from "./divergence.ts";
+import { type Reset, resetAfterRemoteTier, resetToLeaderRange } from "./offset-reset.ts";
 import { type FetchParams, FollowerSession, keyOf, type SessionRequest } from "./session.ts";
 
 /** The connection to the leader, implemented by src/client/network's Channel. */
@@ -518,10 +519,28 @@ export class Fetcher {
     const offset = truncationOffset(log, leader);
     // Only a mirror's failback and an unclean election truncate records that were uploaded.
     const kept = replica.tier?.keptEndOffset(replica, offset) ?? offset;
-    this.startDiskWork(
-      followed,
-      log.truncateTo(kept).then(() => {}),
-    );
+    const copied = this.keepDiverged(followed, offset);
+    if (copied === null) this.startDiskWork(followed, log.truncateTo(kept));
+    else
+      this.changeLog(
+        followed,
+        copied.then(() => () => log.truncateTo(kept)),
+      );
+  }
+
+  private keepDiverged(followed: FetchState, offset: number): Promise<void> | null {
+    return keepDiverged(followed.replica, this.options.nodeId, offset, () => this.isCurrent(followed));
+  }
+
+  /** Leaves the partition out of requests while a change is prepared and made. A new role waits only for the latter. */
+  private changeLog(followed: FetchState, prepared: Promise<Reset>): void {
+    this.busy.add(followed);
+    prepared
+      .then((change) => (this.isCurrent(followed) ? this.trackDiskWork(followed, change()) : null))
+      .then(
+        () => this.finishWork(followed),
+        (cause: unknown) => this.finishWork(followed, cause),
+      );
   }
 
   private handlePartitionError(followed: FetchState, errorCode: number): void {
@@ -531,11 +550,7 @@ export class Fetcher {
     switch (error) {
       case "OFFSET_OUT_OF_RANGE":
       case "OFFSET_MOVED_TO_TIERED_STORAGE":
-        this.busy.add(followed);
-        this.resetOffset(followed, error === "OFFSET_MOVED_TO_TIERED_STORAGE").then(
-          () => this.finishWork(followed),
-          (cause: unknown) => this.finishWork(followed, cause),
-        );
+        this.changeLog(followed, this.prepareReset(followed, error === "OFFSET_MOVED_TO_TIERED_STORAGE"));
         return;
       case "FENCED_LEADER_EPOCH":
         logger.info(
@@ -548,12 +563,12 @@ export class Fetcher {
     }
   }
 
-  private async resetOffset(followed: FetchState, isRemote: boolean): Promise<void> {
+  private prepareReset(followed: FetchState, isRemote: boolean): Promise<Reset> {
     const { replica, leaderEpoch } = followed;
     const { nodeId, channel, settings, logger } = this.options;
     const leader = { nodeId, channel, timeoutMs: settings.timeoutMs, replica, leaderEpoch };
-    const reset = await (isRemote ? resetAfterRemoteTier(leader) : resetToLeaderRange(leader, logger));
-    if (this.isCurrent(followed)) await this.trackDiskWork(followed, reset());
+    if (isRemote) return resetAfterRemoteTier(leader);
+    return resetToLeaderRange(leader, logger, (offset) => this.keepDiverged(followed, offset));
   }
 
   private isCurrent(followed: FetchState): boolean {

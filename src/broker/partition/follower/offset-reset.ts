@@ -21,12 +21,17 @@ export interface FollowedLeader {
 export type Reset = () => Promise<unknown>;
 
 /** After OFFSET_OUT_OF_RANGE: the leader's log ends earlier (after an unclean election), or starts later. */
-export async function resetToLeaderRange(leader: FollowedLeader, logger: Logger): Promise<Reset> {
+export async function resetToLeaderRange(
+  leader: FollowedLeader,
+  logger: Logger,
+  keepFrom: (offset: number) => Promise<void> | null,
+): Promise<Reset> {
   const { log, name } = leader.replica;
   const warn = (target: string): void =>
     logger.warn(`Reset fetch offset for partition ${name} from ${log.logEndOffset} to the leader's ${target}`);
   const leaderEnd = await leaderOffset(leader, "latest");
   if (leaderEnd < log.logEndOffset) {
+    await keepFrom(leaderEnd);
     return () => {
       warn(`log end offset ${leaderEnd}`);
       return log.truncateTo(leaderEnd);

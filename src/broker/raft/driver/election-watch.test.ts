@@ -35,7 +35,8 @@ test("a long election logs the missing voters once a minute, and finally the lea
     clock.advance(1_000);
   }
   const each =
-    "2 of the 3 voters are needed. Voter 1 at localhost:9093 rejected the vote: its log is ahead; " +
+    "2 of the 3 voters are needed. Voter 1 at localhost:9093 rejected the vote: its log is ahead, " +
+    "or it started empty and waits for all voters; " +
     "Voter 2 is this node; " +
     "Voter 3 at localhost:9095 does not respond";
   watch.leaderFound(3);

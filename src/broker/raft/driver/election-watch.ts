@@ -13,7 +13,7 @@ export type Outcome = "silent" | "refused" | "replaced" | "granted";
 
 const descriptions: Readonly<Record<Outcome, string>> = {
   silent: "does not respond",
-  refused: "rejected the vote: its log is ahead",
+  refused: "rejected the vote: its log is ahead, or it started empty and waits for all voters",
   replaced: "has a different directory id than in the voter set",
   granted: "granted its vote",
 };
@@ -47,7 +47,10 @@ export class ElectionWatch {
   }
 
   private describe(id: number): string {
-    if (id === this.host.state.self.id) return `Voter ${id} is this node`;
+    const { self, restart } = this.host.state;
+    const waits = restart?.startedEmpty === true && [...restart.logs.values()].some(({ offset }) => offset > 0);
+    if (id === self.id)
+      return `Voter ${id} is this node${waits ? ", which started empty and waits for all voters" : ""}`;
     const address = this.addresses.ofVoter(this.host, id);
     const at = address === null ? "" : ` at ${address.host}:${address.port}`;
     return `Voter ${id}${at} ${descriptions[this.outcomes.get(id) ?? "silent"]}`;

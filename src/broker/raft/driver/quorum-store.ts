@@ -4,9 +4,10 @@ import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { readText, replaceFile } from "../../../../storage/files/checkpoint.ts";
 import type { Election, ReplicaKey } from "../state.ts";
 
-/** `data_version` equals the kraft.version. Version 0 has no directory ids. */
-export function electionText({ epoch, leaderId, votedFor }: Election, kraftVersion: number, voters: number[]): string {
-  const leader = { leaderId: leaderId ?? -1, leaderEpoch: epoch, votedId: votedFor?.id ?? -1 };
+/** `data_version` equals the kraft.version. Version 0 has no directory ids. Apache Kafka ignores our own field. */
+export function electionText(election: Election, kraftVersion: number, voters: number[]): string {
+  const { epoch, leaderId, votedFor, startedEmpty: odradekStartedEmpty } = election;
+  const leader = { leaderId: leaderId ?? -1, leaderEpoch: epoch, votedId: votedFor?.id ?? -1, odradekStartedEmpty };
   if (kraftVersion === 0) {
     const currentVoters = voters.map((voterId) => ({ voterId }));
     return JSON.stringify({ clusterId: "", ...leader, appliedOffset: 0, currentVoters, data_version: 0 });
@@ -30,7 +31,8 @@ export function parseElection(text: string, path: string): Election {
     throw unreadable();
   const directoryId = typeof votedDirectoryId === "string" ? votedDirectoryId : ZERO_UUID;
   const votedFor: ReplicaKey | null = votedId === -1 ? null : { id: votedId, directoryId };
-  return { epoch: leaderEpoch, leaderId: leaderId === -1 ? null : leaderId, votedFor };
+  const election = { epoch: leaderEpoch, leaderId: leaderId === -1 ? null : leaderId, votedFor };
+  return fields.odradekStartedEmpty === true ? { ...election, startedEmpty: true } : election;
 }
 
 export function readElection(disk: Disk, path: string): Election | null {

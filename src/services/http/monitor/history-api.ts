@@ -10,7 +10,9 @@ import type { Services } from "../../../broker/apis/handler/services.ts";
 import { fullDirectoriesOf } from "../../../broker/apis/responses/cluster-facts.ts";
 import { onCluster } from "../../../broker/apis/security/access.ts";
 import { faultsOf, type NodeFaults } from "../../../broker/lifecycle/health/faults.ts";
+import { leaderlessReplicas } from "../../../broker/lifecycle/health/leaderless.ts";
 import { OWN_KEYS_FROM } from "../../../client/network/api-versions.ts";
+import type { LeaderlessReplica } from "../../../client/network/describe-event-loop.ts";
 import type { AuditStatus } from "../../../common/audit/status.ts";
 import type { Rebalance, TrafficSample } from "../api-types.ts";
 import type { LagHistory, Monitor } from "./monitor.ts";
@@ -29,6 +31,8 @@ export interface History {
   readonly fullDirectories?: readonly string[];
   /** Beside the traffic. */
   readonly faults?: NodeFaults;
+  /** Beside the traffic. Missing up to release 0.7. */
+  readonly leaderless?: readonly LeaderlessReplica[];
   /** Beside the traffic: the broker's wall clock. Missing up to release 0.5. */
   readonly nowMs?: number;
   /** Beside the traffic. */
@@ -63,6 +67,7 @@ export function localHistory(services: Services, monitor: Monitor, { groupId }: 
       remoteError,
       fullDirectories,
       faults: faultsOf(services),
+      leaderless: leaderlessReplicas(services),
       nowMs: clock.nowMs(),
       eventLoop: clock.loop?.report(),
       audit: audit?.queue?.status(),

@@ -32,7 +32,7 @@ import type { HistoryReader } from "../monitor/history-reader.ts";
 import { INTERVAL_MS } from "../monitor/monitor.ts";
 import { integer } from "../requests/schemas.ts";
 import { clusterTraffic } from "./cluster-traffic.ts";
-import { unhealthyPartitions } from "./health.ts";
+import { unhealthyPartitions, withLogEnds } from "./health.ts";
 import { known, pageOf, type Resource, route, searchQuery } from "./route.ts";
 
 const WORK = "cluster overview";
@@ -125,7 +125,7 @@ function* brokersOf(session: Session, topics: readonly TopicImage[], reports: re
     .sort((a, b) => a.id - b.id);
 }
 
-type Report = Pick<History, "remoteError" | "fullDirectories" | "faults" | "eventLoop" | "audit"> & {
+type Report = Pick<History, "remoteError" | "fullDirectories" | "faults" | "leaderless" | "eventLoop" | "audit"> & {
   readonly broker: number;
   readonly clock: ClockReading | null;
 };
@@ -222,7 +222,7 @@ function healthOf(
     status: isUnavailable ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
     summary: `${problems.join("; ") || "All brokers are up and all replicas are in sync"}.${notes.join("")}`,
     unhealthyCount: all.length,
-    unhealthy: [...offline, ...underMinIsr, ...underReplicated].slice(0, UNHEALTHY_LISTED),
+    unhealthy: [...withLogEnds(offline, reports), ...underMinIsr, ...underReplicated].slice(0, UNHEALTHY_LISTED),
   };
 }
 

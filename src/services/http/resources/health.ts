@@ -1,6 +1,7 @@
 /** Says why a partition is unhealthy, from the metadata. */
 
 import { acceptsWrites } from "../../../broker/config/usability.ts";
+import { explainLeaderless, type LeaderlessOfNode } from "../../../broker/lifecycle/health/leaderless.ts";
 import { healthOf, replicaState } from "../../../broker/metadata/broker-health.ts";
 import { NO_LEADER, type PartitionRegistration, type TopicImage } from "../../../broker/metadata/image.ts";
 import { offlineReplicas } from "../../../broker/metadata/topic-view.ts";
@@ -48,4 +49,19 @@ export function unhealthyPartitions(session: Session, { name, partitions }: Topi
     const problem = problemOf(session, name, registration);
     return problem === null ? [] : { topic: name, partition, problem };
   });
+}
+
+/** Adds where the logs of offline partitions end, as far as their brokers have reported it. Those partitions come first. */
+export function withLogEnds(
+  offline: readonly UnhealthyPartition[],
+  reports: readonly LeaderlessOfNode[],
+): UnhealthyPartition[] {
+  const explained = new Map(explainLeaderless(reports).map((each) => [`${each.topic}-${each.partition}`, each]));
+  const all = offline.map((each) => {
+    const found = explained.get(`${each.topic}-${each.partition}`);
+    return found === undefined
+      ? each
+      : { ...each, problem: { ...each.problem, replicas: found.replicas, election: found.election } };
+  });
+  return all.sort((a, b) => Number(a.problem.election === undefined) - Number(b.problem.election === undefined));
 }

@@ -31,10 +31,14 @@ const partitions = list(object<Api.TopicPartition>(topicPartition));
 const lag = { lag: knownInteger, lagSeconds: nullable(number) };
 const error = { error: text, message: text };
 
-const problem = object<Api.PartitionProblem>({
-  state: oneOf("offline", "under-min-isr", "under-replicated"),
-  replicas: list(object({ broker: integer, reason: text })),
-});
+const problem = object<Api.PartitionProblem>(
+  {
+    state: oneOf("offline", "under-min-isr", "under-replicated"),
+    replicas: list(object({ broker: integer, reason: text })),
+    election: text,
+  },
+  ["election"],
+);
 
 const eventLoop = object<Api.EventLoop>({
   p50Ms: number,

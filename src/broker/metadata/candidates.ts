@@ -1,0 +1,63 @@
+/** What the metadata says about the replicas whose logs are compared in an election (best-log.ts). */
+import { configResourceTypes } from "../../../protocol/config-resources.ts";
+import type { ComparedReplica } from "./best-log.ts";
+import { configOf, type MetadataImage, type PartitionRegistration, type VersionRange } from "./image.ts";
+
+/**
+ * A broker's registration lists these among its supported features, which are never finalized. That is the only place
+ * in which any controller stores facts of a broker's own file.
+ */
+const REPORTS_LOG_ENDS = "odradek.log.ends";
+const FSYNCS = "odradek.flush.before.ack";
+const STATIC_MIN_INSYNC = "odradek.min.insync.replicas";
+const LEVEL_MAX = 0x7fff;
+
+export const MIN_INSYNC = "min.insync.replicas";
+
+export function comparisonFeatures(fsyncs: boolean, staticMinInsync: number): [string, VersionRange][] {
+  return [
+    [REPORTS_LOG_ENDS, { min: 0, max: 1 }],
+    [FSYNCS, { min: 0, max: fsyncs ? 1 : 0 }],
+    [STATIC_MIN_INSYNC, { min: 0, max: Math.min(staticMinInsync, LEVEL_MAX) }],
+  ];
+}
+
+export const isComparisonFeature = (name: string): boolean =>
+  name === REPORTS_LOG_ENDS || name === FSYNCS || name === STATIC_MIN_INSYNC;
+
+/** A partition with a replica on a broker of Apache Kafka, or of release 0.7 or earlier, follows Apache's rules. */
+export function comparesLogs({ brokers }: MetadataImage, { replicas }: PartitionRegistration): boolean {
+  return replicas.length > 1 && replicas.every((id) => brokers.get(id)?.features.has(REPORTS_LOG_ENDS) !== false);
+}
+
+/** The replicas that were given every committed record. Their disks may have lost some since. */
+export function candidatesOf({ replicas, isr, elr, lastKnownElr, formerIsr = [] }: PartitionRegistration): number[] {
+  return replicas.filter(
+    (id) => isr.includes(id) || elr.includes(id) || lastKnownElr.includes(id) || formerIsr.includes(id),
+  );
+}
+
+/** The lowest `min.insync.replicas` that one of these brokers applies as the topic's leader. */
+export function appliedMinInsync(image: MetadataImage, topic: string, replicas: readonly number[]): number {
+  const { broker, topic: ofTopic } = configResourceTypes;
+  const stored = (type: number, name: string): string | undefined => configOf(image, type, name).get(MIN_INSYNC);
+  const ofBroker = (id: number): string | number =>
+    stored(broker, String(id)) ??
+    stored(broker, "") ??
+    image.brokers.get(id)?.features.get(STATIC_MIN_INSYNC)?.max ??
+    1;
+  const override = stored(ofTopic, topic);
+  return Math.min(replicas.length, ...replicas.map((id) => Number(override ?? ofBroker(id))));
+}
+
+export function comparedReplicas(
+  { brokers }: MetadataImage,
+  partition: PartitionRegistration,
+  logOf: (brokerId: number) => ComparedReplica["log"],
+): ComparedReplica[] {
+  const candidates = candidatesOf(partition);
+  return partition.replicas.map((id) => {
+    const fsyncs = brokers.get(id)?.features.get(FSYNCS)?.max === 1;
+    return { id, isCandidate: candidates.includes(id), fsyncs, log: logOf(id) };
+  });
+}

@@ -1,0 +1,56 @@
+/** Elects leaders for the partitions whose log ends a heartbeat reports, and warns of those that keep waiting. */
+import { eachFew, type Steps } from "../../../../base/slices.ts";
+import { NO_LEADER } from "../image.ts";
+import type { MetadataRecord } from "../records/record.ts";
+import { firstOf } from "./change-log.ts";
+import { compareReported } from "./choose-leader.ts";
+import { electionOf } from "./leader-updates.ts";
+import type { LogReport } from "./log-reports.ts";
+import { baseChange, partitionChange } from "./partition-change.ts";
+import type { ControllerState } from "./state.ts";
+
+export interface LogElections {
+  readonly records: readonly MetadataRecord[];
+  readonly warnings: readonly string[];
+}
+
+export function* electFromLogs(
+  state: ControllerState,
+  brokerId: number,
+  reports: readonly LogReport[],
+  nowMs: number,
+): Steps<LogElections> {
+  const { image, topicConfigs } = state;
+  const { logs } = state.heartbeats;
+  const records: MetadataRecord[] = [];
+  /** The partitions' names, by the brokers that they wait for. */
+  const waiting = new Map<string, string[]>();
+  const seen = new Set<object>();
+  if (reports.length === 0) logs.remove(brokerId);
+  yield* eachFew(reports, (report) => {
+    const topic = image.topicsById.get(report.topicId);
+    const partition = topic?.partitions.get(report.partition);
+    if (topic === undefined || partition?.leader !== NO_LEADER || partition.leaderEpoch !== report.leaderEpoch) return;
+    if (seen.has(partition)) return;
+    seen.add(partition);
+    const isOverdue = logs.received(brokerId, report, nowMs);
+    const base = baseChange(state, topic, report.partition, partition);
+    if (!base.comparesLogs) return;
+    const change = partitionChange({ ...base, election: electionOf(topicConfigs, image, topic.name) });
+    if (change !== null) records.push(change);
+    else if (isOverdue) {
+      const brokers = compareReported(base).waitsFor.toSorted((a, b) => a - b);
+      waiting.getOrInsertComputed(brokers.join(", "), () => []).push(`${topic.name}-${report.partition}`);
+    }
+  });
+  if (waiting.size > 0) logs.warned(nowMs);
+  return { records, warnings: Array.from(waiting, ([brokers, names]) => warningOf(brokers, names)) };
+}
+
+function warningOf(brokers: string, names: readonly string[]): string {
+  const cause =
+    brokers === ""
+      ? "need an unclean election, because every replica that had all committed records has lost its log"
+      : `wait for broker ${brokers}, because the running replicas cannot show that they have all committed records`;
+  return `Partitions without a leader ${cause}: ${firstOf(names)}. odradek doctor shows where each log ends`;
+}

@@ -1,0 +1,76 @@
+import { expect, test } from "bun:test";
+import { ZERO_UUID } from "../../../base/uuid.ts";
+import { restore, step } from "./core.ts";
+import { electionText, parseElection } from "./driver/quorum-store.ts";
+import { restartOf } from "./restart.ts";
+
+const key = (id: number) => ({ id, directoryId: ZERO_UUID });
+const logOf = (offset: number) => ({ offset, epoch: Math.min(offset, 1), durableOffset: offset });
+
+/** Voter 1 of three. */
+function voter(offset: number, election = null) {
+  const voters = [{ offset: -1, value: [1, 2, 3].map((id) => ({ ...key(id), endpoints: [], kraftVersions: [0, 1] })) }];
+  const log = logOf(offset);
+  const restored = restore({
+    self: key(1),
+    endpoints: [],
+    election,
+    log,
+    voters,
+    kraftVersion: [{ offset: -1, value: 0 }],
+  });
+  let state = { ...restored, restart: restartOf(election, log) };
+  let stored = election;
+  const handle = (event) => {
+    const next = step(state, event);
+    state = next.state;
+    for (const each of next.effects)
+      if (each.do === "persistElection") stored = parseElection(electionText(each.election, 0, []), "");
+    return next;
+  };
+  const grants = (from: number, end: number, preVote = true) =>
+    handle({
+      type: "voteRequest",
+      from: key(from),
+      to: key(1),
+      epoch: state.epoch + 2,
+      logEnd: logOf(end),
+      preVote,
+    }).effects.at(-1).message.granted;
+  return { handle, grants, restarted: () => voter(state.log.offset, stored) };
+}
+
+test("an empty voter votes only for the best log of all other voters, however long that takes", () => {
+  const empty = voter(0);
+  empty.handle({ type: "restartTimeout" });
+  expect([empty.grants(2, 5), empty.grants(3, 9), empty.grants(2, 5)]).toEqual([false, true, false]);
+});
+
+test("empty voters found a cluster while one is down, unless they know of a log", () => {
+  const [founder, wiped] = [voter(0), voter(0)];
+  expect([founder.grants(2, 0, false), founder.grants(2, 1)]).toEqual([true, true]);
+  expect([wiped.grants(3, 9), wiped.grants(2, 0)]).toEqual([false, false]);
+});
+
+test.each([
+  [8, false],
+  [9, true],
+])("with %d of 9 committed records, a voter that started empty votes after a restart: %p", (endOffset, votes) => {
+  const empty = voter(0);
+  empty.handle({ type: "leaderFound", epoch: 1, leaderId: 3 });
+  empty.handle({ type: "replicated", epoch: 1, endOffset, lastEpoch: 1, voters: [], kraftVersion: [] });
+  empty.handle({ type: "leaderCommitted", epoch: 1, offset: 9 });
+  empty.handle({ type: "durable", offset: endOffset });
+  const again = empty.restarted();
+  again.handle({ type: "restartTimeout" });
+  expect(again.grants(2, 9)).toBe(votes);
+});
+
+test("a voter with a log waits a while for the third, also before it votes for itself", () => {
+  const old = voter(5);
+  expect(old.grants(2, 5)).toBe(false);
+  const { epoch } = old.handle({ type: "electionTimeout" }).state;
+  const reply = { type: "voteReply", from: 2, epoch, leaderId: null, granted: true, preVote: true };
+  expect(old.handle(reply).state.role.name).toBe("prospective");
+  expect(old.handle({ type: "restartTimeout" }).state.role.name).toBe("candidate");
+});

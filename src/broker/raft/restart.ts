@@ -1,0 +1,52 @@
+/**
+ * Restricts the vote of a replica whose disk may lack what it once promised. Raft relies on every majority having each
+ * committed record. If voters 1 and 2 committed a record and 2 lost its disk, then 2 and the lagging 3 are a majority
+ * without it.
+ *
+ * So until it has caught up with a leader, a restarted voter votes only for a log that is as good as that of every
+ * other voter, which it learns from their own requests for votes. A voter that started empty keeps to that however long
+ * it takes. Any other cannot tell whether its disk is an old copy, and gives the missing voters a few seconds.
+ */
+import type { Election, OffsetAndEpoch, RaftState, Restart, VoteRequest } from "./state.ts";
+import { votersOf } from "./voters.ts";
+
+/** How many election timeouts a voter with a log waits. By then, each running voter has asked for votes. */
+export const RESTART_TIMEOUTS = 4;
+
+export function restartOf(election: Election | null, log: OffsetAndEpoch): Restart {
+  return { startedEmpty: election === null ? log.offset === 0 : election.startedEmpty === true, logs: new Map() };
+}
+
+export function isAtLeast(log: OffsetAndEpoch, other: OffsetAndEpoch): boolean {
+  return log.epoch > other.epoch || (log.epoch === other.epoch && log.offset >= other.offset);
+}
+
+export function withLogOf(state: RaftState, { from, logEnd }: VoteRequest): RaftState {
+  const { restart } = state;
+  if (restart === undefined) return state;
+  return { ...state, restart: { ...restart, logs: new Map(restart.logs).set(from.id, logEnd) } };
+}
+
+/** Whether the replica may vote for this log, which may be its own. */
+export function mayVoteFor(state: RaftState, log: OffsetAndEpoch): boolean {
+  const { restart, self } = state;
+  if (restart === undefined) return true;
+  if (![...restart.logs.values()].every((other) => isAtLeast(log, other))) return false;
+  // As far as this voter can tell, the cluster is new. It must be able to start while one voter is down.
+  if (log.offset === 0) return true;
+  const voters = votersOf(state);
+  return voters.length > 0 && voters.every(({ id }) => id === self.id || restart.logs.has(id));
+}
+
+/** A vote for an empty log founds a cluster, in which this replica has promised nothing before. */
+export function afterVoteFor(state: RaftState, log: OffsetAndEpoch): RaftState {
+  return log.offset === 0 ? unrestricted(state) : state;
+}
+
+export function hasCaughtUp({ restart, log, leaderHighWatermark }: RaftState): boolean {
+  return restart !== undefined && leaderHighWatermark !== null && log.durableOffset >= leaderHighWatermark;
+}
+
+export function unrestricted({ restart: _, ...state }: RaftState): RaftState {
+  return state;
+}
