@@ -65,7 +65,18 @@ export function compareReported(change: PartitionChange): Comparison {
   );
 }
 
+/** A broker with a hung disk sends heartbeats and no report. It must not block an election that can do without it. */
 function logOf(change: PartitionChange, id: number): ComparedReplica["log"] {
+  const log = reportedLogOf(change, id);
+  if (log !== "pending") return log;
+  const { partition, topicId, partitionId, heartbeats } = change;
+  const reports = partition.replicas.flatMap(
+    (each) => heartbeats.logs.of(each, topicId, partitionId, partition.leaderEpoch) ?? [],
+  );
+  return heartbeats.isReportOverdue(id, Math.min(...reports.map(({ sinceMs }) => sinceMs))) ? "down" : log;
+}
+
+function reportedLogOf(change: PartitionChange, id: number): ComparedReplica["log"] {
   const { image, partition, topicId, partitionId, heartbeats, acceptable, leaving } = change;
   if (id === leaving || change.assignment?.replicas.includes(id) === false) return "down";
   if (!acceptable(id) && !isActive(image, id)) return heartbeats.isStarting(id) ? "pending" : "down";

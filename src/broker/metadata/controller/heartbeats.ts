@@ -8,6 +8,8 @@ import type { MetadataImage } from "../image.ts";
 import { HealthReports } from "./health-reports.ts";
 import { LogReports } from "./log-reports.ts";
 
+const REPORT_TIMEOUT_MS = 30_000;
+
 /** "starting": it is fenced while it catches up and opens its logs. */
 export type BrokerPhase = "starting" | "running" | "stopping";
 
@@ -18,6 +20,7 @@ interface BrokerState {
   lastContactMs: number | null;
   /** What its last heartbeat to this controller showed; null before the first. */
   phase: BrokerPhase | null;
+  phaseSinceMs: number;
   /** Its heartbeats whose responses wait for a commit. */
   unanswered: number;
   metadataOffset: number;
@@ -52,6 +55,7 @@ export class BrokerHeartbeats {
       const fresh = {
         lastContactMs: null,
         phase: null,
+        phaseSinceMs: 0,
         unanswered: 0,
         connection: null,
         metadataOffset: -1,
@@ -77,6 +81,7 @@ export class BrokerHeartbeats {
     const broker = this.brokers.get(brokerId);
     if (broker === undefined) return;
     broker.lastContactMs = nowMs;
+    if (phase === null || phase !== broker.phase) broker.phaseSinceMs = nowMs;
     broker.phase = phase;
   }
 
@@ -85,6 +90,11 @@ export class BrokerHeartbeats {
     const broker = this.brokers.get(brokerId);
     if (broker?.phase == null || broker.lastContactMs === null || broker.connection === "ended") return false;
     return broker.unanswered > 0 || this.nowMs - broker.lastContactMs <= this.sessionTimeoutMs / 2;
+  }
+
+  /** Whether the broker has had ample time since `sinceMs`, and since it began to start or to run, to report a log. */
+  isReportOverdue(brokerId: number, sinceMs: number): boolean {
+    return this.nowMs - Math.max(sinceMs, this.brokers.get(brokerId)?.phaseSinceMs ?? 0) > REPORT_TIMEOUT_MS;
   }
 
   isStarting(brokerId: number): boolean {

@@ -142,6 +142,28 @@ describe.each([
     expect(cluster.partition).toMatchObject({ leader: 2, isr: [2], leaderRecoveryState: 1 });
   });
 
+  test("a broker that never reports delays an election only if it is a candidate", () => {
+    const cluster = new Cluster(level);
+    cluster.apply([minInsync("1")]);
+    cluster.heartbeat(3);
+    cluster.restart(1, 2, 3);
+    cluster.report(3, 9);
+    cluster.report(3, 9, 30_000);
+    expect(cluster.partition.leader).toBe(-1);
+    cluster.report(3, 9, 30_001);
+    expect(cluster.partition).toMatchObject({ leader: 3, leaderRecoveryState: 0 });
+  });
+
+  test("the next leader epoch is above that of every log", () => {
+    const cluster = new Cluster(level);
+    cluster.restart(1, 2);
+    for (const id of [1, 2, 1]) {
+      const log = { ...endingAt(9), lastEpoch: 7 };
+      cluster.heartbeat(id, [{ topicId, partition: 0, leaderEpoch: cluster.partition.leaderEpoch, log }]);
+    }
+    expect(cluster.partition).toMatchObject({ leader: 1, leaderEpoch: 8 });
+  });
+
   test("a lower min.insync.replicas ends the candidacies only if there is a leader to commit", () => {
     const [led, leaderless] = [new Cluster(level), new Cluster(level)];
     led.heartbeat(3);

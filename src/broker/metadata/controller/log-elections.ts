@@ -2,12 +2,16 @@
 import { eachFew, type Steps } from "../../../../base/slices.ts";
 import { NO_LEADER } from "../image.ts";
 import type { MetadataRecord } from "../records/record.ts";
+import { partitionRecord, targetOf } from "../snapshot.ts";
 import { firstOf } from "./change-log.ts";
 import { compareReported } from "./choose-leader.ts";
 import { electionOf } from "./leader-updates.ts";
 import type { LogReport } from "./log-reports.ts";
-import { baseChange, partitionChange } from "./partition-change.ts";
+import { baseChange, type PartitionChange, partitionChange } from "./partition-change.ts";
 import type { ControllerState } from "./state.ts";
+
+/** No checksum covers a leader epoch, and a corrupt one must not use up the range. */
+const EPOCHS_AHEAD_MAX = 100_000;
 
 export interface LogElections {
   readonly records: readonly MetadataRecord[];
@@ -36,7 +40,8 @@ export function* electFromLogs(
     const isOverdue = logs.received(brokerId, report, nowMs);
     const base = baseChange(state, topic, report.partition, partition);
     if (!base.comparesLogs) return;
-    const change = partitionChange({ ...base, election: electionOf(topicConfigs, image, topic.name) });
+    const election = electionOf(topicConfigs, image, topic.name);
+    const change = epochBeyond(base, report) ?? partitionChange({ ...base, election });
     if (change !== null) records.push(change);
     else if (isOverdue) {
       const brokers = compareReported(base).waitsFor.toSorted((a, b) => a - b);
@@ -45,6 +50,20 @@ export function* electFromLogs(
   });
   if (waiting.size > 0) logs.warned(nowMs);
   return { records, warnings: Array.from(waiting, ([brokers, names]) => warningOf(brokers, names)) };
+}
+
+/**
+ * A log can have a later leader epoch than the metadata, if the quorum has gone on from a controller's old disk. The
+ * next leader's epoch must be above it, or followers would not accept that log's records.
+ */
+function epochBeyond(
+  { image, topicId, partitionId, partition }: PartitionChange,
+  { log }: LogReport,
+): MetadataRecord | null {
+  if (log === "offline" || log.lastEpoch <= partition.leaderEpoch) return null;
+  if (log.lastEpoch > partition.leaderEpoch + EPOCHS_AHEAD_MAX) return null;
+  const epochs = { leaderEpoch: log.lastEpoch, partitionEpoch: partition.partitionEpoch + 1 };
+  return partitionRecord(topicId, partitionId, { ...partition, ...epochs }, targetOf(image));
 }
 
 function warningOf(brokers: string, names: readonly string[]): string {

@@ -33,7 +33,7 @@ export type Election = "preferred" | "online" | "unclean";
 
 export interface PartitionChange {
   readonly image: MetadataImage;
-  readonly heartbeats: Pick<BrokerHeartbeats, "isResponsive" | "isStarting" | "logs">;
+  readonly heartbeats: Pick<BrokerHeartbeats, "isResponsive" | "isStarting" | "isReportOverdue" | "logs">;
   readonly topicId: string;
   readonly topicName: string;
   readonly partitionId: number;
