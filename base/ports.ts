@@ -19,6 +19,8 @@ export interface Clock {
   after(delayMs: number, fire: () => void): Cancel;
   /** Runs after the input of this turn has been handled, before the loop sleeps; callbacks run in the order given. */
   turnEnd(run: () => void): void;
+  /** @internal All nodes of the cluster read this wall clock, so a jump of it needs no confirmation. */
+  readonly isShared?: boolean;
   /** Set where a node has the process to itself. Long work goes through `base/slices.ts`, which names it here. */
   readonly loop?: EventLoopWatch | undefined;
 }

@@ -50,6 +50,11 @@ interface Queue {
 
 const schedulers = new WeakMap<SliceClock, Scheduler>();
 
+/** For a second clock on the same event loop. */
+export function shareScheduler(clock: SliceClock, other: SliceClock): void {
+  schedulers.set(other, schedulerOf(clock));
+}
+
 /** A process has one clock, and therefore one scheduler. */
 export function schedulerOf(clock: SliceClock): Scheduler {
   let scheduler = schedulers.get(clock);

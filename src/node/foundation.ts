@@ -5,6 +5,7 @@ import type { Ports } from "../../base/ports.ts";
 import type { LiveConfig } from "../broker/config/live.ts";
 import { BOOTSTRAP_FILE } from "../broker/identity/format.ts";
 import { clusterOptions, type Identity, openCluster } from "../broker/identity/identity.ts";
+import { ClusterClock } from "../broker/lifecycle/cluster-clock.ts";
 import { SpareSpace } from "../broker/raft/driver/spare-space.ts";
 import { ListenerCertificates } from "../broker/security/listener-tls.ts";
 import { Gate } from "../broker/server/gate.ts";
@@ -29,6 +30,7 @@ export interface FoundationOptions {
 export interface Foundation extends Omit<FoundationOptions, "clusterId" | "keepsSpareSpace"> {
   /** For connections to other brokers. */
   readonly peerPorts: Ports;
+  readonly clusterClock: ClusterClock;
   readonly certificates: ListenerCertificates;
   readonly audit: AuditTrail;
   readonly identity: Identity;
@@ -85,6 +87,7 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
     ports,
     onFatal,
     peerPorts,
+    clusterClock: new ClusterClock(ports.clock, loggingAs("lifecycle", ports).logger),
     certificates,
     audit,
     identity,

@@ -53,6 +53,7 @@ export function createLifecycle(
     },
     health: () => health.report,
     logs,
+    onClusterTime: (clusterTime) => parts.clusterClock.received(clusterTime),
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
     registrationTimeoutMs: config.get("initial.broker.registration.timeout.ms"),

@@ -119,6 +119,7 @@ function createPartitions(
     clock,
     random,
     logger,
+    expiryClock: foundation.clusterClock,
     onProducerExpired: () => ports.work.released?.(PRODUCER_BYTES),
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
@@ -170,7 +171,12 @@ function createCoordinators(
   const { publisher } = metadata;
   const image = (): MetadataImage => publisher.image;
   const writer = new LocalPartitions(replicas, image);
-  const partsOf = (component: Component) => ({ ports: loggingAs(component, peerPorts), config, writer, publisher });
+  const partsOf = (component: Component) => ({
+    ports: loggingAs(component, { ...peerPorts, clock: foundation.clusterClock }),
+    config,
+    writer,
+    publisher,
+  });
   const producerIds = createProducerIds(foundation, lifecycle);
   const autoTopics = new AutoTopicCreation(config, metadata.channel, peerPorts.logger);
   const transactions = createTransactions({ ...partsOf("transactions"), services: { image, producerIds } });

@@ -19,7 +19,7 @@ export async function createTiering(
 ): Promise<Tiering> {
   const { config, identity, metadata } = foundation;
   const { nodeId } = identity;
-  const ports = loggingAs("tiered", foundation.peerPorts);
+  const ports = loggingAs("tiered", { ...foundation.peerPorts, clock: foundation.clusterClock });
   const location = storeLocation((name) => config.get(name));
   if (ports.openStore === undefined) throw new Error("Tiered storage needs ports with an object store");
   const store = await ports.openStore(location).catch((cause: unknown) => {

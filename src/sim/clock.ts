@@ -13,8 +13,6 @@ export const trueTimeMs = ({ nowMs }: World): number => Math.floor(EPOCH_MS + no
 /** The wall clock of one host, which outlives its processes. */
 export class WallClock {
   offsetMs = 0;
-  /** The largest offset so far. */
-  furthestMs = 0;
   /** Milliseconds gained per millisecond. */
   drift = 0;
   private readonly world: World;
@@ -25,7 +23,6 @@ export class WallClock {
 
   jump(byMs: number): void {
     this.offsetMs += byMs;
-    this.furthestMs = Math.max(this.furthestMs, this.offsetMs);
   }
 
   nowMs(): number {
@@ -33,15 +30,11 @@ export class WallClock {
   }
 }
 
-/**
- * Ends the drift and sets all clocks to the largest offset that any has had. Otherwise a transaction that began while a
- * clock was an hour ahead would time out only after that hour, as in Apache.
- */
+/** Sets all clocks right. */
 export function resetClocks(clocks: readonly WallClock[]): void {
-  const furthestMs = Math.max(...clocks.map((clock) => clock.furthestMs));
   for (const clock of clocks) {
     clock.drift = 0;
-    clock.offsetMs = furthestMs;
+    clock.offsetMs = 0;
   }
 }
 

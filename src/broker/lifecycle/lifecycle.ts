@@ -13,6 +13,7 @@ import { type HealthReport, healthRecordsIn } from "../metadata/broker-health.ts
 import type { ImageChanges } from "../metadata/changes.ts";
 import { type ControllerChannel, ownContext } from "../metadata/controller/channel.ts";
 import { HeartbeatWithHealth } from "../metadata/controller/heartbeat-message.ts";
+import type { ClusterTime } from "../metadata/controller/node-clocks.ts";
 import { supports } from "../metadata/features.ts";
 import type { Endpoint, MetadataImage, VersionRange } from "../metadata/image.ts";
 import type { LogReporter } from "./log-reporter.ts";
@@ -50,6 +51,8 @@ export interface LifecycleOptions {
   /** The faults of this broker's disks and links; null if there are none to report. */
   readonly health?: () => HealthReport | null;
   readonly logs?: Pick<LogReporter, "next" | "isInPass">;
+  /** Gets the time of each heartbeat response. Without it, heartbeats do not have this node's time. */
+  readonly onClusterTime?: (clusterTime: ClusterTime | undefined) => void;
   /** From `.kafka_cleanshutdown`; -1 after an unclean shutdown. */
   readonly previousBrokerEpoch: number;
   /** `broker.heartbeat.interval.ms` */
@@ -332,10 +335,12 @@ export class Lifecycle {
       cordonedLogDirs: cordoned === null ? null : [...cordoned],
       ...(health === null ? {} : { health }),
       ...(logs.length === 0 ? {} : { logs }),
+      ...(this.options.onClusterTime === undefined ? {} : { nowMs: this.options.clock.nowMs() }),
     };
     const version = BrokerHeartbeat.versions[1];
     const response = await channel.send(HeartbeatWithHealth, request, ownContext(version));
     throwIfError(response.errorCode);
+    this.options.onClusterTime?.(response.clusterTime);
     for (const id of request.offlineLogDirs) this.offlineDirectories.get(id)?.();
     const delayMs = this.handleHeartbeatResponse(response);
     if (logs.length > 0 && this.options.logs?.isInPass === true) return 0;

@@ -2,6 +2,7 @@
 import type { Cancel } from "../../../base/ports.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { maxTimestamp } from "../../../protocol/records/batch.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import { noTransaction, type TransactionFacts } from "../../../storage/producer-state/verification.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -42,7 +43,15 @@ export class LocalPartitions {
       );
     }
     try {
-      const { firstOffset, lastOffset } = replica.append(batch, -1, "coordinator", transaction as TransactionFacts);
+      // The coordinator has stamped it with the cluster's time, from which this node's clock may be far off.
+      const { firstOffset, lastOffset } = replica.append(
+        batch,
+        -1,
+        "coordinator",
+        transaction as TransactionFacts,
+        null,
+        maxTimestamp(batch, 0),
+      );
       this.replicas.trafficOf(topic).appended(lastOffset - firstOffset + 1, batch.length);
       replica.wantCommit();
       return lastOffset;

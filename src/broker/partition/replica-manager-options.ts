@@ -14,6 +14,8 @@ export interface ReplicaManagerOptions {
   /** Whether the registration in the image is that of this process. */
   readonly isRegistered?: (image: MetadataImage) => boolean;
   readonly clock: Clock;
+  /** For retention, compaction and the expiry of producers; `clock` by default. */
+  readonly expiryClock?: Clock;
   readonly random: Random;
   readonly logger: Logger;
   readonly directories: readonly LogDirectory[];

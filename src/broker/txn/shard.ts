@@ -28,7 +28,7 @@ export interface TransactionState {
   readonly transactions: PersistentMap<string, Transaction>;
   /** The transactions in PrepareCommit or PrepareAbort. */
   readonly ending: PersistentMap<string, Transaction>;
-  /** Each `lastProducerEpoch` that is not -1. It is kept in memory only. */
+  /** Each `lastProducerEpoch` that is not -1. Only some records have it, and none before transaction.version 1. */
   readonly lastEpochs: PersistentMap<string, number>;
 }
 
@@ -136,7 +136,10 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
       };
       return;
     }
-    const known = { ...transaction, lastProducerEpoch: lastEpochs.get(transactionalId) ?? NO_PRODUCER_EPOCH };
+    const known = {
+      ...transaction,
+      lastProducerEpoch: lastEpochs.get(transactionalId) ?? transaction.lastProducerEpoch,
+    };
     this.state = {
       transactions: transactions.with(transactionalId, known),
       ending: isEnding(known) ? ending.with(transactionalId, known) : ending.without(transactionalId),
@@ -187,7 +190,10 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
 
   private abortIfTimedOut(draft: Draft<TransactionEvent>, transaction: Transaction, nowMs: number): void {
     const { transactionalId, status, startedMs, timeoutMs } = transaction;
-    if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) return;
+    if (status !== "Ongoing") return;
+    // It began under a clock that was ahead. Its timeout counts from now, instead of from when that time comes.
+    if (startedMs > nowMs + timeoutMs) this.put(draft, changed(transaction, nowMs, { startedMs: nowMs }));
+    if (startedMs + timeoutMs >= nowMs) return;
     this.log.info(
       `Starting rollback of ongoing transaction for transactionalId ${transactionalId} due to timeout (${timeoutMs} ms)`,
     );

@@ -27,6 +27,7 @@ export class ShiftedClock extends BunClock {
 export function endableClock(clock: Clock): Clock & { end(): void } {
   let hasEnded = false;
   return {
+    isShared: true,
     nowMs: () => clock.nowMs(),
     ticksMs: () => clock.ticksMs(),
     turnEnd: (run) => clock.turnEnd(run),

@@ -1,8 +1,7 @@
 /** Compares the wall clocks of nodes, for the cluster's health and `odradek doctor`. */
-import type { Explanation } from "./faults.ts";
 
-/** NTP keeps clocks within milliseconds. Retention, token expiry and searches by time are wrong by the difference. */
-const DIFFERENCE_MS_MAX = 60_000;
+import { DIFFERENCE_MS_MAX } from "../../metadata/controller/node-clocks.ts";
+import type { Explanation } from "./faults.ts";
 
 /**
  * How far a node's clock is ahead of the reader's. The node read its clock at some time between the request and the
@@ -43,7 +42,7 @@ function explain(readings: readonly ClockReading[], base: Omit<ClockReading, "no
     return {
       code: "clock",
       message: `The clock of node ${node} is ${difference} ${baseName}`,
-      fix: "Synchronize the clocks with NTP. A broker rejects records that are more than message.timestamp.after.max.ms (one hour) ahead of its clock, and applies retention by that clock.",
+      fix: "Synchronize the clocks with NTP. A broker rejects records that are more than message.timestamp.after.max.ms (one hour) ahead of its clock.",
     };
   });
 }

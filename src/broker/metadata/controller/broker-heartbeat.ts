@@ -5,16 +5,13 @@
 
 import type { Steps } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import type {
-  BrokerHeartbeatRequest,
-  BrokerHeartbeatResponse,
-} from "../../../../protocol/generated/broker-heartbeat.ts";
+import type { BrokerHeartbeatRequest } from "../../../../protocol/generated/broker-heartbeat.ts";
 import { applyRecordSteps } from "../apply.ts";
 import { allWell } from "../broker-health.ts";
 import { supports } from "../features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
-import type { HeartbeatRequest } from "./heartbeat-message.ts";
+import type { HeartbeatRequest, HeartbeatResponse } from "./heartbeat-message.ts";
 import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny, type PartitionFilter } from "./leader-updates.ts";
 import { electFromLogs } from "./log-elections.ts";
 import type { ControllerCall } from "./quorum-controller.ts";
@@ -28,8 +25,8 @@ type BrokerControlState = "fenced" | "unfenced" | "controlledShutdown" | "shutdo
 export function* heartbeat(
   state: ControllerState,
   request: HeartbeatRequest,
-  { ticksMs, context }: ControllerCall,
-): Steps<ControllerResult<BrokerHeartbeatResponse>> {
+  { nowMs, ticksMs, context }: ControllerCall,
+): Steps<ControllerResult<HeartbeatResponse>> {
   const { image, heartbeats } = state;
   const { brokerId: id, currentMetadataOffset } = request;
   const broker = checkEpoch(image, id, request.brokerEpoch);
@@ -59,8 +56,22 @@ export function* heartbeat(
     isCaughtUp: currentMetadataOffset >= heartbeats.registrationOffset(id),
     isFenced: after === "fenced" || after === "shutdownNow",
     shouldShutDown: after === "shutdownNow",
+    ...compareClocks(state, request, nowMs, ticksMs),
   });
   return { ...decided, heartbeatOf: id, warnings: elections?.warnings ?? [] };
+}
+
+function compareClocks(
+  { heartbeats: { clocks }, nodeId }: ControllerState,
+  request: HeartbeatRequest,
+  nowMs: number,
+  ticksMs: number,
+): Pick<HeartbeatResponse, "clusterTime"> {
+  if (request.nowMs === undefined) return {};
+  clocks.read(request.brokerId, request.nowMs, ticksMs);
+  clocks.read(nodeId, nowMs, ticksMs);
+  const clusterTime = clocks.clusterTime(ticksMs);
+  return clusterTime === null ? {} : { clusterTime };
 }
 
 /** Returns the broker's registration, or throws STALE_BROKER_EPOCH if `epoch` is not the current one. */

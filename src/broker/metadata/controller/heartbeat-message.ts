@@ -1,4 +1,6 @@
-/** BrokerHeartbeat with two more tagged fields: the broker's health report as JSON (ADR 46), and log ends. */
+/** BrokerHeartbeat with more tagged fields: the broker's health report as JSON (ADR 46), log ends, and clocks. */
+
+import { type OwnTag, readOwnTag, writeWithOwnTags } from "../../../../protocol/bytes/own-tags.ts";
 import { Reader } from "../../../../protocol/bytes/reader.ts";
 import { Writer } from "../../../../protocol/bytes/writer.ts";
 import {
@@ -8,11 +10,14 @@ import {
 } from "../../../../protocol/generated/broker-heartbeat.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { type HealthReport, parseHealth } from "../broker-health.ts";
-import { type OwnTag, readOwnTag, writeWithOwnTags } from "../own-tags.ts";
 import { LOG_REPORTS_MAX, type LogReport } from "./log-reports.ts";
+import type { ClusterTime } from "./node-clocks.ts";
 
 const HEALTH_TAG = 20_000;
 const LOGS_TAG = 20_001;
+const TIME_TAG = 20_002;
+/** The throttle time, the error code and three flags. */
+const UNTAGGED_RESPONSE_BYTES = 9;
 /** The broker id, its epoch, the metadata offset and two flags. The tagged fields follow. */
 const UNTAGGED_BYTES = 22;
 /** A record of this size fits a ConfigRecord. It is enough for some hundred directories and links. */
@@ -23,9 +28,16 @@ export interface HeartbeatRequest extends BrokerHeartbeatRequest {
   health?: HealthReport;
   /** Of some of the broker's partitions without a leader. Missing if it has none. */
   logs?: readonly LogReport[];
+  /** The broker's wall clock. */
+  nowMs?: number;
 }
 
-export const HeartbeatWithHealth: Message<HeartbeatRequest, BrokerHeartbeatResponse> = {
+export interface HeartbeatResponse extends BrokerHeartbeatResponse {
+  /** Missing if the controller knows only one clock. */
+  clusterTime?: ClusterTime;
+}
+
+export const HeartbeatWithHealth: Message<HeartbeatRequest, HeartbeatResponse> = {
   ...BrokerHeartbeat,
   readRequest(from, version) {
     const body = from.raw(from.remaining);
@@ -37,19 +49,45 @@ export const HeartbeatWithHealth: Message<HeartbeatRequest, BrokerHeartbeatRespo
     }
     const logs = readOwnTag(body, UNTAGGED_BYTES, LOGS_TAG);
     if (logs !== null) request.logs = readLogReports(new Reader(logs));
+    const time = readOwnTag(body, UNTAGGED_BYTES, TIME_TAG);
+    if (time !== null) request.nowMs = new Reader(time).int64();
     return request;
   },
   writeRequest(to, request, version) {
-    const { health, logs } = request;
+    const { health, logs, nowMs } = request;
     const tags: OwnTag[] = [];
     if (health !== undefined) tags.push([HEALTH_TAG, new TextEncoder().encode(JSON.stringify(health))]);
     if (logs !== undefined) tags.push([LOGS_TAG, encodeLogReports(logs)]);
+    if (nowMs !== undefined) tags.push(timeTag(nowMs));
     if (tags.length === 0) return BrokerHeartbeat.writeRequest(to, request, version);
     const plain = new Writer();
     BrokerHeartbeat.writeRequest(plain, request, version);
     writeWithOwnTags(to, plain.finishBytes(), UNTAGGED_BYTES, tags);
   },
+  readResponse(from, version) {
+    const body = from.raw(from.remaining);
+    const response = BrokerHeartbeat.readResponse(new Reader(body), version);
+    const time = readOwnTag(body, UNTAGGED_RESPONSE_BYTES, TIME_TAG);
+    if (time === null) return response;
+    const fields = new Reader(time);
+    return { ...response, clusterTime: { ms: fields.int64(), hasMajority: fields.bool() } };
+  },
+  writeResponse(to, response, version) {
+    if (response.clusterTime === undefined) return BrokerHeartbeat.writeResponse(to, response, version);
+    const plain = new Writer();
+    BrokerHeartbeat.writeResponse(plain, response, version);
+    writeWithOwnTags(to, plain.finishBytes(), UNTAGGED_RESPONSE_BYTES, [
+      timeTag(response.clusterTime.ms, response.clusterTime.hasMajority),
+    ]);
+  },
 };
+
+function timeTag(ms: number, hasMajority?: boolean): OwnTag {
+  const to = new Writer(16);
+  to.int64(Math.floor(ms));
+  if (hasMajority !== undefined) to.bool(hasMajority);
+  return [TIME_TAG, to.finishBytes()];
+}
 
 function encodeLogReports(reports: readonly LogReport[]): Uint8Array {
   const to = new Writer();

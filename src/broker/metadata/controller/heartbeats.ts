@@ -7,6 +7,7 @@
 import type { MetadataImage } from "../image.ts";
 import { HealthReports } from "./health-reports.ts";
 import { LogReports } from "./log-reports.ts";
+import { NodeClocks } from "./node-clocks.ts";
 
 const REPORT_TIMEOUT_MS = 30_000;
 
@@ -32,6 +33,7 @@ interface BrokerState {
 
 export class BrokerHeartbeats {
   readonly reports = new HealthReports();
+  readonly clocks = new NodeClocks();
   readonly logs = new LogReports();
   /** The time of the last heartbeat or check of the sessions. */
   private nowMs = 0;

@@ -3,10 +3,11 @@
  * level. Each record has the whole list. A record without the field empties it, so a controller that does not know the
  * list cannot leave an outdated one.
  */
+
+import { readOwnTag, writeWithOwnTags } from "../../../../protocol/bytes/own-tags.ts";
 import { Reader } from "../../../../protocol/bytes/reader.ts";
 import { Writer } from "../../../../protocol/bytes/writer.ts";
 import type { RecordSchema } from "../../../../protocol/message.ts";
-import { readOwnTag, writeWithOwnTags } from "../own-tags.ts";
 
 export interface WithFormerIsr {
   /** See `PartitionRegistration`. Missing if empty. */

@@ -2,8 +2,8 @@
  * Tagged fields of Odradek's own in Apache Kafka's messages and records. Apache Kafka and earlier releases skip a tag
  * that they do not know. Ours are far above Apache's, which count up from 0, so they come last.
  */
-import { Reader } from "../../../protocol/bytes/reader.ts";
-import type { Writer } from "../../../protocol/bytes/writer.ts";
+import { Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
 
 export type OwnTag = readonly [tag: number, value: Uint8Array];
 
