@@ -1,4 +1,5 @@
 /** Restores that are interrupted or given up, of offsets alone, and of users and settings. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +16,8 @@ import { readDynamicSettings } from "../../src/services/backup/dynamic-settings.
 import { restoreOffsets } from "../../src/services/backup/restore/offsets.ts";
 import { restore } from "../../src/services/backup/restore/restore.ts";
 import { quietTransfer } from "../../src/services/backup/testing/memory-archive.ts";
-import { readUsers, readUsersWithKeys } from "../../src/services/backup/users.ts";
+import { readUsersWithKeys } from "../../src/services/backup/users.ts";
+import { userKind } from "../../src/services/cluster-state/users.ts";
 import { writePolicies } from "../../src/services/topic-policies/store.ts";
 import { startCluster, until, withUsers } from "../http/support.ts";
 import { authorizer, sitesIn, succeeds } from "./sites.ts";
@@ -246,7 +248,7 @@ test("one restore brings back users and settings too, after an interruption; cre
     exitCode: 2,
     stderr: has("need a new password: alice"),
   });
-  expect(await succeeds(run("keys", "--dry-run"))).not.toMatch(/alice|Settings/);
+  expect(await succeeds(run("keys", "--dry-run"))).not.toMatch(/^Users|Settings of (?!group)/m);
   expect(await succeeds(run("keys", ...extras, "--dry-run"))).toMatch(
     /Settings of broker 1: .*777.*Users: alice\nWould restore 1 topic, 1 user, 7 settings/s,
   );
@@ -300,7 +302,7 @@ test("only a super user gets credentials, and without an authorizer only the int
     ]),
   );
   const operator = await secured.client("operator");
-  await until(() => readUsers(operator).catch(() => false));
+  await until(() => userKind.read(operator).catch(() => false));
   await expect(readUsersWithKeys(operator)).rejects.toThrow("Only a super user may read them");
   expect(await readUsersWithKeys(await secured.client("admin"))).toEqual([]);
 });

@@ -17,7 +17,7 @@ export type AclEntry = AclDescription;
 export type Acl = ResourcePattern & AclEntry;
 
 /** Null matches anything. */
-function filterOf(resource: ResourcePattern | null, entry: AclEntry | null): DeleteAclsFilter {
+export function filterOf(resource: ResourcePattern | null, entry: AclEntry | null): DeleteAclsFilter {
   return {
     resourceTypeFilter: resource?.resourceType ?? ANY,
     resourceNameFilter: resource?.resourceName ?? null,

@@ -1,22 +1,9 @@
 /** Converts between Strimzi's ACL rules and Kafka's ACLs. */
-import {
-  CLUSTER_NAME,
-  nameIn,
-  operations,
-  patternTypes,
-  permissionTypes,
-  resourceTypes,
-} from "../../../protocol/acls.ts";
-import type { Acl } from "../../client/admin/acls.ts";
-import { type AclRule, aclNames } from "./documents.ts";
 
-/** Identifies an ACL among those of its principal. */
-export function aclText(acl: Acl): string {
-  const permission = nameIn(permissionTypes, acl.permissionType);
-  const resource = `${nameIn(resourceTypes, acl.resourceType)}:${nameIn(patternTypes, acl.patternType)}`;
-  const host = acl.host === "*" ? "" : ` from ${acl.host}`;
-  return `ACL ${permission} ${nameIn(operations, acl.operation)}${host} on ${resource}:${acl.resourceName}`;
-}
+import { CLUSTER_NAME, nameIn, patternTypes, permissionTypes, resourceTypes } from "../../../protocol/acls.ts";
+import type { Acl } from "../../client/admin/acls.ts";
+import { aclText } from "../cluster-state/acls.ts";
+import { type AclRule, aclNames } from "./documents.ts";
 
 /** Each ACL once, by its text. */
 export function aclsOf(user: string, rules: readonly AclRule[]): Map<string, Acl> {

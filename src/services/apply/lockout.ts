@@ -4,7 +4,7 @@ import type { Acl } from "../../client/admin/acls.ts";
 import { describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";
 import { parseJaas } from "../../common/config/jaas.ts";
-import { aclText } from "./acls.ts";
+import { aclText } from "../cluster-state/acls.ts";
 
 export interface Caller {
   /** Without `User:`. Undefined where only the broker knows it, as for a certificate or a token. */

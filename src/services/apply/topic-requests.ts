@@ -1,4 +1,5 @@
 /** Reads and changes many topics at a time. A change reports the failure of each topic, and can be only validated. */
+
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import type { KafkaError } from "../../../protocol/errors.ts";
@@ -10,12 +11,13 @@ import {
   IncrementalAlterConfigs,
 } from "../../../protocol/generated/incremental-alter-configs.ts";
 import { askAny } from "../../client/admin/cluster.ts";
-import { type ConfigEntry, configSources, describeConfigs } from "../../client/admin/configs.ts";
+import type { ConfigEntry } from "../../client/admin/configs.ts";
 import { listOffsets, offsetTimes } from "../../client/admin/leaders.ts";
 import { partitionsOf, type TopicDescription } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { failureOf } from "../../client/errors.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
+import { readTopicConfigs } from "../cluster-state/topics.ts";
 import { inBatches } from "./plan.ts";
 
 /** By topic name. */
@@ -88,9 +90,6 @@ export function deleteTopics(client: Client, all: TopicDescription[]): Promise<F
   });
 }
 
-export const isOverride = ({ configSource }: ConfigEntry): boolean =>
-  configSources[configSource] === "DYNAMIC_TOPIC_CONFIG";
-
 /** The configs that are set on each topic itself, and those of the inherited ones whose names match. */
 export async function configsOf(
   client: Client,
@@ -98,11 +97,12 @@ export async function configsOf(
   inherited?: RegExp,
 ): Promise<Map<string, ConfigEntry[]>> {
   const configs = new Map<string, ConfigEntry[]>();
-  const isWanted = (entry: ConfigEntry): boolean => isOverride(entry) || inherited?.test(entry.name) === true;
   for (const batch of inBatches(names)) {
     // Another broker may have listed a new topic that this one does not know yet.
-    const described = await client.retry(() => describeConfigs(client, "topic", batch));
-    for (const [name, entries] of described) configs.set(name, entries.filter(isWanted));
+    const described = await client.retry(() =>
+      readTopicConfigs(client, batch, (name) => inherited?.test(name) === true),
+    );
+    for (const [name, entries] of described) configs.set(name, entries);
   }
   return configs;
 }

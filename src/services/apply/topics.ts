@@ -1,4 +1,5 @@
 /** KafkaTopic: plans the changes to topics, and exports them. */
+
 import { createHash } from "node:crypto";
 import type { ErrorName } from "../../../protocol/errors.ts";
 import type { CreatePartitionsTopic } from "../../../protocol/generated/create-partitions.ts";
@@ -11,6 +12,7 @@ import { AUDIT_TOPIC } from "../../common/audit/event.ts";
 import { nearest } from "../../common/config/spelling.ts";
 import { isConnectMark } from "../../common/config/topic-owner.ts";
 import { shownKey } from "../../common/files/shown-key.ts";
+import { isOfRunningWork, isOverride } from "../cluster-state/topics.ts";
 import type { Declared, Exported } from "./documents.ts";
 import { ApplyFailed, changed, inBatches, type Phase, type Plan, sentence } from "./plan.ts";
 import { isOutdatedViolation } from "./policies.ts";
@@ -23,7 +25,6 @@ import {
   deleteTopics,
   type Failures,
   growTopics,
-  isOverride,
   withRecords,
 } from "./topic-requests.ts";
 
@@ -35,12 +36,9 @@ const PARTITIONS_ASSUMED = 20;
 const configOperations = { set: 0, delete: 1 } as const;
 /** Kafka's ConfigDef.Type, as DescribeConfigs numbers it. */
 const configTypes = { boolean: 1, int: 3, short: 4, long: 5, double: 6, list: 7 } as const;
-/** A reassignment or a mirror sets and removes these. */
-const OPERATIONAL_CONFIG = /^((leader|follower)\.replication\.throttled\.replicas|odradek\.mirror(\..*)?)$/;
 
 /** Set by the cluster or by a Connect worker, so no file needs to declare it. */
-const isOperational = ({ name, value }: ConfigEntry): boolean =>
-  OPERATIONAL_CONFIG.test(name) || isConnectMark(name, value);
+const isOperational = ({ name, value }: ConfigEntry): boolean => isOfRunningWork(name) || isConnectMark(name, value);
 
 /** The topics of the coordinators, of tiered storage, of the schema registry and of the audit log. */
 const holdsClusterState = ({ name, isInternal }: TopicDescription): boolean =>

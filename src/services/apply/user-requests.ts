@@ -1,21 +1,21 @@
 /** Reads and changes the ACLs, quotas and SCRAM credentials of many users at a time. */
+
 import { operations } from "../../../protocol/acls.ts";
-import { code, KafkaError } from "../../../protocol/errors.ts";
+import type { KafkaError } from "../../../protocol/errors.ts";
 import { AlterClientQuotas } from "../../../protocol/generated/alter-client-quotas.ts";
 import { AlterUserScramCredentials } from "../../../protocol/generated/alter-user-scram-credentials.ts";
-import { CreateAcls } from "../../../protocol/generated/create-acls.ts";
-import { DeleteAcls } from "../../../protocol/generated/delete-acls.ts";
-import { DescribeClientQuotas } from "../../../protocol/generated/describe-client-quotas.ts";
 import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
 import { supports } from "../../broker/metadata/features.ts";
-import { type Acl, describeAcls } from "../../client/admin/acls.ts";
+import type { Acl } from "../../client/admin/acls.ts";
 import { apiVersionsOf, askAny, findNode } from "../../client/admin/cluster.ts";
-import { describeCredentials } from "../../client/admin/scram.ts";
 import type { Client } from "../../client/client.ts";
 import { check, failureOf, nullIfUnsupported } from "../../client/errors.ts";
-import { isScramMechanism, saltedCredential } from "../../common/security/sasl/salted-credential.ts";
+import { saltedCredential } from "../../common/security/sasl/salted-credential.ts";
 import { type ScramName, scramFacts } from "../../common/security/sasl/scram.ts";
-import { aclText } from "./acls.ts";
+import { aclKind, readAllAcls } from "../cluster-state/acls.ts";
+import { entryText, through } from "../cluster-state/entries.ts";
+import { quotaKind } from "../cluster-state/quotas.ts";
+import { removeCredentials, userKind } from "../cluster-state/users.ts";
 
 const BROKER_ENDPOINTS = 1;
 
@@ -54,29 +54,18 @@ export async function describeUsers(client: Client): Promise<Users> {
   const byName = new Map<string, UserState>();
   const userOf = (name: string): UserState => byName.getOrInsertComputed(name, emptyUser);
   const others: string[] = [];
-  const acls = await describeAcls(client, null).catch((failure: unknown) => {
-    if (failure instanceof KafkaError && failure.error === "SECURITY_DISABLED") return null;
-    throw failure;
-  });
+  const acls = await readAllAcls(client);
   for (const acl of acls ?? []) {
     if (acl.principal.startsWith("User:")) userOf(acl.principal.slice("User:".length)).acls.push(acl);
-    else others.push(`${aclText(acl)} of ${acl.principal}`);
+    else others.push(entryText(aclKind, acl));
   }
-  const quotas = await askAny(client, DescribeClientQuotas, { components: [], strict: false });
-  check(quotas);
-  for (const { entity, values } of quotas.entries ?? []) {
+  for (const { entity, values } of await quotaKind.read(client)) {
     const user = entity.length === 1 && entity[0]?.entityType === "user" ? entity[0].entityName : null;
     if (user) for (const { key, value } of values) userOf(user).quotas.set(key, value);
-    else
-      others.push(
-        `quotas of ${entity.map((each) => `${each.entityType} ${each.entityName ?? "<default>"}`).join(", ")}`,
-      );
+    else others.push(`quotas of ${entryText(quotaKind, { entity, values })}`);
   }
-  for (const { user, mechanisms } of await describeCredentials(client, undefined)) {
-    for (const { mechanism, iterations } of mechanisms) {
-      if (isScramMechanism(mechanism)) userOf(user).credentials.set(mechanism, iterations);
-    }
-  }
+  for (const { name, mechanism, iterations } of await userKind.read(client))
+    userOf(name).credentials.set(mechanism === 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512", iterations);
   return { byName, hasAuthorizer: acls !== null, others };
 }
 
@@ -93,27 +82,6 @@ export async function mayAlterCluster(client: Client): Promise<boolean> {
 export async function supportsCidrHosts(client: Client): Promise<boolean> {
   const { finalizedFeatures } = await client.retry(async () => apiVersionsOf(client, await findNode(client)));
   return supports.cidrAcls(finalizedFeatures.find(({ name }) => name === "metadata.version")?.maxVersionLevel ?? 0);
-}
-
-export async function createAcls(client: Client, acls: readonly Acl[]): Promise<void> {
-  const creations = acls.map(({ patternType, ...rest }) => ({ ...rest, resourcePatternType: patternType }));
-  (await askAny(client, CreateAcls, { creations })).results.forEach(check);
-}
-
-export async function deleteAcls(client: Client, acls: readonly Acl[]): Promise<void> {
-  const filters = acls.map((acl) => ({
-    resourceTypeFilter: acl.resourceType,
-    resourceNameFilter: acl.resourceName,
-    patternTypeFilter: acl.patternType,
-    principalFilter: acl.principal,
-    hostFilter: acl.host,
-    operation: acl.operation,
-    permissionType: acl.permissionType,
-  }));
-  for (const result of (await askAny(client, DeleteAcls, { filters })).filterResults) {
-    check(result);
-    result.matchingAcls.forEach(check);
-  }
 }
 
 /** Resolves with the failures, by user. */
@@ -139,6 +107,5 @@ export async function setCredentials(client: Client, credentials: readonly NewCr
 
 export async function deleteCredentials(client: Client, credentials: readonly Credential[]): Promise<void> {
   const deletions = credentials.map(({ user, mechanism }) => ({ name: user, mechanism: scramFacts[mechanism].id }));
-  const { results } = await askAny(client, AlterUserScramCredentials, { deletions, upsertions: [] });
-  results.filter(({ errorCode }) => errorCode !== code("RESOURCE_NOT_FOUND")).forEach(check);
+  await removeCredentials(through(client), deletions);
 }

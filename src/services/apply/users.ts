@@ -1,10 +1,13 @@
 /** KafkaUser: plans the changes to ACLs, quotas and SCRAM credentials, and exports them. */
+
 import { rankOf } from "../../../protocol/acl-presets.ts";
 import type { Acl } from "../../client/admin/acls.ts";
 import type { Client } from "../../client/client.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
 import { ITERATIONS_MIN } from "../../common/security/sasl/scram.ts";
-import { aclsOf, aclText, isDeclarable, rulesOf } from "./acls.ts";
+import { aclText, addAcls, removeAcls } from "../cluster-state/acls.ts";
+import { through } from "../cluster-state/entries.ts";
+import { aclsOf, isDeclarable, rulesOf } from "./acls.ts";
 import { type Declared, type Exported, quotaNames } from "./documents.ts";
 import { type Caller, callerOf, closesOpenCluster, lockedOut } from "./lockout.ts";
 import { type PasswordCheck, type PasswordSource, passwordOf } from "./passwords.ts";
@@ -12,8 +15,6 @@ import { ApplyFailed, changed, inBatches, type Plan, sentence } from "./plan.ts"
 import {
   alterQuotas,
   type Credential,
-  createAcls,
-  deleteAcls,
   deleteCredentials,
   describeUsers,
   emptyUser,
@@ -148,8 +149,10 @@ class UserPlanner {
     });
     // Between two requests, no ACL may allow what a missing one was to deny.
     const denyFirst = (acls: readonly Acl[]): Acl[] => acls.toSorted((a, b) => rankOf(a) - rankOf(b));
-    plan.addSteps("Creating ACLs", inBatches(denyFirst(this.#newAcls)), (batch) => createAcls(client, batch));
-    plan.addSteps("Deleting ACLs", inBatches(denyFirst(this.#oldAcls).reverse()), (batch) => deleteAcls(client, batch));
+    plan.addSteps("Creating ACLs", inBatches(denyFirst(this.#newAcls)), (batch) => addAcls(through(client), batch));
+    plan.addSteps("Deleting ACLs", inBatches(denyFirst(this.#oldAcls).reverse()), (batch) =>
+      removeAcls(through(client), batch),
+    );
     plan.addSteps("Setting passwords", byMechanism(this.#newCredentials), (batch) => setCredentials(client, batch));
     plan.addSteps("Deleting credentials", byMechanism(this.#oldCredentials), (batch) =>
       deleteCredentials(client, batch),

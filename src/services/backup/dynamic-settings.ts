@@ -1,42 +1,26 @@
 /** The dynamic settings of brokers, groups and client metrics subscriptions in a backup. */
 
+import { messageOf } from "../../../base/message-of.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
-import { KafkaError } from "../../../protocol/errors.ts";
 import { DescribeConfigs } from "../../../protocol/generated/describe-configs.ts";
 import { inheritedText } from "../../broker/config/inherit.ts";
-import {
-  BROKER_HEALTH_PREFIX,
-  MASKING_RULE_PREFIX,
-  SESSIONS_ENDED_PREFIX,
-  TOPIC_POLICY_PREFIX,
-} from "../../broker/config/rows/own.ts";
 import { brokerConfigs, topicConfigs } from "../../broker/config/table.ts";
-import { MIRROR_SOURCE_PREFIX } from "../../broker/metadata/state-topics.ts";
 import { askNode, describeCluster } from "../../client/admin/cluster.ts";
 import type { ConfigEntry } from "../../client/admin/configs.ts";
-import { alterConfigs, configSources, describeConfigs, listConfigResources } from "../../client/admin/configs.ts";
+import { alterConfigs, type configSources, describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";
 import { check, nullIfUnsupported } from "../../client/errors.ts";
+import { configsFrom, groupConfigKind, subscriptionKind } from "../cluster-state/configs.ts";
+import { isDenied, isRejected } from "../cluster-state/entries.ts";
 import type { DynamicSettings } from "./archive/format.ts";
 
 type Resource = Pick<DynamicSettings, "type" | "name">;
 
-/** The cluster keeps its own state under these names. Policies and masks have their own place in a backup. */
-const STATE_PREFIXES = [
-  BROKER_HEALTH_PREFIX,
-  SESSIONS_ENDED_PREFIX,
-  TOPIC_POLICY_PREFIX,
-  MASKING_RULE_PREFIX,
-  MIRROR_SOURCE_PREFIX,
-  "odradek.balancer.request",
-  "odradek.balancer.status",
-];
 /** They name the addresses, key stores and disks of the old machines, or belong to a reassignment there. */
 const OF_OLD_MACHINES =
   /^(advertised\.)?listeners$|^listener\.security\.|(^|\.)(ssl|sasl)\.|^cordoned\.|\.throttled\.rate$/;
 /** As a default, one of these could delete the records of a topic that is not part of the restore. */
 const DELETES_RECORDS = /^log\.(local\.)?(retention|cleanup)\./;
-const REJECTIONS = ["INVALID_CONFIG", "INVALID_REQUEST", "POLICY_VIOLATION"];
 
 export function resourceText({ type, name }: Resource): string {
   if (type === "broker") return name === "" ? "all brokers" : `broker ${name}`;
@@ -62,12 +46,7 @@ async function settingsOf(client: Client, resource: Resource): Promise<DynamicSe
   const { type, name } = resource;
   const entries = (await describeConfigs(client, type, [name])).get(name) ?? [];
   if (type === "broker" && name !== "") entries.push(...(await ownEntries(client, name)));
-  return Object.fromEntries(
-    entries
-      .filter(({ configSource }) => configSources[configSource] === sourceOf(resource))
-      .filter((entry) => !STATE_PREFIXES.some((prefix) => entry.name.startsWith(prefix)))
-      .map((entry) => [entry.name, entry.value]),
-  );
+  return configsFrom(sourceOf(resource), entries);
 }
 
 export async function readDynamicSettings(client: Client, problems: string[]): Promise<DynamicSettings[]> {
@@ -79,15 +58,13 @@ export async function readDynamicSettings(client: Client, problems: string[]): P
     if (isFenced) problems.push(`The settings of broker ${nodeId} are missing: it is down.`);
     else resources.push({ type: "broker", name: String(nodeId) });
   }
-  for (const type of ["group", "clientMetrics"] as const) {
-    const names = (await listConfigResources(client, type).catch(nullIfUnsupported)) ?? [];
-    resources.push(...names.sort().map((name) => ({ type, name })));
-  }
   const all: DynamicSettings[] = [];
   for (const resource of resources) {
     const settings = await settingsOf(client, resource);
     if (Object.keys(settings).length > 0) all.push({ ...resource, settings });
   }
+  for (const each of await groupConfigKind.read(client)) all.push({ type: "group", ...each });
+  for (const each of await subscriptionKind.read(client)) all.push({ type: "clientMetrics", ...each });
   return all;
 }
 
@@ -155,8 +132,8 @@ export async function restoreDynamicSettings(
       alterConfigs(client, resource.type, resource.name, changes).then(
         () => null,
         (failure) =>
-          failure instanceof KafkaError && REJECTIONS.includes(failure.error)
-            ? failure.message
+          isRejected(failure) || (resource.type === "group" && isDenied(failure))
+            ? messageOf(failure)
             : Promise.reject(failure),
       );
     // Together first, because some are valid only with another. Then one by one, so that a bad one costs only itself.

@@ -1,23 +1,16 @@
 /** Topic policies in a backup: their JSON by name, as the cluster stores it. */
+
 import { KafkaError } from "../../../protocol/errors.ts";
 import { isPolicyMessage } from "../../broker/config/policies/violations.ts";
 import type { Client } from "../../client/client.ts";
+import { topicPolicyKind } from "../cluster-state/configs.ts";
+import { compareEntries, isDenied, through } from "../cluster-state/entries.ts";
 import { brokerDefaults, existingFacts, listViolations } from "../topic-policies/facts.ts";
-import {
-  HIDDEN_REASON,
-  isEnforced,
-  NOT_ENFORCED_REASON,
-  parseStored,
-  readPolicies,
-  writePolicies,
-} from "../topic-policies/store.ts";
+import { HIDDEN_REASON, isEnforced, NOT_ENFORCED_REASON, parseStored, readPolicies } from "../topic-policies/store.ts";
 import type { Manifest } from "./archive/format.ts";
 
-const isDenied = (failure: unknown): boolean =>
-  failure instanceof KafkaError && failure.error === "CLUSTER_AUTHORIZATION_FAILED";
-
 export async function backUpPolicies(client: Client, problems: string[]): Promise<Pick<Manifest, "topicPolicies">> {
-  const stored = await readPolicies(client).catch((failure) => {
+  const stored = await topicPolicyKind.read(client).catch((failure) => {
     if (!isDenied(failure)) throw failure;
     problems.push(
       "The topic policies and masking rules are missing: reading them needs DescribeConfigs on the cluster.",
@@ -25,7 +18,7 @@ export async function backUpPolicies(client: Client, problems: string[]): Promis
     return [];
   });
   const topicPolicies: { name: string; text: string }[] = [];
-  for (const [name, text] of stored) {
+  for (const { name, text } of stored) {
     if (text === null) problems.push(`Topic policy ${name} is missing: ${HIDDEN_REASON}.`);
     else topicPolicies.push({ name, text });
   }
@@ -41,10 +34,11 @@ export async function restorePolicies(
   if (topicPolicies.length === 0) return;
   const notRestored = (name: string, reason: string): void =>
     void problems.push(`Topic policy ${name} was not restored: ${reason.replace(/\.$/, "")}.`);
-  const existing = await readPolicies(client);
-  for (const { name, text } of topicPolicies.filter((policy) => !existing.has(policy.name))) {
+  const changes = compareEntries(topicPolicyKind, await topicPolicyKind.read(client), topicPolicies);
+  for (const change of changes.filter(({ own }) => own === undefined)) {
+    const name = change.id;
     try {
-      if (await isEnforced(client)) await writePolicies(client, [[name, text]]);
+      if (await isEnforced(client)) await topicPolicyKind.apply(through(client), [change]);
       else notRestored(name, NOT_ENFORCED_REASON);
     } catch (failure) {
       if (!isDenied(failure) && !(failure instanceof KafkaError && failure.error === "INVALID_CONFIG")) throw failure;

@@ -1,7 +1,7 @@
 /** Topics that a restore was still filling when a backup ran. Such a topic has only the first of its records. */
 import { MIRROR_SETTING, RESTORE_PREFIX } from "../../broker/config/rows/own-topic.ts";
+import { listed } from "../cluster-state/wording.ts";
 import { type Manifest, timeText } from "./archive/format.ts";
-import { listed } from "./wording.ts";
 
 export type UnfinishedTopic = NonNullable<Manifest["beingRestored"]>[number];
 

@@ -124,7 +124,15 @@ class Run {
     const inspector = new Archive(this.#store);
     const manifest = await inspector.firstBackup((await inspector.sequences()).reverse());
     if (manifest === null || manifest.sequence === this.#taken.at(-1)?.manifest.sequence) return;
-    this.#taken.push({ manifest, beganMs, endedMs: world.nowMs, logStarts: this.#source.logStarts() });
+    const facts = { beganMs, endedMs: world.nowMs, logStarts: this.#source.logStarts() };
+    // A run that copies a compacted topic afresh makes two backups.
+    const lastSeen = this.#taken.at(-1)?.manifest.sequence ?? 0;
+    const first = await inspector.firstBackup((await inspector.sequences()).filter((each) => each > lastSeen));
+    if (first !== null && first.sequence < manifest.sequence) {
+      this.#taken.push({ manifest: first, ...facts });
+      count("copied a compacted topic afresh");
+    }
+    this.#taken.push({ manifest, ...facts });
     if (manifest.laterCuts.length > 0) count("a producer got a later cut");
     if (manifest.transactionStarts.length > 0) count("a producer was too fast for every reading");
     if (command.notices.some((each) => each.includes("copied again"))) count("a backup repaired an object");

@@ -111,8 +111,9 @@ async function write(given: Options, context: ToolContext, archive: Archive): Pr
       },
     );
     committed?.(manifest, transfer.sizeBytes);
-    const contents = `${counted(manifest.topics.length, "topic")} and ${counted(manifest.groups.length, "group")}`;
+    const contents = `${counted(manifest.topics.length, "topic")} and ${counted(manifest.groups.length + (manifest.shareGroups?.length ?? 0), "group")}`;
     context.print(`Backed up ${contents} as of ${timeText(manifest.timeMs)}; copied ${bytesText(transfer.sizeBytes)}.`);
+    if (manifest.leftOut?.length) context.print(printable(`Not in this backup: ${manifest.leftOut.join("; ")}.`));
     const secret = manifest.topics.filter(
       ({ name, settings }) => ownerOf(name, new Map(Object.entries(settings))) === "connect",
     );

@@ -2,10 +2,10 @@
 import { resourceText } from "../../../services/backup/dynamic-settings.ts";
 import type { OffsetsReport } from "../../../services/backup/restore/offsets.ts";
 import type { RestoreReport } from "../../../services/backup/restore/restore.ts";
-import { listed } from "../../../services/backup/wording.ts";
 import { bytesText, counted } from "../../../services/balancer/wording.ts";
+import { listed } from "../../../services/cluster-state/wording.ts";
 
-export function planLines({ topics, users, dynamicSettings }: RestoreReport): string[] {
+export function planLines({ topics, users, dynamicSettings, leftBehind }: RestoreReport): string[] {
   const ofTopics = topics.map(({ topic, restoredAs, sizeBytes, partitions }) => {
     const offsets = partitions.reduce((sum, each) => sum + each.endOffset - each.startOffset, 0);
     const name = topic === restoredAs ? topic : `${topic} as ${restoredAs}`;
@@ -15,7 +15,12 @@ export function planLines({ topics, users, dynamicSettings }: RestoreReport): st
     const settings = Object.entries(each.settings).map(([name, value]) => `${name}=${value}`);
     return `Settings of ${resourceText(each)}: ${settings.join(", ")}`;
   });
-  return [...ofTopics, ...ofSettings, ...(users.length === 0 ? [] : [`Users: ${users.join(", ")}`])];
+  return [
+    ...ofTopics,
+    ...ofSettings,
+    ...(users.length === 0 ? [] : [`Users: ${users.join(", ")}`]),
+    ...leftBehind.map((each) => `Not restored: ${each}.`),
+  ];
 }
 
 export function summaryLines(report: RestoreReport, isDryRun: boolean): string[] {

@@ -44,6 +44,8 @@ const partition = v.object({
   copiedOffset: count,
   /** The log had everything that the partition had at this time, or was begun then. */
   caughtUpMs: timeMs,
+  /** When the log was begun. Absent in backups up to 0.7. */
+  begunMs: v.optional(timeMs),
   /** The partition's, when `lastBatch` was last found there. */
   leaderEpoch: integer,
   lastBatch: v.nullable(v.object({ baseOffset: count, lastOffset: count, leaderEpoch: integer, crc: v.number() })),
@@ -153,6 +155,11 @@ export const manifestSchema = v.object({
   isComplete: v.boolean(),
   topics: v.array(topic),
   groups: v.array(group),
+  /** With their start offsets. These three are absent in backups up to 0.7. */
+  shareGroups: v.optional(v.array(group)),
+  groupConfigs: v.optional(v.array(v.omit(dynamicSettings, ["type"]))),
+  /** A phrase for each kind of state that the cluster had, and that the backup was not asked or able to keep. */
+  leftOut: v.optional(v.array(v.string())),
   ...producerCuts.entries,
   /** Of a few topics that are not in the backup. Absent in backups of 0.4, like `losses`. */
   otherTopicIds: v.optional(v.array(v.string())),

@@ -33,7 +33,7 @@ function summaryOf(manifest: Manifest, segments: readonly Segment[]): BackupSumm
     time: timeText(timeMs),
     clusterId,
     topics: topics.length,
-    groups: groups.length,
+    groups: groups.length + (manifest.shareGroups?.length ?? 0),
     sizeBytes,
     problems,
   };

@@ -2,9 +2,10 @@
  * What has vanished from the cluster, so that only earlier backups have it. Each manifest lists these losses for as
  * long as the location has their last good backup, and `--keep` removes that only after a warning.
  */
+
+import { listed } from "../../cluster-state/wording.ts";
 import { PROMOTION_EPOCHS } from "../../mirror/controller.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
-import { listed } from "../wording.ts";
 import type { Archive } from "./archive.ts";
 import { type Loss, type Manifest, type TopicState, timeText } from "./format.ts";
 

@@ -1,7 +1,9 @@
 /** One run of a backup: reads the cluster's state and its end offsets, copies what is new, and commits a manifest. */
+
 import { assert } from "../../../../base/assert.ts";
 import { StoreError } from "../../../../base/object-store.ts";
 import type { SocketClient } from "../../../client/client.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import type { Archive } from "../archive/archive.ts";
 import { partitionsWithDeletedRecords } from "../archive/deleted-records.ts";
 import { checkExclusiveWrites, Draft, removeDeadDrafts } from "../archive/draft.ts";
@@ -9,8 +11,8 @@ import { type Loss, type Manifest, type TopicState, timeText } from "../archive/
 import { carriedOn, lossesOf, newLoss, totalLossText } from "../archive/losses.ts";
 import { BackupError } from "../errors.ts";
 import type { Transfer } from "../transfer.ts";
-import { listed } from "../wording.ts";
 import { type CopyContext, PartitionCopy } from "./partition-copy.ts";
+import { logsToRenew } from "./renewal.ts";
 import { type Damage, noDamage, repairParent } from "./repair.ts";
 import { SegmentBuffer } from "./segment-buffer.ts";
 import { type Extras, readSnapshot, readTopics, type Snapshot, type TopicFilter } from "./snapshot.ts";
@@ -27,7 +29,7 @@ export interface BackupOptions extends TopicFilter, Extras {
   readonly archive: Archive;
   readonly transfer: Transfer;
   readonly checkpointMs?: number;
-  /** That of `--keep`, to warn before it removes the last copy of something. */
+  /** That of `--keep`, to warn before it removes the last copy of something, and to copy compacted topics afresh. */
   readonly keepMs?: number | null;
   /** The cluster is meant to be without the topics that it has lost. */
   readonly acceptsLoss?: boolean;
@@ -42,7 +44,7 @@ export async function backUp(options: BackupOptions): Promise<Manifest> {
   const { client, archive } = options;
   const sequences = await archive.sequences();
   const latest = sequences.at(-1);
-  let parent = latest === undefined ? null : await archive.manifest(latest);
+  const parent = latest === undefined ? null : await archive.manifest(latest);
   const { clusterId, topics } = await readTopics(client, options);
   if (parent !== null && parent.clusterId !== clusterId) {
     throw new BackupError(
@@ -57,7 +59,27 @@ export async function backUp(options: BackupOptions): Promise<Manifest> {
   }
   await checkExclusiveWrites(archive);
   const problems = parent?.isComplete === false ? [...parent.problems] : [];
-  let damage = parent === null ? noDamage : await repairParent(options, parent, problems);
+  const damage = parent === null ? noDamage : await repairParent(options, parent, problems);
+  const backup = await copyRounds(options, { parent, last, damage }, problems);
+  const { keepMs = null } = options;
+  const logIds =
+    keepMs === null || last === null ? noDamage.logIds : await logsToRenew(client, archive, backup, keepMs);
+  if (logIds.size === 0) return backup;
+  // The fresh copies are a second backup, because only the first one can restore the times since the last run.
+  return copyRounds(options, { parent: backup, last: backup, damage: { ...noDamage, logIds } }, problems);
+}
+
+interface Continuation {
+  readonly parent: Manifest | null;
+  /** The last complete backup. */
+  readonly last: Manifest | null;
+  readonly damage: Damage;
+}
+
+/** Resolves with one complete backup. */
+async function copyRounds(options: BackupOptions, from: Continuation, problems: string[]): Promise<Manifest> {
+  const { client, archive } = options;
+  let { parent, last, damage } = from;
   for (let round = 1; ; round++) {
     const snapshot = await readSnapshot(client, options, problems);
     const behindMs = (parent?.timeMs ?? 0) - snapshot.cut.timeMs;
@@ -160,7 +182,7 @@ class Round {
   async #commit(copies: readonly PartitionCopy[][], isComplete: boolean): Promise<Manifest> {
     const { archive, transfer } = this.#options;
     const { cut, problems, draft } = this.#context;
-    const { clusterId, groups, state, otherTopicIds } = this.#snapshot;
+    const { clusterId, groups, shareGroups, state, otherTopicIds } = this.#snapshot;
     const topics = this.#snapshot.topics.flatMap(({ partitionCount: _, ...topic }, n) => {
       const own = copies[n] as PartitionCopy[];
       if (!own.some((copy) => copy.isGone)) return { ...topic, partitions: own.map((copy) => copy.state) };
@@ -183,6 +205,7 @@ class Round {
       topics,
       otherTopicIds,
       groups: isComplete ? groups : [],
+      shareGroups: isComplete ? shareGroups : [],
       ...cut.producers,
       ...state,
       losses,

@@ -1,34 +1,16 @@
 /** Reads what a backup keeps besides records: topic settings, group offsets, ACLs and quotas. */
 
-import { KafkaError } from "../../../../protocol/errors.ts";
-import { describeAcls } from "../../../client/admin/acls.ts";
-import { configSources, describeConfigs } from "../../../client/admin/configs.ts";
-import { committedOffsets, listGroups, nullIfNoGroup } from "../../../client/admin/groups.ts";
-import { committedOffsetsOf } from "../../../client/admin/many-groups.ts";
-import { readQuotas } from "../../../client/admin/quotas.ts";
+import { messageOf } from "../../../../base/message-of.ts";
+import { configSources } from "../../../client/admin/configs.ts";
+import { committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
 import type { Client } from "../../../client/client.ts";
-import type { CommittedOffset } from "../../../client/requests/group-offsets.ts";
+import { readAllAcls } from "../../cluster-state/acls.ts";
+import { isDenied } from "../../cluster-state/entries.ts";
+import { listGroupKeys, readOffsets } from "../../cluster-state/offsets.ts";
+import { quotaKind } from "../../cluster-state/quotas.ts";
+import { INHERITED, INHERITED_IF_TIERED, readTopicConfigs } from "../../cluster-state/topics.ts";
 import type { GroupState, Manifest, TopicState } from "../archive/format.ts";
 import { applicationsAmong } from "../streams-applications.ts";
-import { listFromAllCoordinators } from "./coordinators.ts";
-
-const TOPICS_PER_REQUEST = 200;
-
-/** These decide which records exist, so they are kept also where a topic inherits them from its broker. */
-export const INHERITED = [
-  "cleanup.policy",
-  "retention.ms",
-  "retention.bytes",
-  "delete.retention.ms",
-  "min.compaction.lag.ms",
-  "max.compaction.lag.ms",
-  "max.message.bytes",
-  "message.timestamp.type",
-  "compression.type",
-];
-
-/** The same for a tiered topic, because they decide how much disk it needs. */
-const INHERITED_IF_TIERED = ["local.retention.ms", "local.retention.bytes", "segment.bytes"];
 
 type TopicSettings = Required<Pick<TopicState, "settings" | "defaults">>;
 
@@ -41,18 +23,17 @@ export async function readTopicSettings(
   topics: readonly string[],
 ): Promise<Map<string, TopicSettings>> {
   const all = new Map<string, TopicSettings>();
-  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
-    for (const [topic, entries] of await describeConfigs(client, "topic", topics.slice(at, at + TOPICS_PER_REQUEST))) {
-      const [settings, defaults]: [Record<string, string>, Record<string, string>] = [{}, {}];
-      const isTiered = entries.some(({ name, value }) => name === "remote.storage.enable" && value === "true");
-      const inherited = isTiered ? [...INHERITED, ...INHERITED_IF_TIERED] : INHERITED;
-      for (const { name, value, configSource } of entries) {
-        const source = configSources[configSource];
-        if (value === null || (source !== "DYNAMIC_TOPIC_CONFIG" && !inherited.includes(name))) continue;
-        (source === "DEFAULT_CONFIG" ? defaults : settings)[name] = value;
-      }
-      all.set(topic, { settings, defaults });
+  const isWanted = (name: string): boolean => INHERITED.includes(name) || INHERITED_IF_TIERED.includes(name);
+  for (const [topic, entries] of await readTopicConfigs(client, topics, isWanted)) {
+    const [settings, defaults]: [Record<string, string>, Record<string, string>] = [{}, {}];
+    const isTiered = entries.some(({ name, value }) => name === "remote.storage.enable" && value === "true");
+    const inherited = isTiered ? [...INHERITED, ...INHERITED_IF_TIERED] : INHERITED;
+    for (const { name, value, configSource } of entries) {
+      const source = configSources[configSource];
+      if (value === null || (source !== "DYNAMIC_TOPIC_CONFIG" && !inherited.includes(name))) continue;
+      (source === "DEFAULT_CONFIG" ? defaults : settings)[name] = value;
     }
+    all.set(topic, { settings, defaults });
   }
   return all;
 }
@@ -69,7 +50,7 @@ export async function readGroup(client: Client, groupId: string, topics: Readonl
   return groupStateOf(groupId, (await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [], topics);
 }
 
-function groupStateOf(groupId: string, committed: readonly CommittedOffset[], topics: ReadonlySet<string>): GroupState {
+function groupStateOf(groupId: string, committed: GroupState["offsets"], topics: ReadonlySet<string>): GroupState {
   const offsets = committed
     .filter(({ topic }) => topics.has(topic))
     .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
@@ -77,14 +58,28 @@ function groupStateOf(groupId: string, committed: readonly CommittedOffset[], to
 }
 
 /** Those with offsets in the topics, and Streams applications, whose first commit may come before the cut. */
-export async function readGroups(client: Client, topics: ReadonlySet<string>): Promise<GroupState[]> {
-  const all = await listFromAllCoordinators(client, "__consumer_offsets", () => listGroups(client));
-  const ids = all.filter(({ protocolType }) => protocolType !== "share").map(({ groupId }) => groupId);
-  const applications = applicationsAmong(ids, topics);
-  const groups = [...(await committedOffsetsOf(client, ids))]
-    .map(([groupId, offsets]) => groupStateOf(groupId, offsets, topics))
-    .filter(({ groupId, offsets }) => offsets.length > 0 || applications.has(groupId));
-  return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+export async function readGroups(
+  client: Client,
+  topics: ReadonlySet<string>,
+  problems: string[],
+): Promise<Required<Pick<Manifest, "groups" | "shareGroups">>> {
+  const keys = await listGroupKeys(client);
+  const [shared, others] = [keys.filter(({ isShare }) => isShare), keys.filter(({ isShare }) => !isShare)];
+  const applications = applicationsAmong(
+    others.map(({ groupId }) => groupId),
+    topics,
+  );
+  const reportMissing = (groupId: string, cause: unknown): void =>
+    void problems.push(`The offsets of share group ${groupId} are missing: ${messageOf(cause)}`);
+  const kept = (groups: readonly GroupState[]): GroupState[] =>
+    groups
+      .map(({ groupId, offsets }) => groupStateOf(groupId, offsets, topics))
+      .filter(({ groupId, offsets }) => offsets.length > 0 || applications.has(groupId))
+      .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return {
+    shareGroups: kept(await readOffsets(client, shared, { onFailure: reportMissing, isForCopy: true })),
+    groups: kept(await readOffsets(client, others)),
+  };
 }
 
 /** A principal that may read only topics and groups still gets a backup of those. */
@@ -92,14 +87,12 @@ export async function readAccess(client: Client, problems: string[]): Promise<Pi
   const noneIfDenied =
     (what: string, operation: string) =>
     (failure: unknown): [] => {
-      const error = failure instanceof KafkaError ? failure.error : null;
-      if (error === "CLUSTER_AUTHORIZATION_FAILED")
-        problems.push(`The ${what} are missing: reading them needs ${operation} on the cluster.`);
-      else if (error !== "SECURITY_DISABLED") throw failure;
+      if (!isDenied(failure)) throw failure;
+      problems.push(`The ${what} are missing: reading them needs ${operation} on the cluster.`);
       return [];
     };
   return {
-    acls: await describeAcls(client, null).catch(noneIfDenied("ACLs", "Describe")),
-    quotas: await readQuotas(client).catch(noneIfDenied("quotas", "DescribeConfigs")),
+    acls: (await readAllAcls(client).catch(noneIfDenied("ACLs", "Describe"))) ?? [],
+    quotas: await quotaKind.read(client).catch(noneIfDenied("quotas", "DescribeConfigs")),
   };
 }

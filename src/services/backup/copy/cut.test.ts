@@ -1,7 +1,7 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import * as leaders from "../../../client/admin/leaders.ts";
+import * as coordinators from "../../cluster-state/coordinators.ts";
 import { BackupError } from "../errors.ts";
-import * as coordinators from "./coordinators.ts";
 import { readCut } from "./cut.ts";
 
 afterEach(() => mock.restore());

@@ -38,12 +38,12 @@ import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/lead
 import type { ListedTransaction } from "../../../client/admin/transactions.ts";
 import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
+import { describeTransactions, listAllTransactions } from "../../cluster-state/coordinators.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import type { GroupState, ProducerCuts, TransactionStart } from "../archive/format.ts";
 import { BackupError } from "../errors.ts";
 import { belongsTo } from "../streams-applications.ts";
-import { listed } from "../wording.ts";
 import { readGroup } from "./cluster-state.ts";
-import { describeTransactions, listAllTransactions } from "./coordinators.ts";
 
 /** A producer that is unsettled after this many readings is cut before one of its ongoing transactions instead. */
 const READINGS_MAX = 20;

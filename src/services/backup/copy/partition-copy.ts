@@ -277,6 +277,7 @@ export class PartitionCopy {
       endOffset: startOffset,
       copiedOffset: startOffset,
       caughtUpMs: this.#context.cut.timeMs,
+      begunMs: this.#context.cut.timeMs,
       leaderEpoch: this.#leader.leaderEpoch,
       lastBatch: null,
       highestEpoch: -1,

@@ -1,5 +1,6 @@
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import * as transactions from "../../../client/admin/transactions.ts";
+import { groupConfigKind } from "../../cluster-state/configs.ts";
 import * as masks from "../masking-rules.ts";
 import * as policies from "../topic-policies.ts";
 import * as state from "./cluster-state.ts";
@@ -25,7 +26,8 @@ test("groups are read after acknowledged commits have their markers, and end off
   spyOn(state, "readAccess").mockResolvedValue({});
   spyOn(policies, "backUpPolicies").mockResolvedValue({});
   spyOn(masks, "backUpMaskingRules").mockResolvedValue({});
-  spyOn(state, "readGroups").mockImplementation(noting("groups", []));
+  spyOn(state, "readGroups").mockImplementation(noting("groups", { groups: [], shareGroups: [] }));
+  spyOn(groupConfigKind, "read").mockResolvedValue([]);
   spyOn(cut, "readCut").mockImplementation(noting("end offsets", {}));
   const client = {
     ports: { clock: { ticksMs: () => 0 } },

@@ -1,9 +1,17 @@
 /** Reads everything that a backup is of, in the order that keeps it consistent: groups, and then end offsets. */
+
 import type { MetadataResponseTopic } from "../../../../protocol/generated/metadata.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { TopicMetadata } from "../../../client/topic-metadata.ts";
 import type { Pattern } from "../../../common/regex/patterns.ts";
+import { groupConfigKind } from "../../cluster-state/configs.ts";
+import { awaitAcknowledgedCommits } from "../../cluster-state/coordinators.ts";
+import { isDenied, isRejected } from "../../cluster-state/entries.ts";
+import { inventoryOf } from "../../cluster-state/inventory.ts";
+import { KIND_NAMES, stateKinds } from "../../cluster-state/kinds.ts";
+import { userKind } from "../../cluster-state/users.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Manifest, TopicState } from "../archive/format.ts";
 import { readDynamicSettings } from "../dynamic-settings.ts";
@@ -11,10 +19,8 @@ import { backUpMaskingRules } from "../masking-rules.ts";
 import { applicationsAmong } from "../streams-applications.ts";
 import { backUpPolicies } from "../topic-policies.ts";
 import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
-import { readUsers, readUsersWithKeys } from "../users.ts";
-import { listed } from "../wording.ts";
+import { readUsersWithKeys } from "../users.ts";
 import { readAccess, readGroups, readTopicSettings } from "./cluster-state.ts";
-import { awaitAcknowledgedCommits } from "./coordinators.ts";
 import { type Cut, readCut } from "./cut.ts";
 
 /** How often the snapshot is read again because topics or partitions were created or deleted meanwhile. */
@@ -34,7 +40,10 @@ export interface Extras {
   readonly hasDynamicSettings?: boolean;
 }
 
-type ClusterState = Pick<Manifest, "acls" | "quotas" | "topicPolicies" | "users" | "dynamicSettings" | "beingRestored">;
+type ClusterState = Pick<
+  Manifest,
+  "acls" | "quotas" | "topicPolicies" | "users" | "dynamicSettings" | "beingRestored" | "groupConfigs" | "leftOut"
+>;
 
 interface TopicShape extends Pick<TopicState, "name" | "topicId" | "replicationFactor"> {
   readonly partitionCount: number;
@@ -49,7 +58,7 @@ interface ClusterTopics {
   readonly otherTopicIds: string[];
 }
 
-export interface Snapshot extends ClusterTopics, Pick<Manifest, "groups"> {
+export interface Snapshot extends ClusterTopics, Pick<Manifest, "groups" | "shareGroups"> {
   readonly state: ClusterState;
   readonly topics: readonly (TopicShape & Pick<TopicState, "settings" | "defaults">)[];
   readonly metadata: TopicMetadata;
@@ -94,8 +103,18 @@ function changedTopics(before: ClusterTopics, after: ClusterTopics): string[] {
 }
 
 async function readExtras(client: Client, { users, hasDynamicSettings }: Extras, problems: string[]) {
+  // Earlier releases needed no DescribeConfigs on groups, so its lack is only named.
+  const groupConfigs = await groupConfigKind
+    .read(client)
+    .catch((failure) => (isDenied(failure) || isRejected(failure) ? null : Promise.reject(failure)));
+  const isAsked = { always: true, never: false, users: Boolean(users), "broker-settings": hasDynamicSettings };
+  const others = KIND_NAMES.filter(
+    (kind) => !isAsked[stateKinds[kind].backup] || (kind === "groupConfig" && !groupConfigs),
+  );
   return {
-    ...(users && { users: await (users === "credentials" ? readUsersWithKeys(client) : readUsers(client)) }),
+    groupConfigs: groupConfigs ?? [],
+    leftOut: await inventoryOf(client, others, "counts"),
+    ...(users && { users: await (users === "credentials" ? readUsersWithKeys(client) : userKind.read(client)) }),
     ...(hasDynamicSettings && { dynamicSettings: await readDynamicSettings(client, problems) }),
   };
 }
@@ -120,7 +139,7 @@ async function readOnce(client: Client, found: ClusterTopics, extras: Extras, pr
   };
   await awaitAcknowledgedCommits(client);
   // Before the end offsets, so that no group is ahead of the records, or of the output that it committed with them.
-  const earlier = await readGroups(client, new Set(names));
+  const { groups: earlier, shareGroups } = await readGroups(client, new Set(names), problems);
   const metadata = new TopicMetadata(client, false);
   await client.retry(() => metadata.refresh(names));
   const partitions = topics.flatMap(({ name, partitionCount }) =>
@@ -129,7 +148,7 @@ async function readOnce(client: Client, found: ClusterTopics, extras: Extras, pr
   const groupIds = earlier.map(({ groupId }) => groupId);
   const cut = await readCut(client, partitions, applicationsAmong(groupIds, names));
   const groups = earlier.map((group) => cut.applications.get(group.groupId) ?? group);
-  return { ...found, state, topics, groups, metadata, cut };
+  return { ...found, state, topics, groups, shareGroups, metadata, cut };
 }
 
 /** A transaction below the cut may have written to a partition that is newer than the list of topics. */

@@ -1,16 +1,16 @@
 /** Sets groups back to the offsets that a backup has for them, in topics that exist. No topic is changed. */
 
 import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
-import { committedOffsetsOf } from "../../../client/admin/many-groups.ts";
 import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
+import { type GroupEntry, readOffsets } from "../../cluster-state/offsets.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import { PROMOTION_EPOCHS } from "../../mirror/controller.ts";
 import type { Archive } from "../archive/archive.ts";
-import { type GroupState, type Manifest, timeText } from "../archive/format.ts";
+import { type Manifest, timeText } from "../archive/format.ts";
 import { BackupError } from "../errors.ts";
 import type { Transfer } from "../transfer.ts";
-import { listed } from "../wording.ts";
-import { restoreGroups } from "./cluster-state.ts";
+import { groupsIn, restoreGroups } from "./cluster-state.ts";
 import { findPoint } from "./plan.ts";
 import { isWanted, type Wanted } from "./selection.ts";
 
@@ -45,12 +45,12 @@ export interface OffsetsReport {
 }
 
 /** With the topics under their names in the cluster. */
-function wantedGroups({ groups }: Manifest, options: OffsetsOptions): GroupState[] {
-  return groups.flatMap(({ groupId, offsets: all }) => {
+function wantedGroups(backup: Manifest, options: OffsetsOptions): GroupEntry[] {
+  return groupsIn(backup).flatMap(({ groupId, isShare, offsets: all }) => {
     const offsets = all
       .filter(({ topic }) => isWanted(topic, options))
       .map((each) => ({ ...each, topic: options.renames.get(each.topic) ?? each.topic }));
-    return offsets.length > 0 && (options.groupIds?.includes(groupId) ?? true) ? { groupId, offsets } : [];
+    return offsets.length > 0 && (options.groupIds?.includes(groupId) ?? true) ? { groupId, isShare, offsets } : [];
   });
 }
 
@@ -78,9 +78,9 @@ async function findBackup(options: OffsetsOptions): Promise<Manifest> {
 async function fitting(
   { client, transfer, renames }: OffsetsOptions,
   backup: Manifest,
-  groups: readonly GroupState[],
+  groups: readonly GroupEntry[],
   problems: string[],
-): Promise<GroupState[]> {
+): Promise<GroupEntry[]> {
   const live = new Map((await client.retry(() => client.metadata(null))).topics.map((topic) => [topic.name, topic]));
   const all = groups.flatMap(({ offsets }) => offsets);
   for (const { name, topicId } of backup.topics) {
@@ -99,7 +99,7 @@ async function fitting(
       client.retry(async () => allOffsets(await listOffsets(client, partitions, time))),
     ),
   );
-  return groups.flatMap(({ groupId, offsets: wanted }) => {
+  return groups.flatMap(({ groupId, isShare, offsets: wanted }) => {
     const offsets = wanted.flatMap((each) => {
       const name = partitionName(each);
       const [start, end] = [starts?.get(name), ends?.get(name)];
@@ -114,7 +114,7 @@ async function fitting(
       }
       return [];
     });
-    return offsets.length > 0 ? { groupId, offsets } : [];
+    return offsets.length > 0 ? { groupId, isShare, offsets } : [];
   });
 }
 
@@ -125,10 +125,7 @@ export async function restoreOffsets(options: OffsetsOptions): Promise<OffsetsRe
   const problems: string[] = [];
   const groups = await fitting(options, backup, wantedGroups(backup, options), problems);
   const committed = new Map<string, Map<string, number>>();
-  for (const [groupId, offsets] of await committedOffsetsOf(
-    client,
-    groups.map((group) => group.groupId),
-  )) {
+  for (const { groupId, offsets } of await readOffsets(client, groups)) {
     committed.set(groupId, new Map(offsets.map((each) => [partitionName(each), each.offset])));
   }
   const reportOf = (skipped: ReadonlySet<string>): OffsetsReport => {

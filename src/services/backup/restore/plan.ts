@@ -74,22 +74,54 @@ export function topicsAt({ before, after }: RestorePoint): TopicState[] {
   return [...new Map([...(after?.topics ?? []), ...(before?.topics ?? [])].map((each) => [each.name, each])).values()];
 }
 
-/** The offset of the first batch from `plan.endOffset` on that has a later timestamp, at most `limit`. */
-async function endAt(reader: SegmentReader, plan: PartitionPlan, limit: number, timeMs: number): Promise<number> {
+/** The timestamps of concurrent producers are out of order by about this much. */
+const DISORDER_MS = 1_000;
+
+/**
+ * Sets `plan.endOffset` to the first batch from there on that has a later timestamp, at most to `limit`. Resolves with
+ * a problem if that cuts off clearly earlier records, as one record from a producer with a wrong clock does.
+ */
+async function endAt(
+  reader: SegmentReader,
+  plan: PartitionPlan,
+  limit: number,
+  timeMs: number,
+): Promise<string | null> {
+  const from = plan.endOffset;
+  let laterMs: number | null = null;
+  const isEarlier = (ms: number): boolean => ms <= Math.min(timeMs, (laterMs ?? -Infinity) - DISORDER_MS);
+  let lastEarlier = -1;
+  plan.endOffset = limit;
   for (const segment of plan.segments) {
-    if (segment.endOffset <= plan.endOffset || segment.fromOffset >= limit || segment.maxTimestamp <= timeMs) continue;
+    if (segment.endOffset <= from || segment.fromOffset >= limit || lastEarlier >= 0) continue;
+    if (laterMs === null ? segment.maxTimestamp <= timeMs : !isEarlier(segment.minTimestamp ?? Infinity)) continue;
     const bytes = await reader.read(plan, segment);
     let next = segment.fromOffset;
-    let at = 0;
-    for (; at < bytes.length; at += batch.sizeBytes(bytes, at)) {
-      if (lastOffsetOf(bytes, at) >= plan.endOffset && maxTimestampOf(bytes, at) > timeMs) break;
+    for (let at = 0; at < bytes.length && next < limit; at += batch.sizeBytes(bytes, at)) {
+      if (laterMs === null && lastOffsetOf(bytes, at) >= from && maxTimestampOf(bytes, at) > timeMs) {
+        laterMs = maxTimestampOf(bytes, at);
+        plan.endOffset = Math.max(from, next);
+        // A marker has the broker's time, so what follows it was written later, whatever its timestamps say.
+        if (earliestTimestampOf(bytes, at) < 0) {
+          free(bytes);
+          return null;
+        }
+      }
       next = lastOffsetOf(bytes, at) + 1;
+      const earliestMs = earliestTimestampOf(bytes, at);
+      if (earliestMs >= 0 && isEarlier(earliestMs)) lastEarlier = next - 1;
     }
-    const isFound = at < bytes.length;
     free(bytes);
-    if (isFound) return Math.min(limit, Math.max(plan.endOffset, next));
   }
-  return limit;
+  if (laterMs === null || lastEarlier < 0) return null;
+  const seconds = Math.ceil((laterMs - timeMs) / 1_000);
+  return `${plan.name} ends at offset ${plan.endOffset}, where a record is stamped ${seconds} s after --until. Records from before --until follow it, at least up to offset ${lastEarlier}. To restore those too, give the time of the next backup.`;
+}
+
+/** As far as the header shows it; -1 for a marker. */
+function earliestTimestampOf(bytes: Uint8Array, at: number): number {
+  if (batch.magic(bytes, at) < 2 || batch.isLogAppendTime(bytes, at)) return maxTimestampOf(bytes, at);
+  return batch.isControl(bytes, at) ? -1 : Math.min(batch.baseTimestamp(bytes, at), maxTimestampOf(bytes, at));
 }
 
 export interface Plan {
@@ -162,7 +194,8 @@ export async function planRestore(
   const reader = new SegmentReader(archive);
   problems.push(...(await reader.skip(skipped, partitions)));
   await transfer.each([...limits], DOWNLOADS, async ([plan, limit]) => {
-    plan.endOffset = await endAt(reader, plan, limit, timeMs);
+    const problem = await endAt(reader, plan, limit, timeMs);
+    if (problem !== null) problems.push(problem);
   });
   problems.push(...(await endTransactions(reader, transfer, partitions, point)));
   return { topics: all, problems, reader };

@@ -2,22 +2,25 @@
  * One run of a restore. Its topics stay read-only until all of them have all their records and the groups have their
  * offsets. Every step may be repeated, so the same command continues a run that was interrupted.
  */
+
 import { alterConfigs } from "../../../client/admin/configs.ts";
 import type { SocketClient } from "../../../client/client.ts";
+import type { GroupEntry } from "../../cluster-state/offsets.ts";
 import { sharedTopicDefaults } from "../../topic-policies/facts.ts";
 import type { Archive } from "../archive/archive.ts";
-import { type DynamicSettings, type GroupState, type Manifest, timeText } from "../archive/format.ts";
+import { type DynamicSettings, type Manifest, timeText } from "../archive/format.ts";
 import { lossText } from "../archive/losses.ts";
 import { restoreDynamicSettings, unchangedDefaults } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
-import { restoreMaskingRules } from "../masking-rules.ts";
+import { restoredMaskWarnings, restoreMaskingRules } from "../masking-rules.ts";
 import { applicationsToReset } from "../streams-applications.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 import { wholeBackupText } from "../unfinished.ts";
 import { restoreUsers } from "../users.ts";
-import { restoreAccess, restoredGroups, restoreGroups, withoutCommitted } from "./cluster-state.ts";
+import { groupsIn, restoreAccess, restoredGroups, restoreGroups, withoutCommitted } from "./cluster-state.ts";
 import { type ExtrasPlan, planExtras } from "./extras.ts";
+import { leftBehind } from "./left-behind.ts";
 import { type RestoreContext, restorePartition, segmentsToRestore } from "./partition-restore.ts";
 import { type PartitionPlan, planRestore, type RestorePoint, type TopicPlan } from "./plan.ts";
 import { type Stage, select, type Wanted } from "./selection.ts";
@@ -62,6 +65,8 @@ export interface RestoreReport {
   /** Of these two, those that the cluster did not have yet. */
   readonly users: readonly string[];
   readonly dynamicSettings: readonly DynamicSettings[];
+  /** The state that the options, or the cluster's own entries, leave out. It is no problem. */
+  readonly leftBehind: readonly string[];
   /** What was not restored. */
   readonly problems: readonly string[];
 }
@@ -102,7 +107,7 @@ function checkTime(
   if (partitions.some(({ startOffset }) => startOffset > 0)) {
     notice(`${time} is before the first backup, of ${firstTime}. Records that were deleted in between are missing.`);
   }
-  if (first.groups.length > 0) problems.push(`No group offsets are restored: the first backup is of ${firstTime}.`);
+  if (groupsIn(first).length > 0) problems.push(`No group offsets are restored: the first backup is of ${firstTime}.`);
 }
 
 /** A restore of the last backup says which topics only earlier ones have. */
@@ -166,14 +171,8 @@ async function checkRetention(
 export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const { client, archive, transfer } = options;
   const { notice } = transfer.events;
-  const {
-    point,
-    owner,
-    topics: selected,
-    hasOtherRegistry,
-    hasOtherTopics,
-    lacking,
-  } = await select(client, archive, options);
+  const { point, owner, topics: selected, ...others } = await select(client, archive, options);
+  const { hasOtherRegistry, hasOtherTopics, lacking } = others;
   const backup = (point.before ?? point.after) as Manifest;
   const target = new Target(client);
   const { hasTiering } = await target.probe();
@@ -196,12 +195,19 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const unreleased = topics.filter(({ stage }) => stage !== "released");
   const context = { reader, target, transfer, owner };
   if (options.isDryRun) await checkRetention(context, unreleased, options);
-  const planned = reportOf(point, topics, extras, problems);
+  const copies = topics.map((topic) => [topic.name, topic.target] as const);
+  for (const each of await restoredMaskWarnings(client, backup, copies, options.topics === null)) notice(each);
+  const planned = {
+    ...reportOf(point, topics, extras, problems),
+    leftBehind: await leftBehind(client, point, options),
+  };
   await options.onPlan?.(planned);
   if (options.isDryRun) return planned;
 
   // Before the topics, which may need a default such as message.max.bytes.
   const dynamicSettings = await restoreDynamicSettings(client, extras.dynamicSettings, problems);
+  // Before the records, which can be read as they arrive.
+  if (options.topics === null) await restoreMaskingRules(client, backup, problems);
   await copy(
     context,
     unreleased.filter(({ stage }) => stage !== "stopped"),
@@ -210,7 +216,6 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const released = new Set(topics.flatMap(({ stage, target: name }) => (stage === "released" ? name : [])));
   const groups = await withoutCommitted(client, groupsOf(point, topics), released);
   const skippedGroups = await restoreGroups(client, transfer, groups, problems);
-  if (options.topics === null) await restoreMaskingRules(client, backup, problems);
   if (options.topics === null) await restoreAccess(client, backup, problems);
   // After the ACLs, so that no user can ever do more than in the backup.
   await restoreUsers(client, extras.users);
@@ -220,14 +225,14 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   if (options.topics === null) await restorePolicies(client, backup, problems);
   await release(context, unreleased);
   for (const each of await violationsAmong(client, new Set(topics.map((topic) => topic.target)))) notice(each);
-  return reportOf(point, topics, { ...extras, dynamicSettings }, problems, skippedGroups);
+  return { ...planned, ...reportOf(point, topics, { ...extras, dynamicSettings }, problems, skippedGroups) };
 }
 
-function groupsOf({ before }: RestorePoint, topics: readonly TopicWork[]): GroupState[] {
+function groupsOf({ before }: RestorePoint, topics: readonly TopicWork[]): GroupEntry[] {
   const ends = partitionsOf(topics).map(
     ([{ name, target: topic }, { partition, endOffset }]) => [`${name}-${partition}`, { topic, endOffset }] as const,
   );
-  return restoredGroups(before?.groups ?? [], new Map(ends));
+  return restoredGroups(groupsIn(before), new Map(ends));
 }
 
 function reportOf(
@@ -236,7 +241,7 @@ function reportOf(
   { users, dynamicSettings }: ExtrasPlan,
   problems: readonly string[],
   skippedGroups: ReadonlySet<string> = new Set(),
-): RestoreReport {
+): Omit<RestoreReport, "leftBehind"> {
   return {
     time: timeText(point.timeMs),
     groupsTime: point.before === null ? null : timeText(point.before.timeMs),

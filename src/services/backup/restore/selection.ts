@@ -5,6 +5,7 @@ import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Pattern } from "../../../common/regex/patterns.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Archive } from "../archive/archive.ts";
 import { type Manifest, timeText } from "../archive/format.ts";
@@ -12,7 +13,6 @@ import { lossesOf, totalLossText } from "../archive/losses.ts";
 import { readSettings } from "../copy/cluster-state.ts";
 import { BackupError } from "../errors.ts";
 import { restoredTimeMs, type UnfinishedTopic, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
-import { listed } from "../wording.ts";
 import { findPoint, type RestorePoint, topicsAt } from "./plan.ts";
 
 export interface Wanted {

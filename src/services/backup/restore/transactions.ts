@@ -7,9 +7,9 @@
  * around the end, `producerEnd` decides for each producer, and `endTransactions` applies that to the partitions.
  */
 import { assert } from "../../../../base/assert.ts";
+import { listed } from "../../cluster-state/wording.ts";
 import { type Manifest, type Segment, timeText } from "../archive/format.ts";
 import { DOWNLOADS, type Transfer } from "../transfer.ts";
-import { listed } from "../wording.ts";
 import { scanParts } from "./markers.ts";
 import type { PartitionPlan, RestorePoint } from "./plan.ts";
 import { firstReadingOf, type ProducerCut, producerCuts } from "./producer-cuts.ts";

@@ -1,10 +1,10 @@
 /** Reads the state of transactions from their coordinators, and lists what coordinators have without missing one. */
-import { code, KafkaError } from "../../../../protocol/errors.ts";
-import { DescribeTransactions, type TransactionState } from "../../../../protocol/generated/describe-transactions.ts";
-import { type ListedTransaction, listTransactions } from "../../../client/admin/transactions.ts";
-import type { Client } from "../../../client/client.ts";
-import { nullIfUnsupported } from "../../../client/errors.ts";
-import { offsetTimes, sendListOffsets } from "../../../client/requests/list-offsets.ts";
+import { code, KafkaError } from "../../../protocol/errors.ts";
+import { DescribeTransactions, type TransactionState } from "../../../protocol/generated/describe-transactions.ts";
+import { type ListedTransaction, listTransactions } from "../../client/admin/transactions.ts";
+import type { Client } from "../../client/client.ts";
+import { nullIfUnsupported } from "../../client/errors.ts";
+import { offsetTimes, sendListOffsets } from "../../client/requests/list-offsets.ts";
 
 const IDS_PER_REQUEST = 1_000;
 
@@ -15,7 +15,7 @@ const IDS_PER_REQUEST = 1_000;
  */
 export function listFromAllCoordinators<Result>(
   client: Client,
-  stateTopic: "__consumer_offsets" | "__transaction_state",
+  stateTopic: "__consumer_offsets" | "__transaction_state" | "__share_group_state",
   list: () => Promise<Result>,
 ): Promise<Result> {
   return client.retry(async () => {

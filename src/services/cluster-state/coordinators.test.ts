@@ -1,8 +1,8 @@
 /** Reading the coordinators, against a client that gives prepared responses. */
 import { expect, test } from "bun:test";
-import { code, type ErrorName } from "../../../../protocol/errors.ts";
-import type { ListedTransaction } from "../../../client/admin/transactions.ts";
-import type { Client } from "../../../client/client.ts";
+import { code, type ErrorName } from "../../../protocol/errors.ts";
+import type { ListedTransaction } from "../../client/admin/transactions.ts";
+import type { Client } from "../../client/client.ts";
 import { describeTransactions, listFromAllCoordinators } from "./coordinators.ts";
 
 /** One attempt at a list. `errors` are those of the leader's responses, in order. */
