@@ -1,6 +1,8 @@
 /** A mirror's life in the console, in a real browser. */
-import { afterAll, test } from "bun:test";
+
+import { afterAll, expect, test } from "bun:test";
 import { isLong, LONG_ONLY } from "../../base/testing/long.ts";
+import { Writer } from "../../src/sim/mirror/writer.ts";
 import { startCluster, until } from "../../tests/http/support.ts";
 import {
   button,
@@ -19,7 +21,7 @@ import { available } from "../lib/place.ts";
 afterAll(closeBrowser);
 
 test.skipIf(!isLong || !available("chromium", chromiumPath !== null))(
-  `creates, truncates, promotes and deletes ${LONG_ONLY}`,
+  `creates, truncates, cancels a switch, promotes and deletes ${LONG_ONLY}`,
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const source = cleanup.adopt(await startCluster(1, {}, [], "SourceClusterAAAAAAAAA"), (each) => each.stop());
@@ -53,6 +55,16 @@ test.skipIf(!isLong || !available("chromium", chromiumPath !== null))(
       await field(page, "Remove these records from this cluster").check();
       await submit(page, "Truncate and resume");
       await sees(rows(page, "orders"), "Copying");
+
+      const open = await new Writer(await source.client(), "billing").init();
+      await open.send("orders", 0, [["key", "value"]]);
+      const properties = { "bootstrap.servers": `127.0.0.1:${target.nodes[0].listeners.broker[0].port}` };
+      const switched = target.http[0]("POST /mirrors/dr/switch", { reverse: { properties } });
+      await sees(page, "The source is still writable");
+      await button(page, "Cancel switch").click();
+      await submit(page, "Stop the switch");
+      expect((await switched).status).toBe(409);
+      await open.end(true);
 
       await button(page, "Promote").click();
       await button(dialog(page), "Promote").click();

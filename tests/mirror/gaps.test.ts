@@ -1,7 +1,8 @@
 /** A source whose log start moves, and copies that begin late. */
+
 import { expect } from "bun:test";
 import { Writer } from "../../src/sim/mirror/writer.ts";
-import { commit, offsetsOf, purge, scenario, servicesOf, switchTo, values, write } from "./scenario.ts";
+import { commit, failure, offsetsOf, purge, scenario, servicesOf, switchTo, values, write } from "./scenario.ts";
 
 scenario("records that the source deletes during an outage are a gap in one partition", [1, 3], async (sites) => {
   const { a, b, create, same, separate, world, topicOf, restart, until } = sites;
@@ -113,6 +114,9 @@ for (const start of ["latest", "a time", "a time in the future"]) {
     for (const topic of ["table", "t-later"]) await same(topic);
     const copied = start === "a time" ? ["2", "3"] : ["3"];
     expect([values(b), (await topicOf(b, "t")).missedRecords]).toEqual([copied, 0]);
+    expect(await failure(switchTo(b))).toMatch(/would skip records.*: g \(offsets 1 to [12] of t-0\)/);
+    expect([a.leader("t", 0).rules.mirror, await offsetsOf(a, "g")]).toEqual([null, [1]]);
+    await commit(a, "g", Number(copied[0]));
     await switchTo(b);
     expect(await offsetsOf(b, "g")).toEqual([Number(copied[0])]);
     await write(b, ["4"]);

@@ -85,3 +85,19 @@ export const servicesOf = (site, index = 0) => site.nodes[index].current.broker.
 export const purge = (site, offset, topic = "t") => deleteRecords(site.client, [{ topic, partition: 0, offset }]);
 export const switchTo = (site, more = {}) =>
   site.mirror({ action: "switch", name: "m", reverse: site.asSource, ...more });
+
+/** Runs `work` when the site gets its next command of that action, and then the command. */
+export function beforeCommand(site, action, work) {
+  let isDone = false;
+  for (const index of site.nodes.keys()) {
+    const { mirrors } = servicesOf(site, index);
+    const { command } = mirrors;
+    mirrors.command = async (given) => {
+      if (given.action === action && !isDone) {
+        isDone = true;
+        await work(given);
+      }
+      return command(given);
+    };
+  }
+}

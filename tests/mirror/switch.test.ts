@@ -1,14 +1,25 @@
 /** A planned switch, and what follows besides records. */
+
 import { expect } from "bun:test";
 import { KafkaError } from "../../protocol/errors.ts";
 import { AlterClientQuotas } from "../../protocol/generated/alter-client-quotas.ts";
 import { AlterUserScramCredentials } from "../../protocol/generated/alter-user-scram-credentials.ts";
 import { DeleteTopics } from "../../protocol/generated/delete-topics.ts";
-import { ShareGroupHeartbeat } from "../../protocol/generated/share-group-heartbeat.ts";
 import { createAcls, deleteAcls, describeAcls } from "../../src/client/admin/acls.ts";
 import { readQuotas } from "../../src/client/admin/quotas.ts";
 import { Writer } from "../../src/sim/mirror/writer.ts";
-import { commit, failure, offsetsOf, purge, scenario, servicesOf, switchTo, values, write } from "./scenario.ts";
+import {
+  beforeCommand,
+  commit,
+  failure,
+  offsetsOf,
+  purge,
+  scenario,
+  servicesOf,
+  switchTo,
+  values,
+  write,
+} from "./scenario.ts";
 
 scenario(
   "a switch lets an open transaction commit, rejects a forgotten producer, and can be reversed",
@@ -18,7 +29,7 @@ scenario(
     await a.createTopic("t", 1);
     const forgotten = await write(a, ["0"]);
     const open = await new Writer(a.client, "x").init();
-    await open.send("t", 0, [["k", "committed late"]]);
+    beforeCommand(a, "demote", () => open.send("t", 0, [["k", "committed late"]]));
     await create();
     const switched = switchTo(b);
     await until("the primary is read-only", () => a.leader("t", 0).rules.mirror !== null);
@@ -82,7 +93,8 @@ scenario(
       /refused/,
     );
     const open = await new Writer(a.client, "x").init();
-    await open.send("t", 0, [["k", "0"]]);
+    beforeCommand(a, "demote", () => open.send("t", 0, [["k", "0"]]));
+    beforeCommand(a, "undemote", () => Promise.reject(new KafkaError("REQUEST_TIMED_OUT")));
     expect(await failure(switchTo(b, { timeoutMs: 5_000, source: a.asSource }))).toMatch(
       /In t a transaction is still open.*delete m --force/,
     );
@@ -161,17 +173,6 @@ scenario("a switch that is given up while it runs promotes nothing", [1, 1], asy
   expect(await switched).toMatch(/has made t writable again. Nothing was promoted/);
   await write(a, ["0"]);
   await until("the mirror goes on", () => String(values(b)) === "0");
-});
-
-scenario("a switch names the share groups, whose state it does not copy", [1, 1], async ({ a, b, create, until }) => {
-  await a.createTopic("t", 1);
-  const join = { groupId: "jobs", memberId: "m", memberEpoch: 0, rackId: null, subscribedTopicNames: ["t"] };
-  await until("the group exists", async () => {
-    const coordinator = await a.client.coordinator("group", "jobs");
-    return (await a.client.send(coordinator, ShareGroupHeartbeat, join)).errorCode === 0;
-  });
-  await create();
-  expect((await switchTo(b)).warnings).toEqual([expect.stringMatching(/share groups is not copied: jobs/)]);
 });
 
 scenario("a switch says what to do with a source that cannot switch", [1, 1], async ({ a, b, create }) => {

@@ -1,12 +1,15 @@
 /** The dialogs that create, change, pause and promote a mirror. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MirrorBody } from "../../../src/services/http/mirror-types.ts";
 import { plainValue } from "../../../src/services/http/setting-units.ts";
+import { differenceStates } from "../../../src/services/mirror/switch-text.ts";
 import type {
   MirrorDescription,
   PromotedTopic,
   Promotion,
+  StateDifference,
   TopicDescription,
 } from "../../../src/services/mirror/types.ts";
 import { API, request } from "../../lib/api.ts";
@@ -46,22 +49,57 @@ function Check({
   );
 }
 
+const DIFFERENCES_SHOWN = 50;
+
+function Differences({ differences }: { differences: readonly StateDifference[] }): JSX.Element | null {
+  const left = differences.filter(({ follows }) => !follows);
+  if (left.length === 0) return null;
+  return (
+    <>
+      <p>Left as they are:</p>
+      <ul>
+        {left.slice(0, DIFFERENCES_SHOWN).map(({ kind, name, state }) => (
+          <li key={`${kind} ${name}`}>{`${kind}, ${differenceStates[state]}: ${name}`}</li>
+        ))}
+        {left.length > DIFFERENCES_SHOWN && <li>and {count(left.length - DIFFERENCES_SHOWN)} more</li>}
+      </ul>
+    </>
+  );
+}
+
 export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JSX.Element {
   const settings = mirror?.settings;
-  const submit = async (form: FormValues): Promise<string> => {
+  const submit = async (form: FormValues): Promise<string | null> => {
     const throttle = form.throttle?.replace(/\/s *$/, "").trim();
+    // A failback takes the options that are left at their defaults from the mirror that was failed over.
+    const given = <Value,>(value: Value, byDefault: Value): Value | undefined =>
+      mirror === null && value === byDefault ? undefined : value;
     const body: MirrorBody = {
       topics: form.topics,
-      groups: form.groups,
-      acls: "acls" in form,
+      groups: given(form.groups, ".*"),
+      acls: given("acls" in form, false),
       failback: "failback" in form,
       sourceConfig: form.sourceConfig?.trim() || undefined,
-      throttle: throttle ? Number(plainValue("Throttle", "bytes", throttle)) : 0,
+      throttle: given(throttle ? Number(plainValue("Throttle", "bytes", throttle)) : 0, 0),
     };
     if (mirror !== null) return request("PATCH", mirrorPath(mirror.name), body).then(() => "Saved the mirror");
-    const { name } = await request<MirrorDescription>("POST", MIRRORS, { ...body, name: form.name });
+    const { name, warnings, differences } = await request<MirrorDescription>("POST", MIRRORS, {
+      ...body,
+      name: form.name,
+    });
     navigate(`/mirrors/${name}`);
-    return `Created mirror ${name}`;
+    if (differences === undefined && warnings.length === 0) return `Created mirror ${name}`;
+    openDialog(
+      <Dialog title={`Created mirror ${name}`}>
+        {warnings.map((warning) => (
+          <Notice key={warning} tone="warn" title="Warning.">
+            {warning}
+          </Notice>
+        ))}
+        <Differences differences={differences ?? []} />
+      </Dialog>,
+    );
+    return null;
   };
   const example = mirror === null ? "bootstrap.servers=source:9092" : "Empty: keep the stored properties";
   return (
@@ -89,7 +127,10 @@ export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JS
       </div>
       <TextArea label="Client properties of the source" name="sourceConfig" rows={5} placeholder={example} />
       <Check name="acls" label="Copy ACLs" initial={settings?.acls} />
-      <Check name="failback" label="Fail back: make matching topics of this cluster read-only, and continue them" />
+      <Check
+        name="failback"
+        label="Fail back: make matching topics of this cluster read-only, continue them, and delete what the source has deleted"
+      />
     </FormDialog>
   );
 }
@@ -100,6 +141,16 @@ export function Pause({ mirror, topic }: Selection): JSX.Element {
   return (
     <Confirm action="Pause" submit={submit}>
       Nothing more of {topic?.topic ?? mirror.name} is copied, and it stays read-only.
+    </Confirm>
+  );
+}
+
+export function CancelSwitch({ name }: { name: string }): JSX.Element {
+  const submit = (): Promise<string> =>
+    request("POST", `${mirrorPath(name)}/cancel`, {}).then(() => "Cancelled the switch");
+  return (
+    <Confirm action="Stop the switch" submit={submit}>
+      The source stays the primary and is writable, and {name} goes on copying it.
     </Confirm>
   );
 }
@@ -157,7 +208,11 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
   const [typed, setTyped] = useState<string | undefined>();
   const submit = async (form: FormValues): Promise<null> => {
     const body = { topics: form.topics || undefined, force: "force" in form || undefined };
-    const { topics, warnings } = await request<Promotion>("POST", `${mirrorPath(name)}/${action}`, body);
+    const {
+      topics,
+      warnings,
+      differences = [],
+    } = await request<Promotion>("POST", `${mirrorPath(name)}/${action}`, body);
     refreshAll();
     openDialog(
       <Dialog title={`Made ${plural(topics.length, "topic")} writable`}>
@@ -167,6 +222,7 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
           </Notice>
         ))}
         <Table rows={topics} columns={promotedColumns} keyOf={({ topic }) => topic} />
+        <Differences differences={differences} />
         <p class="muted">What the source accepted after it was last seen is not here.</p>
       </Dialog>,
     );

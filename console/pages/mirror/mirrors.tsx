@@ -1,6 +1,7 @@
 /** The mirrors of this cluster, and one mirror's topics. */
 
 import type { JSX } from "preact";
+import { isCancellable, switchText } from "../../../src/services/mirror/switch-text.ts";
 import type { MirrorDescription, TopicDescription } from "../../../src/services/mirror/types.ts";
 import { byteRate, count, seconds, words } from "../../lib/format.ts";
 import { May } from "../../lib/permissions.tsx";
@@ -11,7 +12,7 @@ import { Loaded } from "../../ui/failure.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Badge, Card, Empty, Notice, PageHeader, Stats, type Tone } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
-import { CutOver, DeleteMirror, MIRRORS, MirrorForm, mirrorPath, Pause, Resume } from "./dialogs.tsx";
+import { CancelSwitch, CutOver, DeleteMirror, MIRRORS, MirrorForm, mirrorPath, Pause, Resume } from "./dialogs.tsx";
 
 const tones: Readonly<Record<MirrorDescription["state"] | TopicDescription["state"], Tone>> = {
   running: "good",
@@ -123,6 +124,9 @@ export function MirrorPage({ name }: { name: string }): JSX.Element {
       <PageHeader title={name} detail={data && <State state={data.state} />}>
         {data !== null && data.state !== "promoted" && (
           <>
+            {data.switch && isCancellable(data.switch) && (
+              <Opens dialog={<CancelSwitch name={name} />}>Cancel switch</Opens>
+            )}
             <Opens dialog={<MirrorForm mirror={data} />}>Edit</Opens>
             {data.state === "paused" ? (
               <Opens dialog={<Resume mirror={data} />}>Resume all</Opens>
@@ -140,6 +144,11 @@ export function MirrorPage({ name }: { name: string }): JSX.Element {
       <Loaded from={resource}>
         {(mirror) => (
           <>
+            {mirror.switch && (
+              <Notice tone="warn" title="Switch.">
+                {switchText(mirror.switch)}
+              </Notice>
+            )}
             {mirror.errors.map((error) => (
               <Notice key={error} tone="bad" title="Error.">
                 {error}

@@ -52,6 +52,7 @@ const actionsByVerb: Readonly<Record<string, readonly string[]>> = {
   PauseMirror: [`POST ${API}/mirrors/:mirror/pause`],
   ResumeMirror: [`POST ${API}/mirrors/:mirror/resume`],
   PromoteMirror: [`POST ${API}/mirrors/:mirror/promote`],
+  CancelMirror: [`POST ${API}/mirrors/:mirror/cancel`],
   SwitchMirror: [`POST ${API}/mirrors/:mirror/switch`],
   FailoverMirror: [`POST ${API}/mirrors/:mirror/failover`],
   CreateConnector: [`POST ${API}/connectors`, "POST /connectors"],

@@ -18,6 +18,7 @@ export interface MirrorRoutes {
   "POST /api/v1/mirrors/:mirror/resume": { body: Options<"resume">; response: MirrorDescription };
   "POST /api/v1/mirrors/:mirror/promote": { body: Options<"promote">; response: Promotion };
   "POST /api/v1/mirrors/:mirror/switch": { body: Options<"switch">; response: Promotion };
+  "POST /api/v1/mirrors/:mirror/cancel": { body: Options<"cancel">; response: MirrorDescription };
   "POST /api/v1/mirrors/:mirror/failover": { body: Options<"failover">; response: Promotion };
 }
 

@@ -1,4 +1,5 @@
 /** What the parts of mirroring use of their broker. */
+
 import type { Ports } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { Message } from "../../../protocol/message.ts";
@@ -8,6 +9,7 @@ import { type ControllerChannel, ownContext } from "../../broker/metadata/contro
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import type { ReplicaManager } from "../../broker/partition/replica-manager.ts";
 import type { Client } from "../../client/client.ts";
+import type { SendChange } from "../cluster-state/entries.ts";
 import type { MetadataChange } from "./controller.ts";
 import { AlterMirrorMetadata, resultOf } from "./messages.ts";
 import type { MirrorState } from "./state.ts";
@@ -39,6 +41,11 @@ export function askController<Request, Response>(
 ): Promise<Response> {
   return controller.send(message, request, ownContext(message.versions[1], `broker-${nodeId}-mirror`));
 }
+
+export const toController =
+  (context: MirrorContext): SendChange =>
+  (message, request) =>
+    askController(context, message, request);
 
 export async function changeMetadata<Result>(context: MirrorContext, change: MetadataChange): Promise<Result> {
   return resultOf(await askController(context, AlterMirrorMetadata, change));

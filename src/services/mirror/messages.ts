@@ -49,7 +49,7 @@ export const AlterMirrorMetadata = jsonMessage(33, "AlterMirrorMetadata", "contr
 
 export function isReadOnly(command: unknown): boolean {
   const action = (command as { readonly action?: unknown } | null)?.action;
-  return action === "list" || action === "describe" || action === "starts";
+  return action === "list" || action === "describe" || action === "starts" || action === "handover";
 }
 
 /** @throws KafkaError */

@@ -21,7 +21,7 @@ import type { LeaderRequest } from "./leader/requests.ts";
 import { isReadOnly, MirrorPeer, resultOf } from "./messages.ts";
 import { MirrorState } from "./state.ts";
 import type { MirrorCommand } from "./types.ts";
-import { validated } from "./validate.ts";
+import { needsMirror, validated } from "./validate.ts";
 
 const TICK_MS = 100;
 const COORDINATOR_TIMEOUT_MS = 15_000;
@@ -73,8 +73,9 @@ export class MirrorService implements Mirrors {
     if (!hasState()) {
       if (command.action === "list") return { mirrors: [] };
       if (command.action === "starts") return [];
+      if (command.action === "handover") return null;
       const hasTopics = hasTopicsOf(image(), command.name);
-      if (command.action !== "create" && command.action !== "demote" && !(command.action === "failover" && hasTopics)) {
+      if (needsMirror(command) && !(command.action === "failover" && hasTopics)) {
         const lost = `The state of mirror ${command.name} was lost with ${MIRROR_STATE}. Create it again, or fail it over.`;
         throw new KafkaError("RESOURCE_NOT_FOUND", hasTopics ? lost : `There is no mirror named ${command.name}.`);
       }

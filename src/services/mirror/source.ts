@@ -5,14 +5,14 @@
 
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
-import { IncrementalAlterConfigs } from "../../../protocol/generated/incremental-alter-configs.ts";
 import type { MetadataResponse } from "../../../protocol/generated/metadata.ts";
 import { configOf, type MetadataImage } from "../../broker/metadata/image.ts";
 import { MIRROR_SOURCE_PREFIX } from "../../broker/metadata/state-topics.ts";
 import { Client, type SocketClient } from "../../client/client.ts";
-import { ClientError, check } from "../../client/errors.ts";
+import { ClientError } from "../../client/errors.ts";
 import { ClientProperties } from "../../client/properties.ts";
-import { askController, type MirrorContext, published } from "./context.ts";
+import { changeConfigs } from "../cluster-state/configs.ts";
+import { type MirrorContext, published, toController } from "./context.ts";
 import { literalSecretsWarning } from "./literal-secrets.ts";
 import type { SourceConfig } from "./types.ts";
 import { checkSource } from "./validate.ts";
@@ -51,22 +51,10 @@ export async function storeSource(context: MirrorContext, mirror: string, source
   const partAt = (n: number): string | null => value?.slice(n * PART_LENGTH, (n + 1) * PART_LENGTH) || null;
   // One more, so that a part that an earlier value has left behind cannot continue this one.
   const changes = Array.from({ length: count + 1 }, (_, n) => [settingOf(mirror, n), partAt(n)] as const);
-  await alterSettings(context, "broker", "", changes);
+  await changeConfigs(toController(context), "broker", "", changes);
   const warning = source && literalSecretsWarning(source);
   if (warning) context.ports.logger.warn(`Mirror ${mirror}: ${warning}`);
   await published(context, (image) => storedSource(image, mirror) === value);
-}
-
-/** In this cluster. A null value deletes the setting. */
-export async function alterSettings(
-  context: MirrorContext,
-  type: "broker" | "topic",
-  resourceName: string,
-  changes: readonly (readonly [name: string, value: string | null])[],
-): Promise<void> {
-  const configs = changes.map(([name, value]) => ({ name, value, configOperation: value === null ? 1 : 0 }));
-  const resources = [{ resourceType: configResourceTypes[type], resourceName, configs }];
-  (await askController(context, IncrementalAlterConfigs, { resources, validateOnly: false })).responses.forEach(check);
 }
 
 /** @throws ClientError, ConfigError */

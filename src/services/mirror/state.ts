@@ -2,7 +2,7 @@
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { Acl } from "../../client/admin/acls.ts";
 import type { Change, Rows, TopicTable } from "../../client/table/topic-table.ts";
-import type { MirrorSettings, Pause } from "./types.ts";
+import type { FollowedName, MirrorSettings, Pause, Promotion } from "./types.ts";
 
 export interface MirrorRow {
   readonly settings: MirrorSettings;
@@ -13,10 +13,14 @@ export interface MirrorRow {
   readonly switchStep?: "reversing" | "done";
   /** At the old primary, whose mirror is paused until the new one is promoted: when the switch made it read-only. */
   readonly demotedMs?: number | undefined;
+  /** At the new primary, before `switchStep`. It is stored before the stage begins. */
+  readonly switchStage?: "demoting" | "promoting" | undefined;
+  /** At both sites: the last run of a switch that has asked for a demotion. */
+  readonly switchAttempt?: number | undefined;
 }
 
-/** The settings that a row of 0.6 lacks. */
-export const LATER_SETTINGS = { users: false, quotas: false, onGap: "continue" } as const;
+/** The settings that a row of 0.6 or 0.7 lacks. */
+export const LATER_SETTINGS = { users: false, quotas: false, policies: false, onGap: "continue" } as const;
 
 /** The offsets of a partition that the source deleted before they were copied. */
 export interface Missed {
@@ -61,7 +65,14 @@ export interface TopicRow {
   readonly sourceSeenMs: number | null;
 }
 
-interface RowTypes {
+/** A truncation has removed the offsets from `from` up to, but without, `to`. */
+export interface LostOffsets {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The row of a followed kind marks an entry as a copy, and holds its fingerprint as the mirror last copied it. */
+interface RowTypes extends Record<Exclude<FollowedName, "acl">, string> {
   /** Its id is empty. */
   readonly mirror: MirrorRow;
   readonly topic: TopicRow;
@@ -69,9 +80,17 @@ interface RowTypes {
   readonly group: Readonly<Record<string, number>>;
   /** An ACL that the mirror created. */
   readonly acl: Acl;
-  /** A fingerprint of a SCRAM credential, or of an entity's quotas, as the mirror last copied it. */
-  readonly user: string;
-  readonly quota: string;
+  /**
+   * Under "KIND ID": an entry of the source that was not copied, with the fingerprint of this cluster's own one. Under
+   * "KIND": all other entries have been copied.
+   */
+  readonly uncopied: string;
+  /** By group: it has to be moved back, because these partitions were truncated. */
+  readonly rewind: { readonly isShare: boolean; readonly partitions: Readonly<Record<string, LostOffsets>> };
+  /** What a switch has to report, for a repetition of the command. Its id is empty. */
+  readonly report: Required<Pick<Promotion, "warnings" | "differences">>;
+  /** By name, and without a mirror: a promoted mirror that was deleted. Its other rows are under `formerName`. */
+  readonly former: MirrorRow;
   /** By topic id, and without a mirror, which it outlasts: where `startAt` began each partition. */
   readonly start: readonly number[];
   /** The end of the producer ids that this cluster allocated before it moved to its own range. No mirror, no id. */
@@ -79,6 +98,9 @@ interface RowTypes {
 }
 
 type Kind = keyof RowTypes;
+
+/** No mirror has a colon in its name. */
+export const formerName = (mirror: string): string => `former:${mirror}`;
 
 /** Well below `max.message.bytes`. */
 const BATCH_BYTES = 256 << 10;
@@ -156,10 +178,32 @@ export class MirrorState {
 
   /** The mirror's own row goes last, so that a failed removal can be repeated. */
   async remove(mirror: string): Promise<void> {
-    const kinds = ["topic", "group", "acl", "user", "quota", "mirror"] as const;
-    await this.write(
-      kinds.flatMap((kind) => [...this.all(kind, mirror).keys()].map((id) => row(kind, mirror, id, null))),
+    const keys = this.#keysOf(mirror);
+    await this.write([
+      ...keys.map((key): Change => [key, null]),
+      ...(this.get("mirror", mirror) ? [row("mirror", mirror, "", null)] : []),
+    ]);
+  }
+
+  /** Removes a mirror whose topics are promoted, but keeps what the source needs for a failback. */
+  async retire(mirror: string): Promise<void> {
+    const kept = this.#keysOf(mirror).map(
+      (key): Change => [key.replace(`/${mirror}/`, `/${formerName(mirror)}/`), this.#rows.get(key) ?? null],
     );
+    await this.write([...kept, row("former", "", mirror, { ...this.mirror(mirror), state: "promoted" })]);
+    await this.remove(mirror);
+  }
+
+  /** Before a name is used again. */
+  async clear(mirror: string): Promise<void> {
+    if (this.get("former", "", mirror) !== undefined) await this.write([row("former", "", mirror, null)]);
+    await this.remove(formerName(mirror));
+    await this.remove(mirror);
+  }
+
+  /** Without the mirror's own row. */
+  #keysOf(mirror: string): string[] {
+    return [...this.#rows.keys()].filter((key) => key.split("/", 2)[1] === mirror && !key.startsWith("mirror/"));
   }
 
   get #rows(): Rows {

@@ -1,5 +1,7 @@
 /** The commands of mirroring and their results: the same JSON for `odradek mirror`, the HTTP API and the console. */
 
+import type { CarriedBy } from "../cluster-state/kinds.ts";
+
 /** A client's properties for the source cluster. Brokers read no file that these name. */
 export interface SourceConfig {
   readonly properties: Readonly<Record<string, string>>;
@@ -13,9 +15,11 @@ export interface MirrorSettings {
   /** The same for the groups whose offsets are copied. */
   readonly groups: string;
   readonly acls: boolean;
-  /** SCRAM users, which only an Odradek source gives out. */
+  /** SCRAM users, which only an Odradek source gives out, and the members of groups. */
   readonly users: boolean;
   readonly quotas: boolean;
+  /** Topic policies and masking rules. */
+  readonly policies: boolean;
   /** What a partition does when the source has deleted records before they were copied. */
   readonly onGap: "continue" | "pause";
   /** Bytes per second for each target broker; 0 is unlimited. */
@@ -48,7 +52,7 @@ export interface SwitchOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-/** What a coordinator asks of the other cluster. The first two are the steps of a switch at the old primary. */
+/** What a coordinator asks of the other cluster. The first three are the steps of a switch at the old primary. */
 type ClusterCommand =
   | {
       readonly action: "demote";
@@ -59,10 +63,64 @@ type ClusterCommand =
       readonly settings: MirrorSettings;
       readonly topicNames: readonly string[];
       readonly timeoutMs: number;
+      /** Grows with each run of the switch. A cluster of 0.7 neither sends nor accepts it. */
+      readonly attempt?: number | undefined;
     }
+  /** Takes back the demotions up to that attempt. */
+  | { readonly action: "undemote"; readonly name: string; readonly sourceClusterId: string; readonly attempt: number }
   /** `topicNames`: those that were promoted with every record of the old primary. */
   | { readonly action: "reverse"; readonly name: string; readonly topicNames: readonly string[] }
-  | { readonly action: "starts" };
+  | { readonly action: "starts" }
+  /** Asks about a promoted mirror of that source, with this name or with some of these topics. */
+  | { readonly action: "handover"; readonly name: string; readonly sourceClusterId: string; readonly topics: string };
+
+/** The kinds of state that a mirror copies entry by entry. */
+export type FollowedName = Exclude<CarriedBy<"mirror">, "topic" | "topicSetting" | "offsets">;
+
+export interface Handover {
+  readonly settings: MirrorSettings;
+  /** The entries that the promoted cluster decides about, by id: all covered ones except some, or only some. */
+  readonly kinds: readonly ({ readonly kind: FollowedName } & (
+    | { readonly except: readonly string[] }
+    | { readonly only: readonly string[] }
+  ))[];
+  readonly topics: readonly string[];
+  readonly deletedTopics: readonly {
+    readonly topic: string;
+    readonly sourceTopicId: string;
+    /** By partition: the deleted copy had every record below this offset. */
+    readonly copiedOffsets: readonly number[];
+  }[];
+  readonly deletedGroups: readonly string[];
+}
+
+export interface StateDifference {
+  /** Such as "users" or "topic settings". */
+  readonly kind: string;
+  /** Of the entry. If the whole kind is `unknown`: the reason. */
+  readonly name: string;
+  /** `missing`: only the source has it. `extra`: only this cluster has it. */
+  readonly state: "missing" | "extra" | "different" | "unknown";
+  /** The command or its mirror makes it here as it is on the source. */
+  readonly follows: boolean;
+}
+
+export interface DryRun {
+  readonly name: string;
+  readonly differences: readonly StateDifference[];
+  /** The command would be refused if these stay. */
+  readonly obstacles: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** The source is writable during `checking`. A switch can be cancelled until `promoting`. */
+export type SwitchStage = "checking" | "demoting" | "promoting" | "reversing";
+
+export interface SwitchDescription {
+  readonly stage: SwitchStage;
+  /** False if it has failed at this stage, or its coordinator has stopped. */
+  readonly isRunning: boolean;
+}
 
 /** By topic, and then by partition. */
 export type TopicOffsets = readonly (readonly [topic: string, offsets: readonly number[]])[];
@@ -70,6 +128,13 @@ export type TopicOffsets = readonly (readonly [topic: string, offsets: readonly 
 export type MirrorCommand =
   | ClusterCommand
   | ({ readonly action: "switch"; readonly name: string } & SwitchOptions)
+  | ({ readonly action: "cancel"; readonly name: string } & Pick<SwitchOptions, "source">)
+  /** A dry run, with the options of a failback or the `topics` of a failover. */
+  | ({
+      readonly action: "check";
+      readonly name: string;
+      readonly before: "switch" | "failover" | "failback";
+    } & MirrorChanges)
   | { readonly action: "list" }
   | { readonly action: "describe"; readonly name: string }
   | ({ readonly action: "create" | "alter"; readonly name: string } & MirrorChanges)
@@ -90,6 +155,11 @@ export interface MirrorResults {
   readonly failover: Promotion;
   readonly delete: Promotion;
   readonly switch: Promotion;
+  readonly cancel: MirrorDescription;
+  readonly check: DryRun;
+  readonly handover: Handover | null;
+  /** The topics that are writable again. */
+  readonly undemote: readonly string[];
   /** Where the logs end, now that nothing can be appended. */
   readonly demote: TopicOffsets;
   readonly reverse: MirrorDescription;
@@ -100,9 +170,10 @@ export interface MirrorResults {
 /**
  * `operator`: by command. `diverged`: the source lacks the end of the copy. `recreated`: it is another topic.
  * `deleted`: the source has deleted records that were not copied. `expired`: its compaction may have removed tombstones
- * or markers that were not copied. `unsupported`: a batch cannot be stored.
+ * or markers that were not copied. `unsupported`: a batch cannot be stored. `removed`: the source has deleted the
+ * topic between a failover and the failback.
  */
-export type PauseReason = "operator" | "diverged" | "recreated" | "deleted" | "expired" | "unsupported";
+export type PauseReason = "operator" | "diverged" | "recreated" | "deleted" | "expired" | "unsupported" | "removed";
 
 export interface PausedPartition {
   readonly partition: number;
@@ -155,6 +226,10 @@ export interface MirrorDescription {
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
   readonly topics: readonly TopicDescription[];
+  /** Only while a switch to this cluster runs, or is unfinished. */
+  readonly switch?: SwitchDescription;
+  /** Only in the response to a failback: how the clusters differed before it. */
+  readonly differences?: readonly StateDifference[];
 }
 
 export interface PromotedPartition {
@@ -178,4 +253,6 @@ export interface Promotion {
   readonly name: string;
   readonly topics: readonly PromotedTopic[];
   readonly warnings: readonly string[];
+  /** What it leaves behind. Absent from a broker of 0.7. */
+  readonly differences?: readonly StateDifference[];
 }

@@ -112,15 +112,24 @@ const settingChecks = {
   acls: flag,
   users: flag,
   quotas: flag,
+  policies: flag,
   onGap,
   throttle: integer(0, Number.MAX_SAFE_INTEGER),
   replicationFactor: integer(1, 32_767),
 };
 
 const settings: Check = (value) => {
-  for (const [field, check] of Object.entries(settingChecks)) check(isObject(value) ? value[field] : undefined, field);
+  // A cluster of 0.7 does not send `policies`.
+  const given: Record<string, unknown> = { policies: false, ...(isObject(value) && value) };
+  for (const [field, check] of Object.entries(settingChecks)) check(given[field], field);
 };
 
+const before: Check = (value, field) => {
+  if (value !== "switch" && value !== "failover" && value !== "failback")
+    throw invalid(`${field} must be switch, failover or failback.`);
+};
+
+const attempt = integer(0, Number.MAX_SAFE_INTEGER);
 const changes = { name, source: newSource, failback: flag, startAt, ...settingChecks };
 const timeoutMs = integer(1, TIMEOUT_MS_MAX);
 
@@ -135,7 +144,11 @@ const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, C
   failover: { name, topics: pattern, timeoutMs },
   delete: { name, force: flag },
   switch: { name, reverse: newSource, source: newSource, timeoutMs },
-  demote: { name, source: newSource, sourceClusterId: text, settings, topicNames: texts, timeoutMs },
+  demote: { name, source: newSource, sourceClusterId: text, settings, topicNames: texts, timeoutMs, attempt },
+  undemote: { name, sourceClusterId: text, attempt },
+  handover: { name, sourceClusterId: text, topics: pattern },
+  cancel: { name, source: newSource },
+  check: { ...changes, before },
   reverse: { name, topicNames: texts },
   starts: {},
 };
@@ -146,7 +159,10 @@ const requiredFields: Readonly<Record<string, readonly string[]>> = {
   starts: [],
   create: ["name", "source", "topics"],
   switch: ["name", "reverse"],
-  demote: Object.keys(fields.demote),
+  demote: Object.keys(fields.demote).filter((field) => field !== "attempt"),
+  undemote: Object.keys(fields.undemote),
+  handover: Object.keys(fields.handover),
+  check: ["name", "before"],
   reverse: Object.keys(fields.reverse),
 };
 
@@ -155,7 +171,7 @@ export function validated(command: unknown): MirrorCommand {
   const { action, ...given } = isObject(command) ? command : ({} as Record<string, unknown>);
   if (typeof action !== "string" || !Object.hasOwn(fields, action)) throw invalid("Unknown mirror command.");
   const checks = fields[action as MirrorCommand["action"]];
-  const required = requiredFields[action] ?? ["name"];
+  const required = requiredFields[action === "check" && given.before === "failback" ? "create" : action] ?? ["name"];
   for (const field of required) if (given[field] === undefined) throw invalid(`${field} is required.`);
   for (const [field, value] of Object.entries(given)) {
     if (!Object.hasOwn(checks, field)) throw invalid(`${action} has no field ${JSON.stringify(field.slice(0, 64))}.`);
@@ -166,3 +182,9 @@ export function validated(command: unknown): MirrorCommand {
     throw invalid("startAt applies to the topics that a command adds, so it needs topics.");
   return command as MirrorCommand;
 }
+
+/** Whether the mirror that a command names must exist. */
+export const needsMirror = (command: MirrorCommand): boolean =>
+  command.action === "check"
+    ? command.before !== "failback"
+    : !["create", "demote", "undemote"].includes(command.action);

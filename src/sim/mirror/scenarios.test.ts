@@ -576,6 +576,7 @@ for (const force of [false, true]) {
         name: "m",
         topics: [expect.objectContaining({ topic: "t", missingRecords: 0 })],
         warnings: [expect.stringMatching(named)],
+        differences: [{ kind: "topics", name: "t2", state: "extra", follows: false }],
       });
       await write(b, ["1"]);
       expect(await failure(write(b, ["1"], "t2"))).toMatch(/read-only/);

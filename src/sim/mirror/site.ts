@@ -1,4 +1,4 @@
-/** One of the two clusters: its nodes, and a client on a host of its own. */
+/** One of the clusters: its nodes, and a client on a host of its own. */
 
 import type { Ports } from "../../../base/ports.ts";
 import { formatDirectories } from "../../broker/identity/format.ts";
@@ -31,19 +31,19 @@ export const TIERING: Readonly<Record<string, string>> = {
 };
 
 export class Site {
-  readonly name: "A" | "B";
+  readonly name: "A" | "B" | "C";
   readonly nodes: readonly SimNode[];
   readonly client: SocketClient;
   /** What the nodes have logged. */
   readonly lines: string[] = [];
   readonly network: Network;
 
-  constructor(network: Network, name: "A" | "B", size: number, settings: Readonly<Record<string, string>> = {}) {
+  constructor(network: Network, name: "A" | "B" | "C", size: number, settings: Readonly<Record<string, string>> = {}) {
     const { world } = network;
     this.name = name;
     this.network = network;
     const ids = Array.from({ length: size }, (_, n) => n + 1);
-    const hostOf = (id: number): string => `10.${name === "A" ? 1 : 2}.0.${id}`;
+    const hostOf = (id: number): string => `10.${{ A: 1, B: 2, C: 4 }[name]}.0.${id}`;
     const isTiered = settings["remote.log.storage.system.enable"] === "true";
     const store = isTiered ? new SimStore(world, { latencyMeanMs: 10, faults: [], ledgerConfigs: [] }) : null;
     this.nodes = ids.map((id) => {

@@ -2,6 +2,7 @@
 
 import { brokerKeys } from "../../../broker/config/input/known-keys.ts";
 import { prepareClientSettings } from "../../../client/check-properties.ts";
+import type { MirrorFlag } from "../../../services/cluster-state/kinds.ts";
 import { literalSecretsWarning } from "../../../services/mirror/literal-secrets.ts";
 import { sendCommand } from "../../../services/mirror/send-command.ts";
 import type {
@@ -14,7 +15,8 @@ import type {
 import type { ConnectionValues, ToolContext } from "../../frame/context.ts";
 import { connectionOptions, jsonOption, type OptionValues, ToolError, type ToolGroup, tool } from "../../frame/tool.ts";
 import { timeOf } from "../common/time-option.ts";
-import { descriptionLines, listLines, promotionLines } from "./print.ts";
+import { interruptibleSwitch } from "./interruptible-switch.ts";
+import { descriptionLines, dryRunLines, listLines, promotionLines } from "./print.ts";
 
 const common = { ...connectionOptions, ...jsonOption() } as const;
 type Common = ConnectionValues & { readonly json: boolean };
@@ -28,8 +30,13 @@ const settings = {
     valueOptional: true,
     help: "Also copy the ACLs of topics, groups and transactional ids.",
   },
-  users: { value: "true|false", valueOptional: true, help: "Also copy SCRAM users. The source must be Odradek." },
+  users: {
+    value: "true|false",
+    valueOptional: true,
+    help: "Also copy SCRAM users and the members of groups. The source must be Odradek.",
+  },
   quotas: { value: "true|false", valueOptional: true, help: "Also copy client quotas." },
+  policies: { value: "true|false", valueOptional: true, help: "Also copy topic policies and masking rules." },
   "on-gap": {
     value: "continue|pause",
     help: "When the source has deleted records before they were copied. At first: continue.",
@@ -44,11 +51,22 @@ const settings = {
     help: "The limit for each broker of this cluster. At first: 0, for none.",
   },
   "replication-factor": { value: "n", type: "int", help: "Of new topics. At first: 3, or all brokers if fewer." },
-  failback: { help: "Make matching topics of this cluster read-only, and continue them from the source." },
+  failback: {
+    help: "Make matching topics of this cluster read-only, and continue them from the source. What it has deleted since the failover is deleted here.",
+  },
 } as const;
 
 const selection = { topics: { value: "regex", help: "Only these topics. Default: the whole mirror." } } as const;
 const timeout = { "timeout-ms": { value: "ms", type: "int", default: 60_000, help: "How long to wait." } } as const;
+const dryRun = {
+  "dry-run": { help: "Change nothing. Print how the clusters differ, and what is in the way." },
+} as const;
+const adminSource = {
+  "source-config": {
+    value: "file",
+    help: "Client properties of a principal with Alter on the source cluster. Default: the mirror's.",
+  },
+} as const;
 
 function nameOf({ operands }: ToolContext): string {
   if (operands.length !== 1) throw new ToolError("Give the name of one mirror.");
@@ -80,7 +98,7 @@ function readSource(context: ToolContext, path: string, isStored = true): Source
 
 function changesOf(options: OptionValues<typeof settings>, context: ToolContext): MirrorChanges {
   const { topics, groups, throttle, failback, "on-gap": onGap, "start-at": start, "source-config": path } = options;
-  const flagOf = (name: "acls" | "users" | "quotas"): boolean | undefined => {
+  const flagOf = (name: MirrorFlag): boolean | undefined => {
     const text = options[name];
     if (text !== undefined && !["", "true", "false"].includes(text))
       throw new ToolError(`--${name} takes true or false.`);
@@ -96,6 +114,7 @@ function changesOf(options: OptionValues<typeof settings>, context: ToolContext)
     acls: flagOf("acls"),
     users: flagOf("users"),
     quotas: flagOf("quotas"),
+    policies: flagOf("policies"),
     onGap,
     startAt: start === "earliest" || start === "latest" ? start : timeOf("start-at", start),
     throttle: throttle === undefined ? undefined : Number(throttle),
@@ -109,7 +128,7 @@ function print(options: Common, context: ToolContext, result: unknown, lines: re
   else for (const line of lines) context.print(line.replace(/\p{Cc}/gu, "?"));
 }
 
-type Described = Extract<MirrorCommand, { action: "describe" | "create" | "alter" | "pause" | "resume" }>;
+type Described = Extract<MirrorCommand, { action: "describe" | "create" | "alter" | "pause" | "resume" | "cancel" }>;
 
 async function describing(options: Common, context: ToolContext, command: Described): Promise<MirrorDescription> {
   const description = await sendCommand(await context.connect(options), command);
@@ -117,13 +136,24 @@ async function describing(options: Common, context: ToolContext, command: Descri
   return description;
 }
 
-/** Fails if the mirror is stored, but a topic is not being copied. */
+/** Fails if the mirror is stored, but a topic is not being copied, or a failback may have left revoked rights. */
 async function defining(options: Common, context: ToolContext, command: Described): Promise<number> {
-  const { topics } = await describing(options, context, command);
+  const { topics, errors, differences } = await describing(options, context, command);
   if (topics.length === 0) context.warn("No topic of the source matches yet, or its ACLs hide them.");
   const isStuck = ({ state, pause }: (typeof topics)[number]): boolean =>
     state === "failed" || (pause !== null && pause.reason !== "operator");
-  return topics.some(isStuck) ? 1 : 0;
+  return topics.some(isStuck) || (differences !== undefined && errors.length > 0) ? 1 : 0;
+}
+
+async function checking(
+  options: Common,
+  context: ToolContext,
+  given: Omit<Extract<MirrorCommand, { action: "check" }>, "action" | "name">,
+): Promise<number> {
+  const command = { ...given, action: "check", name: nameOf(context) } as const;
+  const result = await sendCommand(await context.connect(options), command);
+  print(options, context, result, dryRunLines(result));
+  return result.obstacles.length > 0 ? 1 : 0;
 }
 
 type Promoting = Extract<MirrorCommand, { action: "promote" | "failover" | "delete" | "switch" }>;
@@ -131,7 +161,9 @@ type Promoting = Extract<MirrorCommand, { action: "promote" | "failover" | "dele
 async function promoting(options: Common, context: ToolContext, command: Promoting): Promise<Promotion> {
   const client = await context.connect(options);
   context.progress("Waiting for the brokers...");
-  const promotion = await sendCommand(client, command);
+  const promotion = await (command.action === "switch"
+    ? interruptibleSwitch(client, context, command)
+    : sendCommand(client, command));
   const deleted = command.action === "delete" ? [`Deleted mirror ${command.name}.`] : [];
   print(options, context, promotion, [...promotionLines(promotion, command.action), ...deleted]);
   return promotion;
@@ -150,9 +182,15 @@ export const command: ToolGroup = {
         ...settings,
         "source-config": { ...settings["source-config"], required: true },
         topics: { ...settings.topics, required: true },
+        "dry-run": { help: "With --failback: change nothing, and print what it would copy, replace and delete." },
       },
-      run: (options, context) =>
-        defining(options, context, { action: "create", name: nameOf(context), ...changesOf(options, context) }),
+      run(options, context) {
+        const name = nameOf(context);
+        const changes = changesOf(options, context);
+        if (!options["dry-run"]) return defining(options, context, { action: "create", name, ...changes });
+        if (!options.failback) throw new ToolError("--dry-run needs --failback.");
+        return checking(options, context, { before: "failback", ...changes });
+      },
     }),
     alter: tool({
       summary: "Change a mirror's credentials, topics or throttle.",
@@ -222,33 +260,45 @@ export const command: ToolGroup = {
         "timeout-ms": { ...timeout["timeout-ms"], default: 120_000 },
         "reverse-config": {
           value: "file",
-          required: true,
-          help: "Java client properties with which the source will reach this cluster.",
+          help: "Java client properties with which the source will reach this cluster. Required without --dry-run.",
         },
-        "source-config": {
-          value: "file",
-          help: "Those of a principal with Alter on the source cluster. Default: the mirror's.",
-        },
+        ...adminSource,
+        ...dryRun,
       },
       async run(options, context) {
-        const { "reverse-config": reverse, "source-config": source, "timeout-ms": timeoutMs } = options;
+        const { "reverse-config": reverse, "source-config": path, "timeout-ms": timeoutMs } = options;
+        const source = path === undefined ? undefined : readSource(context, path, false);
+        if (options["dry-run"]) return checking(options, context, { before: "switch", source });
+        if (reverse === undefined) throw new ToolError("A switch needs --reverse-config.");
         const { topics } = await promoting(options, context, {
           action: "switch",
           name: nameOf(context),
           reverse: readSource(context, reverse),
-          source: source === undefined ? undefined : readSource(context, source, false),
+          source,
           timeoutMs,
         });
         return topics.some(({ missingRecords }) => (missingRecords ?? 0) > 0) ? 1 : 0;
       },
     }),
+    cancel: tool({
+      summary: "Stop a running or unfinished switch that has promoted nothing, and leave the source writable.",
+      operands,
+      options: { ...common, ...adminSource },
+      async run(options, context) {
+        const path = options["source-config"];
+        const source = path === undefined ? undefined : readSource(context, path, false);
+        await describing(options, context, { action: "cancel", name: nameOf(context), source });
+        if (!options.json) context.print("The switch is cancelled, and the source is writable.");
+      },
+    }),
     failover: tool({
       summary: "Make the topics writable without the source, and report what is known to be missing.",
       operands,
-      options: { ...common, ...selection, ...timeout },
+      options: { ...common, ...selection, ...timeout, ...dryRun },
       async run(options, context) {
         const { topics, "timeout-ms": timeoutMs } = options;
-        await promoting(options, context, { action: "failover", name: nameOf(context), topics, timeoutMs });
+        if (options["dry-run"]) await checking(options, context, { before: "failover", topics });
+        else await promoting(options, context, { action: "failover", name: nameOf(context), topics, timeoutMs });
       },
     }),
     delete: tool({

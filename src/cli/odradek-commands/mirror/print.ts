@@ -1,5 +1,13 @@
 /** The text output of `odradek mirror`. */
-import type { MirrorDescription, Promotion, TopicDescription } from "../../../services/mirror/types.ts";
+
+import { differenceStates, isCancellable, switchText } from "../../../services/mirror/switch-text.ts";
+import type {
+  DryRun,
+  MirrorDescription,
+  Promotion,
+  StateDifference,
+  TopicDescription,
+} from "../../../services/mirror/types.ts";
 import { formatTable, plural } from "../../frame/text.ts";
 
 function table<Row>(
@@ -52,7 +60,8 @@ function problemLines(mirror: string, { topic, pause, error, partitions }: Topic
   }
   if (pause === null || pause.reason === "operator") return lines;
   const lost = pause.partitions.filter(({ losesFrom, losesTo }) => losesTo > losesFrom);
-  const action = pause.partitions.some(({ recopies }) => recopies) ? "copies the topic again" : "continues";
+  const otherwise = pause.reason === "removed" ? "deletes the topic" : "continues";
+  const action = pause.partitions.some(({ recopies }) => recopies) ? "copies the topic again" : otherwise;
   const resume = `odradek mirror resume ${mirror} --topics '${topic.replaceAll(".", "\\.")}'`;
   return [
     ...lines,
@@ -65,15 +74,38 @@ function problemLines(mirror: string, { topic, pause, error, partitions }: Topic
   ];
 }
 
+function differenceLines(differences: readonly StateDifference[] = []): string[] {
+  if (differences.length === 0) return [];
+  const effects = { missing: "copied", different: "replaced", extra: "deleted", unknown: "left" };
+  return table(differences, {
+    KIND: ({ kind }) => kind,
+    DIFFERENCE: ({ state }) => differenceStates[state],
+    EFFECT: ({ state, follows }) => (follows ? effects[state] : "left"),
+    NAME: ({ name }) => name,
+  });
+}
+
+export function dryRunLines({ differences, obstacles, warnings }: DryRun): string[] {
+  return [
+    ...(differences.length === 0 ? ["The two clusters have the same state."] : [...differenceLines(differences), ""]),
+    ...obstacles.map((obstacle) => `ERROR ${obstacle}`),
+    ...warnings.map((warning) => `WARN ${warning}`),
+    `Nothing was changed.${obstacles.length === 0 ? "" : " The switch is refused if these errors stay."}`,
+  ];
+}
+
 export function descriptionLines(mirror: MirrorDescription): string[] {
   const { name, state, bootstrapServers, sourceClusterId, settings, topics } = mirror;
   const throttle = settings.throttle === 0 ? "none" : `${settings.throttle} bytes/s per broker`;
   const extras = [
     settings.users && "  Users: copied",
     settings.quotas && "  Quotas: copied",
+    settings.policies && "  Policies: copied",
     settings.onGap === "pause" && "  On a gap: pause",
   ];
+  const cancel = mirror.switch && isCancellable(mirror.switch) ? ` To cancel it: odradek mirror cancel ${name}` : "";
   const problems = [
+    ...(mirror.switch ? [`SWITCH ${switchText(mirror.switch)}${cancel}`] : []),
     ...mirror.errors.map((error) => `ERROR ${error}`),
     ...mirror.warnings.map((warning) => `WARN ${warning}`),
     ...topics.flatMap((topic) => problemLines(name, topic)),
@@ -89,12 +121,13 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
     `Mirror ${name} is ${state}. Source: ${bootstrapServers} (cluster ${sourceClusterId})`,
     `Topics: ${settings.topics}  Groups: ${settings.groups}  ACLs: ${settings.acls ? "copied" : "not copied"}  Throttle: ${throttle}${extras.filter(Boolean).join("")}`,
     ...(topics.length === 0 ? [] : ["", ...rows]),
+    ...(mirror.differences?.length ? ["", ...differenceLines(mirror.differences)] : []),
     ...(problems.length === 0 ? [] : ["", ...problems]),
   ];
 }
 
 export function promotionLines(
-  { name, topics, warnings }: Promotion,
+  { name, topics, warnings, differences }: Promotion,
   action: "switch" | "promote" | "failover" | "delete",
 ): string[] {
   if (topics.length === 0 && action === "delete") return [];
@@ -115,6 +148,7 @@ export function promotionLines(
   const mirroredBack = `The old one is read-only, and its mirror ${name} copies from here.`;
   return [
     ...(topics.length === 0 ? [] : [...rows, ""]),
+    ...(differences?.length ? [...differenceLines(differences), ""] : []),
     ...missing,
     ...warnings.map((warning) => `WARN ${warning}`),
     action === "switch"

@@ -4,7 +4,15 @@ import type { MirrorRoutes } from "../mirror-types.ts";
 import { flag, integer, list, nullable, object, oneOf, type SchemaOf, text } from "./schema-of.ts";
 
 const known = nullable(integer);
-const reason = oneOf<Mirror.PauseReason>("operator", "diverged", "recreated", "deleted", "expired", "unsupported");
+const reason = oneOf<Mirror.PauseReason>(
+  "operator",
+  "diverged",
+  "recreated",
+  "deleted",
+  "expired",
+  "unsupported",
+  "removed",
+);
 
 const pause = object<Mirror.Pause>({
   reason,
@@ -39,41 +47,66 @@ const topic = object<Mirror.TopicDescription>({
   ),
 });
 
-const mirror = object<Mirror.MirrorDescription>({
-  name: text,
-  state: oneOf("running", "paused", "promoted"),
-  sourceClusterId: text,
-  bootstrapServers: text,
-  settings: object<Mirror.MirrorSettings>({
-    topics: text,
-    groups: text,
-    acls: flag,
-    users: flag,
-    quotas: flag,
-    onGap: oneOf("continue", "pause"),
-    throttle: integer,
-    replicationFactor: integer,
+const differences = list(
+  object<Mirror.StateDifference>({
+    kind: text,
+    name: text,
+    state: oneOf("missing", "extra", "different", "unknown"),
+    follows: flag,
   }),
-  errors: list(text),
-  warnings: list(text),
-  topics: list(topic),
-});
+);
 
-const promotion = object<Mirror.Promotion>({
-  name: text,
-  warnings: list(text),
-  topics: list(
-    object<Mirror.PromotedTopic>({
-      topic: text,
-      missingRecords: known,
-      sourceSeenMs: known,
-      abortedTransactions: integer,
-      partitions: list(
-        object<Mirror.PromotedPartition>({ partition: integer, endOffset: integer, sourceEndOffset: known }),
-      ),
+const mirror = object<Mirror.MirrorDescription>(
+  {
+    name: text,
+    state: oneOf("running", "paused", "promoted"),
+    sourceClusterId: text,
+    bootstrapServers: text,
+    settings: object<Mirror.MirrorSettings>(
+      {
+        topics: text,
+        groups: text,
+        acls: flag,
+        users: flag,
+        quotas: flag,
+        policies: flag,
+        onGap: oneOf("continue", "pause"),
+        throttle: integer,
+        replicationFactor: integer,
+      },
+      ["policies"],
+    ),
+    errors: list(text),
+    warnings: list(text),
+    topics: list(topic),
+    switch: object<Mirror.SwitchDescription>({
+      stage: oneOf("checking", "demoting", "promoting", "reversing"),
+      isRunning: flag,
     }),
-  ),
-});
+    differences,
+  },
+  ["switch", "differences"],
+);
+
+const promotion = object<Mirror.Promotion>(
+  {
+    name: text,
+    warnings: list(text),
+    topics: list(
+      object<Mirror.PromotedTopic>({
+        topic: text,
+        missingRecords: known,
+        sourceSeenMs: known,
+        abortedTransactions: integer,
+        partitions: list(
+          object<Mirror.PromotedPartition>({ partition: integer, endOffset: integer, sourceEndOffset: known }),
+        ),
+      }),
+    ),
+    differences,
+  },
+  ["differences"],
+);
 
 export const mirrorResponses: { readonly [Key in keyof MirrorRoutes]: SchemaOf<MirrorRoutes[Key]["response"]> } = {
   "GET /api/v1/mirrors": object({ mirrors: list(mirror) }),
@@ -85,5 +118,6 @@ export const mirrorResponses: { readonly [Key in keyof MirrorRoutes]: SchemaOf<M
   "POST /api/v1/mirrors/:mirror/resume": mirror,
   "POST /api/v1/mirrors/:mirror/promote": promotion,
   "POST /api/v1/mirrors/:mirror/switch": promotion,
+  "POST /api/v1/mirrors/:mirror/cancel": mirror,
   "POST /api/v1/mirrors/:mirror/failover": promotion,
 };

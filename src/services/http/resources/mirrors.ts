@@ -18,6 +18,7 @@ const changes = {
   acls: flag,
   users: flag,
   quotas: flag,
+  policies: flag,
   onGap: { type: "string", enum: ["continue", "pause"] },
   startAt: { anyOf: [{ type: "string", enum: ["earliest", "latest"] }, integer(0)] },
   failback: flag,
@@ -113,6 +114,15 @@ export const mirrors: Resource = async (app) => {
   };
   route(app, "POST /api/v1/mirrors/:mirror/switch", switching, (call) =>
     run(call.session, { ...call.body, action: "switch", name: call.name }),
+  );
+
+  const cancel = {
+    summary: "Cancel a switch, and leave the source writable",
+    body: object({ source: changes.source }),
+    authorize,
+  };
+  route(app, "POST /api/v1/mirrors/:mirror/cancel", cancel, (call) =>
+    run(call.session, { ...call.body, action: "cancel", name: call.name }),
   );
 
   const failover = {

@@ -3,26 +3,33 @@
 import { messageOf } from "../../../../base/message-of.ts";
 import { ThrottledWarnings } from "../../../../base/throttled-warnings.ts";
 import type { MirrorHealth } from "../../../broker/apis/handler/mirrors.ts";
+import { type KindName, stateKinds } from "../../cluster-state/kinds.ts";
 import { firstNames, type MirrorContext, policyViolation } from "../context.ts";
 import { hasTopicsOf, isStopped } from "../controller.ts";
 import type { MirrorLeaders } from "../leader/leaders.ts";
 import { storeSource } from "../source.ts";
 import { row } from "../state.ts";
-import type { MirrorCommand, MirrorDescription, Promotion, TopicOffsets } from "../types.ts";
-import { followAcls } from "./acls.ts";
+import type { MirrorCommand, MirrorDescription, MirrorResults, Promotion } from "../types.ts";
+import { needsMirror } from "../validate.ts";
+import { checkMasks } from "./comparison.ts";
 import { define } from "./definition.ts";
-import { demote, reverse, undoDemotion } from "./demotion.ts";
+import { demote, reverse, undemote } from "./demotion.ts";
 import { describe } from "./describe.ts";
+import { dryRun } from "./dry-run.ts";
+import { failOver } from "./failover.ts";
 import { finish } from "./finish.ts";
+import { followKind } from "./follow-state.ts";
+import { followedKinds } from "./followed-kinds.ts";
 import { followGroups } from "./groups.ts";
+import { handoverOf } from "./handover.ts";
 import { Interrupted, isVerified, Mirror, type Step } from "./mirror.ts";
-import { pause, recordProgress, resume, selected } from "./pauses.ts";
-import { promote, TIMEOUT_MS } from "./promotion.ts";
+import { pause, recordProgress, resume } from "./pauses.ts";
+import { promote } from "./promotion.ts";
+import { applyRewinds } from "./rewinds.ts";
 import { followSettings } from "./settings.ts";
 import { lateStarts } from "./starts.ts";
-import { switchOver } from "./switch.ts";
+import { cancelSwitch, checkCancellable, switchOver } from "./switch.ts";
 import { followTopics, readEnds } from "./topics.ts";
-import { followQuotas, followUsers } from "./users.ts";
 
 /** Between rounds: four times as long as the last one took, within these bounds. */
 const PAUSE_MS = { min: 2_000, max: 30_000 };
@@ -71,15 +78,24 @@ export class MirrorCoordinator {
       return { mirrors: await Promise.all(state.mirrorNames().map((name) => this.#describe(this.#mirror(name)))) };
     }
     if (command.action === "starts") return lateStarts(this.#context);
+    if (command.action === "handover") return handoverOf(this.#context, command);
     // A failover needs no row, so that topics do not stay read-only after `__odradek_mirrors` was lost.
     const hasTopics = command.action === "failover" && hasTopicsOf(this.#context.image(), command.name);
-    if (command.action !== "create" && command.action !== "demote" && !hasTopics) state.mirror(command.name);
+    if (needsMirror(command) && !hasTopics) state.mirror(command.name);
     const mirror = this.#mirror(command.name);
     if (command.action === "describe") return this.#describe(mirror);
+    if (command.action === "check") return dryRun(mirror, command);
+    if (command.action === "cancel") checkCancellable(mirror);
     // These must not wait for a source that does not respond, or for a promotion.
     const interrupts =
-      ["failover", "pause", "alter"].includes(command.action) || (command.action === "delete" && command.force);
-    const result = await mirror.exclusively(() => this.#change(mirror, command), interrupts);
+      ["failover", "pause", "alter", "cancel", "undemote"].includes(command.action) ||
+      (command.action === "delete" && command.force);
+    if (command.action === "switch") mirror.switchCount++;
+    const result = await mirror
+      .exclusively(() => this.#change(mirror, command), interrupts)
+      .finally(() => {
+        if (command.action === "switch") mirror.switchCount--;
+      });
     this.#context.ports.logger.info(`Mirror ${mirror.name}: ${command.action} completed`);
     return result ?? this.#describe(mirror);
   }
@@ -94,12 +110,12 @@ export class MirrorCoordinator {
 
   async #change(
     mirror: Mirror,
-    command: Exclude<MirrorCommand, { action: "list" | "describe" | "starts" }>,
-  ): Promise<Promotion | TopicOffsets | null> {
+    command: Exclude<MirrorCommand, { action: "list" | "describe" | "starts" | "handover" | "check" }>,
+  ): Promise<MirrorResults[keyof MirrorResults]> {
     const { name } = mirror;
     const { state, switchStep, demotedMs } = this.#context.state.get("mirror", name) ?? {};
     const isRepeated = command.action === "switch" && switchStep === "done";
-    if (state === "promoted" && !isRepeated && !["delete", "create", "demote"].includes(command.action)) {
+    if (state === "promoted" && !isRepeated && command.action !== "delete" && needsMirror(command)) {
       throw policyViolation(`Mirror ${name} has been promoted already; it can only be deleted.`);
     }
     switch (command.action) {
@@ -107,6 +123,11 @@ export class MirrorCoordinator {
         return this.#ended(mirror, await switchOver(mirror, command), true);
       case "demote":
         return demote(mirror, command);
+      case "undemote":
+        return undemote(mirror, command);
+      case "cancel":
+        await cancelSwitch(mirror, command);
+        return null;
       case "reverse":
         await reverse(mirror, command.topicNames);
         return null;
@@ -114,20 +135,8 @@ export class MirrorCoordinator {
         const { isWhole, ...promotion } = await promote(mirror, command);
         return this.#ended(mirror, promotion, isWhole);
       }
-      case "failover": {
-        const demoted = command.topics === undefined ? await undoDemotion(mirror) : [];
-        const topics = [
-          ...demoted,
-          ...(await finish(mirror, selected(mirror, command.topics), command.timeoutMs ?? TIMEOUT_MS)),
-        ];
-        const uncopied = command.topics === undefined ? [...mirror.topicErrors.keys()] : [];
-        const warnings = [
-          ...(uncopied.length > 0 ? [`Not copied, or not with all partitions: ${firstNames(uncopied)}.`] : []),
-        ];
-        const stale = mirror.errors.get("groups");
-        if (stale !== undefined) warnings.push(stale);
-        return this.#ended(mirror, { name, topics, warnings }, command.topics === undefined);
-      }
+      case "failover":
+        return this.#ended(mirror, await failOver(mirror, command), command.topics === undefined);
       case "delete":
         return this.#delete(mirror, command.force === true);
       case "pause":
@@ -140,9 +149,10 @@ export class MirrorCoordinator {
       default: {
         // A failback after a failover in the middle of a switch continues the mirror back that the switch has stored.
         const continues = command.action === "create" && command.failback === true && demotedMs !== undefined;
-        await define(mirror, command, command.action === "create" && !continues);
+        const report = await define(mirror, command, command.action === "create" && !continues);
         if (continues) await reverse(mirror, []);
-        return null;
+        const description = await this.#describe(mirror);
+        return { ...description, ...report, warnings: [...report.warnings, ...description.warnings] };
       }
     }
   }
@@ -167,14 +177,16 @@ export class MirrorCoordinator {
         `Mirror ${name} still has read-only topics: ${names}. Promote them, or delete with --force, which fails them over.`,
       );
     }
-    const topics = [
-      ...(await undoDemotion(mirror)),
-      ...(readOnly.length === 0 ? [] : await finish(mirror, readOnly, TIMEOUT_MS)),
-    ];
+    const { state } = this.#context;
+    const promotion = names === "" ? { name, topics: [], warnings: [] } : await failOver(mirror, { name });
     await storeSource(this.#context, name, null);
-    await this.#context.state.remove(name);
+    const hasPromoted = state
+      .all("topic", name)
+      .values()
+      .some(({ isPromoted }) => isPromoted);
+    await (hasPromoted ? state.retire(name) : state.remove(name));
     mirror.forget();
-    return { name, topics, warnings: [] };
+    return promotion;
   }
 
   async #run(mirror: Mirror): Promise<void> {
@@ -197,7 +209,7 @@ export class MirrorCoordinator {
 
   /** Resolves with whether the step succeeded. */
   async #step(mirror: Mirror, step: Step, work: () => Promise<unknown>): Promise<boolean> {
-    const subject = `Mirror ${mirror.name} has been failing to follow the ${step}`;
+    const subject = `Mirror ${mirror.name} has been failing to follow the ${step in stateKinds ? stateKinds[step as KindName].plural : step}`;
     try {
       await work();
       mirror.errors.delete(step);
@@ -223,6 +235,7 @@ export class MirrorCoordinator {
     });
     const survey = await mirror.survey();
     await recordProgress(mirror, survey);
+    await this.#step(mirror, "rewinds", () => applyRewinds(mirror));
     if (isReached && isRunning) {
       // Only a verified copy gets the source's retention and offsets.
       const verified = new Map([...survey].filter(([, statuses]) => isVerified(statuses)));
@@ -230,10 +243,9 @@ export class MirrorCoordinator {
       const startMs = this.#context.ports.clock.ticksMs();
       const isFollowed = await atSource("groups", (client) => followGroups(mirror, client, verified));
       if (isFollowed && (verified.size > 0 || survey.size === 0)) mirror.followedGroupsMs = startMs;
-      const { acls, quotas, users } = mirror.row.settings;
-      await atSource("acls", async (client) => acls && followAcls(mirror, client));
-      await atSource("quotas", async (client) => quotas && followQuotas(mirror, client));
-      await atSource("users", async (client) => users && followUsers(mirror, client));
+      for (const kind of Object.values(followedKinds))
+        if (mirror.isDue(kind.name)) await atSource(kind.name, (client) => followKind(mirror, client, kind));
+      if (mirror.isDue("masks")) await atSource("masks", (client) => checkMasks(mirror, client));
     }
     const stopped = mirror.topics().filter(({ name }) => isStopped(this.#context.image(), name));
     if (stopped.length > 0) await finish(mirror, stopped, 1_000);

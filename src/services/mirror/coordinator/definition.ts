@@ -2,22 +2,33 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import type { MetadataResponse } from "../../../../protocol/generated/metadata.ts";
+import type { Client } from "../../../client/client.ts";
+import { isMirrored } from "../../cluster-state/kinds.ts";
 import { firstNames, type MirrorContext, policyViolation } from "../context.ts";
 import { mirrorOf } from "../controller.ts";
 import { connect, storeSource } from "../source.ts";
 import { LATER_SETTINGS, type MirrorRow, row } from "../state.ts";
-import type { MirrorChanges, MirrorSettings, SourceConfig } from "../types.ts";
+import type { MirrorChanges, MirrorSettings, Promotion, SourceConfig, StateDifference } from "../types.ts";
 import { invalid } from "../validate.ts";
+import { checkMasks, compareSites } from "./comparison.ts";
+import { Failback, NO_HANDOVER } from "./failback.ts";
+import { followKind } from "./follow-state.ts";
+import { followedKinds, sourceUsers } from "./followed-kinds.ts";
+import { askHandover } from "./handover.ts";
 import type { Mirror } from "./mirror.ts";
 import { awaitVerdicts } from "./pauses.ts";
 import { moveProducerIds } from "./producer-ids.ts";
 import { followTopics, matching } from "./topics.ts";
-import { sourceUsers } from "./users.ts";
 
 const MIRRORS_MAX = 100;
+const UNKNOWN_MASKS =
+  "If the source has masking rules, the copies may show more than the originals. Reading the rules needs DescribeConfigs on its cluster.";
 
-async function probe(context: MirrorContext, source: SourceConfig, needsUsers: boolean): Promise<MetadataResponse> {
+async function probe<Result>(
+  context: MirrorContext,
+  source: SourceConfig,
+  work: (client: Client) => Promise<Result>,
+): Promise<Result> {
   const client = await Promise.try(() => {
     context.config.providers.checkDeclared(Object.entries(source.properties));
     return connect(context, source);
@@ -25,9 +36,7 @@ async function probe(context: MirrorContext, source: SourceConfig, needsUsers: b
     throw invalid(`The source's properties are invalid: ${messageOf(cause)}`);
   });
   try {
-    const metadata = await client.retry(() => client.metadata(null));
-    if (needsUsers) await sourceUsers(client);
-    return metadata;
+    return await work(client);
   } catch (cause) {
     throw policyViolation(`Broker ${context.nodeId} cannot use the source: ${messageOf(cause)}`);
   } finally {
@@ -52,6 +61,7 @@ function settingsOf(
     acls: changes.acls ?? before?.acls ?? false,
     users: changes.users ?? before?.users ?? LATER_SETTINGS.users,
     quotas: changes.quotas ?? before?.quotas ?? LATER_SETTINGS.quotas,
+    policies: changes.policies ?? before?.policies ?? LATER_SETTINGS.policies,
     onGap: changes.onGap ?? before?.onGap ?? LATER_SETTINGS.onGap,
     throttle: changes.throttle ?? before?.throttle ?? 0,
     replicationFactor,
@@ -74,7 +84,11 @@ export async function checkedRow(
     throw policyViolation("ACLs cannot be copied: this cluster has no authorizer.");
   let defined = { ...before, settings, state: before?.state ?? "running" } as MirrorRow;
   if (source !== undefined) {
-    const { clusterId, topics } = await probe(context, source, settings.users);
+    const { clusterId, topics } = await probe(context, source, async (client) => {
+      const metadata = await client.retry(() => client.metadata(null));
+      if (settings.users) await sourceUsers(client);
+      return metadata;
+    });
     if (!clusterId) throw policyViolation("The source reports no cluster id.");
     if (clusterId === context.clusterId)
       throw policyViolation(`The source is this cluster, or has its cluster id ${clusterId}.`);
@@ -113,21 +127,74 @@ export async function store(
   await context.state.write([row("mirror", name, "", defined)]);
 }
 
-export async function define(mirror: Mirror, changes: MirrorChanges, isNew: boolean): Promise<void> {
+/** A switch leaves a promoted mirror at the primary, whose name a later failback uses again. */
+function checkNameIsFree({ context, name }: Mirror, isFailback: boolean): void {
+  const existing = context.state.get("mirror", name);
+  if (existing !== undefined && !(isFailback && (existing.state === "promoted" || existing.demotedMs !== undefined)))
+    throw new KafkaError("DUPLICATE_RESOURCE", `A mirror named ${name} exists already.`);
+}
+
+interface FailbackPlan {
+  readonly defined: MirrorRow;
+  readonly failback: Failback | null;
+  readonly differences: readonly StateDifference[];
+  readonly warnings: readonly string[];
+}
+
+/** It stores nothing. An option that the command does not give is as in the mirror that was failed over. */
+export async function planFailback(mirror: Mirror, changes: MirrorChanges): Promise<FailbackPlan> {
+  const { context, name } = mirror;
+  const source = changes.source as SourceConfig;
+  checkNameIsFree(mirror, true);
+  const response = await probe(context, source, (client) =>
+    askHandover(context, client, name, changes.topics as string),
+  );
+  const handover = response === "unknown" ? null : response;
+  const given = Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined));
+  const carried = { ...handover?.settings, replicationFactor: undefined, ...given, failback: true };
+  const defined = await checkedRow(mirror, carried, undefined);
+  const failback = handover && new Failback(context, defined.settings, handover);
+  const differences = await probe(context, source, (client) =>
+    compareSites(mirror, client, defined.settings, failback),
+  );
+  return { defined, failback, differences, warnings: handover === null ? [NO_HANDOVER] : [] };
+}
+
+export async function failbackOf(mirror: Mirror, source: Client): Promise<Failback | null> {
+  const { context, name } = mirror;
+  const { settings } = mirror.row;
+  const handover = await askHandover(context, source, name, settings.topics);
+  return handover === null || handover === "unknown" ? null : new Failback(context, settings, handover);
+}
+
+/** Resolves with what the command reports besides the mirror's description. */
+export async function define(
+  mirror: Mirror,
+  changes: MirrorChanges,
+  isNew: boolean,
+): Promise<Pick<Promotion, "warnings" | "differences">> {
   const { context, name } = mirror;
   const { failback = false, startAt } = changes;
-  const existing = context.state.get("mirror", name);
-  // A switch leaves a promoted mirror at the primary, whose name a later failback uses again.
-  const replaces = isNew && failback && existing?.state === "promoted";
-  if (isNew && existing !== undefined && !replaces)
-    throw new KafkaError("DUPLICATE_RESOURCE", `A mirror named ${name} exists already.`);
-  const defined = await checkedRow(mirror, changes, isNew ? undefined : mirror.row);
-  if (replaces) await context.state.remove(name);
+  if (isNew) checkNameIsFree(mirror, failback);
+  const plan = isNew && failback ? await planFailback(mirror, changes) : null;
+  const defined = plan?.defined ?? (await checkedRow(mirror, changes, isNew ? undefined : mirror.row));
+  if (isNew) await context.state.clear(name);
+  // Before the mirror's row, so that no round ever takes a revoked entry for this cluster's own.
+  const warnings = [...(plan?.warnings ?? []), ...((await plan?.failback?.claim(mirror)) ?? [])];
   await store(mirror, defined, changes.source);
-  for (const step of ["users", "quotas"] as const) if (!defined.settings[step]) mirror.warnings.delete(step);
-  const addsTopics =
-    isNew || failback || startAt !== undefined || (defined.state === "running" && changes.topics !== undefined);
-  if (!addsTopics) return;
-  await mirror.withSource((client) => followTopics(mirror, client, { failback, startAt }));
-  if (failback && defined.state === "running") await awaitVerdicts(mirror, mirror.topics());
+  const kinds = Object.values(followedKinds);
+  for (const kind of kinds) if (!isMirrored(kind.name, defined.settings)) mirror.warnings.delete(kind.name);
+  const isRunning = defined.state === "running";
+  const addsTopics = isNew || failback || startAt !== undefined || (isRunning && changes.topics !== undefined);
+  if (!addsTopics) return { warnings };
+  await mirror.withSource(async (client) => {
+    await followTopics(mirror, client, { failback, startAt });
+    // The command returns with revoked rights gone, or with the error. The rounds try again.
+    for (const kind of isRunning ? kinds : [])
+      await followKind(mirror, client, kind).catch((cause) => mirror.errors.set(kind.name, messageOf(cause)));
+    if (failback) await (plan === null ? await failbackOf(mirror, client) : plan.failback)?.removeDeletedTopics(mirror);
+    if (!(await checkMasks(mirror, client))) warnings.push(UNKNOWN_MASKS);
+  });
+  if (failback && isRunning) await awaitVerdicts(mirror, mirror.topics());
+  return { warnings, ...(plan && { differences: plan.differences }) };
 }

@@ -5,12 +5,13 @@ import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { changeMetadata, firstNames, LOCAL_REQUESTS, policyViolation, published, waitFor } from "../context.ts";
 import { demotedBy, mirrorOf } from "../controller.ts";
 import type { DrainedPartition } from "../leader/requests.ts";
+import { storeSource } from "../source.ts";
 import type { MirrorCommand, PromotedTopic, TopicOffsets } from "../types.ts";
-import { checkedRow, store } from "./definition.ts";
+import { checkedRow, failbackOf, store } from "./definition.ts";
 import { awaitWritable } from "./finish.ts";
+import { followState } from "./follow-state.ts";
 import type { Mirror } from "./mirror.ts";
 import { awaitVerdicts } from "./pauses.ts";
-import { followAccess } from "./promotion.ts";
 import { followTopics } from "./topics.ts";
 
 type Demote = Extract<MirrorCommand, { action: "demote" }>;
@@ -19,6 +20,7 @@ type Demote = Extract<MirrorCommand, { action: "demote" }>;
 export async function demote(mirror: Mirror, command: Demote): Promise<TopicOffsets> {
   const { context, name } = mirror;
   const owner = demotedBy(name);
+  if (command.attempt === mirror.undoneAttempt) throw policyViolation("This switch has been cancelled.");
   const topics = command.topicNames.map((topic) => {
     const found = topic.startsWith("__") ? undefined : context.image().topicsByName.get(topic);
     if (found === undefined) throw policyViolation(`There is no topic ${topic} to switch.`);
@@ -47,7 +49,7 @@ async function checkBrokers(mirror: Mirror): Promise<void> {
 }
 
 /** The mirror back replaces a promoted one of its name, as the switch in the other direction has left. */
-async function storePaused(mirror: Mirror, { source, sourceClusterId, settings }: Demote): Promise<void> {
+async function storePaused(mirror: Mirror, { source, sourceClusterId, settings, attempt }: Demote): Promise<void> {
   const { context, name } = mirror;
   const before = context.state.get("mirror", name);
   const isOver = before?.state === "promoted" || before?.switchStep !== undefined;
@@ -61,11 +63,13 @@ async function storePaused(mirror: Mirror, { source, sourceClusterId, settings }
       `The reverse properties lead to cluster ${defined.sourceClusterId}, not to ${sourceClusterId}.`,
     );
   }
-  if (isOver) await context.state.remove(name);
+  if (!isRepeated) await context.state.clear(name);
+  // Without an attempt, no `undemote` can show that it is newer than this demotion.
+  const switchAttempt = attempt && Math.max(attempt, (isRepeated && before.switchAttempt) || 0);
   mirror.forget();
   await store(
     mirror,
-    { ...defined, state: "paused", demotedMs: before?.demotedMs ?? context.ports.clock.nowMs() },
+    { ...defined, state: "paused", switchAttempt, demotedMs: before?.demotedMs ?? context.ports.clock.nowMs() },
     source,
   );
 }
@@ -100,10 +104,31 @@ export async function reverse(mirror: Mirror, completeTopics: readonly string[])
         "The new primary has deleted it, or its ACLs hide it. If it was deleted, delete it at the old primary too.";
       throw policyViolation(`Topic ${name} cannot be mirrored back. ${cause}`);
     }
-    await followAccess(mirror, client, true);
+    const warnings = (await (await failbackOf(mirror, client))?.claim(mirror)) ?? [];
+    for (const warning of warnings) mirror.context.ports.logger.warn(`Mirror ${mirror.name}: ${warning}`);
+    await followState(mirror, client, true);
   });
   await mirror.patch({ state: "running", demotedMs: undefined });
   await awaitVerdicts(mirror, mirror.topics());
+}
+
+/** The new primary has promoted nothing, and will not without a later attempt. */
+export async function undemote(
+  mirror: Mirror,
+  { sourceClusterId, attempt }: Extract<MirrorCommand, { action: "undemote" }>,
+): Promise<string[]> {
+  const { context, name } = mirror;
+  const before = context.state.get("mirror", name);
+  mirror.undoneAttempt = attempt;
+  if (before?.sourceClusterId !== sourceClusterId || before.state === "promoted") return [];
+  // A delayed request must not make the topics writable under a later attempt, which may be promoting.
+  if (before.demotedMs === undefined || (before.switchAttempt ?? Infinity) > attempt || mirror.topics().length > 0)
+    throw policyViolation(`Mirror ${name} is not in this attempt of the switch.`);
+  const topics = await undoDemotion(mirror);
+  await storeSource(context, name, null);
+  await context.state.remove(name);
+  mirror.forget();
+  return topics.map(({ topic }) => topic);
 }
 
 /** Makes the demoted topics writable again, as they are. */

@@ -4,8 +4,9 @@ import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { isStopped } from "../controller.ts";
 import type { PartitionStatus } from "../leader/requests.ts";
 import { type Missed, NONE_MISSED } from "../state.ts";
-import type { MirrorDescription, Pause, TopicDescription } from "../types.ts";
+import type { MirrorDescription, Pause, SwitchDescription, TopicDescription } from "../types.ts";
 import type { Mirror, Survey } from "./mirror.ts";
+import { rewindProblem } from "./rewinds.ts";
 
 type Statuses = readonly (PartitionStatus | undefined)[];
 
@@ -112,10 +113,17 @@ function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statuses): T
   };
 }
 
-function switchWarnings({ name, row: { demotedMs, switchStep, state } }: Mirror): string[] {
+export function switchOf({ switchCount, row: { state, switchStage, switchStep } }: Mirror): SwitchDescription | null {
+  const isRunning = switchCount > 0;
+  if (state === "promoted" || switchStep === "done") return null;
+  const stage = switchStep ?? switchStage ?? (isRunning ? "checking" : null);
+  return stage && { stage, isRunning };
+}
+
+function switchWarnings({ name, switchCount, row: { demotedMs, switchStep, state } }: Mirror): string[] {
   const repeat = `Run odradek mirror switch ${name} again`;
   if (demotedMs !== undefined) return [`An unfinished switch has made the topics read-only. ${repeat}, at the source.`];
-  return switchStep === "reversing" && state !== "promoted"
+  return switchStep === "reversing" && state !== "promoted" && switchCount === 0
     ? [`The source does not mirror this cluster yet. ${repeat}.`]
     : [];
 }
@@ -132,14 +140,16 @@ export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
   for (const { name: topic } of mirror.demotedTopics()) topics.set(topic, { topic, state: "paused", ...bare });
   for (const topic of mirror.topics())
     topics.set(topic.name, describeTopic(mirror, topic, survey.get(topic.name) ?? []));
+  const switching = switchOf(mirror);
   return {
     name,
     state,
+    ...(switching && { switch: switching }),
     sourceClusterId,
     bootstrapServers,
     settings,
     errors: [...mirror.errors.values()],
-    warnings: [...switchWarnings(mirror), ...mirror.warnings.values()].flat(),
+    warnings: [...switchWarnings(mirror), rewindProblem(mirror) ?? [], ...mirror.warnings.values()].flat(),
     topics: [...topics.values()].sort((a, b) => (a.topic < b.topic ? -1 : 1)),
   };
 }

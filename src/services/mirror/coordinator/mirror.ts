@@ -1,4 +1,5 @@
 /** One mirror at the coordinator: its lock, its source, and what the last round found. */
+
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { SocketClient } from "../../../client/client.ts";
@@ -9,8 +10,10 @@ import type { LeaderRequest, PartitionStatus } from "../leader/requests.ts";
 import { MirrorPeer, resultOf } from "../messages.ts";
 import { SourceConnection } from "../source.ts";
 import { type MirrorRow, row, type TopicRow } from "../state.ts";
+import type { FollowedName, SourceConfig } from "../types.ts";
 
 const LEADER_TIMEOUT_MS = 5_000;
+const POSTPONED_MS = 600_000;
 
 /** By topic and partition; undefined where no leader has responded. */
 export type Survey = ReadonlyMap<string, readonly (PartitionStatus | undefined)[]>;
@@ -21,7 +24,7 @@ export interface SourceEnds {
   readonly timeMs: number;
 }
 
-export type Step = "source" | "settings" | "groups" | "acls" | "users" | "quotas" | "state";
+export type Step = "source" | "settings" | "groups" | "rewinds" | "masks" | "state" | FollowedName;
 
 export class Interrupted extends KafkaError {
   constructor() {
@@ -44,6 +47,16 @@ export class Mirror {
   /** When a round last copied the offsets without a failure; at first, when this coordinator began. */
   followedGroupsMs: number;
   unfollowedGroups: ReadonlySet<string> = new Set();
+  /** The copied topics that the source did not list when it was last reached. */
+  deletedAtSource: ReadonlySet<string> = new Set();
+  /** The switch commands that run or wait, and the last one's own properties for the source, which `cancel` needs. */
+  switchCount = 0;
+  switchSource: SourceConfig | undefined;
+  /** A switch is storing the stage `promoting`, or has done so. */
+  isSwitchCommitted = false;
+  /** At the old primary: the last attempt that was taken back. Its `demote` may still be on its way. */
+  undoneAttempt = -1;
+  readonly #dueMs = new Map<Step, number>();
   readonly #leaders: MirrorLeaders;
   /** Commands that wait, and for which work at the source is given up. */
   #interrupting = 0;
@@ -66,6 +79,7 @@ export class Mirror {
   exclusively<Result>(work: () => Promise<Result>, interrupts = false): Promise<Result> {
     if (interrupts) {
       this.#interrupting++;
+      this.#dueMs.clear();
       this.source.close();
     }
     const result = this.#last.then(async () => {
@@ -77,9 +91,22 @@ export class Mirror {
     return result;
   }
 
+  /** The rounds leave out a step that the source has denied, so that they do not fill its authorizer's log. */
+  postpone(step: Step): void {
+    this.#dueMs.set(step, this.context.ports.clock.ticksMs() + POSTPONED_MS);
+  }
+
+  isDue(step: Step): boolean {
+    return this.context.ports.clock.ticksMs() >= (this.#dueMs.get(step) ?? -Infinity);
+  }
+
+  get isInterrupted(): boolean {
+    return this.#interrupting > 0;
+  }
+
   /** @throws Interrupted */
   checkUninterrupted(): void {
-    if (this.#interrupting > 0) throw new Interrupted();
+    if (this.isInterrupted) throw new Interrupted();
   }
 
   /** Explains the failures of connections. */
@@ -111,7 +138,10 @@ export class Mirror {
     this.source.close();
     this.topicErrors = new Map();
     this.unfollowedGroups = new Set();
-    for (const each of [this.errors, this.warnings, this.sourceEnds, this.checkpointedMs]) each.clear();
+    this.deletedAtSource = new Set();
+    this.switchSource = undefined;
+    this.comparedGroupsMs = Number.NEGATIVE_INFINITY;
+    for (const each of [this.errors, this.warnings, this.sourceEnds, this.checkpointedMs, this.#dueMs]) each.clear();
   }
 
   #ownedBy(owner: string): TopicImage[] {

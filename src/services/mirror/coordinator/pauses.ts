@@ -1,20 +1,21 @@
 /** Pausing and resuming topics, and the truncation that a resume may need. */
 
 import { inParallelUntilFailure } from "../../../../base/parallel.ts";
-import { DeleteTopics } from "../../../../protocol/generated/delete-topics.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
-import { askController, firstNames, LOCAL_REQUESTS, policyViolation, published, waitFor } from "../context.ts";
+import { partitionName } from "../../../client/topic-partitions.ts";
+import { firstNames, LOCAL_REQUESTS, policyViolation, waitFor } from "../context.ts";
 import { isStopped } from "../controller.ts";
 import type { LeaderRequest } from "../leader/requests.ts";
 import { sourceMetadata } from "../source.ts";
-import { row, type TopicRow } from "../state.ts";
+import { type LostOffsets, row, type TopicRow } from "../state.ts";
 import type { MirrorCommand, Pause } from "../types.ts";
 import { invalid, patternOf } from "../validate.ts";
 import { missedIn, pauseOf, progressOf } from "./describe.ts";
 import type { Mirror, Survey } from "./mirror.ts";
-import { followTopics, sourceOffsets } from "./topics.ts";
+import { applyRewinds, noteRewinds } from "./rewinds.ts";
+import { deleteCopies, followTopics, sourceOffsets } from "./topics.ts";
 
 const LEADERS_TIMEOUT_MS = 20_000;
 /** How often a topic's progress is written: while the source grows, and while it does not. */
@@ -89,7 +90,12 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
   const topics = selected(mirror, pattern).filter((topic) => !isStopped(context.image(), topic.name));
   await recordProgress(mirror, await mirror.survey());
   const reasonOf = (topic: TopicImage) => mirror.rowOf(topic)?.pause?.reason;
-  const halted = topics.filter((topic) => reasonOf(topic) !== undefined);
+  const removed = topics.filter((topic) => reasonOf(topic) === "removed");
+  if (truncate && removed.length > 0) {
+    context.ports.logger.warn(`Mirror ${name} deletes ${firstNames(removed.map((topic) => topic.name))} as requested`);
+    await deleteCopies(mirror, removed);
+  }
+  const halted = topics.filter((topic) => reasonOf(topic) !== undefined && !removed.includes(topic));
   const discarded = halted.filter((topic) => truncate && reasonOf(topic) !== "operator");
   const accepted = halted.filter((topic) => force && reasonOf(topic) === "expired");
   const patches = new Map<string, Partial<TopicRow>>();
@@ -127,7 +133,7 @@ export async function awaitVerdicts(mirror: Mirror, topics: readonly TopicImage[
   let survey: Survey = new Map();
   await waitFor(mirror.context, LEADERS_TIMEOUT_MS / 2, async () => {
     survey = await mirror.survey();
-    return topics.every((topic) => hasVerdict(survey, topic)) ? null : "";
+    return topics.every((topic) => mirror.rowOf(topic)?.pause || hasVerdict(survey, topic)) ? null : "";
   }).catch(() => {}); // the description shows what is still unknown
   await recordProgress(mirror, survey);
 }
@@ -179,14 +185,16 @@ async function discard(mirror: Mirror, client: Client, topics: readonly TopicIma
     mirror.sourceEnds.delete(topic.name);
   }
   const truncations: Truncation[] = [];
+  const lost = new Map<string, LostOffsets>();
   const result = new Map<string, number[]>();
   for (const topic of truncated) {
     const { generation, startOffsets: before } = mirror.rowOf(topic) as TopicRow;
     const startOffsets = Array.from({ length: topic.partitions.size }, (_, partition) => before[partition] ?? 0);
-    for (const { partition, reason, losesFrom } of pauseIn(topic).partitions) {
+    for (const { partition, reason, losesFrom, losesTo } of pauseIn(topic).partitions) {
       const restarts = reason === "deleted";
       const offset = restarts ? (starts.get(topic.name)?.[partition] as number) : losesFrom;
       startOffsets[partition] = restarts ? offset : Math.min(offset, startOffsets[partition] as number);
+      lost.set(partitionName({ topic: topic.name, partition }), { from: offset, to: losesTo });
       truncations.push({
         request: "truncate",
         mirror: name,
@@ -199,8 +207,14 @@ async function discard(mirror: Mirror, client: Client, topics: readonly TopicIma
     }
     result.set(topic.name, startOffsets);
   }
+  await noteRewinds(mirror, lost);
   await inParallelUntilFailure(truncations, LOCAL_REQUESTS, (request) => truncateAtLeader(mirror, request));
-  if (recopied.length > 0) await copyAgain(mirror, client, recopied);
+  await applyRewinds(mirror);
+  mirror.comparedGroupsMs = Number.NEGATIVE_INFINITY;
+  if (recopied.length > 0) {
+    await deleteCopies(mirror, recopied);
+    await followTopics(mirror, client);
+  }
   return result;
 }
 
@@ -215,13 +229,4 @@ function truncateAtLeader(mirror: Mirror, request: Truncation): Promise<void> {
       .catch(() => false);
     return isDone ? null : `Not all in-sync replicas of ${topic?.name}-${partition} have been truncated; try again.`;
   });
-}
-
-async function copyAgain(mirror: Mirror, client: Client, topics: readonly TopicImage[]): Promise<void> {
-  const { context, name } = mirror;
-  const request = { topics: topics.map(({ id }) => ({ name: null, topicId: id })), topicNames: [], timeoutMs: 30_000 };
-  (await askController(context, DeleteTopics, request)).responses.forEach(check);
-  await published(context, (image) => topics.every(({ id }) => image.topicsById.get(id) === undefined));
-  await context.state.write(topics.map((topic) => row("topic", name, topic.name, null)));
-  await followTopics(mirror, client);
 }

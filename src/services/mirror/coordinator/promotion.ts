@@ -12,12 +12,15 @@ import { isStopped } from "../controller.ts";
 import { sourceMetadata } from "../source.ts";
 import type { MirrorCommand, Promotion } from "../types.ts";
 import { patternOf } from "../validate.ts";
-import { followAcls } from "./acls.ts";
+import { checkMasks, compareSites } from "./comparison.ts";
 import { pauseOf } from "./describe.ts";
 import { FINISH_MS, finish } from "./finish.ts";
-import { followGroups, type GroupsResult } from "./groups.ts";
+import { followState } from "./follow-state.ts";
+import { followGroups, type GroupsResult, membersProblem } from "./groups.ts";
 import { isVerified, type Mirror, type Survey } from "./mirror.ts";
+import { READ_COMMITTED, transactionProblem } from "./obstacles.ts";
 import { selected } from "./pauses.ts";
+import { applyRewinds, rewindProblem } from "./rewinds.ts";
 import { followSettings, sourceSettings } from "./settings.ts";
 import {
   followTopics,
@@ -28,12 +31,10 @@ import {
   sourceOffsets,
   wantedTopics,
 } from "./topics.ts";
-import { followQuotas, followUsers } from "./users.ts";
 
 export const TIMEOUT_MS = 60_000;
 /** The source's topics must not grow for this long. */
 const QUIET_MS = 3_000;
-const READ_COMMITTED = 1;
 
 type Offsets = ReadonlyMap<string, readonly (number | null)[]>;
 
@@ -47,19 +48,20 @@ async function endsOf(client: Client, topics: readonly TopicImage[], isolationLe
   throw policyViolation(`The source does not report the end of ${firstNames(unknown)}. If it is gone, use failover.`);
 }
 
-/** Users come last, so that none can log in before its restrictions are there. */
-export async function followAccess(mirror: Mirror, client: Client, adopts = false): Promise<void> {
-  const { acls, quotas, users } = mirror.row.settings;
-  if (acls) await followAcls(mirror, client, adopts);
-  if (quotas) await followQuotas(mirror, client);
-  if (users) await followUsers(mirror, client);
+export type PromotionReport = Required<Pick<Promotion, "warnings" | "differences">>;
+
+/** What a switch adds to a promotion. */
+export interface SwitchSteps {
+  /** Makes the source read-only, and returns where its topics end. */
+  demote(client: Client, timeoutMs: number): Promise<Offsets>;
+  /** Nothing is promoted before this resolves. */
+  commit(report: PromotionReport): Promise<void>;
 }
 
-/** In a switch, `demote` makes the source read-only and returns where its topics end. */
 export async function promote(
   mirror: Mirror,
   command: Extract<MirrorCommand, { action: "promote" }>,
-  demote?: (client: Client, timeoutMs: number) => Promise<Offsets>,
+  switching?: SwitchSteps,
 ): Promise<Promotion & { readonly isWhole: boolean }> {
   const { context, name } = mirror;
   const { clock } = context.ports;
@@ -69,7 +71,7 @@ export async function promote(
   if (mirror.row.state === "paused") throw policyViolation(`Mirror ${name} is paused; resume it first.`);
   const warnings: string[] = [];
   const refuseUnlessForced = (problem: string, fix: string): void => {
-    if (!force) throw policyViolation(`${problem} ${fix}${demote ? "" : ", or promote with --force"}.`);
+    if (!force) throw policyViolation(`${problem} ${fix}${switching ? "" : ", or promote with --force"}.`);
     warnings.push(problem);
   };
   return mirror.withSource(async (client) => {
@@ -81,14 +83,15 @@ export async function promote(
     const chosen = selected(mirror, command.topics);
     const all = await withoutDeleted(mirror, client, chosen, warnings);
     const topics = all.filter((topic) => !isStopped(context.image(), topic.name));
-    const run = { mirror, client, all, topics, pattern, leftMs, refuseUnlessForced };
+    const run = { mirror, client, all, topics, pattern, leftMs, refuseUnlessForced, isSwitch: switching !== undefined };
+    // The members of a lost site leave within their session timeout.
+    await awaitRewinds(run, force ? 0 : leftMs());
+    let differences: PromotionReport["differences"] | undefined;
     let ends = await endsOf(client, topics);
-    if (demote !== undefined) {
-      // A rehearsal finds what would fail, and does most of the work, while the source still takes writes.
+    if (switching !== undefined) {
       if (all.length < chosen.length) throw policyViolation(warnings.join(" "));
-      await catchUp(run, ends, false);
-      await checkComplete(run);
-      const final = await demote(client, Math.max(Math.ceil(leftMs()), FINISH_MS));
+      differences = await rehearse(run, ends);
+      const final = await switching.demote(client, Math.max(Math.ceil(leftMs()), FINISH_MS));
       ends = new Map(topics.map((topic) => [topic.name, final.get(topic.name) ?? []]));
       deadlineMs = Math.max(deadlineMs, clock.ticksMs() + FINISH_MS);
     }
@@ -97,7 +100,7 @@ export async function promote(
       if (written.length > 0)
         refuseUnlessForced(`The source is still being written: ${firstNames(written)}.`, "Stop its producers");
     };
-    if (!force && demote === undefined && topics.length > 0) {
+    if (!force && switching === undefined && topics.length > 0) {
       await client.sleep(QUIET_MS);
       await checkQuiet();
     }
@@ -108,13 +111,22 @@ export async function promote(
         "Wait until they end",
       );
     const groups = await catchUp(run, ends, true);
-    for (const step of ["settings", "users", "quotas"] as const) warnings.push(...(mirror.warnings.get(step) ?? []));
+    differences ??= await leftBehind(run);
+    await checkMasks(mirror, client);
+    for (const [step, found] of mirror.warnings) if (step !== "groups") warnings.push(...found);
     warnings.push(...groupWarnings(groups));
     await checkComplete(run);
     await checkQuiet();
-    if (demote !== undefined) await checkDemoted(run);
+    if (switching !== undefined) await checkDemoted(run);
+    await switching?.commit({ warnings, differences });
     const promoted = await finish(mirror, all, Math.max(leftMs(), FINISH_MS), () => readEnds(mirror, client, all));
-    return { name, topics: promoted, warnings, isWhole: command.topics === undefined && all.length === chosen.length };
+    return {
+      name,
+      topics: promoted,
+      warnings,
+      differences,
+      isWhole: command.topics === undefined && all.length === chosen.length,
+    };
   });
 }
 
@@ -125,8 +137,40 @@ interface PromotionRun {
   readonly all: readonly TopicImage[];
   readonly topics: readonly TopicImage[];
   readonly pattern: Pattern;
+  readonly isSwitch: boolean;
   leftMs(): number;
   refuseUnlessForced(problem: string, fix: string): void;
+}
+
+async function leftBehind({ mirror, client }: PromotionRun): Promise<PromotionReport["differences"]> {
+  return (await compareSites(mirror, client, mirror.row.settings)).filter(({ follows }) => !follows);
+}
+
+/** Finds what would make a switch fail, and does most of its work, while the source still takes writes. */
+async function rehearse(run: PromotionRun, ends: Offsets): Promise<PromotionReport["differences"]> {
+  const { mirror, client, topics, leftMs } = run;
+  await catchUp(run, ends, false);
+  // A transaction that does not end now would keep both sites read-only until the timeout.
+  const latest = await endsOf(client, topics);
+  await waitFor(mirror.context, leftMs(), () => {
+    mirror.checkUninterrupted();
+    return transactionProblem(client, topics, latest);
+  });
+  const differences = await leftBehind(run);
+  await checkComplete(run);
+  return differences;
+}
+
+async function awaitRewinds({ mirror, topics, refuseUnlessForced }: PromotionRun, timeoutMs: number): Promise<void> {
+  const names = new Set(topics.map(({ name }) => name));
+  await waitFor(mirror.context, timeoutMs, async () => {
+    mirror.checkUninterrupted();
+    await applyRewinds(mirror);
+    return rewindProblem(mirror, names);
+  }).catch((cause) => {
+    if (messageOf(cause) !== rewindProblem(mirror, names)) throw cause;
+    refuseUnlessForced(messageOf(cause), "Stop them");
+  });
 }
 
 /** Waits for the records up to `ends`, and copies everything else. */
@@ -134,14 +178,18 @@ async function catchUp(run: PromotionRun, ends: Offsets, isFinal: boolean): Prom
   const { mirror, client, topics, leftMs, refuseUnlessForced } = run;
   const survey = await caughtUp(mirror, client, topics, ends, leftMs());
   await followSettings(mirror, client, [...survey.keys()]);
-  await followAccess(mirror, client);
+  await followState(mirror, client);
   const groups = await copyOffsets(mirror, client, survey, leftMs(), isFinal);
-  if (groups.active.length > 0) {
+  const members = membersProblem(groups.active);
+  if (members !== null) refuseUnlessForced(members, "Stop them");
+  for (const failure of groups.shareFailures)
+    refuseUnlessForced(failure, "Fix that, or leave it out with alter --groups");
+  // The mirror back would move them at the old primary too, which alone has those records.
+  if (run.isSwitch && groups.skipping !== null)
     refuseUnlessForced(
-      `The offsets of ${firstNames(groups.active)} were not copied: the group has members in this cluster.`,
-      "Stop them",
+      groups.skipping,
+      "Let them catch up, reset their offsets, or leave them out with alter --groups",
     );
-  }
   return groups;
 }
 
@@ -149,7 +197,7 @@ async function catchUp(run: PromotionRun, ends: Offsets, isFinal: boolean): Prom
 async function checkDemoted({ mirror, client, topics }: PromotionRun): Promise<void> {
   const names = topics.map(({ name }) => name);
   const writable: string[] = [];
-  for (const [topic, settings] of await sourceSettings(mirror.context, client, names)) {
+  for (const [topic, settings] of await sourceSettings(mirror, client, names)) {
     if (settings instanceof Error) throw settings;
     if (!settings.isMirror) writable.push(topic);
   }
@@ -273,7 +321,7 @@ async function copyOffsets(
   return result as GroupsResult;
 }
 
-function groupWarnings({ running, ahead, shareGroups }: GroupsResult): string[] {
+function groupWarnings({ running, ahead, skipping }: GroupsResult): string[] {
   return [
     ...(running.length > 0
       ? [
@@ -281,10 +329,6 @@ function groupWarnings({ running, ahead, shareGroups }: GroupsResult): string[] 
         ]
       : []),
     ...(ahead.length > 0 ? [`Further here than on the source, and not moved back: ${firstNames(ahead)}.`] : []),
-    ...(shareGroups.length > 0
-      ? [
-          `The state of share groups is not copied: ${firstNames(shareGroups)}. Before their consumers start here, set their offsets with kafka-share-groups.sh --reset-offsets, or they may skip or repeat records.`,
-        ]
-      : []),
+    ...(skipping === null ? [] : [skipping]),
   ];
 }

@@ -6,49 +6,41 @@ import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { DescribeConfigs } from "../../../../protocol/generated/describe-configs.ts";
 import { topicDefaults } from "../../../broker/config/inherit.ts";
 import { MIRROR_SETTING } from "../../../broker/config/rows/own-topic.ts";
-import { isOwn, topicConfigs } from "../../../broker/config/table.ts";
+import { topicConfigs } from "../../../broker/config/table.ts";
 import { configOf } from "../../../broker/metadata/image.ts";
 import { askAny } from "../../../client/admin/cluster.ts";
-import { type ConfigEntry, configSources } from "../../../client/admin/configs.ts";
+import type { ConfigEntry } from "../../../client/admin/configs.ts";
 import type { Client } from "../../../client/client.ts";
 import { failureOf, nullIfUnsupported } from "../../../client/errors.ts";
-import { isConnectMark } from "../../../common/config/topic-owner.ts";
+import { isConnectMark, OWNER_SETTING } from "../../../common/config/topic-owner.ts";
 import { parseValue } from "../../../common/config/value.ts";
-import { firstNames, LOCAL_REQUESTS, type MirrorContext } from "../context.ts";
-import { alterSettings } from "../source.ts";
+import { changeConfigs, RESOURCES_PER_REQUEST } from "../../cluster-state/configs.ts";
+import { INHERITED, INHERITED_IF_TIERED, isOfRunningWork, isOverride } from "../../cluster-state/topics.ts";
+import { firstNames, LOCAL_REQUESTS, toController } from "../context.ts";
+import type { MirrorSettings } from "../types.ts";
 import type { Mirror } from "./mirror.ts";
-
-const TOPICS_PER_REQUEST = 200;
 
 /** Where replicas and segments are kept is each cluster's own decision, except for `whileTiered`. */
 const isLocal = (name: string): boolean =>
-  isOwn(name) ||
-  /^(min\.insync\.replicas$|unclean\.leader\.|remote\.|local\.retention\.)|\.throttled\.replicas$/.test(name);
+  isOfRunningWork(name) || /^(min\.insync\.replicas$|unclean\.leader\.|remote\.|local\.retention\.)/.test(name);
 
-/** The mark of a topic of Connect is copied, and never removed: an administrator here may have set it. */
-const isFollowed = (name: string, value: string | undefined): boolean => !isLocal(name) || isConnectMark(name, value);
-
-/** These decide which records exist, so they follow also where the source's topic inherits them from its broker. */
-const inherited: ReadonlySet<string> = new Set([
-  "cleanup.policy",
-  "retention.ms",
-  "retention.bytes",
-  "delete.retention.ms",
-  "min.compaction.lag.ms",
-  "max.compaction.lag.ms",
-  "max.message.bytes",
-  "message.timestamp.type",
-  "compression.type",
-]);
+/**
+ * Whether a copy with the value `own` gets the source's. The mark of a topic of Connect is copied, and never removed:
+ * an administrator here may have set it. The other owner, "none", opens a topic to the ACL presets, so it needs --acls.
+ */
+export function followsSetting(
+  { acls }: MirrorSettings,
+  name: string,
+  own: string | undefined,
+  wanted: string | undefined,
+): boolean {
+  if (name !== OWNER_SETTING) return topicConfigs.has(name) && !isLocal(name);
+  return isConnectMark(name, wanted) || (acls && !isConnectMark(name, own));
+}
 
 const TIERED = "remote.storage.enable";
 /** These decide how much disk a tiered topic needs. They follow, also if inherited, while both clusters tier it. */
-const whileTiered: ReadonlySet<string> = new Set([
-  TIERED,
-  "local.retention.ms",
-  "local.retention.bytes",
-  "segment.bytes",
-]);
+const whileTiered: ReadonlySet<string> = new Set([TIERED, ...INHERITED_IF_TIERED]);
 
 export interface SourceSettings {
   readonly followed: ReadonlyMap<string, string>;
@@ -73,7 +65,9 @@ const undescribed: SourceSettings = {
   isCompacted: false,
 };
 
-function followedOf({ config, image }: MirrorContext, topic: string, entries: readonly ConfigEntry[]): SourceSettings {
+function followedOf(mirror: Mirror, topic: string, entries: readonly ConfigEntry[]): SourceSettings {
+  const { config, image } = mirror.context;
+  const { settings } = mirror.row;
   const defaults = topicDefaults(config.values);
   const followed = new Map<string, string>();
   const skipped: string[] = [];
@@ -81,10 +75,12 @@ function followedOf({ config, image }: MirrorContext, topic: string, entries: re
   const isTiered = /true/i.test(textOf(TIERED));
   const isTurnedOff = /false/i.test(configOf(image(), configResourceTypes.topic, topic).get(TIERED) ?? "");
   const tiers = isTiered && !isTurnedOff && config.get("remote.log.storage.system.enable");
-  for (const { name, value, configSource } of entries) {
-    const isExplicit = configSources[configSource] === "DYNAMIC_TOPIC_CONFIG";
+  for (const entry of entries) {
+    const { name, value } = entry;
+    const isExplicit = isOverride(entry);
     if (value === null) continue;
-    const isWanted = isFollowed(name, value) && (isExplicit || inherited.has(name));
+    const isFollowed = topicConfigs.has(name) ? followsSetting(settings, name, undefined, value) : !isLocal(name);
+    const isWanted = isFollowed && (isExplicit || INHERITED.includes(name));
     if (!isWanted && !(tiers && whileTiered.has(name))) continue;
     const row = topicConfigs.get(name);
     try {
@@ -110,8 +106,8 @@ async function describeTopics(
   topics: readonly string[],
 ): Promise<Map<string, readonly ConfigEntry[] | Error | null>> {
   const found = new Map<string, readonly ConfigEntry[] | Error | null>();
-  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
-    const resources = topics.slice(at, at + TOPICS_PER_REQUEST).map((resourceName) => {
+  for (let at = 0; at < topics.length; at += RESOURCES_PER_REQUEST) {
+    const resources = topics.slice(at, at + RESOURCES_PER_REQUEST).map((resourceName) => {
       found.set(resourceName, new Error("The source did not describe the topic's settings."));
       return { resourceType: configResourceTypes.topic, resourceName, configurationKeys: null };
     });
@@ -128,7 +124,7 @@ async function describeTopics(
 }
 
 export async function sourceSettings(
-  context: MirrorContext,
+  mirror: Mirror,
   client: Client,
   topics: readonly string[],
 ): Promise<Map<string, SourceSettings | Error>> {
@@ -136,7 +132,7 @@ export async function sourceSettings(
   for (const [topic, entries] of await describeTopics(client, topics)) {
     found.set(
       topic,
-      entries instanceof Error ? entries : entries === null ? undescribed : followedOf(context, topic, entries),
+      entries instanceof Error ? entries : entries === null ? undescribed : followedOf(mirror, topic, entries),
     );
   }
   return found;
@@ -172,7 +168,7 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
   const skipped: string[] = [];
   const unknown: string[] = [];
   const untiered: string[] = [];
-  await inParallel([...(await sourceSettings(context, client, topics))], LOCAL_REQUESTS, async ([topic, settings]) => {
+  await inParallel([...(await sourceSettings(mirror, client, topics))], LOCAL_REQUESTS, async ([topic, settings]) => {
     if (settings === undescribed) {
       unknown.push(topic);
       return;
@@ -186,13 +182,14 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
       const changes = [...new Set([...own.keys(), ...settings.followed.keys()])]
         .filter(
           (name) =>
-            (isFollowed(name, settings.followed.get(name)) || (tiers && whileTiered.has(name))) &&
+            (followsSetting(mirror.row.settings, name, own.get(name), settings.followed.get(name)) ||
+              (tiers && whileTiered.has(name))) &&
             own.get(name) !== settings.followed.get(name) &&
             !settings.skipped.includes(name),
         )
         .map((name) => [name, settings.followed.get(name) ?? null] as const);
       if (!tiers) changes.push(...shortenedLocalRetention(own, settings.followed));
-      if (changes.length > 0) await alterSettings(context, "topic", topic, changes);
+      await changeConfigs(toController(context), "topic", topic, changes);
     } catch (cause) {
       failures.push(`${topic}: ${messageOf(cause)}`);
     }

@@ -2,6 +2,7 @@
 
 import { messageOf } from "../../../../base/message-of.ts";
 import { inParallel } from "../../../../base/parallel.ts";
+import { DeleteTopics } from "../../../../protocol/generated/delete-topics.ts";
 import type { MetadataResponseTopic } from "../../../../protocol/generated/metadata.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { listOffsets, type OffsetResults, offsetTimes } from "../../../client/admin/leaders.ts";
@@ -9,7 +10,7 @@ import type { TopicPartition } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import { changeMetadata, LOCAL_REQUESTS, published } from "../context.ts";
+import { askController, changeMetadata, LOCAL_REQUESTS, published } from "../context.ts";
 import { demotedBy, isStopped, mirrorOf } from "../controller.ts";
 import { sourceMetadata } from "../source.ts";
 import { row, type TopicRow } from "../state.ts";
@@ -62,9 +63,10 @@ interface NewTopics extends Adding {
 /** A topic's failure goes to `topicErrors`. */
 export async function followTopics(mirror: Mirror, client: Client, adding: Adding = {}): Promise<void> {
   const errors = new Map<string, string>();
-  const topics = (await wantedTopics(mirror, client)).filter(
-    ({ name }) => !isPromoted(mirror, name) && !isStopped(mirror.context.image(), name),
-  );
+  const wanted = await wantedTopics(mirror, client);
+  const listed = new Set(wanted.map(({ name }) => name));
+  mirror.deletedAtSource = new Set(mirror.topics().map(({ name }) => name)).difference(listed);
+  const topics = wanted.filter(({ name }) => !isPromoted(mirror, name) && !isStopped(mirror.context.image(), name));
   const facts = await askAboutNew(mirror, client, topics, adding);
   await inParallel(topics, LOCAL_REQUESTS, async (topic) => {
     if (client.isClosed) return;
@@ -100,7 +102,7 @@ async function askAboutNew(
   const all = [...created, ...adopted];
   const [settings, earliest, chosen, lateStarts] = await Promise.all([
     sourceSettings(
-      context,
+      mirror,
       client,
       all.map(({ name }) => name),
     ),
@@ -188,9 +190,9 @@ async function adopt(mirror: Mirror, source: SourceTopic, own: TopicImage, facts
   await published(context, (image) => mirrorOf(image, topic) === name);
 }
 
-function newRow(
+export function newRow(
   topicId: string,
-  source: SourceTopic,
+  source: Pick<SourceTopic, "topicId">,
   addedMs: number | null,
   startOffsets: readonly number[],
 ): TopicRow {
@@ -230,4 +232,12 @@ export async function readEnds(mirror: Mirror, client: Client, topics: readonly 
   for (const [topic, offsets] of await sourceOffsets(client, topics, "latest")) {
     if (!offsets.includes(null)) mirror.sourceEnds.set(topic, { offsets, timeMs });
   }
+}
+
+/** Deletes topics in this cluster, and their rows. */
+export async function deleteCopies({ context, name }: Mirror, topics: readonly TopicImage[]): Promise<void> {
+  const request = { topics: topics.map(({ id }) => ({ name: null, topicId: id })), topicNames: [], timeoutMs: 30_000 };
+  (await askController(context, DeleteTopics, request)).responses.forEach(check);
+  await published(context, (image) => topics.every(({ id }) => image.topicsById.get(id) === undefined));
+  await context.state.write(topics.map((topic) => row("topic", name, topic.name, null)));
 }
