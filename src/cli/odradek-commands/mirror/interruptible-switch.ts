@@ -1,4 +1,4 @@
-/** Runs a switch so that Ctrl-C cancels it. The brokers do the work, so it would otherwise go on without the command. */
+/** Runs a switch so that Ctrl-C cancels it. The brokers do the work, and would otherwise go on. */
 import { messageOf } from "../../../../base/message-of.ts";
 import { printable } from "../../../../base/printable.ts";
 import type { Client } from "../../../client/client.ts";

@@ -63,7 +63,7 @@ export async function sourceUsers(source: Client): Promise<ScramKeys[]> {
   throw policyViolation(`Cannot copy the source's users. ${reason}`);
 }
 
-/** In the order in which they are copied. Users come last, so that none can log in before its restrictions are there. */
+/** In the order of copying. Users come last, so that none can log in before its restrictions are there. */
 export const followedKinds: Readonly<Record<FollowedName, FollowedKind<unknown>>> = {
   groupConfig: followed(groupConfigKind, {
     readSource: (source, { groups }) => groupConfigKind.readSome(source, (name) => groups.matches(name)),
