@@ -52,7 +52,12 @@ export async function restoredMaskWarnings(
 ): Promise<string[]> {
   const renamed = copies.filter(([original, copy]) => original !== copy);
   if (maskingRules.length + renamed.length === 0) return [];
-  const now = { rules: await maskingRuleKind.read(client), acls: await readAllAcls(client) };
+  const own = await maskingRuleKind.read(client).catch((cause) => (isDenied(cause) ? null : Promise.reject(cause)));
+  if (own === null)
+    return [
+      "The copy of a masked topic may show more than the original. Checking that needs DescribeConfigs on the cluster.",
+    ];
+  const now = { rules: own, acls: await readAllAcls(client) };
   const rules = [...now.rules, ...missingEntries(maskingRuleKind, now.rules, maskingRules)];
   const after = restoresAccess ? { rules, acls: now.acls && [...now.acls, ...acls] } : now;
   return [
