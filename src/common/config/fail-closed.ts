@@ -27,6 +27,12 @@ export function criticalSubject(setting: string): string | null {
   return Object.keys(critical).find((subject) => critical[subject]?.test(name)) ?? null;
 }
 
+/** Whether the key, in any case and with any separators, is under one of Odradek's own security prefixes. */
+export function hasOwnSecurityPrefix(key: string): boolean {
+  const name = withoutListenerPrefix(key).toLowerCase().replace(/[_-]/g, ".");
+  return name.startsWith("odradek.") && criticalSubject(name) === "security";
+}
+
 /**
  * Reports that the input asks for `setting` and that the node will not apply it. `problem` is a sentence that names
  * the key or variable as the user wrote it.

@@ -10,6 +10,14 @@ const start = (lines: string) => parseStatic({ file: parsePropertiesText(base + 
 
 test.each([
   ["Log.Dirs=/d", "Log.Dirs: keys are case-sensitive, write log.dirs."],
+  ["odradek.ldap.user.search.filter=(uid={0})", "the nearest known name is odradek.ldap.user.filter. Refusing"],
+  ...[
+    "odradek.sso.allowed.groups",
+    "ODRADEK_LDAP_SEARCH_BASE",
+    "odradek.masking.rule.cards",
+    "odradek.audit.reads",
+    "listener.name.in.odradek.oauth.required.scope",
+  ].map((key) => [`${key}=x`, "because it affects security"]),
   ["log.dris=/d", "log.dris: did you mean log.dirs?"],
   ["logs.dirs=/d", "did you mean log.dirs?"],
   ["log_dirs=/d", "did you mean log.dirs?"],

@@ -2,6 +2,7 @@
 
 import {
   criticalSubject,
+  hasOwnSecurityPrefix,
   misspelledCritical,
   needsJavaProvider,
   notHonoured,
@@ -38,7 +39,9 @@ export function checkKeys(settings: ReadonlyMap<string, string>, warnings: strin
     } else {
       const suggests = index < SUGGESTIONS_MAX && name.length <= NAME_CHARACTERS_MAX;
       const hint = suggests ? `; the nearest known name is ${nearest(name.toLowerCase(), candidates)}` : "";
-      warnings.push(`Ignoring unknown setting ${shownKey(name)}${hint}.`);
+      // No other product reads these prefixes, so the key was meant for this node, and may be a restriction.
+      if (hasOwnSecurityPrefix(name)) notHonoured("security", `Unknown setting ${shownKey(name)}${hint}.`, warnings);
+      else warnings.push(`Ignoring unknown setting ${shownKey(name)}${hint}.`);
     }
   }
 }
