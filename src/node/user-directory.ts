@@ -6,9 +6,9 @@ import { onCluster } from "../broker/apis/security/access.ts";
 import type { LdapSettings } from "../broker/config/ldap.ts";
 import { readNamedFile } from "../broker/config/named-files.ts";
 import { CheckDirectory, type CheckDirectoryResponse } from "../client/network/check-directory.ts";
-import { ConfigError } from "../common/files/config-error.ts";
 import { absolutePath } from "../common/files/paths.ts";
 import { LdapDirectory } from "../services/ldap/directory.ts";
+import { type LdapTlsFiles, tlsFilesOf } from "../services/ldap/tls-files.ts";
 
 /** @throws ConfigError */
 export function serveDirectory(
@@ -17,15 +17,9 @@ export function serveDirectory(
   { clock, disk, logger }: Ports,
   apis: ReadonlyMap<number, AnyApi>,
 ): ReadonlyMap<number, AnyApi> {
-  const readCa = (): string | undefined => {
-    if (settings.caLocation === "") return undefined;
-    const bytes = readNamedFile(disk, absolutePath(settings.caLocation, services.config.static.workingDirectory));
-    const text = new TextDecoder().decode(bytes ?? undefined);
-    if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
-    const problem = bytes === null ? "does not exist" : "has no PEM certificate";
-    throw new ConfigError(`The file ${settings.caLocation} of odradek.ldap.ca.location ${problem}.`);
-  };
-  const directory = new LdapDirectory({ settings, clock, readCa, image: () => services.image() });
+  const readTlsFiles = (): LdapTlsFiles =>
+    tlsFilesOf(settings, (path) => readNamedFile(disk, absolutePath(path, services.config.static.workingDirectory)));
+  const directory = new LdapDirectory({ settings, clock, readTlsFiles, image: () => services.image() });
   services.directory = directory;
   if (!settings.usesStartTls && settings.urls.some((url) => url.startsWith("ldap:")))
     logger.warn("odradek.ldap.start.tls is false: users' passwords reach the directory in the clear");

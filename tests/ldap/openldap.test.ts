@@ -23,7 +23,7 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
     await ldap.addUser("borrowed name", "hush", ["mallory", "eve"]);
     await ldap.addGroup("Tier 1", [userDn("Sam"), userDn(ODD), groupDn("support")]);
     await ldap.addGroup("support", [groupDn("Tier 1")]);
-    await ldap.add(groupDn("posix"), { objectClass: "posixGroup", gidNumber: "7", memberUid: "Sam" });
+    await ldap.add(groupDn("posix"), { objectClass: "posixGroup", gidNumber: "7", memberUid: ["Sam", "eve"] });
     node = await nodeWith({
       "odradek.ldap.cache.ms": "0",
       "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512",
@@ -43,18 +43,16 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
     ["sam", "hush", SAM],
     [" SAM ", "hush", SAM],
     ["ｓam", "hush", SAM],
-    ["zed", "hush", ["User:bob"]],
+    ["bob", "hush", ["User:zed"]],
+    // Not in the posixGroup of eve, whose uid it has too.
+    ["mallory", "hush", ["User:mallory"]],
     [ODD, "hush", [`User:${ODD.toLowerCase()}`, "Group:Tier 1", "Group:support"]],
     ["scram", "own", ["User:scram"]],
     ["sam", "wrong", 401],
     ["sam", "", 401],
     ...["s*", "*", "sam)(uid=sam", "\\73am", "{0}"].map((name) => [name, "hush", 401]),
-    // The cluster has these names, and two entries have the last ones.
-    ...["admin", "ADMIN", " admin", "alice", "scram", "SCRAM", "anonymous", "eve", "mallory"].map((name) => [
-      name,
-      "hush",
-      401,
-    ]),
+    // The cluster has these names, and two entries have the last one.
+    ...["admin", "ADMIN", " admin", "alice", "scram", "SCRAM", "anonymous", "eve"].map((name) => [name, "hush", 401]),
   ])("%j with password %j", async (user, password, expected) => {
     expect(await node.sessionOf(user, password)).toEqual(expected);
     expect(node.cluster.errors.join()).not.toContain("hush");
@@ -140,7 +138,7 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
     expect(await other.sessionOf("alice", "alice-secret")).toEqual(["User:alice"]);
     for (const socket of sockets) socket.destroy();
     expect(await Promise.all(waiting)).toEqual([SAM, ...Array(39).fill(401)]);
-    expect([await other.sessionOf("zed", "hush"), sockets.length]).toEqual([["User:bob"], 40]);
+    expect([await other.sessionOf("zed", "hush"), sockets.length]).toEqual([["User:zed"], 40]);
 
     await using impatient = await nodeWith({ "odradek.ldap.urls": url, "odradek.ldap.timeout.ms": "50" });
     expect(await impatient.sessionOf("sam", "hush")).toBe(503);

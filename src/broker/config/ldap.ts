@@ -8,6 +8,9 @@ export interface LdapSettings {
   readonly usesStartTls: boolean;
   /** Empty for the public CAs. */
   readonly caLocation: string;
+  /** Both are empty without a client certificate. */
+  readonly certificateLocation: string;
+  readonly keyLocation: string;
   /** Both are empty for an anonymous search. */
   readonly bindDn: string;
   readonly bindPassword: string;
@@ -15,6 +18,7 @@ export interface LdapSettings {
   readonly groups: LdapSearch;
   readonly timeoutMs: number;
   readonly cacheMs: number;
+  readonly rejectionCacheMs: number;
   /** The broker listeners with TLS and PLAIN. */
   readonly listeners: readonly string[];
   /** The names, in lower case, of the super users and of the PLAIN users of all listeners. */
@@ -65,6 +69,12 @@ export function ldapSettings(config: StaticConfig): LdapSettings | null {
   // A directory takes a DN without a password for an anonymous bind.
   if ((bindDn === "") !== (bindPassword === ""))
     throw new ConfigError("Set both odradek.ldap.bind.dn and odradek.ldap.bind.password, or neither.");
+  const [certificateLocation, keyLocation] = [
+    get("odradek.ldap.certificate.location"),
+    get("odradek.ldap.key.location"),
+  ];
+  if ((certificateLocation === "") !== (keyLocation === ""))
+    throw new ConfigError("Set both odradek.ldap.certificate.location and odradek.ldap.key.location, or neither.");
   const baseDn = get("odradek.ldap.user.base.dn");
   if (baseDn === "") throw new ConfigError("odradek.ldap.urls needs odradek.ldap.user.base.dn.");
   const attribute = get("odradek.ldap.user.attribute");
@@ -73,6 +83,8 @@ export function ldapSettings(config: StaticConfig): LdapSettings | null {
     urls,
     usesStartTls: get("odradek.ldap.start.tls"),
     caLocation: get("odradek.ldap.ca.location"),
+    certificateLocation,
+    keyLocation,
     bindDn,
     bindPassword,
     users: { baseDn, attribute, filter: get("odradek.ldap.user.filter") || `(${attribute}={0})` },
@@ -83,6 +95,7 @@ export function ldapSettings(config: StaticConfig): LdapSettings | null {
     },
     timeoutMs: get("odradek.ldap.timeout.ms"),
     cacheMs: get("odradek.ldap.cache.ms"),
+    rejectionCacheMs: get("odradek.ldap.rejection.cache.ms"),
     listeners,
     localNames: new Set(namesOf([...config.access.superUsers, ...plainUsers])),
     sharedNames: new Set(namesOf(get("odradek.ldap.shared.users").split(/[;,]/))),

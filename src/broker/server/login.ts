@@ -204,6 +204,8 @@ export class Login {
     return this.#next(request.authBytes, (step, sessionLifetimeMs) => {
       if (step.type === "refused") {
         const errorMessage = step.message ?? this.#defaultFailureMessage();
+        // Java's client takes every error code in this response as final, but reconnects after a closed connection.
+        if (step.isUnavailable) return this.#fail(null, withCause(errorMessage, step.cause));
         const errorCode = code("SASL_AUTHENTICATION_FAILED");
         const response = { errorCode, errorMessage, authBytes: noToken, sessionLifetimeMs };
         return this.#fail(encode(SaslAuthenticate, response, header), withCause(errorMessage, step.cause));

@@ -13,7 +13,7 @@ import { type Finding, isRequestFailure, problem } from "./finding.ts";
 
 const fixes: Readonly<Record<LdapStep, string>> = {
   connect: "Check odradek.ldap.urls, and that the broker can reach that host and port.",
-  TLS: "Set odradek.ldap.ca.location to the CA of the server's certificate, which must name the URL's host. Port 636 needs ldaps://, and port 389 ldap://.",
+  TLS: "Set odradek.ldap.ca.location to the CA of the server's certificate, which must name the URL's host. Port 636 needs ldaps://, and port 389 ldap://. If the server requires a client certificate, set odradek.ldap.certificate.location and odradek.ldap.key.location.",
   "search account": "Check odradek.ldap.bind.dn and odradek.ldap.bind.password.",
   "user search":
     "Check odradek.ldap.user.base.dn, odradek.ldap.user.attribute and odradek.ldap.user.filter, and that odradek.ldap.bind.dn may read the users.",

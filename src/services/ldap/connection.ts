@@ -1,13 +1,17 @@
 /** One connection to one server of the directory, with the steps of a login. A failure names its step. */
+
 import { isIP, type Socket, connect as tcpConnect } from "node:net";
 import { type ConnectionOptions, connect as tlsConnect } from "node:tls";
-import { Client, type Entry, ResultCodeError, SizeLimitExceededError } from "ldapts";
+import { Client, type Entry, ResultCodeError, type SearchOptions, SizeLimitExceededError } from "ldapts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Clock } from "../../../base/ports.ts";
 import { GROUP_PREFIX, type TokenGroups, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
 import type { LdapSettings } from "../../broker/config/ldap.ts";
 import type { LdapStep } from "../../client/network/check-directory.ts";
+import { type LdapUser, USER_ATTRIBUTES, userOf, valuesOf } from "./entries.ts";
 import { filterText, parseFilter } from "./filters.ts";
+import { PasswordPolicyControl } from "./password-policy.ts";
+import type { LdapTlsFiles } from "./tls-files.ts";
 
 export class LdapFailure extends Error {
   readonly step: LdapStep;
@@ -18,26 +22,19 @@ export class LdapFailure extends Error {
   }
 }
 
-export interface LdapUser {
-  readonly dn: string;
-  /** As the directory spells it. */
-  readonly name: string;
-  /** Active Directory does not list a user among the members of its primary group. */
-  readonly primaryGroupSid: string | null;
-}
-
 export interface ConnectionParts {
   readonly settings: LdapSettings;
   readonly clock: Clock;
-  /** Undefined for the public CAs. */
-  readCa(): string | undefined;
+  /** @throws ConfigError */
+  readTlsFiles(): LdapTlsFiles;
 }
 
 /** As for a token. A user with more has unknown groups. */
 const GROUPS_MAX = 1_000;
 /** The groups whose parents one search asks for. */
 const MEMBERS_PER_SEARCH = 50;
-const PAGE_SIZE = 500;
+/** OpenLDAP rejects a page size above its limit, and does not name the limit. */
+const PAGE_SIZES: readonly number[] = [500, 100, 20, 5];
 /** The result codes with which a server rejects a user: a constraint, no password, wrong credentials, unwilling. */
 const REJECTIONS: readonly number[] = [19, 48, 49, 53];
 const resultNames: Readonly<Record<number, string>> = {
@@ -95,54 +92,45 @@ export class LdapConnection {
     this.#step = "user search";
     const { searchEntries } = await this.#client.search(baseDn, {
       filter: parseFilter(filterText(filter, typed)),
-      attributes: [attribute, "objectSid", "primaryGroupID"],
+      attributes: [...new Set([attribute, ...USER_ATTRIBUTES])],
       explicitBufferAttributes: ["objectSid"],
       sizeLimit: 2,
     });
-    return searchEntries.map((entry) => {
-      // The least of several values, so that each of them logs in as the same principal.
-      const [name = ""] = valuesOf(entry, attribute).sort();
-      return { dn: entry.dn, name, primaryGroupSid: primaryGroupOf(entry) };
-    });
+    return searchEntries.map((entry) => userOf(entry, attribute));
   }
 
   /** Null if the password is right, else what is wrong. Afterwards the search account is bound again. */
-  async verify({ dn }: LdapUser, password: string): Promise<string | null> {
+  async verify({ dn, mustChangePassword }: LdapUser, password: string): Promise<string | null> {
     this.#step = "user bind";
     // With either of them empty, a directory reports an anonymous bind as a success.
     if (dn === "" || password === "") return "wrong password";
+    const policy = new PasswordPolicyControl();
     try {
-      await this.#client.bind(dn, password);
+      await this.#client.bind(dn, password, policy);
     } catch (failure) {
       if (!(failure instanceof ResultCodeError && REJECTIONS.includes(failure.code))) throw failure;
       return accountStates[/ data (\w+),/.exec(failure.message)?.[1] ?? ""] ?? "wrong password";
     }
+    if (mustChangePassword || policy.hasError) return "password that must be changed";
     await this.#bindSearchAccount();
     return null;
   }
 
   /** With the groups of those groups, level by level. A cycle ends at the first group that is seen again. */
   async groupsOf(user: LdapUser): Promise<TokenGroups> {
-    const { baseDn, filter, attribute } = this.#parts.settings.groups;
-    this.#step = "group search";
+    const { filter, attribute } = this.#parts.settings.groups;
     const seen = new Set<string>();
     const names = new Set<string>();
-    const pending = [filterText(filter, user.dn, user.name)];
-    if (user.primaryGroupSid !== null) pending.push(`(objectSid=${user.primaryGroupSid})`);
+    const pending = [filterText(filter, user.dn, user.name), ...user.primaryGroupFilters];
+    for (const uid of user.uids.filter((each) => each !== user.name && filter.includes("{1}"))) {
+      // A group that lists a uid of two entries may mean the other one.
+      if ((await this.findUsers(uid, "(uid={0})")).length > 1) names.add(UNKNOWN_GROUPS);
+      else pending.push(filterText(filter, user.dn, uid));
+    }
     while (pending.length > 0) {
-      const search = {
-        filter: parseFilter(`(|${pending.splice(0, MEMBERS_PER_SEARCH).map(inParentheses).join("")})`),
-        attributes: [attribute],
-      };
-      const { searchEntries } = await this.#client
-        .search(baseDn, { ...search, paged: { pageSize: PAGE_SIZE } })
-        .catch((failure) => {
-          if (!(failure instanceof SizeLimitExceededError)) throw failure;
-          // OpenLDAP stops at 500 entries by default. The library returns those only for a search with its own limit.
-          names.add(UNKNOWN_GROUPS);
-          return this.#client.search(baseDn, { ...search, sizeLimit: GROUPS_MAX });
-        });
-      for (const entry of searchEntries.filter(({ dn }) => !seen.has(dn))) {
+      const { entries, isComplete } = await this.#searchGroups(pending.splice(0, MEMBERS_PER_SEARCH));
+      if (!isComplete) names.add(UNKNOWN_GROUPS);
+      for (const entry of entries.filter(({ dn }) => !seen.has(dn))) {
         if (seen.add(entry.dn).size > GROUPS_MAX) return [...names.add(UNKNOWN_GROUPS)].sort();
         const own = valuesOf(entry, attribute).map((name) => GROUP_PREFIX + name);
         for (const name of own.length > 0 ? own : [UNKNOWN_GROUPS]) names.add(name);
@@ -152,23 +140,46 @@ export class LdapConnection {
     return [...names].sort();
   }
 
+  /** Asks for pages only if the groups do not fit one response, because a server may limit or forbid paging. */
+  async #searchGroups(filters: readonly string[]): Promise<{ entries: Entry[]; isComplete: boolean }> {
+    const { baseDn, attribute } = this.#parts.settings.groups;
+    this.#step = "group search";
+    const filter = parseFilter(`(|${filters.map(inParentheses).join("")})`);
+    const search = async (options: SearchOptions): Promise<Entry[]> =>
+      (await this.#client.search(baseDn, { filter, attributes: [attribute], ...options })).searchEntries;
+    for (const paged of [false, ...PAGE_SIZES.map((pageSize) => ({ pageSize }))]) {
+      try {
+        return { entries: await search({ paged }), isComplete: true };
+      } catch (failure) {
+        if (!(failure instanceof (paged ? ResultCodeError : SizeLimitExceededError))) throw failure;
+        // The limit is on all pages together, so smaller ones would not help.
+        if (paged && failure instanceof SizeLimitExceededError) break;
+      }
+    }
+    // OpenLDAP stops at 500 entries by default. The library returns those only for a search with its own limit.
+    return { entries: await search({ sizeLimit: GROUPS_MAX }), isComplete: false };
+  }
+
   /** Throws unless the search account sees an entry with the attribute under the base. */
-  async probe(kind: "users" | "groups"): Promise<void> {
+  async probe(kind: "users" | "groups"): Promise<Entry> {
     const { baseDn, attribute } = this.#parts.settings[kind];
     this.#step = kind === "users" ? "user search" : "group search";
     const options = { filter: `(${attribute}=*)`, attributes: [attribute], sizeLimit: 1 };
     const { searchEntries } = await this.#client.search(baseDn, options);
-    if (searchEntries.length === 0) throw new Error(`no entry under ${baseDn} has a readable attribute ${attribute}`);
+    if (searchEntries[0] !== undefined) return searchEntries[0];
+    throw new Error(`no entry under ${baseDn} has a readable attribute ${attribute}`);
   }
 
   async #open(): Promise<void> {
-    const { settings, readCa } = this.#parts;
+    const { settings, readTlsFiles } = this.#parts;
     const { protocol, hostname, port } = new URL(this.#url);
     const host = hostname.replace(/^\[|\]$/g, "");
     const isLdaps = protocol === "ldaps:";
     const tls = (): ConnectionOptions => {
       this.#step = "TLS";
-      return { host, ca: readCa(), rejectUnauthorized: true, ...(isIP(host) === 0 && { servername: host }) };
+      // As for the listeners, an issuing CA is trusted without its root.
+      const trust = { ...readTlsFiles(), rejectUnauthorized: true, allowPartialTrustChain: true };
+      return { host, ...trust, ...(isIP(host) === 0 && { servername: host }) };
     };
     let socket = await this.#connected(tcpConnect(Number(port || (isLdaps ? 636 : 389)), host), "connect");
     socket.setNoDelay(true);
@@ -182,7 +193,12 @@ export class LdapConnection {
     };
     this.#client = new Client({ url: `ldap://${hostname}`, createConnection });
     if (!isLdaps && settings.usesStartTls) await this.#client.startTLS(tls());
-    await this.#bindSearchAccount();
+    await this.#bindSearchAccount().catch((failure) => {
+      if (failure instanceof ResultCodeError || !(isLdaps || settings.usesStartTls)) throw failure;
+      // In TLS 1.3 the client finishes its handshake before the server has judged the client's certificate.
+      this.#step = "TLS";
+      throw new Error("the server closed the connection after the handshake: it may require a client certificate");
+    });
   }
 
   #connected(socket: Socket, event: "connect" | "secureConnect"): Promise<Socket> {
@@ -208,21 +224,6 @@ export class LdapConnection {
 }
 
 const inParentheses = (filter: string): string => (filter.startsWith("(") ? filter : `(${filter})`);
-
-/** A server spells the attribute's name in its own way. */
-function valuesOf(entry: Entry, attribute: string): string[] {
-  const found = Object.entries(entry).filter(([name]) => name.toLowerCase() === attribute.toLowerCase());
-  return found.flatMap(([, values]) => [values].flat()).filter((value) => typeof value === "string");
-}
-
-/** The user's SID, with `primaryGroupID` in place of its last part. */
-function primaryGroupOf(entry: Entry): string | null {
-  const [id = ""] = valuesOf(entry, "primaryGroupID");
-  const sid = entry.objectSid;
-  if (!/^\d+$/.test(id) || !Buffer.isBuffer(sid) || sid.length < 12 || sid.length % 4 !== 0) return null;
-  const domain = Array.from({ length: (sid.length - 12) / 4 }, (_, index) => sid.readUInt32LE(8 + 4 * index));
-  return ["S", sid[0], sid.readUIntBE(2, 6), ...domain, id].join("-");
-}
 
 function reasonOf(failure: unknown): string {
   const text = messageOf(failure)

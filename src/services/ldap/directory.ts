@@ -1,24 +1,22 @@
-/** Checks passwords against a directory: tries its servers in turn, and remembers a successful login briefly. */
+/** Checks passwords against a directory: tries its servers in turn, and remembers their verdicts briefly. */
+
 import { createHmac, randomBytes } from "node:crypto";
-import type { TokenGroups } from "../../../protocol/principals.ts";
-import type { UserDirectory } from "../../broker/apis/handler/user-directory.ts";
+import type { DirectoryUser, UserDirectory } from "../../broker/apis/handler/user-directory.ts";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import { scramKey } from "../../broker/metadata/image.ts";
 import type { ServerCheck } from "../../client/network/check-directory.ts";
 import { INVALID_PASSWORD } from "../../common/security/sasl/plain.ts";
 import { authenticationFailure, noToken, type ServerStep, UNKNOWN_USER } from "../../common/security/sasl/sasl.ts";
 import { scramFacts } from "../../common/security/sasl/scram.ts";
-import { type ConnectionParts, LdapConnection, LdapFailure, type LdapUser } from "./connection.ts";
+import { type ConnectionParts, LdapConnection, LdapFailure } from "./connection.ts";
+import { type LdapUser, userOf } from "./entries.ts";
 import { checkSearch } from "./filters.ts";
 
 export interface DirectoryParts extends ConnectionParts {
   image(): Pick<MetadataImage, "scramCredentials">;
 }
 
-interface Accepted {
-  readonly user: string;
-  readonly groups: TokenGroups;
-}
+type UserQuery = (connection: LdapConnection) => Promise<DirectoryUser | ServerStep>;
 
 const CACHED_MAX = 10_000;
 /** Each has a socket. While the directory hangs, further logins are rejected at once. */
@@ -38,11 +36,13 @@ function unavailable(why: string, cause?: string): ServerStep {
 
 export class LdapDirectory implements UserDirectory {
   readonly #parts: DirectoryParts;
-  /** The keys of both maps are hashes of a name and a password under this secret. */
+  /** The keys of the maps are hashes of a name and a password under this secret. */
   readonly #secret = randomBytes(32);
   /** The oldest first. */
-  readonly #cache = new Map<string, Accepted & { readonly untilMs: number }>();
-  readonly #running = new Map<string, Promise<Accepted | ServerStep>>();
+  readonly #cache = new Map<string, DirectoryUser & { readonly untilMs: number }>();
+  readonly #running = new Map<string, Promise<DirectoryUser | ServerStep>>();
+  /** Why the directory rejected a password. Clients retry by themselves, and each bind counts toward a lockout. */
+  readonly #rejections = new Map<string, { readonly problem: string; readonly untilMs: number }>();
   /** The server that responded last, so that one which hangs delays only the logins that find that out. */
   #preferred = 0;
 
@@ -50,7 +50,7 @@ export class LdapDirectory implements UserDirectory {
   constructor(parts: DirectoryParts) {
     checkSearch("user", parts.settings.users);
     checkSearch("group", parts.settings.groups);
-    parts.readCa();
+    parts.readTlsFiles();
     this.#parts = parts;
   }
 
@@ -77,11 +77,25 @@ export class LdapDirectory implements UserDirectory {
     return { type: "authenticated", user, groups, token: noToken, isFromDirectory: true };
   }
 
+  async lookUp(typed: string): Promise<DirectoryUser | "unknown" | "unavailable"> {
+    if (!isValidName(typed)) return "unknown";
+    const result = await this.#shared(this.#keyOf(typed), async (connection) => {
+      const found = await this.#find(connection, typed);
+      if (typeof found === "string") return rejected(found);
+      return { user: found.name.toLowerCase(), groups: await connection.groupsOf(found) };
+    });
+    if ("type" in result) return result.type === "refused" && result.isUnavailable ? "unavailable" : "unknown";
+    return this.isLocal(result.user) ? "unknown" : result;
+  }
+
   check(name: string | null, timeoutMs: number): Promise<ServerCheck[]> {
     const { urls, timeoutMs: ownMs } = this.#parts.settings;
     const examine = async (connection: LdapConnection): Promise<Omit<ServerCheck, "url">> => {
-      await connection.probe("users");
+      const anyUser = userOf(await connection.probe("users"), this.#parts.settings.users.attribute);
       await connection.probe("groups");
+      // The searches of a login, which a server can reject although it has allowed the probes.
+      await connection.findUsers(anyUser.name);
+      await connection.groupsOf(anyUser);
       if (name === null) return {};
       const found = await this.#find(connection, name);
       if (typeof found === "string") return { failure: { step: "user search", reason: found } };
@@ -99,45 +113,55 @@ export class LdapDirectory implements UserDirectory {
     );
   }
 
-  /** Equal logins share one request, so that the requests of one page count as one attempt toward a lockout. */
-  async #cached(typed: string, password: string): Promise<Accepted | ServerStep> {
-    const { clock, settings } = this.#parts;
-    const nowMs = clock.ticksMs();
-    for (const [key, { untilMs }] of this.#cache) {
-      if (untilMs > nowMs && this.#cache.size < CACHED_MAX) break;
-      this.#cache.delete(key);
-    }
-    const key = createHmac("sha256", this.#secret).update(`${typed}\0${password}`).digest("base64");
-    const cached = this.#cache.get(key);
-    if (cached !== undefined && cached.untilMs > nowMs) return cached;
-    const running = this.#running.get(key);
-    if (running !== undefined) return running;
-    if (this.#running.size >= LOGINS_MAX) return unavailable(`${LOGINS_MAX} logins are waiting for it`);
-    const asked = this.#ask(typed, password).finally(() => this.#running.delete(key));
-    this.#running.set(key, asked);
-    const result = await asked;
-    this.#cache.delete(key);
-    if (!("type" in result)) this.#cache.set(key, { ...result, untilMs: nowMs + settings.cacheMs });
-    return result;
+  #keyOf(...texts: readonly string[]): string {
+    return createHmac("sha256", this.#secret).update(JSON.stringify(texts)).digest("base64");
   }
 
-  async #ask(typed: string, password: string): Promise<Accepted | ServerStep> {
-    const { urls, timeoutMs } = this.#parts.settings;
-    const logIn = async (connection: LdapConnection): Promise<Accepted | ServerStep> => {
+  async #cached(typed: string, password: string): Promise<DirectoryUser | ServerStep> {
+    const { clock, settings } = this.#parts;
+    const nowMs = clock.ticksMs();
+    const key = this.#keyOf(typed, password);
+    const cached = unexpired(this.#cache, key, nowMs);
+    if (cached !== undefined) return cached;
+    return this.#shared(key, async (connection) => {
       const found = await this.#find(connection, typed);
       if (typeof found === "string") return rejected(found);
       const user = found.name.toLowerCase();
-      const problem = await connection.verify(found, password);
+      const problem = await this.#verify(connection, found, password);
       if (problem !== null) return rejected(`${problem} for user ${JSON.stringify(user)} of the directory`);
-      return { user, groups: await connection.groupsOf(found) };
-    };
+      const accepted = { user, groups: await connection.groupsOf(found) };
+      this.#cache.set(key, { ...accepted, untilMs: nowMs + settings.cacheMs });
+      return accepted;
+    });
+  }
+
+  /** A rejection is remembered for the entry, however its name was typed, and only until its password is set again. */
+  async #verify(connection: LdapConnection, user: LdapUser, password: string): Promise<string | null> {
+    const { clock, settings } = this.#parts;
+    const key = this.#keyOf(user.dn, user.passwordVersion, password);
+    const known = unexpired(this.#rejections, key, clock.ticksMs());
+    if (known !== undefined) return known.problem;
+    const problem = await connection.verify(user, password);
+    if (problem !== null) this.#rejections.set(key, { problem, untilMs: clock.ticksMs() + settings.rejectionCacheMs });
+    return problem;
+  }
+
+  /** Equal logins share one request, so that the requests of one page count as one attempt toward a lockout. */
+  async #shared(key: string, query: UserQuery): Promise<DirectoryUser | ServerStep> {
+    if (!this.#running.has(key) && this.#running.size >= LOGINS_MAX)
+      return unavailable(`${LOGINS_MAX} logins are waiting for it`);
+    return this.#running.getOrInsertComputed(key, () => this.#ask(query).finally(() => this.#running.delete(key)));
+  }
+
+  async #ask(query: UserQuery): Promise<DirectoryUser | ServerStep> {
+    const { urls, timeoutMs } = this.#parts.settings;
     const failures: string[] = [];
     let lastStep = "";
     const first = this.#preferred;
     for (let n = 0; n < urls.length; n++) {
       const index = (first + n) % urls.length;
       try {
-        const result = await LdapConnection.with(urls[index] as string, this.#parts, timeoutMs, logIn);
+        const result = await LdapConnection.with(urls[index] as string, this.#parts, timeoutMs, query);
         this.#preferred = index;
         return result;
       } catch (failure) {
@@ -161,6 +185,20 @@ export class LdapDirectory implements UserDirectory {
     const twin = (await connection.findUsers(user.name, `(${attribute}={0})`)).find(({ dn }) => dn !== user.dn);
     return twin === undefined ? user : `${user.dn} and ${twin.dn} have the same ${attribute}`;
   }
+}
+
+/** Also removes the entries that have expired or are too many. The oldest comes first in `cache`. */
+function unexpired<Value extends { readonly untilMs: number }>(
+  cache: Map<string, Value>,
+  key: string,
+  nowMs: number,
+): Value | undefined {
+  for (const [oldest, { untilMs }] of cache) {
+    if (untilMs > nowMs && cache.size < CACHED_MAX) break;
+    cache.delete(oldest);
+  }
+  if ((cache.get(key)?.untilMs ?? Infinity) <= nowMs) cache.delete(key);
+  return cache.get(key);
 }
 
 const clashOf = (user: string): string =>
