@@ -1,4 +1,5 @@
 /** The lines of an export, which are also those of `odradek search`, as records to produce. */
+import { originPrefixes } from "../../src/services/masking/dead-letter-headers.ts";
 import { isMaskHeader } from "../../src/services/masking/marks.ts";
 import { fromBase64, toBase64 } from "./content.ts";
 
@@ -51,12 +52,6 @@ export function replayed(record: unknown): Replayed {
     isCommitted: transaction === "committed",
   };
 }
-
-/**
- * The prefixes of a dead letter's headers `topic` and `partition`: of Spring and our client, share groups, Connect and
- * Streams.
- */
-const originPrefixes = ["kafka_dlt-original-", "__dlq.errors.", "__connect.errors.", "__streams.errors."];
 
 /** The partition that the record has had in this topic, if it or its dead letter comes from there. */
 export function formerPartition(record: Replayed, topic: string): number | undefined {

@@ -62,10 +62,11 @@ export async function planMaskingRules(
   plan.addSteps("Setting masking rules", [[...writes]], (batch) => writeMaskingRules(client, new Map(batch)));
 }
 
-function linesOf({ topics, viewers, fields }: MaskingSpec): Set<string> {
+function linesOf({ topics, viewers, show, fields }: MaskingSpec): Set<string> {
   return new Set([
     `topics: ${topics}`,
     ...viewers.map((viewer) => `viewer: ${viewer}`),
+    ...(show === undefined ? [] : ["hide what is not listed", ...show.map((path) => `show: ${path}`)]),
     ...fields.map(({ path, remove, replace, keepLast }) => {
       return `${path}: ${remove ? "remove" : keepLast ? `keepLast ${keepLast}` : `replace ${JSON.stringify(replace)}`}`;
     }),

@@ -7,7 +7,7 @@ import * as batch from "../../../protocol/records/batch.ts";
 import { RecordBatchBuilder } from "../../../protocol/records/builder.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import { type ConsumerRecord, FetchedRecords } from "../../client/requests/fetched-records.ts";
-import { SchemaPending } from "../search/decode/schemas.ts";
+import { withSchemas } from "../search/decode/schemas.ts";
 import { searchLimits } from "../search/limits.ts";
 import { type Content, type RecordMask, WITHHELD } from "./mask-record.ts";
 
@@ -18,7 +18,7 @@ const BYTES_MAX = 4 << 20;
 
 /** For the partitions of one response. */
 export interface Masking {
-  readonly mask: RecordMask;
+  readonly mask: Pick<RecordMask, "apply">;
   /** Awaited before each record. Null while the time slice lasts. */
   pause(): Promise<void> | null;
   /** Starts at 0. */
@@ -66,7 +66,7 @@ async function maskBatch(original: Uint8Array, fetchOffset: number, masking: Mas
   const kept: (Content & Pick<ConsumerRecord, "offset" | "timestamp">)[] = [];
   for (const record of records ?? []) {
     await masking.pause();
-    const content = await masked(record, masking.mask);
+    const content = await withSchemas(() => masking.mask.apply(record));
     kept.push({ ...content, offset: record.offset, timestamp: record.timestamp });
     masking.maskedBytes += sizeOf(content);
     if (masking.maskedBytes >= BYTES_MAX) break;
@@ -113,16 +113,5 @@ function readRecords(records: Uint8Array, fetchOffset: number): ConsumerRecord[]
   } catch (failure) {
     if (failure instanceof KafkaError) return null;
     throw failure;
-  }
-}
-
-async function masked(record: ConsumerRecord, mask: RecordMask): Promise<Content> {
-  for (;;) {
-    try {
-      return mask.apply(record);
-    } catch (cause) {
-      if (!(cause instanceof SchemaPending)) throw cause;
-      await cause.loaded;
-    }
   }
 }

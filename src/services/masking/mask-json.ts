@@ -28,11 +28,11 @@ export interface PathNode {
   readonly children: Map<string, PathNode>;
 }
 
-export function pathTreeOf(fields: readonly MaskedField[]): PathNode {
+export function pathTreeOf(fields: readonly MaskedField[], spelling: (name: string) => string = comparable): PathNode {
   const nodeOf = (name: string): PathNode => ({ name, ending: [], children: new Map() });
   const root = nodeOf("");
   for (const field of fields) {
-    const names = field.path.split(".").slice(1).map(comparable);
+    const names = field.path.split(".").slice(1).map(spelling);
     names.reduce((node, name) => node.children.getOrInsertComputed(name, nodeOf), root).ending.push(field);
   }
   return root;
@@ -101,7 +101,8 @@ function below(nodes: readonly PathNode[], name: string): PathNode[] {
 
 const onlyEnding = (node: PathNode): PathNode => (node.children.size === 0 ? node : { ...node, children: new Map() });
 
-function step(nodes: readonly PathNode[], name: string): PathNode[] {
+/** The nodes that a member of this name matches. */
+export function step(nodes: readonly PathNode[], name: string): PathNode[] {
   const result = new Set<PathNode>();
   const advance = (node: PathNode): void => {
     if (node.name === "**") result.add(node);

@@ -7,7 +7,7 @@ import { maskBatches } from "./mask-batches.ts";
 import { RecordMask, WITHHELD } from "./mask-record.ts";
 
 const maskOf = (...fields) =>
-  new RecordMask(maskingRuleOf("r", { topics: "t", fields }).spec.fields, { decode: () => null });
+  new RecordMask([maskingRuleOf("r", { topics: "t", fields }).spec], { decode: () => null });
 const last = (path, keepLast = 2) => ({ path, keepLast });
 const remove = (path) => ({ path, remove: true });
 const text = (bytes) => bytes && Buffer.from(bytes).toString();
@@ -53,7 +53,7 @@ test("a path passes through an Avro union that has gained a branch, but not thro
   const record = { key: null, value: Buffer.from("\0\0\0\0\x01\x02\x0a12345\x0417"), headers: [] };
   await decoder.prepare(record);
   for (const path of ["value.card.number", "value.card.shop.Card.number"]) {
-    expect(text(new RecordMask([last(path), remove("value.number")], decoder).apply(record).value)).toBe(
+    expect(text(new RecordMask([{ fields: [last(path), remove("value.number")] }], decoder).apply(record).value)).toBe(
       '{"card":{"shop.Card":{"number":"****45"}},"house":{"number":"17"}}',
     );
   }

@@ -120,6 +120,10 @@ export class SchemaStore implements SchemaReader {
     return representative(this.state.versionsOfGuid(guid));
   }
 
+  get contextNames(): readonly string[] {
+    return this.state.contextNames;
+  }
+
   versionsOfId(id: number, context?: string): readonly StoredVersion[] {
     return this.state.versionsOfId(id, context);
   }

@@ -31,6 +31,7 @@ export interface SchemaReader {
   readonly isLoaded: boolean;
   /** Grows with every change, for caches of what a lookup returned. */
   readonly generation: number;
+  readonly contextNames: readonly string[];
   /**
    * Resolves when every write that was acknowledged before the call is applied here. Concurrent calls share requests.
    * @throws KafkaError (retriable) if `_schemas` has no reachable leader

@@ -3,8 +3,9 @@ import type { SchemaSource } from "../../../common/schemas/codec/schema-source.t
 import { type SchemaDecoders, schemaDecoders } from "../../search/decode/schemas.ts";
 import type { Session } from "../kafka/session.ts";
 
-export async function openSchemas(session: Session): Promise<SchemaSource> {
-  return (await import("./schemas.ts")).schemaSourceOf(session);
+export async function openSchemas(session: Session, topic: string): Promise<SchemaSource> {
+  return (await import("./schemas.ts")).schemaSourceOf(session, { topic });
 }
 
-export const schemaDecodersOf = (session: Session): SchemaDecoders => schemaDecoders(() => openSchemas(session));
+export const schemaDecodersOf = (session: Session, topic: string): SchemaDecoders =>
+  schemaDecoders(() => openSchemas(session, topic));

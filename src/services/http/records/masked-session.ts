@@ -7,23 +7,31 @@ import type { FetchRequest, FetchResponse } from "../../../../protocol/generated
 import type { Authorizer } from "../../../broker/security/acl/authorizer.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
 import { maskBatches } from "../../masking/mask-batches.ts";
-import { RecordMask } from "../../masking/mask-record.ts";
-import { maskedFieldsFor } from "../../masking/views.ts";
+import { TopicMask } from "../../masking/topic-mask.ts";
+import { hasView, rulesOf } from "../../masking/views.ts";
 import { nodeSchemaSource } from "../../registry/validation/node-schemas.ts";
 import { schemaValues } from "../../search/decode/schemas.ts";
 import type { Session } from "../kafka/session.ts";
 
-export function maskedSession(session: Session, { slices }: RequestWork, topic: string): Session {
+/** By the rules and schemas of this moment. */
+export function currentMask({ services }: Session, topic: string): TopicMask {
   // All schemas, whatever their subject: a record's fields cannot be found without its own.
-  const schemas = schemaValues(async () => nodeSchemaSource(session.services.schemas));
+  const source = nodeSchemaSource(services.schemas, () => true, { topic, mustBeCurrent: true });
+  return new TopicMask(
+    rulesOf(services),
+    topic,
+    schemaValues(async () => source),
+  );
+}
+
+export function maskedSession(session: Session, { slices }: RequestWork, topic: string): Session {
   const pause = (): Promise<void> | null => (slices.hasTime() ? null : slices.turn());
-  // The rules are looked up for each fetch, so that a change also applies to a running tail.
+  // The rules and schemas are looked up for each fetch, so that a change also applies to a running tail.
   const afterFetch = async (request: FetchRequest, response: FetchResponse): Promise<void> => {
-    const fields = maskedFieldsFor(session, topic);
     const [asked, other] = request.topics;
-    if (fields === null || other !== undefined || asked?.topic !== topic)
+    if (!hasView(session, topic) || other !== undefined || asked?.topic !== topic)
       throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
-    const masking = { mask: new RecordMask(fields, schemas), pause, maskedBytes: 0 };
+    const masking = { mask: currentMask(session, topic), pause, maskedBytes: 0 };
     const offsets = new Map(asked.partitions.map(({ partition, fetchOffset }) => [partition, fetchOffset]));
     for (const data of response.responses.flatMap(({ partitions }) => partitions)) {
       if (data.records?.length)
@@ -37,7 +45,7 @@ export function maskedSession(session: Session, { slices }: RequestWork, topic: 
 function withRead(session: Session, topic: string): Authorizer {
   const authorizer = session.services.authorizer as Authorizer;
   const allows: Authorizer["allows"] = (requester, operation, type, name, quiet) =>
-    (operation === "READ" && type === "TOPIC" && name === topic && maskedFieldsFor(session, topic) !== null) ||
+    (operation === "READ" && type === "TOPIC" && name === topic && hasView(session, topic)) ||
     authorizer.allows(requester, operation, type, name, quiet);
   return new Proxy(authorizer, {
     get: (target, method: keyof Authorizer) => (method === "allows" ? allows : target[method].bind(target)),

@@ -12,6 +12,6 @@ export interface RecordTests {
 
 /** @throws KafkaError for an invalid filter */
 export async function recordTestsOf(session: Session, topic: string, filters: Filters): Promise<RecordTests> {
-  const decoder = new Decoder(topic, filters, schemaDecodersOf(session));
+  const decoder = new Decoder(topic, filters, schemaDecodersOf(session, topic));
   return { decoder, filter: await compileFilter(filters, decoder) };
 }

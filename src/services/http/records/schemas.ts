@@ -9,7 +9,7 @@ import { explain, PayloadError, UnusableSchemaError } from "../../../common/sche
 import { chosenSchema, RecordEncoder, type SchemaChoice } from "../../../common/schemas/codec/record-encoder.ts";
 import type { SchemaSource } from "../../../common/schemas/codec/schema-source.ts";
 import { hasRight } from "../../registry/access.ts";
-import { nodeSchemaSource } from "../../registry/validation/node-schemas.ts";
+import { type DecodedTopic, nodeSchemaSource } from "../../registry/validation/node-schemas.ts";
 import type { Session } from "../kafka/session.ts";
 import type { FieldEncoder, ProduceBody } from "./produce-body.ts";
 
@@ -20,8 +20,8 @@ const MEMORY_PER_JSON_BYTE = 8;
 const CHOICE_BYTES_MAX = 4_096;
 
 /** It has the schemas of the subjects that the caller may read. */
-export function schemaSourceOf(session: Session): SchemaSource {
-  return nodeSchemaSource(session.services.schemas, ({ subject }) => hasRight(session, "read", subject));
+export function schemaSourceOf(session: Session, decoded?: DecodedTopic): SchemaSource {
+  return nodeSchemaSource(session.services.schemas, ({ subject }) => hasRight(session, "read", subject), decoded);
 }
 
 export function fieldEncoderOf(encoder: RecordEncoder): FieldEncoder {

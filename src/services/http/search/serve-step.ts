@@ -34,12 +34,17 @@ export function scannerOf(
 ): Promise<Pick<Scanner, "step">> {
   const { clock, logger, startThread } = session.services;
   if (startThread === undefined || session.isMasked) {
-    return Scanner.create(topic, query, { clock, schemas: schemaDecodersOf(session), sliceMs: SLICE_MS, signal });
+    return Scanner.create(topic, query, {
+      clock,
+      schemas: schemaDecodersOf(session, topic),
+      sliceMs: SLICE_MS,
+      signal,
+    });
   }
   const thread =
     threads.get(startThread) ?? new SearchThread({ startThread, clock, logger, pace: paceOf(session.services) });
   threads.set(startThread, thread);
-  return thread.open({ topic, query, openSchemas: () => openSchemas(session), signal });
+  return thread.open({ topic, query, openSchemas: () => openSchemas(session, topic), signal });
 }
 
 export function stepServer(services: Services, peers: Peers): (request: ScanRequest) => Promise<ScanResponse> {

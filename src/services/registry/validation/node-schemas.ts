@@ -1,9 +1,11 @@
 /** A broker's own registry as the source of the codecs' schemas. */
 
 import type { SchemaAccess, SchemaReader, SchemaVersion } from "../../../broker/apis/handler/schema-registry.ts";
+import { sourcesOfRetryTopic } from "../../../client/retry-topic-names.ts";
 import { UnusableSchemaError } from "../../../common/schemas/codec/payload-error.ts";
 import type { RegisteredSchema, SchemaSource } from "../../../common/schemas/codec/schema-source.ts";
 import { SchemaError } from "../../../common/schemas/schema.ts";
+import { splitSubject } from "../subjects.ts";
 
 /** Of the schemas whose codecs are kept. A codec takes some tens of times the size of its schema's text. */
 const CACHED_CHARACTERS_MAX = 4 << 20;
@@ -54,10 +56,33 @@ function dependenciesOf(reader: SchemaReader, version: SchemaVersion): Registere
   }
 }
 
+/**
+ * A record names an id but no context, and each context has ids of its own. If the id stands for different schemas, the
+ * topic's subjects decide. Empty if they do not: the wrong schema would show one field under the name of another.
+ */
+function versionsInTopic(reader: SchemaReader, id: number, topic: string): readonly SchemaVersion[] {
+  const all = reader.contextNames.flatMap((context) => reader.versionsOfId(id, context));
+  const agree = (versions: readonly SchemaVersion[]): boolean =>
+    versions.every(({ context, guid }) => context === versions[0]?.context || guid === versions[0]?.guid);
+  if (agree(all)) return all;
+  const topics = [topic, ...sourcesOfRetryTopic(topic)];
+  // TOPIC-key, TOPIC-value or TOPIC-RECORD. The name of a record has no hyphen.
+  const own = all.filter(({ subject }) => topics.includes(splitSubject(subject).name.replace(/-[^-]+$/, "")));
+  return agree(own) ? all.filter(({ context }) => own.some((each) => each.context === context)) : [];
+}
+
+/** The records that a source decodes. */
+export interface DecodedTopic {
+  readonly topic: string;
+  /** Waits for the latest registrations even if the id is known, because another context may just have got it. */
+  readonly mustBeCurrent?: boolean;
+}
+
 /** A version that `mayRead` rejects counts as not registered. The lookups reject with a KafkaError without a leader. */
 export function nodeSchemaSource(
   access: Pick<SchemaAccess, "reader" | "open">,
   mayRead: (version: SchemaVersion) => boolean = () => true,
+  decoded?: DecodedTopic,
 ): SchemaSource {
   const lookUp = async (find: (reader: SchemaReader) => readonly SchemaVersion[], mustBeCurrent = false) => {
     const reader = access.reader ?? (await access.open());
@@ -67,7 +92,10 @@ export function nodeSchemaSource(
   };
   return {
     find: (key) =>
-      lookUp((reader) => (typeof key === "number" ? reader.versionsOfId(key) : reader.versionsOfGuid(key))),
+      lookUp((reader) => {
+        if (typeof key !== "number") return reader.versionsOfGuid(key);
+        return decoded === undefined ? reader.versionsOfId(key) : versionsInTopic(reader, key, decoded.topic);
+      }, decoded?.mustBeCurrent),
     version: (subject, wanted) =>
       lookUp((reader) => {
         const live = reader.versionsOf(subject).filter(({ deleted }) => !deleted);

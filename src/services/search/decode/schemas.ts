@@ -22,6 +22,18 @@ export class SchemaPending {
   }
 }
 
+/** Calls `decode` again whenever it has had to load a schema. */
+export async function withSchemas<Result>(decode: () => Result): Promise<Result> {
+  for (;;) {
+    try {
+      return decode();
+    } catch (cause) {
+      if (!(cause instanceof SchemaPending)) throw cause;
+      await cause.loaded;
+    }
+  }
+}
+
 /** After this time, as in a live tail, an unknown schema or a failed registry is asked for again. */
 const RETRY_MS = 30_000;
 
