@@ -1,10 +1,11 @@
-/** Serves APIs that only Odradek has: DescribeEventLoop, for `odradek doctor`, WriteSchemas, and those of backups. */
+/** Serves APIs that only Odradek has: those of `odradek doctor` and `apply`, WriteSchemas, and those of backups. */
 
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
 import { faultsOf } from "../broker/lifecycle/health/faults.ts";
 import { unfinishedRestores } from "../broker/metadata/state-topics.ts";
 import { DescribeEventLoop, type DescribeEventLoopResponse } from "../client/network/describe-event-loop.ts";
+import { DescribeMaskedTopic, type DescribeMaskedTopicResponse } from "../client/network/describe-masked-topic.ts";
 import { isTurnedOff } from "../common/config/fail-closed.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
 import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
@@ -34,10 +35,22 @@ const describeEventLoop = api({
   },
 });
 
+const describeMaskedTopic = api({
+  message: DescribeMaskedTopic,
+  versions: [0, 0],
+  listeners: ["broker"],
+  advertised: false,
+  access: [onCluster("DESCRIBE")],
+  errorResponse: (_, errorCode): DescribeMaskedTopicResponse => ({ errorCode }),
+  handle: async (services, request, context): Promise<DescribeMaskedTopicResponse> =>
+    (await import("../services/masking/check/describe-topic.ts")).describeMaskedTopic(services, request, context),
+});
+
 export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<number, AnyApi> {
   return new Map<number, AnyApi>([
     ...apis,
     [DescribeEventLoop.key, describeEventLoop],
+    [DescribeMaskedTopic.key, describeMaskedTopic],
     [writeSchemas.message.key, writeSchemas],
     [restoreTopics.message.key, restoreTopics],
     [exportScramKeys.message.key, exportScramKeys],

@@ -1,28 +1,14 @@
 /** MaskingRule: plans the changes to masking rules, and exports them. */
-import {
-  type MaskingRule,
-  type MaskingSpec,
-  maskingRuleOf,
-  parseMaskingRule,
-} from "../../broker/config/policies/masking-rule.ts";
-import { PolicyError, policyText } from "../../broker/config/policies/policy.ts";
+
+import { type MaskingSpec, maskingRuleOf } from "../../broker/config/policies/masking-rule.ts";
+import { policyText } from "../../broker/config/policies/policy.ts";
 import type { Client } from "../../client/client.ts";
-import { HIDDEN_REASON, readMaskingRules, reasonOfRejection, writeMaskingRules } from "../masking/store.ts";
+import { typingMistakesOf } from "../masking/check/typing-mistakes.ts";
+import { parseStoredRule, readMaskingRules, reasonOfRejection, writeMaskingRules } from "../masking/store.ts";
 import type { Declared, Exported } from "./documents.ts";
 import { type Plan, sentence } from "./plan.ts";
 
 const kind = "MaskingRule";
-
-/** The rule, or a sentence that says why it cannot be read. */
-function parseStored(name: string, text: string | null): MaskingRule | string {
-  if (text === null) return `It is hidden: ${HIDDEN_REASON}.`;
-  try {
-    return parseMaskingRule(name, text);
-  } catch (failure) {
-    if (failure instanceof PolicyError) return failure.message;
-    throw failure;
-  }
-}
 
 export async function planMaskingRules(
   client: Client,
@@ -35,9 +21,10 @@ export async function planMaskingRules(
     writes.set(name, null);
     plan.add({ action: "delete", kind, name, details: [] });
   }
-  for (const { name, spec } of declared) {
+  for (const { name, spec, at } of declared) {
     const [text, wanted] = [stored.get(name), maskingRuleOf(name, spec)];
-    const current = text === undefined ? undefined : parseStored(name, text);
+    for (const mistake of typingMistakesOf(wanted.spec)) plan.problems.push(`${at(...mistake.at)}: ${mistake.message}`);
+    const current = text === undefined ? undefined : parseStoredRule(name, text);
     if (typeof current === "object" && policyText(current) === policyText(wanted)) continue;
     writes.set(name, policyText(wanted));
     const [before, after] = [
@@ -76,7 +63,7 @@ function linesOf({ topics, viewers, show, fields }: MaskingSpec): Set<string> {
 export async function exportMaskingRules(client: Client, leaveOut: (what: string) => void): Promise<Exported[]> {
   const rules: Exported[] = [];
   for (const [name, text] of await readMaskingRules(client)) {
-    const rule = parseStored(name, text);
+    const rule = parseStoredRule(name, text);
     if (typeof rule === "string") {
       // The others alone could give a view without the fields of this one masked.
       leaveOut(`masking rules, because ${name} cannot be read. ${rule.replace(/\.$/, "")}`);

@@ -1,4 +1,5 @@
 /** Runs the checks of `odradek doctor` in order, and skips those that an earlier failure makes pointless. */
+
 import type { MetadataResponse, MetadataResponseBroker } from "../../../protocol/generated/metadata.ts";
 import type { ClockReading } from "../../broker/lifecycle/health/clocks.ts";
 import { formatAddress } from "../../client/errors.ts";
@@ -10,6 +11,7 @@ import { askForFaults, faultFindings, restoreFindings, turnedOffFindings } from 
 import { type Finding, isRequestFailure, isUnavailableToUser, problem } from "./finding.ts";
 import { checkIdentity } from "./ingress.ts";
 import { checkListener, type Probes } from "./listener.ts";
+import { checkMasking } from "./masking.ts";
 import { checkPartitions } from "./partitions.ts";
 import { checkOneQuorum, checkQuorum, clockFindings } from "./quorum.ts";
 import { expiryFinding, peerCertificate } from "./tls.ts";
@@ -77,6 +79,7 @@ export async function* examine(
   yield* restoreFindings(faults);
   yield* turnedOffFindings(faults);
   yield* await orSkipped("policies", earlier, () => checkTopicPolicies(client));
+  yield* await orSkipped("masking", earlier, () => checkMasking(client, silent.size === 0));
   yield* await ofAllBrokers("event-loop", () => checkEventLoops(client, ids));
   yield* await ofAllBrokers("audit", () => checkAudit(client, ids));
   yield* await orSkipped("ldap", earlier, () => checkDirectory(client, ids, ldap));
@@ -86,6 +89,7 @@ const subjects: Readonly<Record<string, string>> = {
   clients: "whether clients can produce, join groups and start transactions",
   audit: "the audit log",
   ldap: "the LDAP directory",
+  masking: "the masking rules",
   quorum: "the metadata quorum",
   "event-loop": "the event loop delay",
 };

@@ -52,28 +52,34 @@ export function decodePart(
   return isJson ? parseJsonInput(text) : text;
 }
 
+type RulePaths = Pick<MaskingSpec, "show" | "fields">;
+
+/** The paths of each rule with `show`. A field that the rule replaces or shortens need not be listed twice. */
+const shownListsOf = (rules: readonly RulePaths[]): ReadonlySet<string>[] =>
+  rules.flatMap(({ show, fields }) =>
+    show ? new Set([...show, ...fields.flatMap(({ path, remove }) => (remove ? [] : path))]) : [],
+  );
+
+/** A tree for each of those lists that does not show the whole part. */
+export const shownTreesOf = (rules: readonly RulePaths[], part: RecordPart): PathNode[] =>
+  shownListsOf(rules).flatMap((list) =>
+    list.has(part) ? [] : shownTreeOf([...list].filter((path) => partOf(path) === part)),
+  );
+
 /** Shows a field only if every rule with `show` lists it, and then masks the `fields` of all rules. */
 export class RecordMask {
-  /** The paths of each rule with `show`. */
   readonly #lists: readonly ReadonlySet<string>[];
-  /** A tree for each of those lists that does not show the whole part. */
   readonly #shown: Readonly<Record<RecordPart, readonly PathNode[]>>;
   readonly #parts: Readonly<Record<RecordPart, PathNode>>;
   readonly #headers: readonly (readonly [name: string, field: MaskedField])[];
   readonly #mark: RecordHeader;
   readonly #schemas: SchemaValues;
 
-  constructor(rules: readonly Pick<MaskingSpec, "show" | "fields">[], schemas: SchemaValues) {
+  constructor(rules: readonly RulePaths[], schemas: SchemaValues) {
     const fields = rules.flatMap((rule) => rule.fields);
     const of = (part: string): MaskedField[] => fields.filter(({ path }) => partOf(path) === part);
-    this.#lists = rules.flatMap((rule) =>
-      rule.show ? new Set([...rule.show, ...rule.fields.flatMap(({ path, remove }) => (remove ? [] : path))]) : [],
-    );
-    const shownOf = (part: RecordPart): PathNode[] =>
-      this.#lists.flatMap((list) =>
-        list.has(part) ? [] : shownTreeOf([...list].filter((path) => partOf(path) === part)),
-      );
-    this.#shown = { key: shownOf("key"), value: shownOf("value") };
+    this.#lists = shownListsOf(rules);
+    this.#shown = { key: shownTreesOf(rules, "key"), value: shownTreesOf(rules, "value") };
     this.#parts = { key: pathTreeOf(of("key")), value: pathTreeOf(of("value")) };
     this.#headers = of("headers").map((field) => [comparable(field.path.slice("headers.".length)), field]);
     const masked = new Set(fields.map(({ path }) => path));

@@ -1,5 +1,8 @@
 /** Reads and writes a cluster's masking rules as a client, for `apply`, `export` and backups. */
+
 import { KafkaError } from "../../../protocol/errors.ts";
+import { type MaskingRule, parseMaskingRule } from "../../broker/config/policies/masking-rule.ts";
+import { PolicyError } from "../../broker/config/policies/policy.ts";
 import { MASKING_RULE_PREFIX } from "../../broker/config/rows/own.ts";
 import type { Client } from "../../client/client.ts";
 import { isEnforced, readPolicies, type StoredPolicies, writePolicies } from "../topic-policies/store.ts";
@@ -7,6 +10,17 @@ import { isEnforced, readPolicies, type StoredPolicies, writePolicies } from "..
 export const HIDDEN_REASON = "only brokers newer than Odradek 0.6 show it";
 
 export const readMaskingRules = (client: Client): Promise<StoredPolicies> => readPolicies(client, MASKING_RULE_PREFIX);
+
+/** The rule, or a sentence that says why it cannot be read. */
+export function parseStoredRule(name: string, text: string | null): MaskingRule | string {
+  if (text === null) return `It is hidden: ${HIDDEN_REASON}.`;
+  try {
+    return parseMaskingRule(name, text);
+  } catch (failure) {
+    if (failure instanceof PolicyError) return failure.message;
+    throw failure;
+  }
+}
 
 /**
  * All changes or none: a rule that grants a view must not be stored without another one that hides a field of it. A

@@ -7,6 +7,7 @@ import type { ConnectorSummary, ConnectorTable, TaskTable } from "../connect-typ
 import { coordinatorOf, type StoredOffset, storedOffsets } from "../kafka/groups.ts";
 import { measureLag, type TimestampCache, totalLag } from "../kafka/lag.ts";
 import type { Session } from "../kafka/session.ts";
+import { withCopyWarning } from "./copy-warnings.ts";
 import { withoutQuotedRecords } from "./quoted-records.ts";
 import type { Workers } from "./workers.ts";
 
@@ -36,7 +37,10 @@ export async function summariesOf(
 ): Promise<ConnectorSummary[]> {
   const all = await workers.call<Record<string, Expanded>>("GET", "/connectors?expand=status&expand=info");
   const summaries = Object.entries(all)
-    .map(([name, expanded]) => withoutQuotedRecords(session, summaryOf(name, expanded), expanded.info.config))
+    .map(([name, expanded]) => {
+      const { config } = expanded.info;
+      return withCopyWarning(session, withoutQuotedRecords(session, summaryOf(name, expanded), config), config);
+    })
     .sort((a, b) => compareText(a.name, b.name));
   const offsets = await Promise.all(summaries.map(({ group }) => offsetsOf(session, group).catch(orElse([]))));
   const lags = await measureLag(session, offsets, cache);

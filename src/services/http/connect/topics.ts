@@ -1,6 +1,8 @@
 /** The topics whose records a connector handles, as far as its config tells. */
+
 import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import { compilePattern } from "../../../common/regex/patterns.ts";
+import type { TopicCopy } from "../../masking/copies.ts";
 
 export type ConnectorSettings = Readonly<Record<string, string | undefined>>;
 
@@ -23,4 +25,11 @@ export function topicsOfSource(config: ConnectorSettings, existing: readonly str
   // The first name stands for the topics that do not exist yet: only an ACL for the prefix or for all topics has it.
   if (isName(prefix)) return [`${prefix}.*`, ...existing.filter((each) => each.startsWith(prefix))];
   return isName(topic) ? [topic] : null;
+}
+
+/** What a sink copies to its dead-letter topic. */
+export function deadLetterCopies(config: ConnectorSettings, existing: readonly string[]): TopicCopy[] {
+  const copy = config["errors.deadletterqueue.topic.name"]?.trim();
+  const namesOrigin = config["errors.deadletterqueue.context.headers.enable"]?.trim().toLowerCase() === "true";
+  return copy ? (topicsOfSink(config, existing) ?? []).map((original) => ({ original, copy, namesOrigin })) : [];
 }

@@ -62,8 +62,10 @@ function dependenciesOf(reader: SchemaReader, version: SchemaVersion): Registere
  */
 function versionsInTopic(reader: SchemaReader, id: number, topic: string): readonly SchemaVersion[] {
   const all = reader.contextNames.flatMap((context) => reader.versionsOfId(id, context));
-  const agree = (versions: readonly SchemaVersion[]): boolean =>
-    versions.every(({ context, guid }) => context === versions[0]?.context || guid === versions[0]?.guid);
+  // Equal texts can refer to subjects that differ between the contexts.
+  const textOf = (version: SchemaVersion): string => JSON.stringify(registeredSchemaOf(reader, version));
+  const agree = ([first, ...others]: readonly SchemaVersion[]): boolean =>
+    first === undefined || others.every((each) => each.context === first.context || textOf(each) === textOf(first));
   if (agree(all)) return all;
   const topics = [topic, ...sourcesOfRetryTopic(topic)];
   // TOPIC-key, TOPIC-value or TOPIC-RECORD. The name of a record has no hyphen.

@@ -1,0 +1,46 @@
+/**
+ * DescribeMaskedTopic, an API of Odradek's own: what the check of masking rules needs from a broker's registry and
+ * authorizer. With it, `apply` and `doctor` find a record's schema as a masked view does, and need no registry URL.
+ */
+import type { Message } from "../../../protocol/message.ts";
+import type { RecordPart, SchemaKey } from "../../common/schemas/codec/framing.ts";
+import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.ts";
+import { OWN_KEYS_FROM } from "./api-versions.ts";
+
+/** Without `schemaKey` and `copy`, it asks for the latest schemas. */
+export interface DescribeMaskedTopicRequest {
+  readonly topic: string;
+  readonly schemaKey?: SchemaKey | undefined;
+  /** A topic with copies of its records. */
+  readonly copy?: string | undefined;
+}
+
+export interface DescribeMaskedTopicResponse {
+  readonly errorCode: number;
+  /** Of the subjects TOPIC-key and TOPIC-value, in every context. */
+  readonly latest?: Readonly<Record<RecordPart, readonly RegisteredSchema[]>>;
+  readonly schema?: RegisteredSchema | null;
+  /** The principals that may read `copy`, but not the topic. */
+  readonly readers?: readonly string[];
+}
+
+const schemaKeyIn = (text: string): SchemaKey | undefined => (/^-?\d+$/.test(text) ? Number(text) : text || undefined);
+
+export const DescribeMaskedTopic: Message<DescribeMaskedTopicRequest, DescribeMaskedTopicResponse> = {
+  key: OWN_KEYS_FROM + 76,
+  name: "DescribeMaskedTopic",
+  versions: [0, 0],
+  flexibleFrom: 1,
+  latestVersionUnstable: false,
+  listeners: ["broker"],
+  readRequest: (from) => ({
+    topic: from.string(),
+    schemaKey: schemaKeyIn(from.string()),
+    copy: from.string() || undefined,
+  }),
+  writeRequest: (to, { topic, schemaKey = "", copy = "" }) => {
+    for (const text of [topic, String(schemaKey), copy]) to.string(text);
+  },
+  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
+  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
+};
