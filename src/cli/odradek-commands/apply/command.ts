@@ -3,6 +3,7 @@
 import { printable } from "../../../../base/printable.ts";
 import { Client } from "../../../client/client.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
+import { maskingWarnings } from "../../../services/apply/masking-warnings.ts";
 import { checkByLogin } from "../../../services/apply/passwords.ts";
 import { type Change, type Plan, Refusal } from "../../../services/apply/plan.ts";
 import { type Files, readDeclarations } from "../../../services/apply/read.ts";
@@ -64,6 +65,7 @@ async function apply(options: Options, context: ToolContext): Promise<number> {
   const passwords = options["update-passwords"] ? "replace" : "compare";
   const plan = await planAll(target, declarations, { ...scope, prunes: options.prune, passwords });
   if (plan.problems.length > 0) throw new Refusal(plan.problems);
+  plan.warnings.push(...(await maskingWarnings(target.client, declarations, plan)));
   for (const warning of plan.warnings) context.warn(warning);
   const { changes, surplus, uncompared } = plan;
   if (uncompared.length > 0) {
