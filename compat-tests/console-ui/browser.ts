@@ -25,7 +25,7 @@ export async function closeBrowser(): Promise<void> {
 export async function withPage(
   url: string,
   use: (page: Page) => Promise<void>,
-  { providerOrigin, ...options }: BrowserContextOptions & { providerOrigin?: string } = {},
+  { providerOrigin, user, ...options }: BrowserContextOptions & { providerOrigin?: string; user?: Credentials } = {},
 ) {
   browser ??= chromium.launch({ executablePath: chromiumPath as string, args: flags });
   const { origin } = new URL(url);
@@ -42,6 +42,7 @@ export async function withPage(
   });
   try {
     await page.goto(url);
+    if (user) await signInWithPassword(page, user);
     await use(page);
   } catch (failure) {
     console.log(page.url(), problems, (await page.locator("body").innerText()).slice(0, 3000));
@@ -50,6 +51,14 @@ export async function withPage(
     await context.close();
   }
   expect(problems).toEqual([]);
+}
+
+type Credentials = { username: string; password: string };
+
+export async function signInWithPassword(page: Page, { username, password }: Credentials): Promise<void> {
+  await field(page, "Name").fill(username);
+  await field(page, "Password").fill(password);
+  await Promise.all([page.waitForEvent("load"), button(page, "Sign in").click()]);
 }
 
 type Scope = Page | Locator;

@@ -338,7 +338,7 @@ inBrowser("with ACLs", () => {
     await site.admin.disconnect();
     await broker.dispose();
   });
-  const as = (username: "admin" | "alice") => ({ httpCredentials: { username, password: secrets[username] } });
+  const as = (username: "admin" | "alice") => ({ user: { username, password: secrets[username] } });
 
   test("a user sees and does only what the ACLs allow", async () => {
     for (const topic of ["shared", "private"]) await site.createTopic(topic, 1, [{ value: `in ${topic}` }]);

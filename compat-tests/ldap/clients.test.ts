@@ -1,10 +1,12 @@
 /** Stock clients log in with a password of the directory, and get the rights of a nested group. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { blocksOf, startNode } from "../../tests/ldap/support.ts";
 import { java } from "../lib/java.ts";
 import { groupDn, hasOpenLdap, startOpenLdap, userDn } from "../lib/ldap.ts";
 import { apacheAvailable, available, has } from "../lib/place.ts";
 import { run } from "../lib/process.ts";
+import { until } from "../lib/wait.ts";
 
 describe.skipIf(!hasOpenLdap())("with OpenLDAP", () => {
   let [ldap, node] = [null, null];
@@ -35,5 +37,28 @@ describe.skipIf(!hasOpenLdap())("with OpenLDAP", () => {
     expect((await run([...java("org.apache.kafka.tools.TopicCommand"), ...options, "--list"])).stdout).toContain(
       "orders",
     );
+  });
+
+  test.skipIf(!apacheAvailable())("Java's consumer goes on after it re-authenticates during an outage", async () => {
+    await using other = await startNode({
+      "odradek.ldap.urls": ldap.url,
+      "odradek.ldap.ca.location": ldap.caFile,
+      "odradek.ldap.cache.ms": "0",
+      "connections.max.reauth.ms": "3000",
+    });
+    const asAdmin = (route, body) => other.call("admin", "admin-secret", route, body);
+    await asAdmin("POST /topics", { name: "orders" });
+    await asAdmin("POST /acls/preset", { principal: "Group:support", preset: "consumer" });
+    const options = ["--bootstrap-server", other.bootstrap, "--command-config", other.propertiesOf("sam", "hush")];
+    const reading = "--topic orders --group g --from-beginning --max-messages 1".split(" ");
+    const consumer = run([...java("org.apache.kafka.tools.consumer.ConsoleConsumer"), ...options, ...reading], {
+      timeoutMs: 110_000,
+    });
+    await until(async () => /stable/i.test((await asAdmin("GET /groups/g")).body.state));
+    await ldap.end("SIGTERM");
+    await until(async () => /^\w*failed_reauthentication_total\S* [1-9]/m.test((await asAdmin("GET //metrics")).text));
+    await ldap.start();
+    await asAdmin("POST /topics/orders/records", { records: [{ value: "after the outage" }] });
+    expect(await consumer).toMatchObject({ stdout: expect.stringContaining("after the outage") });
   });
 });

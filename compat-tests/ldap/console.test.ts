@@ -7,9 +7,12 @@ import {
   closeBrowser,
   counts,
   dialog,
+  field,
   link,
+  region,
   rows,
   sees,
+  signInWithPassword,
   withPage,
 } from "../console-ui/browser.ts";
 import { groupDn, hasOpenLdap, startOpenLdap, userDn } from "../lib/ldap.ts";
@@ -17,8 +20,10 @@ import { available } from "../lib/place.ts";
 
 afterAll(closeBrowser);
 
+const MASKED = '{"id":1,"card":{"brand":"visa","number":"****1111"}}';
+
 test.skipIf(!hasOpenLdap() || !available("Chromium", chromiumPath !== null))(
-  "a user of the directory gets a masked view through a nested group, and loses it with the group",
+  "an administrator corrects a rule and checks it as a viewer, who then signs in, and loses the view with its group",
   async () => {
     const ldap = await startOpenLdap();
     try {
@@ -30,21 +35,48 @@ test.skipIf(!hasOpenLdap() || !available("Chromium", chromiumPath !== null))(
       const asAdmin = (route, body) => node.call("admin", "admin-secret", route, body);
       const send = (value) => asAdmin("POST /topics/orders/records", { records: [{ value }] });
       await asAdmin("POST /topics", { name: "orders" });
-      await send('{"card":{"number":"7319052864201111","cvv":"737"},"email":"a@example.org"}');
       await send("7319052864201111");
-      node.file("masks.yaml", blocksOf("masking.md", "yaml")[0]);
-      for (const command of blocksOf("masking.md", "sh")[0]
-        .trim()
-        .split(/(?<!\\)\n/))
-        expect(await node.odradek(command)).toMatchObject({ exitCode: 0 });
+      await send('{"id":1,"card":{"brand":"visa","number":"7319052864201111","cvv":"737"},"email":"a@example.org"}');
+      const [rule] = blocksOf("masking.md", "yaml");
+      const [apply, grant] = blocksOf("masking.md", "sh")[0].split(/(?<!\\)\n/);
+      node.file("masks.yaml", rule.replace("value.card.brand", "value.brand"));
+      expect((await node.odradek(apply)).stderr).toMatch(
+        /masks.yaml:10: .*value.brand matches no field.* value.card.brand/,
+      );
+      node.file("masks.yaml", rule);
+      for (const command of [apply, grant])
+        expect(await node.odradek(command)).toMatchObject({ exitCode: 0, stderr: "" });
 
       const browse = async (page) => {
         await link(page, "orders").click();
+        await page.getByRole("link", { name: /^access$/i }).click();
+        await rows(region(page, "Masking rules"), "value.id, value.card.brand").waitFor();
+        await rows(region(page, "ACLs"), "Group:support").waitFor();
+        await field(page, "May user").fill("Sam");
+        await button(page, "Check").click();
+        await sees(page, /No, User:sam may not read topic orders/);
+        await sees(page, `value: ${MASKED}`);
+        await field(page, "Do").selectOption("DESCRIBE");
+        await button(page, "Check").click();
+        await sees(page, /^Yes.*Group:support.*in that group by the directory/);
+        await page.goto("/topics/orders");
+        await button(page, "Send to topic").click();
+        await sees(dialog(page), "The copies are not masked.");
+        await page.keyboard.press("Escape");
+        await button(page, "Sign out").click();
+        await button(dialog(page), "Sign out").click();
+        await link(page, "Sign in").waitFor();
+
+        await page.goto("/topics");
+        await signInWithPassword(page, { username: "Sam", password: "wrong" });
+        await sees(page, "The name or the password is wrong.");
+        await signInWithPassword(page, { username: "Sam", password: "hush" });
+        await link(page, "orders").click();
         await sees(page, "Masked view.");
-        await rows(page, '{"card":{"number":"****1111"},"email":"[hidden]"}').waitFor();
+        await rows(page, MASKED).waitFor();
         await rows(page, "withheld").waitFor();
-        await link(rows(page, "****1111"), "0").click();
-        await sees(dialog(page), "Masked fields: value.card.number, value.card.cvv");
+        await link(rows(page, "****1111"), "1").click();
+        await sees(dialog(page), "Masked fields: value.card.number, all that are not listed");
         await counts(button(page, "Edit and resend"), 0);
         expect(await page.content()).not.toContain("73190");
         await page.keyboard.press("Escape");
@@ -58,8 +90,8 @@ test.skipIf(!hasOpenLdap() || !available("Chromium", chromiumPath !== null))(
         await sees(page, "No ACL allows anything to User:sam");
         await counts(rows(page, "****"), 0);
       };
-      const httpCredentials = { username: "Sam", password: "hush" };
-      await withPage(`${node.cluster.nodes[0].httpUrl}/topics`, browse, { httpCredentials, ignoreHTTPSErrors: true });
+      const user = { username: "admin", password: "admin-secret" };
+      await withPage(`${node.cluster.nodes[0].httpUrl}/topics`, browse, { user, ignoreHTTPSErrors: true });
     } finally {
       await ldap.dispose();
     }

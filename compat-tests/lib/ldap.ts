@@ -19,10 +19,16 @@ export const userDn = (name: string): string => `cn=${name.replace(/[,\\]/g, "\\
 export const groupDn = (name: string): string => `cn=${name},ou=groups,${SUFFIX}`;
 const ROOT = `cn=root,${SUFFIX}`;
 
+interface OpenLdapOptions {
+  readonly authority?: Authority;
+  /** More lines for the two sections of slapd.conf. */
+  readonly global?: readonly string[];
+  readonly database?: readonly string[];
+}
+
 /** It has the search account and the folders of docs/ldap.md. Its certificate names only 127.0.0.1. */
-export async function startOpenLdap() {
+export async function startOpenLdap({ authority = new Authority(), global = [], database = [] }: OpenLdapOptions = {}) {
   const { path, remove } = temporary("ldap");
-  const authority = new Authority();
   const issued = authority.issue({ subject: [{ shortName: "CN", value: "ldap" }], hosts: ["127.0.0.1"] });
   const file = (name: string, text: string): string => {
     writeFileSync(join(path, name), text);
@@ -37,12 +43,14 @@ export async function startOpenLdap() {
     "allow bind_anon_dn",
     `TLSCertificateFile ${file("server.pem", issued.certificate)}`,
     `TLSCertificateKeyFile ${file("server.key", issued.key)}`,
+    ...global,
     "database mdb",
     `suffix ${SUFFIX}`,
     `rootdn ${ROOT}`,
     "rootpw root",
     `directory ${join(path, "data")}`,
     "dbnosync",
+    ...database,
     "access to attrs=userPassword by anonymous auth",
     `access to * by dn.exact=cn=kafka,${SUFFIX} read by anonymous auth`,
   ];

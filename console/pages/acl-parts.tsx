@@ -4,6 +4,8 @@ import type { JSX } from "preact";
 import { isGroup } from "../../protocol/principals.ts";
 import type { Acl } from "../../src/services/http/api-types.ts";
 import { words } from "../lib/format.ts";
+import { Badge } from "../ui/layout.tsx";
+import type { Column } from "../ui/table.tsx";
 
 export const choices = (names: string) => names.split(" ").map((name) => [name, words(name)] as const);
 export const resourceTypes = choices("TOPIC GROUP CLUSTER TRANSACTIONAL_ID DELEGATION_TOKEN USER");
@@ -26,3 +28,14 @@ export function resourceOf({
     </>
   );
 }
+
+export const aclColumns: Column<Acl>[] = [
+  { title: "Principal", class: "wrap", cell: ({ principal }) => principal },
+  {
+    title: "Permission",
+    cell: ({ permission }) => <Badge tone={permission === "ALLOW" ? "good" : "bad"}>{words(permission)}</Badge>,
+  },
+  { title: "Operation", cell: ({ operation }) => words(operation) },
+  { title: "Resource", class: "wrap", cell: resourceOf },
+  { title: "Host", class: "mono", cell: ({ host }) => host },
+];

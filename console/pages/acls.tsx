@@ -15,7 +15,7 @@ import { Badge, Card, Empty, PageHeader } from "../ui/layout.tsx";
 import { PagedTable, usePage } from "../ui/paged-table.tsx";
 import type { Column } from "../ui/table.tsx";
 import { AccessCheck } from "./access-check.tsx";
-import { choices, operations, resourceOf, resourceTypes } from "./acl-parts.tsx";
+import { aclColumns, choices, operations, resourceOf, resourceTypes } from "./acl-parts.tsx";
 import { AddMember, GrantPreset } from "./roles.tsx";
 
 const PATH = `${API}/acls`;
@@ -74,14 +74,7 @@ export function AclsPage(): JSX.Element {
 }
 
 const columns: Column<Acl>[] = [
-  { title: "Principal", class: "wrap", cell: ({ principal }) => principal },
-  {
-    title: "Permission",
-    cell: ({ permission }) => <Badge tone={permission === "ALLOW" ? "good" : "bad"}>{words(permission)}</Badge>,
-  },
-  { title: "Operation", cell: ({ operation }) => words(operation) },
-  { title: "Resource", class: "wrap", cell: resourceOf },
-  { title: "Host", class: "mono", cell: ({ host }) => host },
+  ...aclColumns,
   {
     title: "",
     class: "number",

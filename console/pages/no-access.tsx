@@ -6,7 +6,7 @@ import { Card, Notice, PageHeader } from "../ui/layout.tsx";
 import { Table } from "../ui/table.tsx";
 
 export function NoAccessPage({ user }: { user: Session }): JSX.Element {
-  const { principal, groups, unlistedGroups, noAccess, isSignedIn } = user;
+  const { principal, groups, unlistedGroups, noAccess, isSignedIn, hasPassword } = user;
   return (
     <>
       <PageHeader title="No access" />
@@ -15,7 +15,7 @@ export function NoAccessPage({ user }: { user: Session }): JSX.Element {
       </Notice>
       <p>
         Show this page to an administrator of the cluster, who can grant a role to you or to one of your groups.
-        {isSignedIn && " After a change at the identity provider, sign out and in again."}
+        {isSignedIn && !hasPassword && " After a change at the identity provider, sign out and in again."}
       </p>
       <Card
         title="Your groups"

@@ -24,7 +24,7 @@ const userPath = (name: string): string => withQuery(`${PATH}/-`, { id: name });
 
 export function UsersPage(): JSX.Element {
   const page = usePage<User>(PATH);
-  const hasSso = useStore(session)?.ssoEnabled;
+  const hasSessions = useStore(session)?.authenticated;
   const empty = (
     <Empty title="No SCRAM users yet">
       <p>Users of PLAIN, OAuth, Kerberos and client certificates are not stored in the cluster.</p>
@@ -33,7 +33,7 @@ export function UsersPage(): JSX.Element {
   return (
     <>
       <PageHeader title="Users" detail={page.data && <Badge>{count(page.data.total)}</Badge>}>
-        {hasSso && (
+        {hasSessions && (
           <May do="ALTER">
             <button type="button" onClick={() => openDialog(<EndSessions />)}>
               End sessions
@@ -152,7 +152,7 @@ function EndSessions(): JSX.Element {
   };
   return (
     <FormDialog title="End a user's sessions" action="End sessions" isDestructive submit={submit}>
-      <p>The user must sign in again, and gets the groups that the provider names then.</p>
+      <p>The user must sign in again, and gets the groups that it has then.</p>
       <Input label="User" name="user" placeholder="alice@example.org" required />
     </FormDialog>
   );

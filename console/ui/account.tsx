@@ -47,7 +47,10 @@ export function SessionEnded(): JSX.Element | null {
   if (!hasEnded || !user?.isSignedIn) return null;
   return (
     <Notice tone="warn" title="Your session has ended.">
-      <a href={withQuery("/auth/login", { next: pathname + search })} target="_self">
+      <a
+        href={withQuery(user.hasPassword ? "/auth/password" : "/auth/login", { next: pathname + search })}
+        target="_self"
+      >
         Sign in again
       </a>
     </Notice>

@@ -7,7 +7,7 @@ import { fetchAt } from "../../src/services/search/batches.ts";
 import { basic, openTail, startCluster, until, withUsers } from "./support.ts";
 
 const manual = readFileSync(new URL("../../docs/masking.md", import.meta.url), "utf8");
-const RULES = `${manual.split("```yaml\n")[1].split("```")[0]}---
+const RULES = `${manual.split("```yaml\n")[2].split("```")[0]}---
 { apiVersion: odradek/v1, kind: MaskingRule, metadata: { name: keys },
   spec: { topics: "ord.*", fields: [{ path: key, replace: k }] } }`;
 /** They differ in length, and end alike. */
@@ -144,7 +144,12 @@ async function responsesOf(cluster, routes) {
       ? QUERIES.map((query) =>
           path.endsWith("records") ? `from=earliest&${query}` : query.replace("decode=true", "direction=backward"),
         )
-      : ["", "topic=orders"];
+      : [
+          "",
+          path.endsWith("acls/check")
+            ? "principal=User:sam&operation=READ&resourceType=TOPIC&resourceName=orders"
+            : "topic=orders",
+        ];
     for (const query of queries) {
       const { status, text } = await cluster.http[0](
         `${method} /${path}?${query}`,

@@ -1,4 +1,5 @@
 /** Produces records again, byte for byte: those of a file, or those of another topic. */
+
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import type { Produced, StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
@@ -8,6 +9,7 @@ import { parseRecordFile, type Replayed, replayed } from "../../lib/record-file.
 import { recordAt } from "../../lib/search.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input } from "../../ui/fields.tsx";
+import { UnmaskedCopyWarning } from "./access.tsx";
 import { type Collected, collect, LENGTH_MAX, limitNote, RECORDS_MAX, useWork, type Work } from "./collect.ts";
 import { placeRecords } from "./placement.ts";
 import type { RecordQuery } from "./record-query.ts";
@@ -78,6 +80,7 @@ export function SendRecords({
           : "the records that match the current start and filters"}
         , with the same keys, values and headers. The originals stay.
       </p>
+      <UnmaskedCopyWarning topic={query.topic} />
       <Input label="Topic" name="topic" required />
       {selected.length === 0 && (
         <Input label="At most" name="count" type="number" min={1} max={RECORDS_MAX} initial={query.limit} required />

@@ -1,4 +1,4 @@
-/** One topic, with tabs for its records, partitions, groups and settings. */
+/** One topic, with tabs for its records, partitions, groups, settings and access. */
 
 import type { JSX } from "preact";
 import type { Operation } from "../../../protocol/acls.ts";
@@ -9,12 +9,15 @@ import { bytes, count, plural, rate } from "../../lib/format.ts";
 import { AllowedOnTopic, useAllowsOn } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { navigate, topicUrl, useQuery } from "../../lib/router.ts";
+import { session } from "../../lib/session.ts";
+import { useStore } from "../../lib/store.ts";
 import { Confirm, openDialog } from "../../ui/dialog.tsx";
 import { Loaded } from "../../ui/failure.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Notice, PageHeader, Tabs } from "../../ui/layout.tsx";
 import { TopicSchemas } from "../registry/topic-schemas.tsx";
 import { TopicHealth } from "../topics.tsx";
+import { AccessTab } from "./access.tsx";
 import { TopicGroups } from "./groups.tsx";
 import { Partitions } from "./partitions.tsx";
 import { ProduceNew } from "./produce.tsx";
@@ -29,6 +32,7 @@ const tabs = {
   consumers: TopicGroups,
   schemas: TopicSchemas,
   settings: Settings,
+  access: AccessTab,
 };
 
 type TabName = keyof typeof tabs;
@@ -62,9 +66,11 @@ export function TopicPage({ name }: { name: string }): JSX.Element {
   const allows = useAllowsOn("TOPIC", name);
   const isMasked = allows?.("READ_MASKED") === true;
   const mayDelete = allows?.("DELETE") && name !== AUDIT_TOPIC;
-  const offered = (Object.keys(tabs) as TabName[]).filter(
-    (each) => allows?.(tabNeeds[each] ?? "DESCRIBE") || (each === "records" && isMasked),
-  );
+  const user = useStore(session);
+  const seesAcls = user?.aclsEnabled && user.permissions.cluster.includes("DESCRIBE");
+  const offered = (Object.keys(tabs) as TabName[])
+    .filter((each) => each !== "access" || seesAcls)
+    .filter((each) => allows?.(tabNeeds[each] ?? "DESCRIBE") || (each === "records" && isMasked));
   const tab = offered.find((each) => each === wanted) ?? offered[0] ?? "partitions";
   const Tab = tabs[tab];
   const remove = async (): Promise<string> => {

@@ -69,7 +69,7 @@ export function loginRules(
   return (listener) => made.getOrInsertComputed(listener, make);
 }
 
-function acceptsOAuth(config: StaticConfig): boolean {
+export function acceptsOAuth(config: StaticConfig): boolean {
   return config.listeners.some(
     ({ name }) => asksForLogin(config, name) && enabledMechanisms(config, name).includes("OAUTHBEARER"),
   );

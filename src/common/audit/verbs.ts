@@ -22,6 +22,7 @@ const actionsByVerb: Readonly<Record<string, readonly string[]>> = {
     "ShareFetch",
   ],
   DescribeSchemaUsage: ["GET /schemas/usage", "GET /subjects/:subject/usage"],
+  CheckAccess: [`GET ${API}/acls/check`],
   CreateTopics: [`POST ${API}/topics`],
   DeleteTopics: [`DELETE ${API}/topics/:topic`],
   CreatePartitions: [`POST ${API}/topics/:topic/partitions`],

@@ -138,7 +138,7 @@ export interface AccessQuestion {
   readonly host?: string;
   /**
    * The names of the groups in the principal's token: separated by commas, or as a JSON array. The cluster's lists
-   * always count.
+   * always count. Without it, a user of the directory has its groups from there.
    */
   readonly groups?: string;
 }
@@ -170,7 +170,51 @@ export interface Access {
   /** The ACL that decides. */
   readonly acl: Acl | null;
   /** If that ACL names a group: how the principal belongs to it. */
-  readonly membership?: "list" | "token";
+  readonly membership?: "list" | "token" | "directory";
+  /** Of a user of the directory, whose name may have been given in another form. */
+  readonly principal?: string;
+  /** The groups that were counted. */
+  readonly groups?: readonly string[];
+  /** Why the user may have other groups, and so another result. */
+  readonly caveat?: string;
+  /** Set if the principal may not read the topic, but has a masked view of it. */
+  readonly maskedView?: MaskedView;
+}
+
+export interface MaskedView {
+  readonly sample: MaskedSample | null;
+  /** Why there is no sample. */
+  readonly note: string | null;
+}
+
+export interface MaskedSample {
+  readonly partition: number;
+  readonly offset: number;
+  readonly key: string | null;
+  readonly value: string | null;
+  readonly headers: readonly { readonly key: string; readonly value: string | null }[];
+}
+
+export interface TopicMaskingRule {
+  readonly name: string;
+  readonly topics: string;
+  readonly viewers: readonly string[];
+  readonly show?: readonly string[];
+  readonly fields: readonly {
+    readonly path: string;
+    readonly remove?: boolean;
+    readonly replace?: string;
+    readonly keepLast?: number;
+  }[];
+}
+
+export interface TopicAccess {
+  /** Whether a masking rule applies to it. */
+  readonly isMasked: boolean;
+  /** Null without Describe on the cluster. */
+  readonly acls: readonly Acl[] | null;
+  /** Null without DescribeConfigs on the cluster. */
+  readonly maskingRules: readonly TopicMaskingRule[] | null;
 }
 
 export interface Sample {
@@ -210,5 +254,6 @@ export interface AdminRoutes {
     response: Page<ConnectedClient>;
   };
   "GET /api/v1/acls/check": { query: AccessQuestion; response: Access };
+  "GET /api/v1/topics/:topic/access": { response: TopicAccess };
   "POST /api/v1/acls/preset": { body: PresetGrant; response: { readonly acls: readonly Acl[] } };
 }

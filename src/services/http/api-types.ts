@@ -53,6 +53,8 @@ export interface Session {
   readonly authenticated: boolean;
   /** By single sign-on. */
   readonly isSignedIn: boolean;
+  /** The session began with a password, and not by single sign-on. */
+  readonly hasPassword: boolean;
   readonly ssoEnabled: boolean;
   readonly aclsEnabled: boolean;
   readonly auditEnabled: boolean;

@@ -29,3 +29,12 @@ export function withoutBasePath(basePath: string, url: string): string {
   const rest = url.slice(basePath.length);
   return rest === "" || rest.startsWith("?") ? `/${rest}` : rest.startsWith("/") ? rest : url;
 }
+
+/**
+ * The console's root, for a link from the page at `url`. Without a configured path it is relative to the page, which is
+ * also right behind a proxy that removes a path of its own.
+ */
+export function rootOf(url: string, basePath: string): string {
+  const depth = (url.split("?", 1)[0] as string).split("/").length - 2;
+  return basePath || `.${"/..".repeat(Math.max(0, depth))}`;
+}

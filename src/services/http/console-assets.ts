@@ -1,6 +1,8 @@
 /** Serves the console. Its pages hold no cluster data: they call the HTTP API as the browser's user. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { noSuchRoute } from "../../common/http/errors.ts";
+import { rootOf } from "./base-path.ts";
 
 /** Each gets the same document, whose script reads the path. REST Proxy's routes serve the pages at their paths. */
 const pagePaths = [
@@ -64,15 +66,6 @@ function wantsJson({ headers: { accept = "" } }: FastifyRequest): boolean {
   return /json/i.test(accept) && !/text\/html/i.test(accept);
 }
 
-/**
- * The console's root, from which its script learns its sub-path. Without a configured path it is relative to the page,
- * which is also right behind a proxy that removes a path of its own.
- */
-function rootOf({ originalUrl, server }: FastifyRequest): string {
-  const depth = (originalUrl.split("?", 1)[0] as string).split("/").length - 2;
-  return server.basePath || `.${"/..".repeat(Math.max(0, depth))}`;
-}
-
 async function sendFile(reply: FastifyReply, name: string, type: string): Promise<FastifyReply> {
   const { consoleBuild } = await import("./console-files.ts");
   reply.headers({
@@ -83,7 +76,10 @@ async function sendFile(reply: FastifyReply, name: string, type: string): Promis
   });
   if ("files" in consoleBuild) {
     const text = consoleBuild.files[name] as string;
-    const body = type === "text/html" ? text.replaceAll('"/assets/', `"${rootOf(reply.request)}/assets/`) : text;
+    const body =
+      type === "text/html"
+        ? text.replaceAll('"/assets/', `"${rootOf(reply.request.originalUrl, reply.server.basePath)}/assets/`)
+        : text;
     return reply.type(`${type}; charset=utf-8`).send(body);
   }
   const advice = "The console could not be built. In a checkout it needs the development dependencies: run npm ci.";

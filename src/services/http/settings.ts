@@ -20,6 +20,7 @@ export interface HttpSettings {
   readonly allowedOrigins: ReadonlySet<string>;
   /** Under which a proxy serves the console: "" or a path such as `/kafka`. */
   readonly basePath: string;
+  readonly hasConsole: boolean;
   /** Null for a listener without the console. */
   readonly sso: SsoSettings | null;
 }
@@ -76,6 +77,7 @@ function listenerSettings(
     listener,
     authenticates: authenticates(config, listener),
     basePath: hasConsole ? basePathOf(get("odradek.http.base.path"), sso) : "",
+    hasConsole,
     sso,
     allowedHosts: get("odradek.http.allowed.hosts").split(/\s*,\s*/),
     allowedOrigins: new Set(

@@ -223,7 +223,7 @@ export const ownRows = [
     doc: "The scopes that the console requests besides openid. The default also has email if the user or the groups come from an email claim. Some providers send groups only with the scope groups." },
   { name: "odradek.sso.session.ms", type: "long", default: 28_800_000, min: 1_000, max: SESSION_MS_MAX,
     importance: "low", dynamic: "read-only", status: "works",
-    doc: "How long a console session lasts after signing in. It keeps the groups that the user had then." },
+    doc: "How long a console session lasts after signing in. With single sign-on, it keeps the groups that the user had then." },
   { name: "odradek.sso.session.secret", type: "password", default: null, importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "At least 32 random characters, the same on every broker, that encrypt the console's cookies. Changing them ends all sessions." },

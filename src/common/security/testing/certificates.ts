@@ -39,9 +39,9 @@ export class Authority {
   private readonly issuer: forge.pki.CertificateField[];
   private readonly keys = newKeys();
 
-  constructor(name = "Authority") {
+  constructor(name = "Authority", parent?: Authority) {
     this.issuer = [{ shortName: "CN", value: name }];
-    this.certificate = this.sign({ subject: this.issuer }, this.keys, true);
+    this.certificate = (parent ?? this).sign({ subject: this.issuer }, this.keys, true);
   }
 
   issue(request: CertificateRequest): Issued {

@@ -14,7 +14,7 @@ import { schemaValues } from "../../search/decode/schemas.ts";
 import type { Session } from "../kafka/session.ts";
 
 /** By the rules and schemas of this moment. */
-export function currentMask({ services }: Session, topic: string): TopicMask {
+function currentMask({ services }: Session, topic: string): TopicMask {
   // All schemas, whatever their subject: a record's fields cannot be found without its own.
   const source = nodeSchemaSource(services.schemas, () => true, { topic, mustBeCurrent: true });
   return new TopicMask(
@@ -29,8 +29,9 @@ export function maskedSession(session: Session, { slices }: RequestWork, topic: 
   // The rules and schemas are looked up for each fetch, so that a change also applies to a running tail.
   const afterFetch = async (request: FetchRequest, response: FetchResponse): Promise<void> => {
     const [asked, other] = request.topics;
-    if (!hasView(session, topic) || other !== undefined || asked?.topic !== topic)
-      throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
+    // A reader gets here through "Check access".
+    const isAllowed = hasView(session, topic) || session.may("READ", "TOPIC", topic);
+    if (!isAllowed || other !== undefined || asked?.topic !== topic) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
     const masking = { mask: currentMask(session, topic), pause, maskedBytes: 0 };
     const offsets = new Map(asked.partitions.map(({ partition, fetchOffset }) => [partition, fetchOffset]));
     for (const data of response.responses.flatMap(({ partitions }) => partitions)) {

@@ -71,6 +71,7 @@ export class RelayServer {
       allowedHosts: [],
       allowedOrigins: new Set(),
       basePath: "",
+      hasConsole: false,
       sso: null,
     };
     const relayedBy = (link: Link): RequestContext => this.#callers.get(link) as RequestContext;

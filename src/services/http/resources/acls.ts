@@ -1,31 +1,16 @@
-/** /api/v1/acls: list, create and delete ACLs, and explain a decision. */
+/** /api/v1/acls: list, create and delete ACLs. */
 
-import { isIP } from "node:net";
 import { grantsOf, presetNames } from "../../../../protocol/acl-presets.ts";
-import {
-  ANY,
-  nameIn,
-  type Operation,
-  operations,
-  patternTypes,
-  permissionTypes,
-  type ResourceType,
-  resourceTypes,
-} from "../../../../protocol/acls.ts";
+import { ANY, nameIn, operations, patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import { isGroup } from "../../../../protocol/principals.ts";
 import { describeAcls } from "../../../broker/apis/29-describe-acls.ts";
 import { createAcls } from "../../../broker/apis/30-create-acls.ts";
 import { deleteAcls } from "../../../broker/apis/31-delete-acls.ts";
-import { EVERY_GROUP, namedGroupsIn } from "../../../broker/metadata/acl-groups.ts";
 import type { AclImage } from "../../../broker/metadata/image.ts";
-import { javaHostText } from "../../../broker/server/host-text.ts";
-import { badRequest, checked } from "../../../common/http/errors.ts";
-import type { Access, AccessQuestion } from "../admin-types.ts";
+import { checked } from "../../../common/http/errors.ts";
 import type { Acl } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
 import { name, object, oneOf } from "../requests/schemas.ts";
-import { groupListIn } from "./group-list.ts";
 import { pageOf, type Resource, route, searchQuery } from "./route.ts";
 
 const fields = {
@@ -52,18 +37,10 @@ const everything = {
 export const acls: Resource = async (app) => {
   route(app, "GET /api/v1/acls", { summary: "List ACLs", query: searchQuery }, async ({ session, query }) => {
     const all = checked(await session.call(describeAcls, everything)).resources.flatMap((resource) =>
-      resource.acls.map((entry) => decoded({ ...resource, ...entry })),
+      resource.acls.map((entry) => decodedAcl({ ...resource, ...entry })),
     );
     return pageOf(all, query, (acl) => Object.values(acl).join(" "));
   });
-
-  const { principal, operation, resourceType, resourceName, host } = fields;
-  const check = {
-    summary: "Whether a principal may do an operation, and by which ACL",
-    query: { principal, operation, resourceType, resourceName, host, groups: name },
-    requiredQuery: ["principal", "operation", "resourceType", "resourceName"],
-  };
-  route(app, "GET /api/v1/acls/check", check, async ({ session, query }) => accessOf(session, query));
 
   const create = {
     summary: "Create an ACL",
@@ -79,7 +56,7 @@ export const acls: Resource = async (app) => {
   const grant = {
     ...create,
     summary: "Create the ACLs of a preset; without a prefix, operator is full control",
-    body: object({ principal, preset: oneOf(...presetNames), prefix: name }, ["principal", "preset"]),
+    body: object({ principal: name, preset: oneOf(...presetNames), prefix: name }, ["principal", "preset"]),
   };
   route(app, "POST /api/v1/acls/preset", grant, async ({ session, body }) => {
     const entry = { principal: body.principal, host: "*", permission: "ALLOW" };
@@ -108,37 +85,7 @@ export const acls: Resource = async (app) => {
   });
 };
 
-/** By this node's authorizer, as for a request. @throws KafkaError */
-function accessOf(
-  session: Session,
-  { principal, operation, resourceType, resourceName, host, groups = "" }: AccessQuestion,
-): Access {
-  session.require("DESCRIBE", "CLUSTER");
-  const { authorizer } = session.services;
-  if (authorizer === null)
-    throw new KafkaError("SECURITY_DISABLED", "No authorizer is configured: everything is allowed.");
-  if (!/^[^:]+:/.test(principal)) throw badRequest("A principal has a type and a name, as in User:alice.");
-  if (host !== undefined && isIP(host) === 0) throw badRequest("The host must be an IP address.");
-  if (operation === "ALL") throw badRequest("Name one operation: no request asks for ALL.");
-  const given = groupListIn(groups, namedGroupsIn(session.image));
-  const asker = {
-    principal,
-    tokenGroups: given.length === 0 ? undefined : given,
-    clientHost: host === undefined ? "" : javaHostText(host),
-  };
-  const verdict = authorizer.explain(asker, operation as Operation, resourceType as ResourceType, resourceName);
-  if (verdict === null) return { allowed: true, reason: "super-user", acl: null };
-  const { isAllowed: allowed, by, isResourceKnown } = verdict;
-  if (by !== null && isGroup(by.principal) && by.principal !== principal) {
-    const listed = authorizer.listedGroupsOf(principal);
-    const isListed = by.principal === EVERY_GROUP ? listed.length > 0 : listed.includes(by.principal);
-    return { allowed, reason: "acl", acl: decoded(by), membership: isListed ? "list" : "token" };
-  }
-  if (by !== null) return { allowed, reason: "acl", acl: decoded(by) };
-  return { allowed, reason: isResourceKnown ? "no-matching-acl" : "no-acl", acl: null };
-}
-
-function decoded(acl: Omit<AclImage, "id">): Acl {
+export function decodedAcl(acl: Omit<AclImage, "id">): Acl {
   return {
     resourceType: nameIn(resourceTypes, acl.resourceType),
     resourceName: acl.resourceName,

@@ -47,6 +47,24 @@ export const setting = object<Setting>({
   isClusterWide: flag,
 });
 
+const maskedSample = object<Admin.MaskedSample>({
+  partition: integer,
+  offset: integer,
+  key: nullable(text),
+  value: nullable(text),
+  headers: list(object({ key: text, value: nullable(text) })),
+});
+
+const maskedField = object<Admin.TopicMaskingRule["fields"][number]>(
+  { path: text, remove: flag, replace: text, keepLast: integer },
+  ["remove", "replace", "keepLast"],
+);
+
+const maskingRule = object<Admin.TopicMaskingRule>(
+  { name: text, topics: text, viewers: list(text), show: list(text), fields: list(maskedField) },
+  ["show"],
+);
+
 export const acl = object<Acl>({
   resourceType: text,
   resourceName: text,
@@ -115,9 +133,18 @@ export const adminResponses: {
       allowed: flag,
       reason: oneOf("super-user", "acl", "no-acl", "no-matching-acl"),
       acl: nullable(acl),
-      membership: oneOf("list", "token"),
+      membership: oneOf("list", "token", "directory"),
+      principal: text,
+      groups: list(text),
+      caveat: text,
+      maskedView: object<Admin.MaskedView>({ sample: nullable(maskedSample), note: nullable(text) }),
     },
-    ["membership"],
+    ["membership", "principal", "groups", "caveat", "maskedView"],
   ),
+  "GET /api/v1/topics/:topic/access": object<Admin.TopicAccess>({
+    isMasked: flag,
+    acls: nullable(list(acl)),
+    maskingRules: nullable(list(maskingRule)),
+  }),
   "POST /api/v1/acls/preset": object({ acls: list(acl) }),
 };

@@ -3,7 +3,9 @@
 import type { FastifyInstance } from "fastify";
 import { registryRoutes } from "../../registry/routes/table.ts";
 import { consoleAssets } from "../console-assets.ts";
+import { passwordRoutes } from "../sso/password-routes.ts";
 import { ssoRoutes } from "../sso/routes.ts";
+import { access } from "./access.ts";
 import { acls } from "./acls.ts";
 import { balance } from "./balance.ts";
 import { clients } from "./clients.ts";
@@ -34,6 +36,7 @@ export function registerRoutes(app: FastifyInstance, gateway: Gateway, isBroker:
     clients,
     session,
     ssoRoutes,
+    passwordRoutes,
     cluster,
     topics,
     hints,
@@ -42,6 +45,7 @@ export function registerRoutes(app: FastifyInstance, gateway: Gateway, isBroker:
     groups,
     topologies,
     acls,
+    access,
     balance,
     transactions,
     mirrors,

@@ -256,6 +256,7 @@ export const responses: { readonly [Key in keyof Api.Routes]: SchemaOf<Api.Route
     clusterName: nullable(text),
     authenticated: flag,
     isSignedIn: flag,
+    hasPassword: flag,
     ssoEnabled: flag,
     aclsEnabled: flag,
     auditEnabled: flag,

@@ -5,6 +5,7 @@ import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { compareText } from "../../../../base/compare-text.ts";
 import type { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import { limits } from "../../../common/http/limits.ts";
+import type { OriginCheck } from "../../../common/http/origin.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
 import type { Page, PageQuery, Routes } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
@@ -13,20 +14,25 @@ import type { HistoryReader } from "../monitor/history-reader.ts";
 import type { ProduceResults } from "../records/produce-results.ts";
 import { nameIn } from "../requests/parameters.ts";
 import { integer, name, object, type Schema, type Schemas, text } from "../requests/schemas.ts";
+import type { Authenticator } from "../server/authentication.ts";
 import { errorResponse, responses } from "./responses.ts";
 
 declare module "fastify" {
   interface FastifyInstance {
     /** `HttpSettings.basePath` */
     basePath: string;
+    authenticator: Authenticator;
+    checkOrigin: OriginCheck;
   }
   interface FastifyRequest {
     session: Session;
     work: RequestWork;
     /** Whether the caller's credentials have run out since the request began. */
     hasExpired: () => boolean;
-    /** The caller has a session of single sign-on. */
+    /** The caller has a session of the console. */
     isSignedIn: boolean;
+    /** That session began with a password. */
+    hasPassword: boolean;
     /** Of the session's provider, which may be more than the session has the names of. */
     groupCount: number | undefined;
     /** Set by the route that produces, for the audit log. */

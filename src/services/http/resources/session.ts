@@ -1,10 +1,9 @@
-/** /api/v1/session: who the caller is and what it may do, and the ending of sessions of single sign-on. */
+/** /api/v1/session: who the caller is and what it may do, and the ending of the console's sessions. */
 
 import { isGroup } from "../../../../protocol/principals.ts";
 import { badRequest } from "../../../common/http/errors.ts";
 import { name, oneOf } from "../requests/schemas.ts";
 import { endSessions, signOut } from "../sso/endings.ts";
-import { Sessions } from "../sso/sessions.ts";
 import { noAccessCause, operationsOn, permissionsOf } from "./permissions.ts";
 import { idQuery, type Resource, route } from "./route.ts";
 
@@ -24,10 +23,11 @@ export const session: Resource = async (app, gateway) => {
         groups: [...new Set([...named, ...(authorizer?.listedGroupsOf(principal) ?? [])])],
         unlistedGroups: (request.groupCount ?? named.length) - named.length,
         permissions,
-        noAccess: hasAny ? null : noAccessCause(session, request.isSignedIn),
+        noAccess: hasAny ? null : noAccessCause(session, request.isSignedIn && !request.hasPassword),
         clusterName: session.services.config.get("odradek.cluster.name") || null,
         authenticated: authMethod !== "anonymous",
         isSignedIn: request.isSignedIn,
+        hasPassword: request.hasPassword,
         ssoEnabled: gateway.settings.sso !== null,
         aclsEnabled: authorizer !== null,
         auditEnabled: session.services.config.get("odradek.audit.enable"),
@@ -50,9 +50,8 @@ export const session: Resource = async (app, gateway) => {
     status: 204,
   } as const;
   route(app, "DELETE /api/v1/session", leave, async ({ session: { services, caller }, request, reply }) => {
-    const { sso } = gateway.settings;
-    if (sso === null || !request.isSignedIn) throw badRequest("This request has no session of single sign-on.");
-    reply.header("set-cookie", new Sessions(sso, services).cookie.header("", 0));
+    if (!request.isSignedIn) throw badRequest("This request has no session of the console.");
+    reply.header("set-cookie", app.authenticator.cookieRemovals);
     if (stopping === undefined) gateway.cleanup.defer(() => stopping?.abort());
     stopping ??= new AbortController();
     if (!(await signOut(services, caller.principal, stopping.signal))) reply.code(202);

@@ -33,10 +33,13 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
     waitingToContinue.add(request);
     app.server.emit("request", request, response);
   });
+  app.decorate("authenticator", authenticator);
+  app.decorate("checkOrigin", checkOrigin);
   app.decorateRequest("session");
   app.decorateRequest("work");
   app.decorateRequest("hasExpired");
   app.decorateRequest("isSignedIn", false);
+  app.decorateRequest("hasPassword", false);
   app.decorateRequest("groupCount");
   app.decorateRequest("produced");
   app.addHook("onRequest", async (request, reply) => {
@@ -68,8 +71,10 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
       clientId: CLIENT_ID,
     } as const;
     request.session = openSession(caller);
-    request.hasExpired = hasEnded ?? (() => services.clock.nowMs() >= expiresAtMs || identity.hasChanged?.() === true);
+    request.hasExpired = () =>
+      services.clock.nowMs() >= expiresAtMs || hasEnded?.() === true || identity.hasChanged?.() === true;
     request.isSignedIn = hasEnded !== undefined;
+    request.hasPassword = identity.hasPassword === true;
     request.groupCount = identity.groupCount;
     if (request.is404) throw noSuchRoute();
     routeOptions.config.authorize?.(request);

@@ -1,16 +1,17 @@
 /**
  * Authenticates a request by running the SASL exchange, or reading the client certificate, of a Kafka listener; or by
- * the cookie of single sign-on.
+ * the cookie of a console's session.
  */
 
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { assert } from "../../../../base/assert.ts";
 import type { Link } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { ANONYMOUS, type TokenGroups } from "../../../../protocol/principals.ts";
 import type { LoginRules } from "../../../broker/server/login.ts";
-import { type Actor, failedLogin } from "../../../common/audit/event.ts";
+import { type Actor, failedLogin, OK } from "../../../common/audit/event.ts";
 import { HttpError } from "../../../common/http/errors.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
 import { socketOf } from "../../../common/http/socket.ts";
@@ -19,17 +20,18 @@ import { plainClient } from "../../../common/security/sasl/plain.ts";
 import { type DirectClient, type Mechanism, SaslError, UNKNOWN_USER } from "../../../common/security/sasl/sasl.ts";
 import { scramClient } from "../../../common/security/sasl/scram-client.ts";
 import type { ListenerParts } from "../listener.ts";
-import { loginUrl } from "../sso/return-url.ts";
+import { PasswordSessions } from "../sso/password-sessions.ts";
 import { Sessions } from "../sso/sessions.ts";
-import type { SsoSettings } from "../sso/settings.ts";
+import { isRead, signInRequired, unauthorized } from "./challenges.ts";
 
 export interface Identity {
   readonly principal: string;
   readonly tokenGroups?: TokenGroups | undefined;
   /** When a live tail must end, by the wall clock: the token expires, or `connections.max.reauth.ms` has passed. */
   readonly expiresAtMs: number;
-  /** Set for a session of single sign-on, which can also be ended early. */
+  /** Set for a session of the console, which can also be ended early. */
   readonly hasEnded?: () => boolean;
+  readonly hasPassword?: boolean;
   /** Set for a session with too many groups to keep all their names. */
   readonly groupCount?: number | undefined;
   readonly isFromDirectory?: boolean | undefined;
@@ -48,8 +50,15 @@ interface Rejection {
 const RECHECK_MS = 1_000;
 
 const CACHED_MAX = 1_000;
+/** For the audit log. */
+const SIGN_IN_METHOD = "Password";
+
+const takesPassword = (mechanism: Mechanism): mechanism is Exclude<Mechanism, "OAUTHBEARER" | "GSSAPI"> =>
+  mechanism !== "OAUTHBEARER" && mechanism !== "GSSAPI";
 
 export class Authenticator {
+  /** Null unless the listener has the console, and a mechanism with passwords. */
+  readonly passwordSessions: PasswordSessions | null;
   readonly #parts: ListenerParts;
   readonly #rules: LoginRules | undefined;
   readonly #principalOf: ((subject: string | null) => string) | undefined;
@@ -66,6 +75,32 @@ export class Authenticator {
     this.#sessions = settings.sso && new Sessions(settings.sso, services);
     this.#rules = foundation.boundPorts.loginOf(settings.listener.name);
     this.#principalOf = foundation.boundPorts.tlsOf(settings.listener.name)?.principalOf;
+    const hasSignIn = settings.hasConsole && this.#rules?.mechanisms.some(takesPassword);
+    this.passwordSessions = hasSignIn
+      ? new PasswordSessions(services, settings.listener.protocol.endsWith("SSL"))
+      : null;
+  }
+
+  /** The Set-Cookie headers that sign a browser out. */
+  get cookieRemovals(): string[] {
+    return [this.#sessions?.cookie.header("", 0), this.passwordSessions?.removal].filter((each) => each !== undefined);
+  }
+
+  /** Returns the Set-Cookie headers of a new session; null for wrong credentials. @throws HttpError */
+  async signIn(
+    { user, password }: { user: string; password: string },
+    origin: Omit<Actor, "principal">,
+    pageOrigin: string,
+  ): Promise<string[] | null> {
+    assert(this.#rules !== undefined && this.passwordSessions !== null, "the listener takes passwords");
+    const credentials = Buffer.from(`${user}:${password}`).toString("base64");
+    const identity = await this.#accepted(await this.#basic(this.#rules, credentials), origin, SIGN_IN_METHOD);
+    if (identity === null) return null;
+    const { principal } = identity;
+    const cookie = await this.passwordSessions.begin(principal, credentials, pageOrigin);
+    this.#parts.services.audit?.noted({ ...failedLogin(origin, SIGN_IN_METHOD), principal, result: OK });
+    // A session of single sign-on would take precedence.
+    return this.#sessions === null ? [cookie] : [cookie, this.#sessions.cookie.header("", 0)];
   }
 
   /** `takesCookie` is false for a page of another origin, which must never act as the console's user. @throws HttpError */
@@ -81,20 +116,31 @@ export class Authenticator {
     const header = request.headers.authorization;
     const rules = this.#rules;
     if (rules === undefined) return { principal: this.#certified(link, origin), expiresAtMs: Infinity };
-    if (header === undefined && takesCookie && this.#sessions !== null)
-      return this.#signedIn(request, this.#sessions, rules);
+    if (header === undefined && takesCookie && (this.#sessions ?? this.passwordSessions) !== null)
+      return this.#signedIn(request, origin, rules);
     if (header === undefined) throw unauthorized(rules, "Authentication is required.");
     const [, scheme = "", credentials = ""] = /^(\w+) +([\w.~+/-]+=*)$/.exec(header) ?? [];
     let identity: Identity | Rejection = { cause: "the Authorization header is neither Basic nor Bearer" };
     if (scheme.toLowerCase() === "basic") identity = await this.#basic(rules, credentials);
     if (scheme.toLowerCase() === "bearer") identity = await this.#exchange(rules, "OAUTHBEARER", bearer(credentials));
+    const accepted = await this.#accepted(identity, origin, scheme.toLowerCase() === "bearer" ? "Bearer" : "Basic");
+    if (accepted === null) throw unauthorized(rules, "Authentication failed: invalid credentials.");
+    return accepted;
+  }
+
+  /** Reports and delays a rejection, and then returns null. @throws HttpError if the credentials were not checked */
+  async #accepted(
+    identity: Identity | Rejection,
+    origin: Omit<Actor, "principal">,
+    method: string,
+  ): Promise<Identity | null> {
     if ("principal" in identity) return identity;
-    this.#report(origin, scheme.toLowerCase() === "bearer" ? "Bearer" : "Basic", identity.cause);
+    this.#report(origin, method, identity.cause);
     // A 401 would make the browser forget a password that may be right.
     if (identity.unavailable !== undefined)
       throw new HttpError(503, "SASL_AUTHENTICATION_FAILED", `${identity.unavailable}.`);
-    await sleep(this.#parts.services.clock, rules.failureDelayMs);
-    throw unauthorized(rules, "Authentication failed: invalid credentials.");
+    await sleep(this.#parts.services.clock, this.#rules?.failureDelayMs ?? 0);
+    return null;
   }
 
   #report(origin: Omit<Actor, "principal">, method: string, cause: string): void {
@@ -104,28 +150,36 @@ export class Authenticator {
     services.failedLogins?.http.log(`Failed authentication with ${origin.host} on the HTTP listener`, cause);
   }
 
-  async #signedIn(
-    { method, url = "/", headers }: IncomingMessage,
-    sessions: Sessions,
+  async #signedIn(request: IncomingMessage, origin: Omit<Actor, "principal">, rules: LoginRules): Promise<Identity> {
+    const { cookie } = request.headers;
+    const identity = (await this.#ofSingleSignOn(cookie)) ?? (await this.#ofPasswordSession(request, origin, rules));
+    if (identity === null) throw signInRequired(request, this.#parts.settings, rules);
+    // A browser adds the cookie to any site's request. It also names that site, which the origin check has accepted.
+    if (!isRead(request) && request.headers.origin === undefined)
+      throw new HttpError(403, "INVALID_REQUEST", "A change with a session's cookie needs an Origin header.");
+    return identity;
+  }
+
+  async #ofSingleSignOn(cookie: string | undefined): Promise<Identity | null> {
+    const sessions = this.#sessions;
+    const session = await sessions?.find(cookie);
+    if (!sessions || !session) return null;
+    return { ...session, groupCount: session.packed?.count, hasEnded: () => sessions.hasEnded(session) };
+  }
+
+  async #ofPasswordSession(
+    request: IncomingMessage,
+    origin: Omit<Actor, "principal">,
     rules: LoginRules,
-  ): Promise<Identity> {
-    const session = await sessions.find(headers.cookie);
-    const isRead = method === "GET" || method === "HEAD";
-    if (session !== null) {
-      // A browser adds the cookie to any site's request. It also names that site, which the origin check has accepted.
-      if (!isRead && headers.origin === undefined)
-        throw new HttpError(403, "INVALID_REQUEST", "A change with a session's cookie needs an Origin header.");
-      return { ...session, groupCount: session.packed?.count, hasEnded: () => sessions.hasEnded(session) };
-    }
-    if (url === "/?login=password") throw unauthorized(rules, "Authentication is required.");
-    if (isRead && /text\/html/i.test(headers.accept ?? "")) {
-      const { consoleUrl } = this.#parts.settings.sso as SsoSettings;
-      const location = loginUrl(url, consoleUrl);
-      throw new HttpError(302, "SASL_AUTHENTICATION_FAILED", "Sign in first.", { location });
-    }
-    // A challenge would make the browser ask for a password.
-    if (headers["sec-fetch-site"] === undefined) throw unauthorized(rules, "Authentication is required.");
-    throw new HttpError(401, "SASL_AUTHENTICATION_FAILED", "The session has ended.");
+  ): Promise<Identity | null> {
+    const sessions = this.passwordSessions;
+    const session = await sessions?.find(request.headers.cookie);
+    if (!sessions || !session) return null;
+    const identity = await this.#accepted(await this.#basic(rules, session.credentials), origin, SIGN_IN_METHOD);
+    if (identity?.principal === session.principal)
+      return { ...identity, hasPassword: true, hasEnded: () => sessions.hasEnded(session) };
+    // An open page would go on sending the old password, until the directory locks the account.
+    throw signInRequired(request, this.#parts.settings, rules, { "set-cookie": sessions.removal });
   }
 
   #certified(link: Link, origin: Omit<Actor, "principal">): string {
@@ -182,7 +236,7 @@ export class Authenticator {
     if (user === undefined || password === undefined) return { cause: "the user name or the password is empty" };
     let rejection: Rejection | null = null;
     for (const mechanism of rules.mechanisms) {
-      if (mechanism === "OAUTHBEARER" || mechanism === "GSSAPI") continue;
+      if (!takesPassword(mechanism)) continue;
       const nonce = randomNonce(this.#parts.services.random);
       const client =
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });
@@ -230,11 +284,4 @@ export class Authenticator {
 /** RFC 7628: the server's only challenge is a rejection. */
 function bearer(token: string): DirectClient {
   return { first: Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`), next: async () => null };
-}
-
-function unauthorized({ mechanisms }: LoginRules, message: string): HttpError {
-  const challenges = mechanisms.map((each) =>
-    each === "OAUTHBEARER" ? 'Bearer realm="Odradek"' : 'Basic realm="Odradek", charset="UTF-8"',
-  );
-  return new HttpError(401, "SASL_AUTHENTICATION_FAILED", message, { "www-authenticate": [...new Set(challenges)] });
 }

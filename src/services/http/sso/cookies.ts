@@ -1,11 +1,17 @@
 /** Encrypted cookies. Every broker derives the same keys, so a session needs no shared store. */
 import { hkdfSync } from "node:crypto";
 import { EncryptJWT, errors, jwtDecrypt } from "jose";
-import type { SsoSettings } from "./settings.ts";
 
 /** By default nginx rejects a response whose headers together exceed 4 KiB. */
 export const VALUE_LENGTH_MAX = 3_000;
 const KEY_BYTES = 32;
+
+export interface CookieSettings {
+  readonly consoleUrl: Pick<URL, "protocol">;
+  /** Who has authenticated the user. */
+  readonly issuer: URL | string;
+  readonly sessionSecret: string;
+}
 
 export class SealedCookie<Content extends object> {
   readonly #name: string;
@@ -13,7 +19,7 @@ export class SealedCookie<Content extends object> {
   readonly #key: Uint8Array;
 
   /** Each purpose and cluster has its own key. */
-  constructor(purpose: string, { consoleUrl, issuer, sessionSecret }: SsoSettings, clusterId: string) {
+  constructor(purpose: string, { consoleUrl, issuer, sessionSecret }: CookieSettings, clusterId: string) {
     const isSecure = consoleUrl.protocol === "https:";
     // The prefix keeps a sibling domain from setting it. Ports share cookies, so the name has the cluster's id.
     this.#name = `${isSecure ? "__Host-" : ""}odradek-${purpose}-${clusterId.replace(/\W/g, "").slice(0, 8)}`;

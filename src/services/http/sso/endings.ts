@@ -7,7 +7,10 @@ import { createHash } from "node:crypto";
 import { messageOf } from "../../../../base/message-of.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
-import { IncrementalAlterConfigs } from "../../../../protocol/generated/incremental-alter-configs.ts";
+import {
+  IncrementalAlterConfigs,
+  type IncrementalAlterConfigsRequest,
+} from "../../../../protocol/generated/incremental-alter-configs.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import { operation } from "../../../broker/config/changes.ts";
 import { SESSION_MS_MAX, SESSIONS_ENDED_PREFIX } from "../../../broker/config/rows/own.ts";
@@ -24,7 +27,7 @@ const REMOVED_AT_ONCE_MAX = 100;
 const settingOf = (principal: string): string =>
   SESSIONS_ENDED_PREFIX + createHash("sha256").update(principal).digest("hex").slice(0, 32);
 
-const settingsIn = (image: MetadataImage): ReadonlyMap<string, string> =>
+export const settingsIn = (image: MetadataImage): ReadonlyMap<string, string> =>
   configOf(image, configResourceTypes.broker, "");
 
 /** 0 if the user's sessions were not ended recently. */
@@ -38,6 +41,23 @@ const pendingEndings = new WeakMap<object, Map<string, { atMs: number; readonly 
 /** When the user signed out at this node, if the metadata does not have that yet. */
 export const pendingEndingMs = (services: object, principal: string): number =>
   pendingEndings.get(services)?.get(principal)?.atMs ?? -Infinity;
+
+export interface SessionSpan {
+  readonly principal: string;
+  readonly expiresAtMs: number;
+  /** The user's `lastEnding` when it began. */
+  readonly after: number;
+}
+
+/** Whether the session has expired, or the user's sessions were ended since it began. */
+export function isOver(
+  services: Pick<Services, "clock" | "image">,
+  { principal, expiresAtMs, after }: SessionSpan,
+  sessionMs: number,
+): boolean {
+  if (services.clock.nowMs() >= expiresAtMs || lastEnding(services.image(), principal) > after) return true;
+  return expiresAtMs - sessionMs <= pendingEndingMs(services, principal);
+}
 
 /**
  * Ends the sessions on this node at once, and on the others as soon as a controller accepts the change. Resolves with
@@ -68,7 +88,8 @@ async function endWithRetry(services: Services, principal: string, signal: Abort
 }
 
 /** Resolves when this node has the change. @throws KafkaError */
-export async function endSessions({ image, clock, controller, nodeId }: Services, principal: string): Promise<void> {
+export async function endSessions(services: Services, principal: string): Promise<void> {
+  const { image, clock } = services;
   const name = settingOf(principal);
   const nowMs = clock.nowMs();
   const outdated = [...settingsIn(image())]
@@ -78,6 +99,14 @@ export async function endSessions({ image, clock, controller, nodeId }: Services
     { name, configOperation: operation.set, value: String(Math.max(nowMs, lastEnding(image(), principal) + 1)) },
     ...outdated.map(([each]) => ({ name: each, configOperation: operation.delete, value: null })),
   ];
+  await alterSettings(services, configs);
+}
+
+/** Changes cluster-wide settings as the node itself. @throws KafkaError */
+export async function alterSettings(
+  { controller, nodeId }: Services,
+  configs: IncrementalAlterConfigsRequest["resources"][number]["configs"],
+): Promise<void> {
   const request = {
     resources: [{ resourceType: configResourceTypes.broker, resourceName: "", configs }],
     validateOnly: false,

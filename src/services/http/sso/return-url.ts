@@ -17,3 +17,11 @@ export function loginUrl(next: string, consoleUrl: URL): string {
   const query = new URLSearchParams({ next: within }).toString();
   return `${consoleUrl.href}auth/login${query.length <= 2 * RETURN_URL_LENGTH_MAX ? `?${query}` : ""}`;
 }
+
+/** `next` as a path within the console, for a node that does not know the console's address. */
+export function returnPath(next: unknown): string {
+  const anyRoot = new URL("http://localhost/console/");
+  return returnUrl(next, anyRoot)
+    .slice(anyRoot.href.length - 1)
+    .replace(/^\/+/, "/");
+}

@@ -1,4 +1,5 @@
 /** /auth: the steps of single sign-on, which a browser navigates to without credentials. */
+
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { failedLogin, OK } from "../../../common/audit/event.ts";
 import { noSuchRoute } from "../../../common/http/errors.ts";
@@ -8,6 +9,7 @@ import { httpActor } from "../requests/actor.ts";
 import type { Resource } from "../resources/route.ts";
 import { SealedCookie } from "./cookies.ts";
 import { causeOf } from "./failures.ts";
+import { sendAuthPage } from "./page.ts";
 import type { Attempt, Provider } from "./provider.ts";
 import { returnUrl } from "./return-url.ts";
 import { Sessions } from "./sessions.ts";
@@ -23,7 +25,7 @@ const COOKIE_AND_LOCATION_MAX = 3_500;
 
 export const ssoRoutes: Resource = async (app, parts) => {
   let flow: SignInFlow | undefined;
-  const step = (url: string, summary: string, name: "begin" | "finish" | "signedOut"): void => {
+  const step = (url: string, summary: string, name: "begin" | "finish"): void => {
     app.get(url, { config: { isPublic: true }, schema: { hide: true, summary } }, (request, reply) => {
       if (parts.settings.sso === null) throw noSuchRoute();
       flow ??= new SignInFlow(parts.settings.sso, parts);
@@ -32,7 +34,16 @@ export const ssoRoutes: Resource = async (app, parts) => {
   };
   step("/auth/login", "Single sign-on: go to the provider", "begin");
   step("/auth/callback", "Single sign-on: return from the provider", "finish");
-  step("/auth/signed-out", "Single sign-on: the page after signing out", "signedOut");
+  const signedOut = { config: { isPublic: true }, schema: { hide: true, summary: "The page after signing out" } };
+  app.get("/auth/signed-out", signedOut, ({ query }, reply) => {
+    const hasSso = parts.settings.sso !== null;
+    if (!hasSso && !app.authenticator?.passwordSessions) throw noSuchRoute();
+    const text =
+      "pending" in (query as object)
+        ? "This browser is signed out. Your sessions in other browsers end when the cluster has an active controller again."
+        : "Your sessions of this console have ended.";
+    return sendNotice(reply, "Signed out", text, hasSso);
+  });
 };
 
 class SignInFlow {
@@ -94,14 +105,6 @@ class SignInFlow {
     }
   }
 
-  signedOut({ query }: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const text =
-      "pending" in (query as object)
-        ? "This browser is signed out. Your sessions in other browsers end when the cluster has an active controller again."
-        : "Your sessions of this console have ended.";
-    return sendNotice(reply, "Signed out", text);
-  }
-
   #ask<Result>(call: (provider: Provider) => Promise<Result>): Promise<Result> {
     const redirectUri = new URL("auth/callback", this.#settings.consoleUrl).href;
     const warn = (message: string): void => this.#parts.services.logger.warn(message);
@@ -126,23 +129,10 @@ class SignInFlow {
   }
 }
 
-function sendNotice(reply: FastifyReply, title: string, text: string): FastifyReply {
-  const { basePath } = reply.server;
-  const page = `<!doctype html>
-<html lang="en">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark">
-<title>${title} · Odradek</title>
-<main>
-<h1>${title}</h1>
-<p>${Bun.escapeHTML(text)}</p>
-<p><a href="${basePath}/auth/login?prompt=login">Sign in</a></p>
-<p><a href="${basePath}/?login=password">Use a broker password</a></p>
-</main>
-</html>`;
-  const headers = {
-    "content-security-policy": "default-src 'none'; frame-ancestors 'none'",
-    "referrer-policy": "no-referrer",
-  };
-  return reply.headers(headers).type("text/html; charset=utf-8").send(page);
+/** Without single sign-on the link is relative, because a proxy may serve the console under a path of its own. */
+function sendNotice(reply: FastifyReply, title: string, text: string, hasSso = true): FastifyReply {
+  const { basePath, authenticator } = reply.server;
+  const links = hasSso ? [`<a href="${basePath}/auth/login?prompt=login">Sign in</a>`] : [];
+  if (authenticator?.passwordSessions) links.push(`<a href="password">${hasSso ? "Use a password" : "Sign in"}</a>`);
+  return sendAuthPage(reply, title, [Bun.escapeHTML(text), ...links].map((each) => `<p>${each}</p>`).join("\n"));
 }

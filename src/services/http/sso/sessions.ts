@@ -5,17 +5,13 @@ import { namedGroupsIn } from "../../../broker/metadata/acl-groups.ts";
 import { groupsIn } from "../../../common/security/sasl/token-groups.ts";
 import { viewerGroupsOf } from "../../masking/views.ts";
 import { SealedCookie, VALUE_LENGTH_MAX } from "./cookies.ts";
-import { lastEnding, pendingEndingMs } from "./endings.ts";
+import { isOver, lastEnding, type SessionSpan } from "./endings.ts";
 import { NamedGroups, type PackedGroups } from "./session-groups.ts";
 import type { SsoSettings } from "./settings.ts";
 import { type Claims, obstacleTo, principalIn, SignInError } from "./users.ts";
 
-export interface SignedIn {
-  readonly principal: string;
+export interface SignedIn extends SessionSpan {
   readonly tokenGroups?: TokenGroups | undefined;
-  readonly expiresAtMs: number;
-  /** The user's `lastEnding` when it began. */
-  readonly after: number;
   /** Set if `tokenGroups` may lack groups that nothing names: a digest of all the groups that were named. */
   readonly namedGroups?: string;
   /** In place of a list of groups that is too long for the cookie. */
@@ -60,11 +56,8 @@ export class Sessions {
   }
 
   hasEnded(session: SignedIn): boolean {
-    const { principal, expiresAtMs, after, namedGroups } = session;
-    const { clock, image } = this.#services;
-    if (clock.nowMs() >= expiresAtMs || lastEnding(image(), principal) > after) return true;
-    const beganMs = expiresAtMs - this.#settings.sessionMs;
-    if (beganMs <= pendingEndingMs(this.#services, principal) || this.#obstacleTo(session) !== null) return true;
+    const { namedGroups } = session;
+    if (isOver(this.#services, session, this.#settings.sessionMs) || this.#obstacleTo(session) !== null) return true;
     // A new ACL may deny one of the groups that the session lacks.
     return namedGroups !== undefined && namedGroups !== this.#namedGroups().digest;
   }

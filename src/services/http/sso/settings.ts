@@ -34,7 +34,10 @@ const SECRET_LENGTH_MIN = 32;
 export function ssoSettings(config: StaticConfig, listener: Endpoint): SsoSettings | null {
   const get: StaticGetter = (name) => config.values.get(name)?.value as never;
   if (get("odradek.sso.issuer.url") === "") {
-    const given = [...config.originals].find(([name, text]) => name.startsWith("odradek.sso.") && text.trim() !== "");
+    // The settings of sessions also apply to those that begin with a password.
+    const given = [...config.originals].find(
+      ([name, text]) => /^odradek\.sso\.(?!session\.)/.test(name) && text.trim() !== "",
+    );
     if (given === undefined) return null;
     throw new ConfigError(`${given[0]} is set, but odradek.sso.issuer.url is not.`);
   }
