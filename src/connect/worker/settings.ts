@@ -1,4 +1,6 @@
 /** The settings of a worker that concern its tasks. */
+import { hasOwnSecurityPrefix } from "../../common/config/fail-closed.ts";
+import { shownKey } from "../../common/files/shown-key.ts";
 import { ConfigError } from "../api/errors.ts";
 import type { ConfigOf, RawConfig, Settings } from "../api/settings.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
@@ -41,6 +43,12 @@ export type WorkerConfig = ConfigOf<typeof workerSettings>;
 /** @throws ConfigError */
 export function parseWorkerConfig(properties: RawConfig, mode: WorkerMode): WorkerConfig {
   const config = parseSettings(workerSettings, properties);
+  const unknown = Object.keys(properties).find((name) => hasOwnSecurityPrefix(name) && name !== "odradek.audit.enable");
+  if (unknown !== undefined)
+    throw new ConfigError(
+      unknown,
+      `A worker has no setting ${shownKey(unknown)}. Refusing to start, because it affects security.`,
+    );
   const required =
     mode === "standalone"
       ? (["offset.storage.file.filename"] as const)
