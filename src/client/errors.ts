@@ -82,6 +82,8 @@ export function explainChannelError(error: ChannelError, securityProtocol: strin
       return `${target} did not respond as a Kafka listener with ${protocol} (${detail}); check the port, and whether it needs TLS or a client certificate.`;
     case "token":
       return `Cannot authenticate with ${target} (${detail}); check the provider of the token.`;
+    case "credentials":
+      return `${target} neither accepted nor rejected the credentials (${detail}); its log has the cause, such as an unavailable LDAP directory.`;
     case "login":
       return `Cannot authenticate with ${target} (${detail}); check sasl.mechanism and sasl.jaas.config.`;
     case null:

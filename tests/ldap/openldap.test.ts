@@ -176,6 +176,8 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
       ["User:admin"],
     ]);
     expect(await other.sessionOf("sam", "another")).toBe(503);
+    const list = `odradek topics --list --bootstrap-server localhost:9092 --command-config ${node.propertiesOf("sam", "hush")}`;
+    expect((await node.odradek(list)).stderr).toContain("neither accepted nor rejected the credentials");
     expect(await node.sessionOf("scram", "own")).toEqual(["User:scram"]);
     const { status, body } = await node.call("sam", "hush", "GET /session");
     expect([status, body.message]).toEqual([

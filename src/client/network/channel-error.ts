@@ -14,9 +14,10 @@ export type ChannelFailure =
 
 /**
  * The steps of setting up a connection, in order. "handshake" is a TLS handshake that did not finish, and "tls" one that
- * either side rejected. In "token", the client gets its token from a provider.
+ * either side rejected. In "token", the client gets its token from a provider. "credentials" is an authentication
+ * that got no response, and "login" one that either side rejected.
  */
-export type SetupStep = "connect" | "handshake" | "tls" | "versions" | "token" | "login";
+export type SetupStep = "connect" | "handshake" | "tls" | "versions" | "token" | "credentials" | "login";
 
 /** Why a connection was closed under the other requests on it. */
 export const REQUEST_TIMED_OUT = "request timed out";

@@ -20,6 +20,7 @@ import { Reader } from "../../../protocol/bytes/reader.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { readResponseHeader, requestFrame } from "../../../protocol/frame.ts";
 import { FrameCutter, FrameError } from "../../../protocol/frame-cutter.ts";
+import { SaslAuthenticate } from "../../../protocol/generated/sasl-authenticate.ts";
 import { type Message, type RequestOf, requestIn } from "../../../protocol/message.ts";
 import { type AnyMessage, commonVersion, type PeerVersions, responseVersion } from "./api-versions.ts";
 import { ChannelError, type ChannelFailure, REQUEST_TIMED_OUT, type SetupStep } from "./channel-error.ts";
@@ -342,6 +343,7 @@ export class Channel {
       version: -1,
       times: null,
     };
+    if (this.current === "setup" && message.key === SaslAuthenticate.key) this.step = "credentials";
     this.write(pending, version);
   }
 
