@@ -238,6 +238,7 @@ const table = [
     shows: "orders",
   },
   { route: "DELETE /groups/consumers", wire: ["DeleteGroups", 2, { groupsNames: ["consumers"] }] },
+  { route: "GET /topics/orders/access", wire: metadata([topic]) },
   { route: "GET /topics/orders/groups", wire: metadata([topic]) },
   {
     route: "POST /topics/orders/purge",

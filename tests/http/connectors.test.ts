@@ -99,7 +99,7 @@ test("the passwords that a Java worker shows stay out of its traces", async () =
     state: "FAILED",
     trace: `No driver for ${url} with hunter3 or hunter4 at http://u:hunter5@h`,
   });
-  const { body, text } = await call("GET /connectors", undefined, "viewer");
+  const { body, text } = await call("GET /connectors");
   expect(body.connectors[0].error).toBe("No driver for [hidden] with [hidden] or [hidden] at http://u:[hidden]@h");
   expect(text).not.toContain("hunter");
 });

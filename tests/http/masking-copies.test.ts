@@ -54,7 +54,10 @@ async function viewOf(topic) {
 }
 
 beforeAll(async () => {
-  cluster = await startCluster(1, { ...withUsers(["sam", "nora", "rita"]), "odradek.connect.urls": restApi.url });
+  cluster = await startCluster(1, {
+    ...withUsers(["sam", "nora", "rita", "tom"]),
+    "odradek.connect.urls": restApi.url,
+  });
   client = await cluster.client("admin");
   internal = `127.0.0.1:${cluster.nodes[0].listeners.broker[1].port}`;
   for (const user of ["sam", "nora", "rita"])
@@ -209,4 +212,13 @@ test("a user who may not read a topic gets no sample of it, and is told that rul
     code: "masking",
     message: expect.stringContaining("the records of orders"),
   });
+});
+
+test("a topic's ACLs and rules are listed only with the rights that show them elsewhere", async () => {
+  const { acls, maskingRules } = (await call("GET /topics/orders/access", undefined, "nora")).body;
+  expect(new Set(acls.map(({ resourceName }) => resourceName))).toEqual(new Set(["*", "orders"]));
+  expect(maskingRules.map(({ name }) => name)).toEqual(["everything", "orders"]);
+  await change("POST /acls/preset", { principal: "User:tom", preset: "viewer", prefix: "orders" });
+  const { body } = await call("GET /topics/orders/access", undefined, "tom");
+  expect(body).toEqual({ isMasked: true, acls: null, maskingRules: null });
 });

@@ -66,6 +66,7 @@ test("a list gives a password's user its groups, and the access check names the 
     return (await cluster.http[2](`GET /acls/check?${question}`, undefined, admin)).body;
   };
   expect([await create("team.before"), (await check()).allowed]).toEqual([403, false]);
+  expect((await check()).caveat).toContain("The groups of a token");
   expect(await check("&groups=a,ops")).toMatchObject({ allowed: true, membership: "token" });
   await acls("--add --allow-principal User:sam --member-of ops");
   expect(await create("team.member")).toBe(201);

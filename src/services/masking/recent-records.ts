@@ -15,7 +15,7 @@ export interface SampleSize {
   readonly offsets: number;
 }
 
-/** The oldest first. @throws KafkaError, as without Read on the topic, or if all records may be in offline partitions */
+/** The oldest first. @throws KafkaError, as without Read, or if all records may be in offline partitions */
 export async function recentRecords(
   client: Client,
   description: TopicDescription,

@@ -1,4 +1,4 @@
-/** Masks the records of one topic. A dead letter or a retried record also gets the rules of the topic that it is from. */
+/** Masks the records of one topic. A dead letter or a retried record also gets the rules of its original topic. */
 import type { MaskingRule } from "../../broker/config/policies/masking-rule.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
 import type { SchemaValues } from "../search/decode/schemas.ts";

@@ -4,7 +4,8 @@ import type { FastifyReply } from "fastify";
 
 const STYLE = `
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 22rem; margin: 15vh auto 0; padding: 0 1rem }
-input, button { display: block; box-sizing: border-box; width: 100%; margin: .25rem 0 1rem; padding: .5rem; font: inherit }
+input, button { display: block; box-sizing: border-box; width: 100%;
+  margin: .25rem 0 1rem; padding: .5rem; font: inherit }
 p[role=alert] { color: light-dark(#b3261e, #f2b8b5) }
 `;
 

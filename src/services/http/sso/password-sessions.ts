@@ -1,6 +1,7 @@
 /**
  * The sessions of users who sign in with a password. The encrypted cookie holds their Basic credentials, which every
- * request checks again. So a changed password or group applies as it does to a program, and the key alone lets no user in.
+ * request checks again. So a changed password or group applies as it does to a program, and the key alone lets no
+ * user in.
  */
 import { randomBytes } from "node:crypto";
 import { messageOf } from "../../../../base/message-of.ts";
