@@ -92,6 +92,8 @@ test.skipIf(!hasOpenLdap() || !available("Chromium", chromiumPath !== null))(
       };
       const user = { username: "admin", password: "admin-secret" };
       await withPage(`${node.cluster.nodes[0].httpUrl}/topics`, browse, { user, ignoreHTTPSErrors: true });
+      const withBasic = { httpCredentials: user, ignoreHTTPSErrors: true };
+      await withPage(`${node.cluster.nodes[0].httpUrl}/?login=password`, (page) => sees(page, "User:admin"), withBasic);
     } finally {
       await ldap.dispose();
     }

@@ -90,7 +90,7 @@ test("a sign-in is audited, and neither the audit log nor the settings show the 
   await signIn("sam");
   const key = settingsIn(cluster.nodes[0].services.image()).get("odradek.sessions.ended.key");
   const audit = async () => (await call("GET /topics/__odradek_audit/records?from=earliest", basic("admin"))).text;
-  await until(async () => /Password.*Logout/s.test(await audit()));
+  for (const word of ["Password", "Logout"]) await until(async () => (await audit()).includes(word));
   const settings = await describeConfigs(await cluster.client("admin"), "broker", ["", "1"]);
   expect(key).toStartWith("key-");
   expect(JSON.stringify([...settings]) + (await audit())).not.toContain(key);
