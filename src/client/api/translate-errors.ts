@@ -69,6 +69,7 @@ function connectionError({ message, failure, step, followsTimeout }: ChannelErro
     tls: "check the ssl option",
     versions: "check the port, and whether the listener needs the ssl option or a client certificate",
     token: "check the token provider of the sasl option",
+    credentials: "the broker's log has the cause, such as an unavailable LDAP directory",
   };
   const code = failure === "refused" ? "ECONNREFUSED" : undefined;
   return new KafkaJSConnectionError(`Cannot connect to ${message}; ${hints[step]}.`, {
