@@ -6,6 +6,8 @@ import { groupDn, hasOpenLdap, SUFFIX, startOpenLdap, userDn } from "../../compa
 import { temporary } from "../../compat-tests/lib/place.ts";
 import { UNKNOWN_GROUPS } from "../../protocol/principals.ts";
 import { Authority } from "../../src/common/security/testing/certificates.ts";
+import { LdapDirectory } from "../../src/services/ldap/directory.ts";
+import { until } from "../http/support.ts";
 import { blocksOf, startNode } from "./support.ts";
 
 async function directoryWith(options = {}) {
@@ -45,6 +47,44 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
     expect(await forgetful.sessionOf("sam", "hush")).toEqual(SAM);
     // Without the cache, the same retries do lock it.
     for (const password of ["old", "old", "hush"]) expect(await forgetful.sessionOf("sam", password)).toBe(401);
+  });
+
+  test("an hour of retries does not lock the account, and a right password works again after a lockout", async () => {
+    const policy = `cn=policy,${SUFFIX}`;
+    await using ldap = await directoryWith({
+      global: ["moduleload ppolicy"],
+      database: ["overlay ppolicy", `ppolicy_default ${policy}`],
+    });
+    const rules = { pwdAttribute: "2.5.4.35", pwdLockout: "TRUE", pwdMaxFailure: "2" };
+    await ldap.add(policy, { objectClass: ["device", "pwdPolicy"], ...rules });
+    await ldap.replace(userDn("sam"), "userPassword", ["new"]);
+    let nowMs = 0;
+    const directory = new LdapDirectory({
+      settings: {
+        urls: [ldap.url],
+        bindDn: `cn=kafka,${SUFFIX}`,
+        bindPassword: "change-me",
+        users: { baseDn: SUFFIX, attribute: "uid", filter: "(uid={0})" },
+        groups: { baseDn: SUFFIX, attribute: "cn", filter: "(member={0})" },
+        sharedNames: new Set(["sam"]),
+        cacheMs: 0,
+        rejectionCacheMs: 60_000,
+      },
+      clock: { ticksMs: () => nowMs, after: () => () => {} },
+      readTlsFiles: () => ({}),
+    });
+    const accepts = async (password) => (await directory.logIn("sam", password)).type === "authenticated";
+    for (; nowMs < 3_600_000; nowMs += 50_000) expect(await accepts("hush")).toBe(false);
+    expect(await accepts("new")).toBe(true);
+
+    // OpenLDAP rejects the right password of a locked account just as a wrong one.
+    for (const password of ["one", "two", "new"]) expect(await accepts(password)).toBe(false);
+    // The lock runs out, but stays in the entry.
+    await ldap.replace(policy, "pwdLockoutDuration", ["1"]);
+    await until(() => {
+      nowMs += 50_000;
+      return accepts("new");
+    });
   });
 
   test.each([

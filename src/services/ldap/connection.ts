@@ -2,7 +2,14 @@
 
 import { isIP, type Socket, connect as tcpConnect } from "node:net";
 import { type ConnectionOptions, connect as tlsConnect } from "node:tls";
-import { Client, type Entry, ResultCodeError, type SearchOptions, SizeLimitExceededError } from "ldapts";
+import {
+  Client,
+  type Entry,
+  InvalidCredentialsError,
+  ResultCodeError,
+  type SearchOptions,
+  SizeLimitExceededError,
+} from "ldapts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Clock } from "../../../base/ports.ts";
 import { GROUP_PREFIX, type TokenGroups, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
@@ -29,6 +36,8 @@ export interface ConnectionParts {
   readTlsFiles(): LdapTlsFiles;
 }
 
+export const WRONG_PASSWORD = "wrong password";
+
 /** As for a token. A user with more has unknown groups. */
 const GROUPS_MAX = 1_000;
 /** The groups whose parents one search asks for. */
@@ -46,6 +55,8 @@ const resultNames: Readonly<Record<number, string>> = {
 };
 /** Active Directory's `data` codes within "invalid credentials". */
 const accountStates: Readonly<Record<string, string>> = {
+  "530": "time at which it may not log in",
+  "531": "host from which it may not log in",
   "532": "expired password",
   "533": "disabled account",
   "701": "expired account",
@@ -103,13 +114,15 @@ export class LdapConnection {
   async verify({ dn, mustChangePassword }: LdapUser, password: string): Promise<string | null> {
     this.#step = "user bind";
     // With either of them empty, a directory reports an anonymous bind as a success.
-    if (dn === "" || password === "") return "wrong password";
+    if (dn === "" || password === "") return WRONG_PASSWORD;
     const policy = new PasswordPolicyControl();
     try {
       await this.#client.bind(dn, password, policy);
     } catch (failure) {
       if (!(failure instanceof ResultCodeError && REJECTIONS.includes(failure.code))) throw failure;
-      return accountStates[/ data (\w+),/.exec(failure.message)?.[1] ?? ""] ?? "wrong password";
+      const isBarred = policy.hasError || !(failure instanceof InvalidCredentialsError);
+      const state = accountStates[/ data (\w+),/.exec(failure.message)?.[1] ?? ""];
+      return state ?? (isBarred ? "locked, disabled or expired account" : WRONG_PASSWORD);
     }
     if (mustChangePassword || policy.hasError) return "password that must be changed";
     await this.#bindSearchAccount();

@@ -8,7 +8,7 @@ import type { ServerCheck } from "../../client/network/check-directory.ts";
 import { INVALID_PASSWORD } from "../../common/security/sasl/plain.ts";
 import { authenticationFailure, noToken, type ServerStep, UNKNOWN_USER } from "../../common/security/sasl/sasl.ts";
 import { scramFacts } from "../../common/security/sasl/scram.ts";
-import { type ConnectionParts, LdapConnection, LdapFailure } from "./connection.ts";
+import { type ConnectionParts, LdapConnection, LdapFailure, WRONG_PASSWORD } from "./connection.ts";
 import { type LdapUser, userOf } from "./entries.ts";
 import { checkSearch } from "./filters.ts";
 
@@ -135,13 +135,18 @@ export class LdapDirectory implements UserDirectory {
     });
   }
 
-  /** A rejection is remembered for the entry, however its name was typed, and only until its password is set again. */
+  /**
+   * A rejection is remembered for the entry, however its name was typed, and only until its password is set again.
+   * Even rare binds add up to a lockout, so each retry renews it if the entry would show such a change.
+   */
   async #verify(connection: LdapConnection, user: LdapUser, password: string): Promise<string | null> {
     const { clock, settings } = this.#parts;
-    const key = this.#keyOf(user.dn, user.passwordVersion, password);
+    const key = this.#keyOf(user.dn, user.passwordVersion, String(user.mayBeLocked), password);
     const known = unexpired(this.#rejections, key, clock.ticksMs());
-    if (known !== undefined) return known.problem;
-    const problem = await connection.verify(user, password);
+    const staysWrong = known?.problem === WRONG_PASSWORD && user.passwordVersion !== "" && !user.mayBeLocked;
+    if (known !== undefined && !staysWrong) return known.problem;
+    const problem = known?.problem ?? (await connection.verify(user, password));
+    this.#rejections.delete(key);
     if (problem !== null) this.#rejections.set(key, { problem, untilMs: clock.ticksMs() + settings.rejectionCacheMs });
     return problem;
   }

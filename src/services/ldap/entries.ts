@@ -11,10 +11,13 @@ export interface LdapUser {
   readonly primaryGroupFilters: readonly string[];
   /** Changes with the password, if the directory shows when that was set. */
   readonly passwordVersion: string;
+  /** OpenLDAP then rejects the right password just as a wrong one. The mark can outlast the lock. */
+  readonly mayBeLocked: boolean;
   readonly mustChangePassword: boolean;
 }
 
 const PASSWORD_TIMES: readonly string[] = ["pwdChangedTime", "pwdLastSet"];
+const LOCK_TIMES: readonly string[] = ["pwdAccountLockedTime", "pwdAccountTmpLockoutEnd", "pwdStartTime", "pwdEndTime"];
 /** What `userOf` reads besides the name. */
 export const USER_ATTRIBUTES: readonly string[] = [
   "uid",
@@ -23,6 +26,7 @@ export const USER_ATTRIBUTES: readonly string[] = [
   "primaryGroupID",
   "pwdReset",
   ...PASSWORD_TIMES,
+  ...LOCK_TIMES,
 ];
 
 export function userOf(entry: Entry, attribute: string): LdapUser {
@@ -37,6 +41,7 @@ export function userOf(entry: Entry, attribute: string): LdapUser {
       ...gids.map((gid) => `(&(objectClass=posixGroup)(gidNumber=${gid}))`),
     ],
     passwordVersion: PASSWORD_TIMES.flatMap((each) => valuesOf(entry, each)).join(),
+    mayBeLocked: LOCK_TIMES.some((each) => valuesOf(entry, each).length > 0),
     mustChangePassword: valuesOf(entry, "pwdReset").some((value) => value.toUpperCase() === "TRUE"),
   };
 }
