@@ -1,12 +1,13 @@
 /** A planted secret stays hidden where a record is quoted or copied, and when its schema changes. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { globSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../compat-tests/lib/place.ts";
+import { root, temporary } from "../../compat-tests/lib/place.ts";
 import { run } from "../../compat-tests/lib/process.ts";
 import { startTestWorker } from "../../src/connect/testing/test-worker.ts";
 import { Kafka, logLevel } from "../../src/lib/client.ts";
 import { checkMasking } from "../../src/services/doctor/masking.ts";
-import { writeMaskingRules } from "../../src/services/masking/store.ts";
+import { readMaskingRules, writeMaskingRules } from "../../src/services/masking/store.ts";
 import { startMockWorker } from "./connect-worker.ts";
 import { basic, startCluster, until, withUsers } from "./support.ts";
 
@@ -20,23 +21,13 @@ const hiding = (topics, path) => ({ topics, viewers: ["User:sam"], fields: [{ pa
 const setRule = (name, spec) => writeMaskingRules(client, new Map([[name, JSON.stringify(spec)]]));
 const findingsWith = async (text) => (await checkMasking(client, true)).filter(({ message }) => message.includes(text));
 
+const odradek = (words, options = {}) =>
+  run([process.execPath, join(root, "src/main.ts"), ...words, "--bootstrap-server", internal], options);
+
 function apply(kind, spec, ...more) {
   const apiVersion = kind === "MaskingRule" ? "odradek/v1" : "kafka.strimzi.io/v1";
   const input = JSON.stringify({ apiVersion, kind, metadata: { name: "tried" }, spec });
-  return run(
-    [
-      process.execPath,
-      join(root, "src/main.ts"),
-      "apply",
-      "--bootstrap-server",
-      internal,
-      "-f",
-      "-",
-      "--dry-run",
-      ...more,
-    ],
-    { input },
-  );
+  return odradek(["apply", "-f", "-", "--dry-run", ...more], { input });
 }
 
 /** The values that the viewer gets. No page, search or access check has the secret, although the topic does. */
@@ -136,7 +127,55 @@ test("a consumer's retry topic and dead letters keep the mask, and doctor names 
   for (const topic of ["billing.orders.retry-0", "billing.dead"]) expect(await viewOf(topic)).toEqual([MASKED]);
   expect(await findingsWith("copies")).toEqual([]);
   await change("POST /acls/preset", { principal: "Group:billing", preset: "consumer", prefix: "billing." });
-  expect(await findingsWith("not the originals: Group:billing.")).toMatchObject([{ code: "masking-copy" }]);
+  expect(await findingsWith("not the originals: Group:billing.")).toMatchObject(
+    ["billing.orders.retry-0", "billing.dead"].map((topic) => ({
+      code: "masking-copy",
+      message: expect.stringContaining(topic),
+    })),
+  );
+});
+
+test("doctor names the readers of a share group's dead letters, once they hold a record's content", async () => {
+  await create("dlq.jobs");
+  await change("POST /acls/preset", { principal: "Group:jobs", preset: "consumer", prefix: "dlq." });
+  const headers = [{ key: "__dlq.errors.topic", value: "orders" }];
+  for (const [value, count] of [
+    [null, 0],
+    [SECRET, 1],
+  ]) {
+    await change("POST /topics/dlq.jobs/records", { records: [{ value, headers }] });
+    expect(await findingsWith("Group:jobs")).toHaveLength(count);
+  }
+});
+
+test("restore warns of a topic that loses its rule, and adds the rules before the records", async () => {
+  const { path, remove } = temporary("masked-backup");
+  using _ = { [Symbol.dispose]: remove };
+  await create("cards");
+  await change("POST /topics/cards/records", { records: [{ value: `{"cvv":"${SECRET}"}` }] });
+  await setRule("cards", hiding("cards", "value.cvv"));
+  expect(await odradek(["backup", "--to", path, "--topics", "cards"])).toMatchObject({ exitCode: 0 });
+  const restore = (...more) => odradek(["restore", "--from", path, ...more]);
+  const partly = async (...more) => (await restore("--topics", "cards", "--dry-run", ...more)).stderr;
+  expect(await partly("--rename", "cards=cards-before")).toMatch(/cards-before .* without masking rule cards\./);
+  await change("DELETE /topics/cards", undefined);
+  await writeMaskingRules(client, new Map([["cards", null]]));
+  expect(await partly()).toContain("without masking rule cards.");
+
+  const [segment] = globSync(join(path, "data/*/*.cards-0.*"));
+  writeFileSync(segment, Buffer.alloc(statSync(segment).size));
+  expect(await restore()).toMatchObject({ exitCode: 1, stderr: expect.not.stringContaining("masking") });
+  await until(async () => (await readMaskingRules(client)).has("cards"));
+});
+
+test("iceberg warns that its copies are not masked", async () => {
+  const { path, remove } = temporary("masked-lake");
+  using _ = { [Symbol.dispose]: remove };
+  const flags = ["--topics-regex", "ord.*", "--dead-letter-topic", "unfit", "--warehouse", path];
+  // The invalid address ends the command.
+  expect((await odradek(["iceberg", ...flags, "--listen", "nowhere"])).stderr).toContain(
+    "the tables or the topic unfit sees these masked topics in full: orders.",
+  );
 });
 
 test("an id of two contexts gets the schema of the topic's subject, or is withheld", async () => {

@@ -5,7 +5,7 @@ import { maskingRuleOf } from "../../broker/config/policies/masking-rule.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { type ConnectorSettings, deadLetterCopies } from "../http/connect/topics.ts";
-import { parseStoredRule, readMaskingRules } from "../masking/store.ts";
+import { readableRules, readMaskingRules } from "../masking/store.ts";
 import type { Declarations } from "./documents.ts";
 import type { Plan } from "./plan.ts";
 
@@ -24,10 +24,9 @@ export async function maskingWarnings(client: Client, declarations: Declarations
   if (stored === null)
     return ["Cannot check whether dead letters get around a masking rule: that needs DescribeConfigs on the cluster."];
   const checked = declarations.MaskingRule.map(({ name, spec }) => maskingRuleOf(name, spec));
-  const kept = [...stored]
-    .filter(([name]) => !declared.has(name) && !plan.options.isPruned("MaskingRule", name))
-    .map(([name, text]) => parseStoredRule(name, text))
-    .filter((rule) => typeof rule !== "string");
+  const kept = readableRules(stored).filter(
+    ({ name }) => !declared.has(name) && !plan.options.isPruned("MaskingRule", name),
+  );
   const rules = [...checked, ...kept];
   if (rules.length === 0) return [];
   const topics = await listTopics(client);

@@ -22,6 +22,9 @@ export function parseStoredRule(name: string, text: string | null): MaskingRule 
   }
 }
 
+export const readableRules = (stored: Iterable<readonly [name: string, text: string | null]>): MaskingRule[] =>
+  [...stored].map(([name, text]) => parseStoredRule(name, text)).filter((rule) => typeof rule !== "string");
+
 /**
  * All changes or none: a rule that grants a view must not be stored without another one that hides a field of it. A
  * null text deletes the rule. @throws KafkaError

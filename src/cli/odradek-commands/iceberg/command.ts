@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { RawConfig } from "../../../connect/api/settings.ts";
 import { asWorkerFailure, runInForeground } from "../../frame/connect-worker.ts";
 import { CommandFailed, tool } from "../../frame/tool.ts";
+import { maskingWarning } from "./masking-warning.ts";
 import { options, planOf, readingLines } from "./plan.ts";
 
 export const command = tool({
@@ -21,6 +22,8 @@ export const command = tool({
     // A worker would wait for a cluster that it cannot reach.
     const client = await context.connect(given);
     await client.retry(() => client.metadata([]));
+    const warning = await maskingWarning(client, plan.connector);
+    if (warning !== null) context.warn(warning);
     client.close();
 
     const onReady = ([url = ""]: readonly string[]): void => {

@@ -10,7 +10,7 @@ import { type DynamicSettings, type GroupState, type Manifest, timeText } from "
 import { lossText } from "../archive/losses.ts";
 import { restoreDynamicSettings, unchangedDefaults } from "../dynamic-settings.ts";
 import { BackupError } from "../errors.ts";
-import { restoreMaskingRules } from "../masking-rules.ts";
+import { restoreMaskingRules, unmaskingWarnings } from "../masking-rules.ts";
 import { applicationsToReset } from "../streams-applications.ts";
 import { reportIfForbidden, restorePolicies, violationsAmong } from "../topic-policies.ts";
 import { DOWNLOADS, SMALL_REQUESTS, type Transfer } from "../transfer.ts";
@@ -193,6 +193,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const topics = plan.topics.map(
     (each) => ({ ...adapted(each, options, clusterDefaults, hasTiering), ...selected.get(each.name) }) as TopicWork,
   );
+  for (const each of await unmaskingWarnings(client, backup, topics, options.topics === null)) notice(each);
   const unreleased = topics.filter(({ stage }) => stage !== "released");
   const context = { reader, target, transfer, owner };
   if (options.isDryRun) await checkRetention(context, unreleased, options);
@@ -202,6 +203,8 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
 
   // Before the topics, which may need a default such as message.max.bytes.
   const dynamicSettings = await restoreDynamicSettings(client, extras.dynamicSettings, problems);
+  // Before the records, of which a rule of this cluster may give a view.
+  if (options.topics === null) await restoreMaskingRules(client, backup, problems);
   await copy(
     context,
     unreleased.filter(({ stage }) => stage !== "stopped"),
@@ -210,7 +213,6 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const released = new Set(topics.flatMap(({ stage, target: name }) => (stage === "released" ? name : [])));
   const groups = await withoutCommitted(client, groupsOf(point, topics), released);
   const skippedGroups = await restoreGroups(client, transfer, groups, problems);
-  if (options.topics === null) await restoreMaskingRules(client, backup, problems);
   if (options.topics === null) await restoreAccess(client, backup, problems);
   // After the ACLs, so that no user can ever do more than in the backup.
   await restoreUsers(client, extras.users);

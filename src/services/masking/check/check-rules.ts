@@ -6,6 +6,7 @@ import { sourcesOfRetryTopic } from "../../../client/retry-topic-names.ts";
 import { shownKey } from "../../../common/files/shown-key.ts";
 import { compilePattern } from "../../../common/regex/patterns.ts";
 import { copyWarning, type TopicCopy } from "../copies.ts";
+import { masksTopic } from "../views.ts";
 import { judgePath } from "./judge-path.ts";
 import { FieldReader, type TopicFields } from "./topic-fields.ts";
 import { pathsOf, type RulePath } from "./typing-mistakes.ts";
@@ -25,12 +26,14 @@ export interface RuleCheck {
   readonly topics: readonly TopicDescription[];
   /** Topics that are about to be created. */
   readonly newTopics?: readonly string[];
-  /** Besides the retry topics, which are found by their names. */
+  /** Besides the retry and dead-letter topics that are found by their names. */
   readonly copies?: readonly TopicCopy[];
 }
 
 /** Of one rule. Each costs a few requests. */
 const TOPICS_MAX = 50;
+/** Only its application knows a dead-letter topic, and to read every topic would take too long. */
+const DEAD_LETTER_NAME = /dlq|dlt|dead|error|fail|reject/i;
 
 export async function checkRules(
   client: Client,
@@ -67,12 +70,30 @@ export async function checkRules(
   const retries = [...names].flatMap((copy) =>
     sourcesOfRetryTopic(copy).flatMap((original) => (names.has(original) ? { original, copy, namesOrigin: true } : [])),
   );
-  for (const each of [...copies, ...retries]) {
-    if (!rules.some((rule) => rule.topics.matches(each.original))) continue;
+  for (const each of [...copies, ...retries, ...(await deadLettersAmong(topics, names, reader))]) {
+    if (!rules.some((rule) => masksTopic(rule, each.original))) continue;
     const message = copyWarning(rules, each, await reader.readersOfCopyOnly(each.original, each.copy));
-    if (message !== null) findings.push({ kind: "copy", message });
+    if (message !== null && !findings.some((other) => other.message === message))
+      findings.push({ kind: "copy", message });
   }
   return [...findings, ...[...reader.gaps].map((message): RuleFinding => ({ kind: "unchecked", message }))];
+}
+
+async function deadLettersAmong(
+  topics: readonly TopicDescription[],
+  names: ReadonlySet<string>,
+  reader: FieldReader,
+): Promise<TopicCopy[]> {
+  const likely = topics.filter(({ name }) => DEAD_LETTER_NAME.test(name));
+  if (likely.length > TOPICS_MAX)
+    reader.gaps.add(
+      `Only the first ${TOPICS_MAX} of ${likely.length} dead-letter topics were checked for copies of masked topics.`,
+    );
+  const copies: TopicCopy[] = [];
+  for (const topic of likely.slice(0, TOPICS_MAX))
+    for (const original of await reader.originsOf(topic))
+      if (names.has(original)) copies.push({ original, copy: topic.name, namesOrigin: true });
+  return copies;
 }
 
 /** Each alternative of `orders|payments` or `shop[.](orders|payments)` counts alone. */

@@ -9,6 +9,7 @@ import {
   type DescribeMaskedTopicRequest,
   type DescribeMaskedTopicResponse,
 } from "../../../client/network/describe-masked-topic.ts";
+import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import type { RecordPart } from "../../../common/schemas/codec/framing.ts";
 import type { JsonValue } from "../../../common/schemas/codec/json-value.ts";
 import { PayloadError } from "../../../common/schemas/codec/payload-error.ts";
@@ -17,6 +18,7 @@ import { parseSchema } from "../../../common/schemas/parse.ts";
 import { isSchemaType, SchemaError } from "../../../common/schemas/schema.ts";
 import { schemaValues, withSchemas } from "../../search/decode/schemas.ts";
 import { RecordSkipped } from "../../search/limits.ts";
+import { originTopicHeaders } from "../dead-letter-headers.ts";
 import { decodePart } from "../mask-record.ts";
 import { recentRecords } from "../recent-records.ts";
 import { distinct, shapeOfSchema, shapeOfValue } from "./shapes.ts";
@@ -48,8 +50,7 @@ export class FieldReader {
   async fieldsOf(description: TopicDescription): Promise<TopicFields> {
     const topic = description.name;
     const latest = (await this.#describe("schemas", { topic }))?.latest;
-    const records =
-      (await this.#orGap(`the records of ${topic}`, recentRecords(this.#client, description, SAMPLED))) ?? [];
+    const records = await this.#recordsOf(description);
     const schemas = schemaValues(async () => ({
       find: async (schemaKey) => (await this.#describe("schemas", { topic, schemaKey }))?.schema ?? null,
     }));
@@ -73,8 +74,21 @@ export class FieldReader {
     };
   }
 
+  /** The topics that its recent dead letters came from. By default, a share group's have no key or value. */
+  async originsOf(description: TopicDescription): Promise<Set<string>> {
+    const copies = (await this.#recordsOf(description)).filter(({ key, value }) => key !== null || value !== null);
+    const origins = copies.flatMap(({ headers }) => headers.filter(({ key }) => originTopicHeaders.has(key)));
+    return new Set(origins.flatMap(({ value }) => (value === null ? [] : Buffer.from(value).toString())));
+  }
+
   async readersOfCopyOnly(topic: string, copy: string): Promise<readonly string[]> {
     return (await this.#describe("ACLs", { topic, copy }))?.readers ?? [];
+  }
+
+  async #recordsOf(description: TopicDescription): Promise<ConsumerRecord[]> {
+    return (
+      (await this.#orGap(`the records of ${description.name}`, recentRecords(this.#client, description, SAMPLED))) ?? []
+    );
   }
 
   /** One attempt: a broker of release 0.7 closes the connection, and would do so again. */
