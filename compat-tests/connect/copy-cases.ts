@@ -54,15 +54,23 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     };
     // Of two partitions, the test writes the first. The second has one record, and is as far as `other` says.
     const progress = { offset: 0, other: 1 };
+    // A topic has committed offsets once the task has asked for a commit after its first record.
+    const [delivered, committed] = [new Set(), new Set()];
     const run = async (more = {}) => {
       const { context, seen } = sinkContext({ ...raw, ...more });
       const task = await sink.start(parseSettings(sink.settings, context.rawConfig), {
         ...context,
         offsetRanges: async () => [progress.offset, 1].map((end) => ({ start: 0, end })),
-        committedOffsets: async () => [progress.offset, progress.other],
+        committedOffsets: async (topic) => (committed.has(topic) ? [progress.offset, progress.other] : [null, null]),
+        requestCommit() {
+          for (const topic of delivered) committed.add(topic);
+        },
       });
       tasks.push(task);
-      const origin = (topic) => ({ topic, partition: 0, offset: progress.offset++ });
+      const origin = (topic) => {
+        delivered.add(topic);
+        return { topic, partition: 0, offset: progress.offset++ };
+      };
       const put = (...records) => task.put(records.map((record) => ({ origin: origin(record.topic), ...record })));
       return { put, seen, task };
     };
@@ -175,7 +183,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
 
   test.each([
     ["ignores deletes", { "delete.enabled": "false" }, [change("t", id(2), {}, "last 5")], null],
-    ["has missed the reading", {}, [change("t", id(2), {}, "done 5")], "has missed a reading"],
+    ["has missed the reading", {}, [change("t", id(2), {}, "done 5")], "has missed a snapshot"],
     ["has a second source table", {}, [change("t", id(2), {}, "last 5", "shard")], "several topics or tables feed it"],
   ])("removes no row if it %s", async (_, settings, records, warning) => {
     const { put, rows, run } = await start();

@@ -18,6 +18,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Snippet } from "../../ui/kafka.tsx";
 import { Badge, Card, Empty, Notice, PageHeader, Stats, type Tone } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
+import { Comparisons } from "./comparisons.tsx";
 import { type Action, CONNECTORS, Control, connectorPath, DeleteConnector, simpleName } from "./dialogs.tsx";
 import { CreateConnector, EditConnector } from "./form.tsx";
 
@@ -193,6 +194,7 @@ function Details({ connector }: { connector: ConnectorSummary }): JSX.Element {
           <Table rows={tables} columns={tableColumns} keyOf={keyOf} />
         </Card>
       )}
+      <Comparisons tasks={tasks} />
       {error !== null && <Snippet text={error} />}
       <Config name={connector.name} />
     </>

@@ -1,7 +1,7 @@
 /** The interface of connectors. The worker calls one method of a task at a time, unless a method says otherwise. */
 import type { RecordPosition, SinkRecord, SourceMap, SourceRecord, TopicPartition } from "./records.ts";
 import type { ConfigOf, Configurable, RawConfig, Settings } from "./settings.ts";
-import type { TableState } from "./table-state.ts";
+import type { DeliveryFault, TableState } from "./table-state.ts";
 
 /** What the worker offers to every task. */
 export interface TaskContext {
@@ -32,6 +32,8 @@ export interface TaskContext {
 export interface SourceTaskContext extends TaskContext {
   /** The stored offset of a source partition, or null if there is none. */
   offset(sourcePartition: SourceMap): Promise<SourceMap | null>;
+  /** For a task with `followsDeliveries`: the faults after this id, in order, also from earlier runs. @internal */
+  deliveryFaults?(afterId: number): readonly DeliveryFault[];
 }
 
 /** How far a source has read one of its source partitions. */
@@ -44,6 +46,8 @@ export interface SourceOffset {
 
 /** Reads from another system, and returns records for the worker to produce. */
 export interface SourceTask {
+  /** It has one source partition, in whose offset the worker keeps the `deliveryFaults`. @internal */
+  readonly followsDeliveries?: boolean;
   /** Returns the next records. Without any, it waits for at most about a second and returns none. */
   poll(): Promise<readonly SourceRecord[]>;
   /**
@@ -71,6 +75,8 @@ export interface SinkTaskContext extends TaskContext {
    * partition without one. @throws RetriableError @internal
    */
   committedOffsets?(topic: string, count: number): Promise<readonly (number | null)[]>;
+  /** Names a table that is a copy of a captured one, so that the status says whether it was compared. @internal */
+  noteCopy?(table: string): void;
   /** Skips a record and writes it to the dead-letter topic, if there is one. Throws unless `errors.tolerance=all`. */
   reject(record: SinkRecord, error: Error): Promise<void>;
   /** Makes the worker call `flush` soon. */
@@ -85,6 +91,8 @@ export interface SinkTask {
   readonly followsSnapshots?: boolean;
   /** The next records of these partitions do not follow on from their earlier ones. @internal */
   missedRecords?(partitions: readonly TopicPartition[], cause: string): void;
+  /** A converter or a transform has failed on this change event, and the worker has skipped it. @internal */
+  skippedChange?(origin: RecordPosition): void;
   /** Called when partitions are assigned. A task that stores its own offsets returns where to read from. */
   open?(partitions: readonly TopicPartition[]): Promise<readonly RecordPosition[] | undefined>;
   /** Takes the next records. It is also called without records, about once a second, so that a task can act on time. */

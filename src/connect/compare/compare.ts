@@ -7,7 +7,7 @@ import type { Field } from "../api/schema.ts";
 import { fieldsOf, type NamedValue, plainText } from "../connectors/sink-support/values.ts";
 import type { Pipeline } from "./connectors.ts";
 import { type ComparedRow, Ledger, type RowDifference } from "./ledger.ts";
-import type { CopiedTable, Copy, SourceTable } from "./sides.ts";
+import { type CopiedTable, type Copy, Postponed, type SourceTable } from "./sides.ts";
 import { type StoredRow, storedRowOf } from "./stored-values.ts";
 
 export interface Comparison {
@@ -15,11 +15,11 @@ export interface Comparison {
   readonly pipeline: Pipeline;
   readonly copy: Copy;
   readonly ignoredColumns: ReadonlySet<string>;
-  /** How long the copy may be behind. */
-  readonly waitMs: number;
   /** For each table. */
   readonly differencesMax: number;
   progress(status: string): void;
+  /** Called after each batch of either side, to limit the rate. @throws Postponed */
+  pace?(rows: number, topics: readonly string[]): Promise<void>;
 }
 
 export interface LossyColumn {
@@ -41,6 +41,9 @@ export interface TableResult {
   readonly differingCount: number;
   readonly differences: readonly (Omit<RowDifference, "columns"> & { readonly columns: readonly string[] })[];
   readonly busyCount: number;
+  /** The rows that are not right, and have not changed in the copy since the second of the rounds. */
+  readonly lastingCount: number;
+  readonly roundCount: number;
   /** The columns of which records lack information. If they are not compared, the table is not known to be equal. */
   readonly lossyColumns: readonly LossyColumn[];
   /** Why the table could not be compared. */
@@ -57,33 +60,44 @@ const FIRST_PAUSE_MS = 500;
 /** Transforms add such fields, for example `__op` and `_cdc`. They describe the change, and not the row. */
 const ADDED_FIELD = /^(__|_cdc$)/;
 
-export async function compare(comparison: Comparison): Promise<Result> {
+/** One check for each table of the copy. The caller closes them. */
+export async function checksOf(comparison: Comparison): Promise<{ checks: TableCheck[]; notCopied: string[] }> {
   const checks = new Map<string, TableCheck>();
   const notCopied: string[] = [];
-  try {
-    for (const table of comparison.tables) {
-      const layouts = await layoutsOf(table, comparison);
-      if (layouts.length === 0) notCopied.push(table.name);
-      for (const { table: name } of layouts) {
-        checks.getOrInsertComputed(name, () => new TableCheck(name, comparison)).sources.push(table);
-      }
+  for (const table of comparison.tables) {
+    const layouts = await layoutsOf(table, comparison);
+    if (layouts.length === 0) notCopied.push(table.name);
+    for (const { table: name, sinkTopic } of layouts) {
+      const check = checks.getOrInsertComputed(name, () => new TableCheck(name, comparison));
+      check.sources.push(table);
+      check.sinkTopics.add(sinkTopic);
     }
-    for (const check of checks.values()) await check.runRound();
+  }
+  return { checks: [...checks.values()], notCopied };
+}
+
+/** `waitMs` is how long the copy may be behind. */
+export async function compare(comparison: Comparison & { readonly waitMs: number }): Promise<Result> {
+  const { checks, notCopied } = await checksOf(comparison);
+  try {
+    for (const check of checks) await check.runRound();
     const deadlineMs = performance.now() + comparison.waitMs;
     for (let pauseMs = FIRST_PAUSE_MS; performance.now() < deadlineMs; pauseMs *= 2) {
-      const open = [...checks.values()].filter(({ isSettled }) => !isSettled);
+      const open = checks.filter(({ isSettled }) => !isSettled);
       if (open.length === 0) break;
       await sleep(Math.min(pauseMs, deadlineMs - performance.now()));
       for (const check of open) await check.runRound();
     }
-    return { tables: [...checks.values()].map(({ result }) => result), notCopied };
+    return { tables: checks.map(({ result }) => result), notCopied };
   } finally {
-    for (const check of checks.values()) check.close();
+    for (const check of checks) check.close();
   }
 }
 
 /** The columns to compare in one table of the copy. */
 interface Layout {
+  /** The topic that the sink reads. */
+  readonly sinkTopic: string;
   readonly table: string;
   readonly fields: readonly NamedValue[];
   /** Indexes into `fields`; none if the source's table has no key. */
@@ -94,7 +108,7 @@ interface Layout {
 const isRequired = ({ schema }: Field): boolean => !schema.optional;
 
 /** From the table's sample record. If a transform drops that or fails on its empty values, from its first real one. */
-async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }: Comparison): Promise<Layout[]> {
+async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns, pace }: Comparison): Promise<Layout[]> {
   const of = (given: SourceRecord): Layout[] => {
     const record = pipeline.apply(given);
     if (record === null) return [];
@@ -106,16 +120,24 @@ async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }:
     return copy.rowsOf(record).map((row) => {
       const fields = row.fields.filter(isCompared);
       const key = keyNames.map((name) => fields.findIndex((field) => field.name === name));
-      return { table: row.table, fields, key: key.includes(-1) ? [] : key, canBeReread };
+      return {
+        table: row.table,
+        sinkTopic: record.origin.topic,
+        fields,
+        key: key.includes(-1) ? [] : key,
+        canBeReread,
+      };
     });
   };
   try {
-    const layouts = (await table.sample()).flatMap(of);
-    if (layouts.length > 0 || !pipeline.hasTransforms) return layouts;
+    const samples = await table.sample();
+    const layouts = samples.flatMap(of);
+    if (layouts.length > 0 || !pipeline.hasTransforms || samples.every(pipeline.isUnread)) return layouts;
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
   }
   for await (const records of table.records()) {
+    await pace?.(records.length, []);
     for (const record of records) {
       const layouts = of(record);
       if (layouts.length > 0) return layouts;
@@ -125,7 +147,9 @@ async function layoutsOf(table: SourceTable, { pipeline, copy, ignoredColumns }:
 }
 
 /** One table of the copy. */
-class TableCheck {
+export class TableCheck {
+  readonly sinkTopics = new Set<string>();
+  hasRun = false;
   readonly sources: SourceTable[] = [];
   result: TableResult;
   readonly #comparison: Comparison;
@@ -142,8 +166,14 @@ class TableCheck {
       differingCount: 0,
       differences: [],
       busyCount: 0,
+      lastingCount: 0,
+      roundCount: 0,
     };
     this.result = { table, topics: [], exists: true, canBeReread: true, ...empty, error: null };
+  }
+
+  get topics(): string[] {
+    return this.sources.map(({ topic }) => topic);
   }
 
   get isSettled(): boolean {
@@ -153,12 +183,14 @@ class TableCheck {
 
   /** A failure, such as that of a table which a migration has just replaced, counts only if it is the last round's. */
   async runRound(): Promise<void> {
-    const topics = this.sources.map(({ topic }) => topic);
+    const { topics } = this;
+    this.hasRun = true;
     this.#comparison.progress(`Comparing ${this.result.table}...`);
     try {
       this.result = { ...this.result, ...(await this.#round()), topics, error: null };
       if (this.isSettled) this.close();
     } catch (failure) {
+      if (failure instanceof Postponed) throw failure;
       this.result = { ...this.result, topics, error: messageOf(failure) };
       this.close();
     }
@@ -193,11 +225,12 @@ class TableCheck {
           "copy",
           rows.map((cells) => comparedRow(layout, cells)),
         );
+        await this.#comparison.pace?.(rows.length, this.topics);
       }
     } finally {
       copied?.close();
     }
-    const { differingCount, differences, busyCount } = ledger.endRound(differencesMax);
+    const { differences, ...counts } = await ledger.endRound(differencesMax);
     const nameAt = (index: number): string => (fields[index] as NamedValue).name;
     return {
       sourceRows,
@@ -205,9 +238,8 @@ class TableCheck {
       canBeReread: layout.canBeReread,
       exists: described !== null,
       missingColumns: fields.filter((_, at) => described?.columnTypes[at] === null).map(({ name }) => name),
-      differingCount,
+      ...counts,
       differences: differences.map((each) => ({ ...each, columns: each.columns.map(nameAt) })),
-      busyCount,
     };
   }
 
@@ -266,6 +298,7 @@ class TableCheck {
         }
         ledger.add("source", rows);
         count += rows.length;
+        await this.#comparison.pace?.(records.length, this.topics);
       }
     }
     return count;

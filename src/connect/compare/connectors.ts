@@ -14,22 +14,24 @@ import type { Copy, Source } from "./sides.ts";
 export interface Pipeline {
   /** Null if a transform drops the record, or the sink does not read its topic. */
   apply(record: SourceRecord): SinkRecord | null;
+  /** Whether the record gets to a topic that the sink does not read. */
+  isUnread(record: SourceRecord): boolean;
   readonly hasTransforms: boolean;
 }
 
 const plugins = new Plugins();
 
-/** @throws ConfigError */
-export async function openSource(raw: RawConfig, warn: (message: string) => void): Promise<Source> {
+/** With `givesWay`, a scan of PostgreSQL ends when another session waits for its lock. @throws ConfigError */
+export async function openSource(raw: RawConfig, warn: (message: string) => void, givesWay = false): Promise<Source> {
   const { className } = await plugins.connectorOf(raw);
   const database = /^io\.debezium\.connector\.(postgresql|mysql|mariadb)\./.exec(className)?.[1];
-  if (database === "postgresql") return (await import("./postgres-source.ts")).openPostgresSource(raw, warn);
+  if (database === "postgresql") return (await import("./postgres-source.ts")).openPostgresSource(raw, warn, givesWay);
   if (database !== undefined) return (await import("./mysql-source.ts")).openMysqlSource(database, raw, warn);
   throw new ConfigError("connector.class", `The source must be for PostgreSQL, MySQL or MariaDB, but is ${className}.`);
 }
 
-/** @throws ConfigError */
-export async function openCopy(raw: RawConfig): Promise<Copy> {
+/** With `givesWay`, a scan of PostgreSQL ends when another session waits for its lock. @throws ConfigError */
+export async function openCopy(raw: RawConfig, givesWay = false): Promise<Copy> {
   const { className } = await plugins.connectorOf(raw);
   if (className.endsWith("IcebergSinkConnector")) return (await import("./iceberg-copy.ts")).icebergCopy(raw);
   if (!className.endsWith(".JdbcSinkConnector")) {
@@ -38,10 +40,10 @@ export async function openCopy(raw: RawConfig): Promise<Copy> {
   const { databaseCopy } = await import("./database-copy.ts");
   if (className.startsWith("io.debezium.")) {
     const { default: connector, optionsOf } = await import("../connectors/jdbc-sink/debezium-jdbc.ts");
-    return databaseCopy(optionsOf(parseSettings(connector.settings, raw) as never, raw));
+    return databaseCopy(optionsOf(parseSettings(connector.settings, raw) as never, raw), givesWay);
   }
   const { default: connector, optionsOf } = await import("../connectors/jdbc-sink/confluent-jdbc.ts");
-  return databaseCopy(optionsOf(parseSettings(connector.settings, raw) as never, raw));
+  return databaseCopy(optionsOf(parseSettings(connector.settings, raw) as never, raw), givesWay);
 }
 
 /** @throws ConfigError */
@@ -63,7 +65,11 @@ export async function pipelineOf(source: RawConfig, sink: RawConfig): Promise<Pi
     const record = through(ofSink, read);
     return record && { ...record, origin: read.origin };
   };
-  return { apply, hasTransforms: ofSource.length + ofSink.length > 0 };
+  const isUnread = (given: SourceRecord): boolean => {
+    const written = through(ofSource, given);
+    return written !== null && !reads(written.topic);
+  };
+  return { apply, isUnread, hasTransforms: ofSource.length + ofSink.length > 0 };
 }
 
 async function transformsOf(raw: RawConfig): Promise<NamedTransform[]> {

@@ -1,4 +1,5 @@
 /** The tables of a JDBC sink, in PostgreSQL, MySQL or MariaDB. */
+
 import type { Schema, Value } from "../api/schema.ts";
 import { ReadAhead } from "../connectors/change-capture/read-ahead.ts";
 import {
@@ -11,7 +12,7 @@ import {
 } from "../connectors/jdbc-sink/changes.ts";
 import { optionsOf as mysqlOptionsOf } from "../connectors/jdbc-sink/mysql/dialect.ts";
 import { literalOf } from "../connectors/jdbc-sink/mysql/types.ts";
-import type { SinkOptions } from "../connectors/jdbc-sink/options.ts";
+import { followsKeys, type SinkOptions } from "../connectors/jdbc-sink/options.ts";
 import { begin } from "../connectors/jdbc-sink/postgres/transaction.ts";
 import { columnText } from "../connectors/jdbc-sink/types.ts";
 import { type Cell, MysqlConnection, quoteName, quoteTable, quoteText } from "../connectors/mysql/connection.ts";
@@ -20,6 +21,7 @@ import { quoteIdentifier } from "../connectors/postgres/identifiers.ts";
 import { CopyReader } from "../connectors/postgres-source/copy-reader.ts";
 import { decodeCopyRow } from "../connectors/postgres-source/snapshot.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
+import { givingWay } from "./postgres-locks.ts";
 import type { CopiedTable, Copy } from "./sides.ts";
 import { printsAlike, spellingOf } from "./value-texts.ts";
 
@@ -35,15 +37,17 @@ interface ColumnReading {
 
 type Texts = readonly (string | null | undefined)[];
 
-export function databaseCopy(options: SinkOptions): Copy {
+export function databaseCopy(options: SinkOptions, givesWay: boolean): Copy {
   return {
+    upserts: followsKeys(options),
     commitIntervalMs: 0,
     rowsOf(record) {
       const destination = destinationOf(record, options);
       const change = destination && comparedChangeOf(destination, options);
       return change?.kind === "write" ? [{ table: change.table, fields: [...change.key, ...change.fields] }] : [];
     },
-    open: (table, fields) => (options.isMysql ? openMysql : openPostgres)(options, table, fields),
+    open: (table, fields) =>
+      options.isMysql ? openMysql(options, table, fields) : openPostgres(options, table, fields, givesWay),
     close() {},
   };
 }
@@ -95,6 +99,7 @@ async function openPostgres(
   options: SinkOptions,
   table: string,
   fields: readonly NamedValue[],
+  givesWay: boolean,
 ): Promise<CopiedTable | null> {
   const name = table
     .split(".")
@@ -117,7 +122,8 @@ async function openPostgres(
     });
     const select = (list: string): ReadAhead<Texts> =>
       new CopyReader(client, `COPY (SELECT ${list} FROM ${name}) TO STDOUT`, LIMITS, decodeCopyRow);
-    return copiedTable(columns, select, () => destroy(client));
+    const copied = copiedTable(columns, select, () => destroy(client));
+    return givesWay ? { ...copied, rows: () => givingWay(options.connection, client, copied.rows()) } : copied;
   } catch (error) {
     destroy(client);
     throw error;

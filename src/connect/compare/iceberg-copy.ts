@@ -19,6 +19,7 @@ export function icebergCopy(raw: RawConfig): Copy {
   const routing = routingOf(config, raw);
   const reader = new IcebergReader(raw);
   return {
+    upserts: config["iceberg.tables.upsert-mode-enabled"],
     commitIntervalMs: config["iceberg.control.commit.interval-ms"],
     rowsOf(record) {
       const change = changeOf(record, true);

@@ -3,17 +3,18 @@ import { modelTest } from "../../../base/testing/model.ts";
 import { Ledger } from "./ledger.ts";
 
 /** Each round is [source rows, copy rows], and a row is "key:first:second". */
-function outcomeOf(...rounds) {
+async function outcomeOf(...rounds) {
   const ledger = new Ledger();
   const rowOf = (text) => {
     const [key, ...cells] = text.split(":");
     return { key: key || null, cells: cells.map((cell) => (cell === "NULL" ? null : cell)) };
   };
-  const outcomes = rounds.map(([source, copy]) => {
+  const outcomes = [];
+  for (const [source, copy] of rounds) {
     ledger.add("source", source.map(rowOf));
     ledger.add("copy", copy.map(rowOf));
-    return ledger.endRound(100);
-  });
+    outcomes.push(await ledger.endRound(100));
+  }
   ledger.close();
   const { differences, busyCount } = outcomes.at(-1);
   return [
@@ -22,21 +23,27 @@ function outcomeOf(...rounds) {
   ];
 }
 
-test("each kind of difference is named", () => {
+test("each kind of difference is named", async () => {
   const source = ["a:1:1", "b:1:1", "c:1:", "e:1:1", ":x", ":x"];
   const copy = ["a:1:1", "c:1:NULL", "d:1:1", "e:1:1", "e:1:1", ":x"];
-  expect(outcomeOf([source, copy])).toEqual(["null repeated", "b missing", "c changed 1", "d extra", "e repeated"]);
+  expect(await outcomeOf([source, copy])).toEqual([
+    "null repeated",
+    "b missing",
+    "c changed 1",
+    "d extra",
+    "e repeated",
+  ]);
 });
 
-test("a copy that is behind or ahead is right, and one that stands still is not", () => {
-  expect(outcomeOf([["a:2"], ["a:1"]], [["a:3"], ["a:2"]])).toEqual([]);
-  expect(outcomeOf([[], ["a:1"]], [["a:1"], ["a:2"]])).toEqual([]);
-  expect(outcomeOf([["a:2"], ["a:1"]], [["a:3"], ["a:1"]])).toEqual(["a changed 0"]);
+test("a copy that is behind or ahead is right, and one that stands still is not", async () => {
+  expect(await outcomeOf([["a:2"], ["a:1"]], [["a:3"], ["a:2"]])).toEqual([]);
+  expect(await outcomeOf([[], ["a:1"]], [["a:1"], ["a:2"]])).toEqual([]);
+  expect(await outcomeOf([["a:2"], ["a:1"]], [["a:3"], ["a:1"]])).toEqual(["a changed 0"]);
 });
 
-test("a counter that never rests does not hide a wrong column beside it", () => {
-  expect(outcomeOf([["a:2:x"], ["a:1:x"]], [["a:4:x"], ["a:3:x"]])).toEqual(["busy"]);
-  expect(outcomeOf([["a:2:x"], ["a:1:y"]], [["a:4:x"], ["a:3:y"]])).toEqual(["a changed 1"]);
+test("a counter that never rests does not hide a wrong column beside it", async () => {
+  expect(await outcomeOf([["a:2:x"], ["a:1:x"]], [["a:4:x"], ["a:3:x"]])).toEqual(["busy"]);
+  expect(await outcomeOf([["a:2:x"], ["a:1:y"]], [["a:4:x"], ["a:3:y"]])).toEqual(["a changed 1"]);
 });
 
 modelTest(
@@ -65,8 +72,8 @@ modelTest(
         for (const key of setup.corrupted) copy.set(key, -1);
         return [texts(stateAfter(length)), texts(copy)];
       });
-      if (outcomeOf(rounds[0]).length > setup.corrupted.length) count("a lag looked like a difference");
-      expect(outcomeOf(...rounds)).toEqual([...new Set(setup.corrupted)].sort().map((key) => `${key} changed 0`));
+      if ((await outcomeOf(rounds[0])).length > setup.corrupted.length) count("a lag looked like a difference");
+      expect(await outcomeOf(...rounds)).toEqual([...new Set(setup.corrupted)].sort().map((key) => `${key} changed 0`));
     },
   },
   { seeds: 30, longSeeds: 30, mustReach: ["a lag looked like a difference"] },

@@ -11,8 +11,11 @@
  * Later rounds keep only the rows that are not right yet. The rows are in a temporary SQLite file, as a key and a hash
  * of each column, so memory does not grow with the table.
  */
+
 import { Database } from "bun:sqlite";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { assert } from "../../../base/assert.ts";
+import { compareText } from "../../../base/compare-text.ts";
 
 export type Side = "source" | "copy";
 
@@ -38,8 +41,13 @@ export interface Outcome {
   readonly differences: readonly RowDifference[];
   /** Rows in which only columns differ that have changed on both sides between the rounds. */
   readonly busyCount: number;
+  /** The rows that are not right, and have not changed in the copy since the second round. */
+  readonly lastingCount: number;
+  readonly roundCount: number;
 }
 
+/** Rows are sorted and judged one bucket at a time, so that the tasks of a worker run in between. */
+const BUCKETS = 1024;
 const KEYLESS = "#";
 /** A keyless table can have one row very many times. Beyond this many, a state has only their count. */
 const REPEATS_KEPT = 2;
@@ -56,58 +64,75 @@ export class Ledger {
   /** With an empty name, SQLite deletes the file when it is closed. */
   readonly #database = new Database("");
   #roundCount = 0;
+  #readingCount = 0;
+  /** Those with rows. */
+  readonly #buckets = new Set<number>();
 
   constructor() {
     this.#database.run(`PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA temp_store = FILE;
-      CREATE TABLE readings (key TEXT, round INTEGER, side TEXT, hashes TEXT);
-      CREATE TABLE suspects (key TEXT PRIMARY KEY) WITHOUT ROWID`);
+      PRAGMA cache_size = -32000;
+      CREATE TABLE readings (bucket INTEGER, id INTEGER, key TEXT, round INTEGER, side TEXT, hashes TEXT,
+        PRIMARY KEY (bucket, id)) WITHOUT ROWID;
+      CREATE TABLE suspects (bucket INTEGER, key TEXT, PRIMARY KEY (bucket, key)) WITHOUT ROWID`);
   }
 
   /** Adds rows to the current round. */
   add(side: Side, rows: readonly ComparedRow[]): void {
     const insert = this.#database.query(
-      "INSERT INTO readings SELECT ?1, ?2, ?3, ?4 WHERE ?2 = 0 OR EXISTS (SELECT 1 FROM suspects WHERE key = ?1)",
+      "INSERT INTO readings SELECT ?5, ?6, ?1, ?2, ?3, ?4 WHERE ?2 = 0 OR EXISTS (SELECT 1 FROM suspects WHERE bucket = ?5 AND key = ?1)",
     );
     this.#database.transaction(() => {
       for (const { key, cells } of rows) {
         const hashes = cells.map((cell) => (cell === null ? "" : Bun.hash(cell).toString(36))).join();
-        insert.run(key ?? KEYLESS + hashes, this.#roundCount, side, hashes);
+        const id = key ?? KEYLESS + hashes;
+        const bucket = Bun.hash.crc32(id) % BUCKETS;
+        this.#buckets.add(bucket);
+        insert.run(id, this.#roundCount, side, hashes, bucket, this.#readingCount++);
       }
     })();
   }
 
   /** Ends the round, and forgets the rows that are right. */
-  endRound(differencesMax: number): Outcome {
+  async endRound(differencesMax: number): Promise<Outcome> {
     const database = this.#database;
-    this.#roundCount++;
-    const differences: RowDifference[] = [];
-    let [differingCount, busyCount] = [0, 0];
-    database.transaction(() => {
-      database.run("DELETE FROM suspects");
-      const suspect = database.query("INSERT INTO suspects VALUES (?)");
-      for (const [key, history] of this.#histories()) {
+    const counts = { differingCount: 0, busyCount: 0, lastingCount: 0, roundCount: ++this.#roundCount };
+    let first: [key: string, Omit<RowDifference, "key">][] = [];
+    const judge = database.transaction((bucket: number) => {
+      database.query("DELETE FROM suspects WHERE bucket = ?").run(bucket);
+      for (const [key, history] of this.#histories(bucket)) {
         const verdict = verdictOf(history);
         if (verdict === "right") continue;
-        suspect.run(key);
-        if (verdict === "busy") busyCount++;
-        else if (differingCount++ < differencesMax) {
-          differences.push({ key: key.startsWith(KEYLESS) ? null : key, ...verdict });
-        }
+        database.query("INSERT INTO suspects VALUES (?, ?)").run(bucket, key);
+        counts[verdict === "busy" ? "busyCount" : "differingCount"]++;
+        if (new Set(history.copy.slice(1).map(textOf)).size <= 1) counts.lastingCount++;
+        if (verdict !== "busy") first.push([key, verdict]);
       }
-      database.run("DELETE FROM readings WHERE key NOT IN (SELECT key FROM suspects)");
-    })();
-    return { differingCount, differences, busyCount };
+      database
+        .query("DELETE FROM readings WHERE bucket = ?1 AND key NOT IN (SELECT key FROM suspects WHERE bucket = ?1)")
+        .run(bucket);
+    });
+    for (const bucket of this.#buckets) {
+      judge(bucket);
+      first = first.sort(([a], [b]) => compareText(a, b)).slice(0, differencesMax);
+      await nextTurn();
+    }
+    // Many tables can wait for their next round.
+    database.run("PRAGMA cache_size = -2000");
+    const differences = first.map(([key, verdict]) => ({ key: key.startsWith(KEYLESS) ? null : key, ...verdict }));
+    return { ...counts, differences };
   }
 
   close(): void {
     this.#database.close();
   }
 
-  *#histories(): Generator<[string, History]> {
+  *#histories(bucket: number): Generator<[string, History]> {
     const states = (): State[] => Array.from({ length: this.#roundCount }, () => ({ count: 0, hashes: [] }));
     let current: [string, History] | null = null;
-    const readings = this.#database.query<Reading, []>("SELECT * FROM readings ORDER BY key, hashes");
-    for (const { key, round, side, hashes } of readings.iterate()) {
+    const readings = this.#database.query<Reading, [number]>(
+      "SELECT key, round, side, hashes FROM readings WHERE bucket = ? ORDER BY key, hashes",
+    );
+    for (const { key, round, side, hashes } of readings.iterate(bucket)) {
       if (current?.[0] !== key) {
         if (current !== null) yield current;
         current = [key, { source: states(), copy: states() }];
@@ -120,10 +145,10 @@ export class Ledger {
   }
 }
 
+const textOf = ({ count, hashes }: State): string => `${count} ${hashes.join(" ")}`;
 const overlaps = <T>(some: readonly T[], others: readonly T[]): boolean => some.some((each) => others.includes(each));
 
 function verdictOf({ source, copy }: History): "right" | "busy" | Omit<RowDifference, "key"> {
-  const textOf = ({ count, hashes }: State): string => `${count} ${hashes.join(" ")}`;
   if (overlaps(source.map(textOf), copy.map(textOf))) return "right";
   const [inSource, inCopy] = [source.at(-1)?.count, copy.at(-1)?.count];
   if (inCopy === 0) return { kind: "missing", columns: [] };

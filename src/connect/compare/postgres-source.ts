@@ -1,4 +1,5 @@
 /** Reads a PostgreSQL source's tables as its snapshot does. It needs no slot, and changes nothing. */
+
 import type { Client } from "pg";
 import type { SourceRecord } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
@@ -16,12 +17,17 @@ import {
   validateSettings,
 } from "../connectors/postgres-source/settings.ts";
 import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
+import { givingWay } from "./postgres-locks.ts";
 import type { Source, SourceTable } from "./sides.ts";
 import { keepingRows } from "./stored-values.ts";
 
 const POSITION = { offset: {}, lsn: 0, lastCommitLsn: null, txId: null, timeMicros: 0, snapshot: "true" } as const;
 
-export async function openPostgresSource(written: RawConfig, warn: (message: string) => void): Promise<Source> {
+export async function openPostgresSource(
+  written: RawConfig,
+  warn: (message: string) => void,
+  givesWay: boolean,
+): Promise<Source> {
   const { config, raw } = currentSettings(written);
   validateSettings(config, raw);
   const closing = new AbortController();
@@ -47,7 +53,8 @@ export async function openPostgresSource(written: RawConfig, warn: (message: str
         // The lock keeps the table's columns as they are. With row_security off, a policy that hides rows is an error.
         await queryOn(client)(`BEGIN READ ONLY; SET row_security = off;
           SET lock_timeout = ${config["snapshot.lock.timeout.ms"]}; SELECT ${fromClause(captured)} LIMIT 0`);
-        for await (const { records } of readSnapshot(client, [captured], 0, config, events, () => {})) yield records;
+        const scan = readSnapshot(client, [captured], 0, config, events, () => {});
+        for await (const { records } of givesWay ? givingWay(options, client, scan) : scan) yield records;
       } finally {
         destroy(client);
       }

@@ -4,6 +4,9 @@ import type { Value } from "../api/schema.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
 import type { StoredValue } from "./stored-values.ts";
 
+/** Ends a comparison that is not at fault, and is to be tried later. */
+export class Postponed extends Error {}
+
 export interface SourceTable {
   /** As SCHEMA.TABLE. */
   readonly name: string;
@@ -27,6 +30,8 @@ export interface SinkRow {
 }
 
 export interface Copy {
+  /** Otherwise a new snapshot would add its rows a second time. */
+  readonly upserts: boolean;
   /** How long the sink may hold a row before readers see it. */
   readonly commitIntervalMs: number;
   /** Empty if the sink writes nothing for the record. @throws DataError */

@@ -5,7 +5,7 @@
  */
 import type { SourceMap } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
-import type { TableState } from "../api/table-state.ts";
+import type { TableComparison, TableState } from "../api/table-state.ts";
 
 export type TargetState = "RUNNING" | "PAUSED" | "STOPPED";
 export type RunState = TargetState | "UNASSIGNED" | "FAILED" | "RESTARTING";
@@ -38,6 +38,7 @@ export interface Status {
   /** In milliseconds since 1970. */
   readonly stalled_since?: number;
   readonly tables?: readonly TableState[];
+  readonly comparisons?: readonly TableComparison[];
   readonly last_error?: string;
   readonly lag?: number;
   readonly metrics?: Readonly<Record<string, number>>;

@@ -61,6 +61,7 @@ function statusOf(stored: StoredValue): Status {
     ...(typeof warning === "string" && { warning }),
     ...(typeof stalled_since === "number" && { stalled_since }),
     ...(Array.isArray(tables) && { tables }),
+    ...(Array.isArray(stored.comparisons) && { comparisons: stored.comparisons }),
     ...(typeof last_error === "string" && { last_error }),
     ...(typeof lag === "number" && { lag }),
     ...(isObject(metrics) && { metrics: metrics as Record<string, number> }),

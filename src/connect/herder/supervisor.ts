@@ -46,6 +46,7 @@ interface LocalTask {
 const WRITE_RETRY_MS = 1_000;
 /** Keeps a status within the size of a record. */
 const TEXT_LENGTH_MAX = 16_384;
+const COMPARISONS_MAX = 300;
 
 export class Supervisor implements TaskListener {
   readonly #options: SupervisorOptions;
@@ -242,7 +243,7 @@ export class Supervisor implements TaskListener {
 }
 
 function statusOf({ status: { state, trace }, version, progress }: LocalTask): LocalStatus {
-  const { warning, stalledSinceMs, tables, lastError, lag = null, metrics = {} } = progress ?? {};
+  const { warning, stalledSinceMs, tables, comparisons, lastError, lag = null, metrics = {} } = progress ?? {};
   // JSON has no NaN, and a status that does not read back equal would be written again and again.
   const finite = Object.entries(metrics).flatMap(([name, value]) =>
     Number.isFinite(value) ? [[name, value + 0]] : [],
@@ -254,6 +255,7 @@ function statusOf({ status: { state, trace }, version, progress }: LocalTask): L
     ...(warning && { warning: warning.slice(0, TEXT_LENGTH_MAX) }),
     ...(state === "RUNNING" && stalledSinceMs !== undefined && { stalled_since: stalledSinceMs }),
     ...(tables && { tables }),
+    ...(comparisons && { comparisons: comparisons.slice(0, COMPARISONS_MAX) }),
     ...(lastError && { last_error: lastError.slice(0, TEXT_LENGTH_MAX) }),
     ...(lag !== null && Number.isFinite(lag) && { lag }),
     ...(finite.length > 0 && { metrics: Object.fromEntries(finite) }),

@@ -62,24 +62,20 @@ async function serve(options: RunOptions, own: (release: Release) => Promise<voi
   const log: Log = (level, message) => logger[level](message);
   let service: HerderService | undefined;
   let rest: RestServer | undefined;
-  const listener: TaskListener = {
-    statusChanged: (id, status) => {
-      service?.supervisor.statusChanged(id, status);
-      if (status.state === "FAILED") options.onTaskFailed?.(id, status.trace ?? "");
-    },
-    progressChanged: (id, progress) => service?.supervisor.progressChanged(id, progress),
-    topicUsed: (id, topic) => service?.supervisor.topicUsed(id, topic),
-  };
   const offsetsLost = Promise.withResolvers<never>();
   offsetsLost.promise.catch(() => {}); // it is awaited only after the startup
-  const worker = await Worker.create({
+  const worker: Worker = await Worker.create({
     properties: options.properties,
     mode,
     ports,
     workingDirectory,
     log,
-    listener,
+    listener: taskListener(options, () => service),
     onOffsetsLost: offsetsLost.reject,
+    async compareCopies(sink) {
+      const { PeriodicComparison } = await import("../compare/periodic.ts");
+      await new PeriodicComparison({ ...sink, herder, resolve }).run();
+    },
   });
   await own(() => worker.stop());
   const settings = herderSettings(worker.properties);
@@ -104,9 +100,11 @@ async function serve(options: RunOptions, own: (release: Release) => Promise<voi
   const audit = workerAudit({ ...ports, logger }, isAudited ? await connect() : null);
   await own(audit.close);
   const { herder } = service;
+  const resolve = async (name: string): ReturnType<Worker["resolvedConfig"]> =>
+    worker.resolvedConfig(catalog.specOf(name, (await herder.connector(name)).config));
   rest = await startRest({
     herder,
-    resolvedConfig: async (name) => worker.resolvedConfig(catalog.specOf(name, (await herder.connector(name)).config)),
+    resolvedConfig: async (name) => (await resolve(name)).raw,
     audit: audit.trail,
     worker,
     plugins: worker.plugins,
@@ -122,6 +120,17 @@ async function serve(options: RunOptions, own: (release: Release) => Promise<voi
   logger.info(`Kafka Connect started: ${mode} worker ${settings.workerId}, REST API at ${rest.urls.join(", ")}`);
   options.onReady?.(rest.urls);
   return Promise.race([service.failed, offsetsLost.promise]);
+}
+
+function taskListener(options: RunOptions, service: () => HerderService | undefined): TaskListener {
+  return {
+    statusChanged: (id, status) => {
+      service()?.supervisor.statusChanged(id, status);
+      if (status.state === "FAILED") options.onTaskFailed?.(id, status.trace ?? "");
+    },
+    progressChanged: (id, progress) => service()?.supervisor.progressChanged(id, progress),
+    topicUsed: (id, topic) => service()?.supervisor.topicUsed(id, topic),
+  };
 }
 
 function clientFactory(

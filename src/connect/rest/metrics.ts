@@ -38,5 +38,15 @@ export function taskMetrics(tasks: readonly TaskHealth[], nowMs: number): Family
     family("warning", "gauge", "1 if the task's status has a warning.", ({ progress }) =>
       Number(progress.warning !== null),
     ),
+    {
+      name: "odradek_connect_table_last_equal_timestamp_seconds",
+      type: "gauge",
+      help: "When a copy was last found equal to its source, or 0 if it never was. From a Connect worker.",
+      samples: tasks.flatMap(({ id, progress: { comparisons = [] } }) =>
+        comparisons.map(({ table, equal_at }) =>
+          sample((equal_at ?? 0) / 1000, { connector: id.connector, task: String(id.task), table }),
+        ),
+      ),
+    },
   ];
 }

@@ -17,3 +17,10 @@ export const endsReading = (record: ConnectRecord): boolean => hasPhase(record, 
 /** This tombstone says that a table was dropped during its reading. Its key is invented, so it must delete no row. */
 export const abandonsReading = (record: ConnectRecord): boolean =>
   record.value === null && hasPhase(record, "dropped ");
+
+/** Whether a record is known to be a change event, even if its key and value cannot be read. */
+export const hasCaptureHeader = ({
+  headers,
+}: {
+  readonly headers?: readonly { readonly key: string }[] | undefined;
+}): boolean => headers?.some(({ key }) => key === READING_HEADER || key.startsWith("__debezium.")) === true;

@@ -74,7 +74,7 @@ export class RunningTask {
     for (let check = 1; !run.isStopping; check++) {
       await run.sleep(PROGRESS_CHECK_MS);
       const { progress } = run;
-      const hasNewText = (["warning", "lastError", "stalledSinceMs", "tables"] as const).some(
+      const hasNewText = (["warning", "lastError", "stalledSinceMs", "tables", "comparisons"] as const).some(
         (name) => progress[name] !== reported[name],
       );
       const isDue = hasNewText || (check % CHECKS_PER_REPORT === 0 && !Bun.deepEquals(progress, reported));

@@ -4,7 +4,7 @@ import type { Client } from "../../client/client.ts";
 import type { ClientProperties } from "../../client/properties.ts";
 import type { TaskContext } from "../api/connector.ts";
 import type { RawConfig } from "../api/settings.ts";
-import type { TableState } from "../api/table-state.ts";
+import type { TableComparison, TableState } from "../api/table-state.ts";
 import type { Redact } from "./config/config-reader.ts";
 import { Stalls } from "./stalls.ts";
 import type { Log, TaskId, TaskListener, TaskProgress, TaskStatus } from "./types.ts";
@@ -59,6 +59,11 @@ export class TaskRun {
   readonly #sleepers = new Set<() => void>();
   readonly #metrics = new Map<string, number>();
   #tables: readonly TableState[] = [];
+  #pluginTables: readonly TableState[] = [];
+  /** What comparisons with the source have found. */
+  #differingTables: readonly TableState[] = [];
+  #comparisons: readonly TableComparison[] = [];
+  #comparisonWarning: string | null = null;
   #pluginDropReason: string | null = null;
   #dropReason: string | null = null;
   #warning: string | null = null;
@@ -95,12 +100,15 @@ export class TaskRun {
     // A plugin's warning often repeats the error that it threw.
     const own = this.#warning !== null && stall?.reason.includes(this.#warning) ? null : this.#warning;
     const before = [stall?.reason, own].filter((part) => part).join(" ");
-    const warning = before && dropped ? `${before.replace(/\.$/, "")}. ${dropped}` : before || dropped;
+    const warning = [before, this.#comparisonWarning, dropped].reduce((text, part) =>
+      text && part ? `${text.replace(/\.$/, "")}. ${part}` : text || part,
+    );
     return {
       metrics,
       warning: this.#shown(warning || null),
       ...(stall !== null && { stalledSinceMs: stall.sinceMs }),
       ...(this.#tables.length > 0 && { tables: this.#tables }),
+      ...(this.#comparisons.length > 0 && { comparisons: this.#comparisons }),
       lastError: this.#shown(this.#lastError),
       lag: this.lag,
     };
@@ -127,6 +135,14 @@ export class TaskRun {
         this.#pluginDropReason = reason;
       },
     };
+  }
+
+  /** Publishes the comparisons of a sink's copies, beside what its plugin reports. Those that are equal come last. */
+  setComparisons(all: readonly TableComparison[], differing: readonly TableState[], warning: string | null): void {
+    const sorted = all.toSorted((a, b) => Number(a.result === "equal") - Number(b.result === "equal"));
+    if (!Bun.deepEquals(sorted, this.#comparisons)) this.#comparisons = sorted;
+    [this.#differingTables, this.#comparisonWarning] = [differing, warning];
+    this.#mergeTables();
   }
 
   /** Calls a method of the plugin. Its success ends the stall that its earlier failures caused. */
@@ -250,11 +266,18 @@ export class TaskRun {
     for (const client of this.#clients) client.close();
   }
 
-  #setTables(all: readonly TableState[]): void {
+  #setTables(tables: readonly TableState[]): void {
+    // All tables are complete, so what the plugin skipped has been replaced. The counter stays.
+    if (tables.length === 0 && this.#dropReason === this.#pluginDropReason) this.#dropReason = null;
+    this.#pluginTables = tables;
+    this.#mergeTables();
+  }
+
+  #mergeTables(): void {
+    const listed = new Set(this.#pluginTables.map(({ table }) => table));
+    const all = [...this.#pluginTables, ...this.#differingTables.filter(({ table }) => !listed.has(table))];
     const { incomplete = [], snapshotting = [] } = Object.groupBy(all, ({ state }) => state);
     this.#metrics.set("IncompleteTables", incomplete.length).set("SnapshottingTables", snapshotting.length);
-    // All tables are complete, so what the plugin skipped has been replaced. The counter stays.
-    if (all.length === 0 && this.#dropReason === this.#pluginDropReason) this.#dropReason = null;
     const shown = (text: string): string => this.redact(text).slice(0, TABLE_TEXT_CHARACTERS_MAX);
     const tables = [...incomplete, ...snapshotting]
       .slice(0, TABLES_MAX)

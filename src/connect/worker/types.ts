@@ -1,7 +1,7 @@
 /** What the herder and the REST API see of the worker, which runs tasks. */
 import type { SourceMap } from "../api/records.ts";
 import type { RawConfig, Setting } from "../api/settings.ts";
-import type { TableState } from "../api/table-state.ts";
+import type { TableComparison, TableState } from "../api/table-state.ts";
 
 export type Log = (level: "debug" | "info" | "warn" | "error", message: string) => void;
 
@@ -32,6 +32,8 @@ export interface TaskProgress {
   readonly stalledSinceMs?: number;
   /** The first of the tables that are not complete. Absent if there are none. */
   readonly tables?: readonly TableState[];
+  /** Of a sink's copies. Absent if it has none. */
+  readonly comparisons?: readonly TableComparison[];
   /** The last error that was retried or tolerated. */
   readonly lastError: string | null;
   /** The records that a sink has not read yet. Null for a source, and while it is unknown. */

@@ -1,10 +1,12 @@
 /** Runs the tasks that the herder assigns to this process, and knows the plugins and the offset store. */
+
 import { resolve } from "node:path";
 import { Client, type ClientPorts } from "../../client/client.ts";
 import { ClientProperties } from "../../client/properties.ts";
+import type { SinkTaskContext } from "../api/connector.ts";
 import type { RawConfig } from "../api/settings.ts";
 import type { Plugins } from "../plugins/plugins.ts";
-import { ConfigReader, redacting } from "./config/config-reader.ts";
+import { ConfigReader, type Redact, redacting } from "./config/config-reader.ts";
 import { converterRoles } from "./config/processing-config.ts";
 import { surroundingsOf } from "./config/variables.ts";
 import { ConnectorAdmin } from "./connector-admin.ts";
@@ -29,6 +31,13 @@ import type {
   Validation,
 } from "./types.ts";
 
+/** The first task of a sink that has `odradek.compare.source`. */
+export interface ComparedSink {
+  readonly run: TaskRun;
+  readonly context: SinkTaskContext;
+  readonly store: OffsetStore;
+}
+
 export interface WorkerOptions {
   /** As in the worker's file. */
   readonly properties: RawConfig;
@@ -37,6 +46,8 @@ export interface WorkerOptions {
   readonly workingDirectory: string;
   readonly log: Log;
   readonly listener: TaskListener;
+  /** Compares the sink's copies until its task stops. */
+  readonly compareCopies?: (sink: ComparedSink) => Promise<void>;
   /** The offset topic was deleted and created again. */
   readonly onOffsetsLost?: (failure: Error) => void;
 }
@@ -107,9 +118,10 @@ export class Worker implements TaskRunner {
   /**
    * Returns the connector's config with its variables resolved. @throws ConfigError if a task could not start with it
    */
-  async resolvedConfig(spec: ConnectorSpec): Promise<RawConfig> {
+  async resolvedConfig(spec: ConnectorSpec): Promise<{ raw: RawConfig; redact: Redact }> {
     const open = await this.#configs.open(spec);
-    return (await redacting(open.redact, () => this.#configs.plan(open, 0))).raw;
+    const { raw } = await redacting(open.redact, () => this.#configs.plan(open, 0));
+    return { raw, redact: open.redact };
   }
 
   async taskConfigs(spec: ConnectorSpec): Promise<RawConfig[]> {
@@ -201,7 +213,9 @@ export class Worker implements TaskRunner {
       run.log("warn", `${ignored} has no effect, because the connector does not set ${role}.converter`);
     }
     const worker = this.#configs.sources.config;
-    if (plan.type === "sink") return new SinkLoop(run, plan, worker);
+    const compare = (context: SinkTaskContext): void =>
+      void this.#options.compareCopies?.({ run, context, store: this.#store }).catch(run.fail);
+    if (plan.type === "sink") return new SinkLoop(run, plan, worker, compare);
     return new SourceLoop({ run, plan, start, store: this.#store, worker });
   }
 }

@@ -9,6 +9,7 @@ const POLL_MS = 500;
 const STALL_MS = 60_000;
 
 export class BatchTask implements SourceTask {
+  readonly followsDeliveries = true;
   protected readonly context: SourceTaskContext;
   protected readonly batches: AsyncGenerator<Batch>;
   readonly #partition: SourceMap;

@@ -46,6 +46,8 @@ export interface ChunkSource<P extends Position> {
   describe(table: TableName): Promise<TableEvents<P> | null>;
   /** In the order of the key, with the texts that the stream has. Null if the table has changed since `describe`. */
   read(table: TableEvents<P>, request: ChunkRequest): Promise<readonly Row[] | null>;
+  /** The number of rows, from a query that neither sorts nor compares keys. */
+  count(table: TableEvents<P>): Promise<number>;
   /** Inserts a row into the table of signals. */
   signal(id: string, type: string): Promise<void>;
   positionAt(offset: SourceMap): P;

@@ -1,13 +1,10 @@
 /** What a source remembers, in its offset, about the state of its tables. No I/O. */
 
-import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as v from "valibot";
 import type { SourceMap } from "../../api/records.ts";
+import { packed, unpacked } from "../../values/packed-json.ts";
 
 export const READINGS = "odradek_readings";
-
-const PLAIN_CHARACTERS_MAX = 100_000;
-const INFLATED_BYTES_MAX = 256 << 20;
 
 const tableSchema = v.object({
   schema: v.string(),
@@ -21,6 +18,10 @@ const tableSchema = v.object({
    */
   work: v.optional(v.picklist(["rows", "end", "sample"])),
   after: v.optional(v.array(v.string())),
+  /** The rows that the chunks have had, and the keys that the stream has added and removed meanwhile. */
+  tally: v.optional(v.object({ read: v.number(), added: v.number(), removed: v.number(), isRepeated: v.boolean() })),
+  /** How the table's count contradicts the tally. The reading then stays open, so that no sink removes rows. */
+  miscount: v.optional(v.string()),
   /** The keys of single rows to read first. The stream gave each its key, but not all of its values. */
   keys: v.optional(v.array(v.array(v.string()))),
   /** Why the reading that is under way began. */
@@ -50,6 +51,10 @@ const stateSchema = v.object({
   lists: v.optional(v.record(v.string(), v.string())),
   /** Why the stream's position was lost, until the snapshot that follows has ended. */
   lostPosition: v.optional(v.string()),
+  /** Why the stream has skipped changes of any table, until the tables' states say so. */
+  skipped: v.optional(v.string()),
+  /** Of the last `DeliveryFault` that the states reflect. */
+  faultId: v.optional(v.number()),
 });
 
 export type TableReading = v.InferOutput<typeof tableSchema>;
@@ -59,23 +64,32 @@ export function parseReadings(offset: SourceMap): ReadingState {
   const text = offset[READINGS];
   if (text === undefined) return { tables: [], requests: [] };
   try {
-    return v.parse(stateSchema, JSON.parse(String(text).startsWith("{") ? String(text) : inflated(String(text))));
+    return v.parse(stateSchema, unpacked(String(text)));
   } catch (cause) {
     throw new Error(`The offset's ${READINGS} is corrupt, or of a later release. Remove it from the offset`, { cause });
   }
 }
 
-/** An offset must fit into one record, also when thousands of tables have a state. */
-export function encodeReadings(state: ReadingState): string {
-  const json = JSON.stringify(state);
-  return json.length <= PLAIN_CHARACTERS_MAX ? json : deflated(json);
-}
+export const encodeReadings = (state: ReadingState): string => packed(state);
 
 /** The part of an offset that outlives its position in the log. */
 export function afterLostPosition(offset: SourceMap, lostPosition: string): SourceMap {
   return { [READINGS]: encodeReadings({ ...parseReadings(offset), lostPosition }) };
 }
 
-export const deflated = (json: string): string => deflateRawSync(json).toString("base64");
-export const inflated = (text: string): string =>
-  inflateRawSync(Buffer.from(text, "base64"), { maxOutputLength: INFLATED_BYTES_MAX }).toString();
+/** The same, if the stream goes on at a later position without a snapshot. */
+export function afterSkippedChanges(offset: SourceMap, skipped: string): SourceMap {
+  return { [READINGS]: encodeReadings({ ...parseReadings(offset), skipped }) };
+}
+
+export type Tally = NonNullable<TableReading["tally"]>;
+
+export const newTally = (isRepeated = false): Tally => ({ read: 0, added: 0, removed: 0, isRepeated });
+
+/**
+ * Whether chunks can have read all of a table that has `count` rows after the last one. Each of those rows was read
+ * or has been added, and each row that was read is still there or has been removed. So after 100 rows were read, 3
+ * added and 2 removed, the table has 98 to 103.
+ */
+export const agreesWith = ({ read, added, removed }: Tally, count: number): boolean =>
+  read - removed <= count && count <= read + added;

@@ -4,15 +4,15 @@
  */
 import { assert } from "../../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
-import type { TaskContext } from "../../api/connector.ts";
+import type { SourceTaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { REREAD_REQUEST } from "../sink-support/readings.ts";
 import type { CaptureConfig } from "./capture-settings.ts";
-import { ChunkWindow, hasChunkKey, valuesOf } from "./chunk-window.ts";
+import { ChunkWindow, hasChunkKey, rowId, valuesOf } from "./chunk-window.ts";
 import type { ChunkSource } from "./incremental-snapshots.ts";
 import { followLists } from "./list-changes.ts";
 import { markLast } from "./reading-marks.ts";
-import type { TableReading } from "./reading-state.ts";
+import { agreesWith, newTally, type TableReading } from "./reading-state.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { qualifiedName, type TableName } from "./table-filter.ts";
@@ -29,7 +29,7 @@ const LISTS_CHECK_MS = 10_000;
 
 export interface RereadParts<P extends Position> {
   readonly config: CaptureConfig & RecordConfig;
-  readonly context: TaskContext;
+  readonly context: SourceTaskContext;
   readonly warnings: Warnings;
   readonly states: TableStates;
   readonly chunks: ChunkSource<P>;
@@ -49,6 +49,10 @@ interface OpenChunk<P extends Position> {
   readonly window: ChunkWindow;
   readonly hasPassed: () => boolean;
   readonly isLast: boolean;
+  /** The rows that the query returned. */
+  readonly size: number;
+  /** After the last chunk of a reading: the rows of the whole table. */
+  readonly count: number | null;
   /** It is for the first of the reading's `keys`. */
   readonly isSingle: boolean;
   /** The query found no row in the whole table, and the stream has had none since. */
@@ -86,6 +90,12 @@ export class Rereads<P extends Position> {
   /** Call it before the stream's first record. It acts on what has changed in the connector's settings. */
   async start(): Promise<void> {
     await followLists(this.#states, this.#parts.chunks, this.#parts.config);
+    const { skipped } = this.#states.common;
+    if (skipped !== undefined) {
+      for (const table of await this.#parts.chunks.tables()) this.#states.changed(table, skipped);
+      this.#states.remember({ skipped: undefined });
+    }
+    await this.#followFaults();
     await this.#readRequests();
   }
 
@@ -98,11 +108,15 @@ export class Rereads<P extends Position> {
   /** The stream must build its records with the result. */
   watch(events: TableEvents<P>): TableEvents<P> {
     const { description, usedColumns } = events;
-    const note = (before: Row | null, after: Row | null): void => {
+    const note = (before: Row | null, after: Row | null, isUpdate = false): void => {
       const reading = this.#queue.size === 0 ? undefined : this.#states.get(description);
       const recent = reading && this.#queue.get(reading)?.recent;
-      if (recent === undefined) return;
+      if (reading === undefined || recent === undefined) return;
       const row = after?.map((text, index) => (text === undefined ? (before?.[index] ?? undefined) : text));
+      const idOf = (each: Row): string => rowId(description, description.keyColumns, each);
+      const keepsKey = isUpdate && (before === null || idOf(before) === idOf(row as Row));
+      if (!keepsKey && before !== null) this.#states.countKey(reading, "removed");
+      if (!keepsKey && row !== undefined) this.#states.countKey(reading, "added");
       if (before !== null) recent.add(description, before, true);
       if (row !== undefined) recent.add(description, row, false);
       const chunk = this.#chunk;
@@ -121,7 +135,7 @@ export class Rereads<P extends Position> {
         events.insert(out, row, position);
       },
       update: (out, before, after, position) => {
-        note(before, after);
+        note(before, after, true);
         events.update(out, before, after, position);
         if (before !== null && after.includes(undefined)) this.#readIfMoved(description, before, after);
       },
@@ -142,6 +156,7 @@ export class Rereads<P extends Position> {
       await followLists(this.#states, this.#parts.chunks, this.#parts.config);
       this.#listsCheckedMs = performance.now();
     }
+    await this.#followFaults();
     let { records } = batch;
     for (const [reading, { isChunkCurrent }] of this.#queue) {
       if (reading.work !== "end" || !isChunkCurrent) continue;
@@ -153,6 +168,21 @@ export class Rereads<P extends Position> {
     const next = this.#chunk === null ? this.#next() : undefined;
     if (next !== undefined) await this.#attempt(next);
     if (this.#chunk?.hasPassed()) yield this.#close(this.#chunk, stamped.offset);
+  }
+
+  /** Takes over what the worker has found while it wrote the tables' records. */
+  async #followFaults(): Promise<void> {
+    const { context, chunks, states } = this.#parts;
+    const faults = context.deliveryFaults?.(states.common.faultId ?? 0) ?? [];
+    if (faults.length === 0) return;
+    const tables = Map.groupBy(await chunks.tables(), (table) => states.topicOf(table));
+    for (const { id, topic, kind, reason } of faults) {
+      for (const table of tables.get(topic) ?? []) {
+        if (kind === "skipped") states.lost(table, reason);
+        else states.changed(table, reason);
+      }
+      states.remember({ faultId: id });
+    }
   }
 
   /** A truncate record is in one partition only, so a sink cannot order it among the records of the others. */
@@ -183,7 +213,7 @@ export class Rereads<P extends Position> {
 
   /** The table's state has changed, as by a new column, so its open chunk is read again. */
   #schedule(reading: TableReading): void {
-    const { id, work } = reading;
+    const [id, work] = [reading.id, reading.miscount === undefined ? reading.work : undefined];
     if (this.#chunk?.reading === reading) this.#chunk = null;
     const attempts = this.#queue.get(reading);
     if (attempts !== undefined) attempts.isChunkCurrent = false;
@@ -264,6 +294,8 @@ export class Rereads<P extends Position> {
     }
     const only = reading.keys?.[0];
     const isRows = reading.work === "rows";
+    // Releases 0.6 and 0.7 kept no tally, so their reading goes on from its first row.
+    if (isRows && reading.tally === undefined) Object.assign(reading, { tally: newTally(), after: undefined });
     const [after, size] = isRows ? [reading.after ?? null, config["incremental.snapshot.chunk.size"]] : [null, 1];
     const { schema, name } = reading;
     const rows = await chunks.read(table, { schema, name, filter: null, after, only, size, isReading: true });
@@ -274,7 +306,19 @@ export class Rereads<P extends Position> {
     const window = new ChunkWindow(table.description, rows);
     recent.applyTo(window);
     const [isLast, isSingle] = [rows.length < size, only !== undefined];
-    this.#chunk = { reading, table, window, hasPassed: await watermark(), isLast, isSingle, isEmpty };
+    // Before the watermark, so that the tally will have every change that the count has seen.
+    const count = isRows && isLast && !isSingle && this.#states.marksRecords ? await chunks.count(table) : null;
+    this.#chunk = {
+      reading,
+      table,
+      window,
+      hasPassed: await watermark(),
+      size: rows.length,
+      count,
+      isLast,
+      isSingle,
+      isEmpty,
+    };
     return true;
   }
 
@@ -288,22 +332,39 @@ export class Rereads<P extends Position> {
 
   #giveUp(reading: TableReading, obstacle: string): void {
     if (reading.work !== "sample") Object.assign(reading, { id: undefined, missed: reading.cause, obstacle });
-    this.#states.update(reading, { work: undefined, after: undefined, keys: undefined, cause: undefined });
+    this.#states.update(reading, {
+      work: undefined,
+      tally: undefined,
+      after: undefined,
+      keys: undefined,
+      cause: undefined,
+    });
   }
 
-  #close({ reading, table, window, isLast, isSingle, isEmpty }: OpenChunk<P>, streamOffset: SourceMap): Batch {
+  #close(
+    { reading, table, window, size, count, isLast, isSingle, isEmpty }: OpenChunk<P>,
+    streamOffset: SourceMap,
+  ): Batch {
     assert(this.#queue.has(reading), "A chunk belongs to unfinished work");
     this.#chunk = null;
     const position = this.#parts.chunks.positionAt(streamOffset);
     const records: SourceRecord[] = [];
     for (const row of window.rows) table.read(records, row, position);
+    const { tally } = reading;
+    if (tally !== undefined && !isSingle) tally.read += size;
     if (isSingle) reading.keys = reading.keys?.length === 1 ? undefined : reading.keys?.slice(1);
     else if (reading.work === "sample") {
       if ((records.length > 0 || isEmpty) && reading.keys === undefined) reading.work = undefined;
     } else if (reading.work === "rows" && !isLast) reading.after = [...window.lastKey];
-    else {
+    else if (tally !== undefined && count !== null && !agreesWith(tally, count)) {
+      const miscount = `its snapshot has read ${tally.read} rows, but the source counts ${count}, so no copy is replaced and no row removed`;
+      this.#parts.context.log("warn", `Table ${qualifiedName(reading)}: ${miscount}`);
+      // Once may be a change that the log lacks. The second attempt is a new reading, without the rows of the first.
+      if (!tally.isRepeated) this.#states.begin(reading, reading.cause ?? miscount);
+      Object.assign(reading, tally.isRepeated ? { miscount } : { tally: newTally(true) });
+    } else {
       if (isEmpty && this.#states.marksRecords) table.empty(records, position);
-      Object.assign(reading, { work: "end", after: undefined });
+      Object.assign(reading, { work: "end", after: undefined, tally: undefined });
       this.#end(reading, records, isEmpty);
     }
     this.#states.update(reading, {});

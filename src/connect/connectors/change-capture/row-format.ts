@@ -39,6 +39,8 @@ export class RowFormat {
   readonly defaulted: readonly string[];
   /** What the result of the last `build` lacks of its row, or null. */
   loss: string | null = null;
+  /** Of a key: why a delete event does not name its row. */
+  deletionLoss: string | null = null;
   /** What every result lacks. */
   private readonly omission: string | null;
   private readonly columns: readonly ColumnField[];
@@ -149,12 +151,12 @@ export class RowFormats {
     const own = table.keyColumns.flatMap((key) => table.columns.filter(({ name }) => name === key));
     const columns = [...new Set(custom.length > 0 ? custom : own)];
     if (columns.length === 0) return null;
+    let deletionLoss: string | null = null;
     const fields = columns.map((column) => {
       const name = fullName(table, column.name);
       if (!column.isIdentity && table.columns.some(({ isIdentity }) => isIdentity)) {
-        this.warn(
-          `Key column ${name} is not in the replica identity, so deletes have wrong keys. Set REPLICA IDENTITY FULL`,
-        );
+        deletionLoss = `Key column ${name} is not in the replica identity, so deletes have wrong keys. Set REPLICA IDENTITY FULL`;
+        this.warn(deletionLoss);
       }
       const field = this.field(table, column);
       // Without the column, different rows would have one key, and compaction would drop some.
@@ -164,7 +166,7 @@ export class RowFormats {
         );
       return field;
     });
-    return this.format(table, fields, "fail");
+    return Object.assign(this.format(table, fields, "fail"), { deletionLoss });
   }
 
   private format(

@@ -198,6 +198,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     offset: SourceMap,
     headers?: Header[],
   ): void {
+    if (this.keys?.deletionLoss) this.shared.hooks.onLoss(this.description, this.keys.deletionLoss);
     const value = this.envelope("d", before, null, position);
     const hasTombstone = this.shared.config["tombstones.on.delete"];
     out.push(this.record(key, value, hasTombstone ? (position.offsetBefore ?? offset) : offset, headers));

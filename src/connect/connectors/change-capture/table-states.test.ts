@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { parseSettings } from "../../settings/parse-settings.ts";
 import { CAPTURE_SETTINGS } from "./capture-settings.ts";
+import { agreesWith } from "./reading-state.ts";
 import { RECORD_SETTINGS } from "./record-settings.ts";
 import { TableStates } from "./table-states.ts";
 import { Warnings } from "./warnings.ts";
@@ -57,4 +58,24 @@ test("the tables of the first snapshot are not complete until it has ended", asy
   }
   for await (const _ of states.snapshot(batches(), [table("a"), table("b")], [table("a")])) seen.push(reported());
   expect(seen).toEqual([["s.a snapshotting"], ["s.a snapshotting"], []]);
+});
+
+test.each(["warn", "ignore"])("in the mode %s, a change starts a snapshot again that sinks are waiting for", (mode) => {
+  const tables = [
+    { ...table("read"), id: 5, work: "rows", after: ["2"] },
+    { ...table("announced"), id: 5, openKeySchema: "{}" },
+    { ...table("ended"), id: 5 },
+  ];
+  const { states } = open({ odradek_readings: JSON.stringify({ tables, requests: [] }) }, mode);
+  for (const each of tables) states.changed(each, "it was truncated");
+  expect(states.entries.map(({ id, work, after }) => [id > 5, work, after])).toEqual([
+    [true, "rows", undefined],
+    [true, "rows", undefined],
+    [false, undefined, undefined],
+  ]);
+});
+
+test("a count may differ from the rows that were read only by the keys that the stream has added or removed", () => {
+  const tally = { read: 100, added: 3, removed: 2, isRepeated: false };
+  expect([97, 98, 103, 104].map((count) => agreesWith(tally, count))).toEqual([false, true, true, false]);
 });

@@ -18,7 +18,14 @@ import { incompleteWarning, rereadRemedy } from "../sink-support/table-states.ts
 import type { CaptureConfig } from "./capture-settings.ts";
 import { topicOf } from "./names.ts";
 import { emptyValue, schemaJson, type TableHooks } from "./reading-marks.ts";
-import { encodeReadings, parseReadings, READINGS, type ReadingState, type TableReading } from "./reading-state.ts";
+import {
+  encodeReadings,
+  newTally,
+  parseReadings,
+  READINGS,
+  type ReadingState,
+  type TableReading,
+} from "./reading-state.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { idOf, qualifiedName, type TableName } from "./table-filter.ts";
 import type { Batch, BlindSpot } from "./tables.ts";
@@ -74,9 +81,7 @@ export class TableStates {
     this.#common = { lists: listsOf(parts.config), ...common };
     this.marksRecords = parts.config["skipped.operations"].every((operation) => !/^[cud]$/.test(operation));
     parts.hooks.marks.clear();
-    parts.hooks.onLoss = (table, loss) => {
-      if (this.mode !== "ignore" && this.get(table)?.loss === undefined) this.update(table, { loss });
-    };
+    parts.hooks.onLoss = (table, loss) => this.lost(table, loss);
     const ignored = this.mode === "ignore" ? { missed: undefined, loss: undefined, isExcluded: undefined } : {};
     for (const entry of tables) this.update(entry, ignored);
     for (const entry of tables)
@@ -136,6 +141,18 @@ export class TableStates {
     this.update(table, { missed: change });
   }
 
+  /** A row or a value has not reached the topic. No reading begins, because it would usually lose the same. */
+  lost(table: TableName, loss: string): void {
+    if (this.mode !== "ignore" && this.get(table)?.loss === undefined) this.update(table, { loss });
+  }
+
+  /** The stream has added or removed a key of a table that is being read. */
+  countKey({ tally }: TableReading, change: "added" | "removed"): void {
+    if (tally === undefined) return;
+    tally[change]++;
+    this.#text = null;
+  }
+
   /** The table has a new column, which is null in all rows. */
   extended(table: TableName): void {
     const { work, blindSpot } = this.get(table) ?? {};
@@ -187,7 +204,7 @@ export class TableStates {
     if (entry.cause !== cause) this.#parts.context.log("info", `Reading ${qualifiedName(table)} again: ${cause}`);
     reset(entry, "blindSpot", "openKeySchema");
     this.#delays.delete(entry);
-    this.update(entry, { id, work: "rows", cause, formerTopic });
+    this.update(entry, { id, work: "rows", tally: newTally(), cause, formerTopic });
   }
 
   setDelay(entry: TableReading, problem: string | undefined): void {
@@ -234,7 +251,8 @@ export class TableStates {
     for await (const batch of batches) {
       if (batch.offset.snapshot_completed === true) [this.#snapshotted, this.#text] = [[], null];
       if (lostPosition !== undefined && batch.offset.snapshot_completed === true) {
-        for (const table of read) if (isBeingRead(this.get(table))) this.update(table, { work: "end" });
+        for (const table of read)
+          if (isBeingRead(this.get(table))) this.update(table, { work: "end", tally: undefined });
         this.remember({ lostPosition: undefined });
       }
       yield this.stamped(batch);
@@ -308,6 +326,11 @@ export class TableStates {
       const remedy = `Capture it again. If its copies are no longer needed, run: ${rereadCommand(topic)}`;
       return incomplete("the include and exclude lists no longer capture it", remedy);
     }
+    if (entry.miscount !== undefined)
+      return incomplete(
+        entry.miscount,
+        rereadRemedy(topic, blindSpot?.remedy ?? "Check the index and the collation of its key"),
+      );
     if (work !== undefined && delay !== undefined)
       return incomplete(`its snapshot is delayed: ${delay}`, "Remove the cause. The snapshot then continues by itself");
     const obstructed = obstacle && `it cannot be read again while ${obstacle}`;

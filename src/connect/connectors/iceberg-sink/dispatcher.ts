@@ -8,7 +8,7 @@ import { ListingRefused, type OpenTables } from "./open-tables.ts";
 import { Pauses } from "./pauses.ts";
 import type { RouteOrder } from "./route-order.ts";
 import type { Routing } from "./routing.ts";
-import { type Change, changeOf, DELETION } from "./rows/changes.ts";
+import { type Change, changeOf, DELETION, isChangeEvent } from "./rows/changes.ts";
 import { type Shape, shapeOfSchema, shapeOfValue, widenedBy } from "./rows/shapes.ts";
 import type { IcebergConfig } from "./settings.ts";
 import { isReadUpTo } from "./table/key-log.ts";
@@ -35,6 +35,8 @@ export class Dispatcher {
   readonly #upserts: boolean;
   /** The writers for which a record is waiting. Another task may commit what it waits for. */
   readonly #waiting = new Set<TableWriter>();
+  /** By table: the latest skipped change event that the table has yet to note. */
+  readonly #skipped = new Map<string, Omit<ReadingMark, "phase">>();
   /** The catalog has refused to list its tables, so routes are compared only among the open ones. */
   #isListingRefused = false;
 
@@ -62,6 +64,12 @@ export class Dispatcher {
     return [this.#routeWarning ?? [], topic === undefined ? [] : lacksSchemas(topic)].flat();
   }
 
+  /** `errors.tolerance` has skipped a change event for these tables. The next `put` stores that. */
+  skipped(tables: readonly string[], topic: string, mark: ReadingMark | null): void {
+    for (const name of this.#upserts ? tables : [])
+      if ((mark?.id ?? 0) >= (this.#skipped.get(name)?.id ?? 0)) this.#skipped.set(name, mark ?? { id: 0, topic });
+  }
+
   /** It can be repeated after a failure. Returns whether it took a record. @throws StaleBatch */
   async put(records: readonly SinkRecord[]): Promise<boolean> {
     const waiting = [...this.#waiting];
@@ -74,6 +82,12 @@ export class Dispatcher {
     for (let isMoving = true; isMoving; hasReleased ||= isMoving) {
       isMoving = false;
       for (const assigned of holding) isMoving = (await this.#release(assigned)) || isMoving;
+    }
+    for (const [name, { id, topic }] of this.#skipped) {
+      const writer = this.#tables.get(name);
+      // Without a mark, the record counts as one after the table's latest snapshot.
+      await writer?.rebuilder.noteSkipped(id || writer.table.readingId, topic);
+      if (writer) this.#skipped.delete(name);
     }
     return records.length > 0 || hasReleased;
   }
@@ -132,6 +146,8 @@ export class Dispatcher {
         if (!(error instanceof DataError)) throw error;
         if (!this.pauses.pause(record, mark, this.#unroutedTablesOf(record), error)) {
           await this.#context.reject(record, error);
+          if (mark !== null || isChangeEvent(record))
+            this.skipped(this.#unroutedTablesOf(record), assigned.topic, mark);
         }
       }
       assigned.next = offset + 1;
@@ -181,6 +197,7 @@ export class Dispatcher {
     if (change.kind === "delete") return;
     writer.wroteRowOf(assigned.topic);
     if (change.operation === undefined) return;
+    if (this.#upserts) this.#context.noteCopy?.(writer.table.name);
     if (change.schema === null) this.#sawNoSchema(writer, assigned.topic);
     else if (this.#schemalessTopics.size > 0) this.#schemalessTopics.delete(assigned.topic);
   }

@@ -396,3 +396,19 @@ test("repairing the rows that do not fit ends a pause", async () => {
   await drain(lake, [member]);
   expect([(await lake.rows()).map(({ v }) => v).sort(), member.seen.warning]).toEqual([[1n, 2n, 3n], null]);
 });
+
+test("a change event that errors.tolerance skips leaves its table incomplete, also for the next task", async () => {
+  const lake = lakeWith({ ...BY_TOPIC, ...TOLERANT });
+  const events = [...OLD_EVENTS, after("c", { code: "a", w: "x" })];
+  const skipped = [{ table: "db.t", state: "incomplete", reason: "errors.tolerance has skipped records" }];
+  expect((await writeTwoTopics(lake, events, [])).seen.tables).toMatchObject(skipped);
+  const { task, seen } = await lake.createTask();
+  const origin = { topic: "t", partition: 0, offset: 3 };
+  await task.open([origin]);
+  await task.flush([origin]);
+  expect(seen.tables).toMatchObject(skipped);
+  lake.produce([...events, after("r", { code: "a", w: "x" }, ["last", 5])]);
+  await task.put([{ ...after("r", { code: "a", w: "x" }, ["last", 5]), ...origin, origin }]);
+  await task.flush([{ ...origin, offset: 4 }]);
+  expect(seen.tables).toEqual([]);
+});

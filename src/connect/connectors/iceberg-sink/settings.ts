@@ -1,7 +1,9 @@
 /** The settings of Apache's Iceberg sink that ours has, and what they mean for a table. */
+
 import { tmpdir } from "node:os";
 import { ConfigError } from "../../api/errors.ts";
 import type { ConfigOf, RawConfig, Settings } from "../../api/settings.ts";
+import { compareSettings } from "../../settings/compare-settings.ts";
 import type { UnsupportedSettings } from "../../settings/foreign-settings.ts";
 import { invalidValue, withPrefix } from "../../settings/parse-settings.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
@@ -106,6 +108,7 @@ export const settings = {
     default: "__debezium_unavailable_value",
     doc: "What Debezium writes for a large value that an update has not changed.",
   },
+  ...compareSettings,
 } as const satisfies Settings;
 
 export type IcebergConfig = ConfigOf<typeof settings>;

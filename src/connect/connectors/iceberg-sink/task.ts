@@ -77,6 +77,10 @@ export class IcebergSinkTask implements SinkTask {
     return this.#attempt(() => this.#unlessStale(() => this.#put(records), undefined));
   }
 
+  skippedChange({ topic }: RecordPosition): void {
+    this.#dispatcher.skipped(this.#routing.tablesOfTopic(topic) ?? [], topic, null);
+  }
+
   /** The group's offsets follow those of all tables, so a task that starts from them misses no record. */
   flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
     return this.#attempt(() => this.#unlessStale(() => this.#flush(positions), []));

@@ -1,6 +1,6 @@
 /**
- * The sink's side of ADR 59: follows the readings of each copy, says where a change belongs, and remembers what could
- * not be written. A task plans with the states that it last read, and its transaction checks that they still hold.
+ * The driver of `copy-machine.ts` for a database: it turns records and what it finds there into events, and stores the
+ * results. A task plans with the states that it last read, and its transaction checks that they still hold.
  */
 
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
@@ -9,6 +9,19 @@ import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import type { TableState } from "../../api/table-state.ts";
 import { BoundedCache } from "../../values/bounded-cache.ts";
+import {
+  awaitsTasks,
+  type CopyEvent,
+  type CopySnapshot,
+  type CopyTopics,
+  FAULTS,
+  isSuperseded,
+  newCopy,
+  newsIn,
+  standingFault,
+  stepCopy,
+  type TablePresence,
+} from "../sink-support/copy-machine.ts";
 import {
   FORMER_TOPIC_HEADER,
   foldedTopic,
@@ -19,8 +32,8 @@ import {
 } from "../sink-support/readings.ts";
 import { rereadRemedy } from "../sink-support/table-states.ts";
 import { type Change, type Destination, destinationOf, Misfit, shapeOf, shown } from "./changes.ts";
-import { type CopyReading, type CopyState, CopyStates, keyDigest, tableStateOf } from "./copy-states.ts";
-import { type Dialect, OWN_COMMENT, type Table, type Target, type TargetName } from "./dialect.ts";
+import { CopyStates, keyDigest, type StoredCopy, tableStateOf } from "./copy-states.ts";
+import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
 import { differ, firstFeedOf, isOnlyFeed, topicOfFeed } from "./feeds.ts";
 import type { SinkOptions } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
@@ -29,14 +42,15 @@ import type { TopicGap } from "./topic-gaps.ts";
 
 const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
-/** With more rows that it could not take, a copy needs a new reading. */
-const REJECTED_ROWS_MAX = 1000;
 
-const NEW_READING = { obsolete: [], hasRows: false, isSpoiled: false, isPublishing: false };
-const UNTRACKED = "The sink's user may not create its table of states, so a reading removes no rows";
-const SHARED = "several topics or tables feed it, so a reading of one has removed no rows and changed no key";
-const SIMILAR = "two topics with similar names feed it, as after a rename that only changed the case";
-const ROUTED = `may keep rows that its source no longer has. Other topics may feed it too, so a reading removes rows only if its comment starts with "${OWN_COMMENT}"`;
+const UNTRACKED = "The sink's user may not create its table of states, so a snapshot removes no rows";
+
+/** An event, or what finds it from the present state while no other task can change that. Null for none. */
+type EventSource = CopyEvent | ((now: StoredCopy, save: SaveState) => Promise<CopyEvent | null>);
+
+function topicsOf({ record: { origin }, mark }: Destination): CopyTopics {
+  return { topic: origin.topic, sourceTopic: mark?.topic ?? origin.topic };
+}
 
 /** Where a change goes: to `table`, and its key also to `keys`. */
 export interface Route {
@@ -53,15 +67,17 @@ export class Copies {
   readonly #states: CopyStates;
   readonly #rebuilds: Rebuilds;
   /** Null for a copy that has no state. */
-  #cache = new BoundedCache<CopyState | null>(CACHED_COPIES_MAX);
+  #cache = new BoundedCache<StoredCopy | null>(CACHED_COPIES_MAX);
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
-  /** By copy: why its reading could not be published, and when to try again. */
+  /** The copies whose tables this task has seen. */
+  readonly #seen = new BoundedCache<true>(CACHED_COPIES_MAX);
+  /** By copy: why its snapshot could not be published, and when to try again. */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
   /**
    * The copies whose states could not be stored, for lack of a privilege or a valid name, each as the status has it.
    */
   readonly #unstored = new Map<string, TableState | null>();
-  /** The source has ended some reading that is not yet published. */
+  /** The source has ended some snapshot that is not yet published. */
   isBusy = false;
   /** This task has changed a state since the last upkeep. */
   hasChanged = false;
@@ -94,8 +110,8 @@ export class Copies {
     }
   }
 
-  /** Notes what the record says about its table's reading. Returns the state under which it is to be written. */
-  async track(destination: Destination): Promise<CopyState | null> {
+  /** Notes what the record says about its table's snapshot. Returns the state under which it is to be written. */
+  async track(destination: Destination): Promise<StoredCopy | null> {
     const { table: copy, mark, record } = destination;
     let state = this.#cache.get(copy);
     if (state === undefined) state = this.#cache.set(copy, (await this.#states.read([copy])).get(copy) ?? null);
@@ -104,40 +120,46 @@ export class Copies {
     if (mark !== null && mark.id > (state?.id ?? 0)) state = await this.#followRename(destination, state);
     if (!state?.isShared && (await this.#hasOtherFeed(destination, state))) state = await this.#share(destination);
     if (mark === null) return state;
-    if (state?.isShared) return mark.phase === "last" ? this.#note(destination, SHARED) : state;
-    if (mark.id > (state?.id ?? 0)) state = await this.#begin(destination, mark.id);
-    if (state?.id !== mark.id || state.reading === null) return state;
-    const [bringsRows, bringsEnd] = [
-      mark.phase !== "done" && !state.reading.hasRows,
-      mark.phase !== "open" && state.end === null,
-    ];
-    if (!bringsRows && !bringsEnd) return state;
-    const offsets = bringsEnd ? await readingEnds(this.#context, record.origin.topic) : null;
-    return this.#change(destination, async (now, save) => {
-      if (now.id !== mark.id || now.reading === null) return;
-      const end = now.end ?? (offsets && { offsets, timestamp: record.timestamp ?? null });
-      await save({ ...now, end, reading: { ...now.reading, hasRows: now.reading.hasRows || bringsRows } });
-    });
+    if (newsIn(state, mark) === "snapshot") state = await this.#begin(destination, mark);
+    const news = state && newsIn(state, mark);
+    if (news === null) return state;
+    const offsets = news === "end" ? await readingEnds(this.#context, record.origin.topic) : null;
+    const end = offsets && { offsets, timestamp: record.timestamp ?? null };
+    return this.#apply(destination, { type: "progressed", mark, end });
   }
 
-  /** Whether the table's latest reading includes the record's effect. */
-  isSuperseded({ mark, record }: Destination, state: CopyState | null): boolean {
-    if (state === null || !state.supersedes || (mark?.id ?? 0) >= state.id) return false;
-    if (state.end === null) return true;
-    const isYounger = (record.timestamp ?? 0) > (state.end.timestamp ?? Infinity);
-    return !isYounger && record.origin.offset < (state.end.offsets[record.origin.partition] ?? 0);
+  /** Call it before a change is written whose table is not cached. A table that is created now may lack older rows. */
+  async checkTable(change: Change, state: StoredCopy | null): Promise<void> {
+    if (!change.isCaptured || change.kind !== "write" || !this.#options.createsTables) return;
+    if (state?.snapshot?.mode === "rebuild" || this.#unstored.has(change.table)) return;
+    const event = { type: "tableMissing" } as const;
+    if (state !== null && stepCopy(state, event).state === state) return;
+    const exists = (): Promise<boolean> => this.#target.exists(this.#tables.nameOf(change.table));
+    if ((await exists()) || !(await this.#hadRecords(change))) return;
+    // Another task may have created the table, and committed its records, meanwhile.
+    await this.#apply(change, async () => ((await exists()) ? null : event));
+    if (this.#unstored.has(change.table)) this.#noteUnstored(change, FAULTS.createdLate);
+  }
+
+  /** Call it when the table for a change has been found or created. */
+  async foundTable(change: Change, state: StoredCopy | null): Promise<void> {
+    if (change.isCaptured && !this.#seen.get(change.table)) {
+      this.#seen.set(change.table, true);
+      this.#context.noteCopy?.(change.table);
+    }
+    if (state?.awaitsTable) await this.#apply(change, { type: "tableCreated" });
   }
 
   /** Null if there is nothing to write, or if the state has changed and the batch is planned again. @throws Misfit */
-  async route(change: Change, state: CopyState | null): Promise<Route | null> {
+  async route(change: Change, state: StoredCopy | null): Promise<Route | null> {
     const table = this.#tables.nameOf(change.table);
     // Its key is invented, and it only shows the columns of an empty table.
     const isInvented = change.kind === "delete" && change.mark?.phase === "last";
-    const reading = state?.reading ?? null;
-    if (state === null || reading === null || reading.mode === "upsert" || reading.mode === "fresh")
+    const snapshot = state?.snapshot ?? null;
+    if (state === null || snapshot === null || snapshot.mode === "upsert" || snapshot.mode === "fresh")
       return isInvented ? null : { table, keys: null };
-    if (reading.mode === "undecided") {
-      if (reading.isSpoiled) return isInvented ? null : { table, keys: null };
+    if (snapshot.mode === "undecided") {
+      if (snapshot.isSpoiled) return isInvented ? null : { table, keys: null };
       const first = isInvented ? shapeOf(change, this.#options) : change;
       if (first?.kind === "write") await this.#decide(first, state.id);
       return null;
@@ -145,12 +167,12 @@ export class Copies {
     if (isInvented) return null;
     const present = await this.#tables.find(table);
     const work = await this.#tables.find(this.#rebuilds.workName(change.table, present, state.slot));
-    if (work === null || (present === null && reading.mode === "merge")) {
+    if (work === null || (present === null && snapshot.mode === "merge")) {
       await this.#recover(change, state);
       return null;
     }
-    if (reading.mode === "rebuild") return { table: work, keys: null };
-    if (reading.obsolete.length > 0 && (await this.#dropReused(change, present as Table, reading))) return null;
+    if (snapshot.mode === "rebuild") return { table: work, keys: null };
+    if (snapshot.obsolete.length > 0 && (await this.#dropReused(change, present as Table, snapshot))) return null;
     return { table, keys: work };
   }
 
@@ -158,36 +180,30 @@ export class Copies {
   async misfit(
     destination: Destination,
     change: Change | null,
-    state: CopyState | null,
+    state: StoredCopy | null,
     { message }: Misfit,
   ): Promise<boolean> {
     const { mark } = destination;
-    const trouble = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
+    const text = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
     if (this.#unstored.has(destination.table)) {
-      this.#noteUnstored(destination, `${trouble}. ${UNTRACKED}`);
+      this.#noteUnstored(destination, `${text}. ${UNTRACKED}`);
       return true;
     }
     let isReplaced = false;
     // Different messages can alternate, so the first one stands.
-    if (state?.trouble?.startsWith("Records of") && state.reading?.isSpoiled !== false) return true;
-    const step = async (now: CopyState, save: SaveState): Promise<void> => {
-      // The record was judged by an outdated state, and is planned again.
-      if (now.revision !== (state?.revision ?? 0)) return;
-      // The reading of an empty table has not always shown its columns.
-      if (
-        change?.kind === "write" &&
-        now.reading === null &&
-        now.trouble === null &&
-        mark?.id === now.id &&
-        !now.isShared
-      )
-        isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot);
-      if (isReplaced) return save(now);
-      this.#context.log("warn", trouble);
-      await save({ ...now, trouble, reading: now.reading && { ...now.reading, isSpoiled: true } });
-    };
+    if (standingFault(state)?.code === "skipped") return true;
     try {
-      await this.#change(destination, step);
+      await this.#apply(destination, async (now, save) => {
+        // The record was judged by an outdated state, and is planned again.
+        if (now.revision !== (state?.revision ?? 0)) return null;
+        // The snapshot of an empty table has not always shown its columns.
+        const isComplete = now.snapshot === null && now.fault === null && !now.isShared;
+        if (change?.kind === "write" && isComplete && mark?.id === now.id)
+          isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot);
+        if (isReplaced) await save(now);
+        else this.#context.log("warn", text);
+        return isReplaced ? null : { type: "skipped", text };
+      });
     } catch (error) {
       // A policy or a view keeps the empty table from being replaced.
       if (change === null || !(error instanceof Misfit || this.#dialect.failureOf(error).isDependedOn)) throw error;
@@ -197,60 +213,49 @@ export class Copies {
   }
 
   /**
-   * Notes a row that the table cannot take, until a later change of it is written. False if the copy's state cannot be
-   * stored, so that the row would be forgotten.
+   * Notes rows of one copy that it cannot take in full, until later changes of them are written. False if the copy's
+   * state cannot be stored, so that the rows would be forgotten.
    */
-  async reject(destination: Destination, { message }: Error): Promise<boolean> {
-    const { table: copy, record } = destination;
-    const [key, known] = [keyDigest(record), this.#cache.get(copy)];
-    if (known?.rejected?.keys.includes(key) || (known?.trouble && known.reading?.isSpoiled !== false)) return true;
-    const { topic, partition, offset } = record.origin;
+  async reject(rows: readonly Destination[], message: string): Promise<boolean> {
+    const first = rows[0] as Destination;
+    const known = this.#cache.get(first.table) ?? null;
+    if (standingFault(known) || rows.every(({ record }) => known?.rejected?.keys.includes(keyDigest(record))))
+      return true;
+    const { topic, partition, offset } = first.record.origin;
     const reason = `${printable(message, [])}, at offset ${offset} of ${topic}-${partition}`;
-    this.#context.log("warn", `A row of ${shown(copy)} is skipped. ${reason}`);
-    const state = await this.#change(destination, async (now, save) => {
-      if (this.isSuperseded(destination, now)) return;
-      const keys = [...new Set(now.rejected?.keys).add(key)];
-      if (keys.length <= REJECTED_ROWS_MAX) return save({ ...now, rejected: { keys, reason } });
-      const trouble = `Records of ${shown(copy)} are skipped. ${reason}`;
-      await save({ ...now, rejected: undefined, trouble, reading: now.reading && { ...now.reading, isSpoiled: true } });
+    this.#context.log("warn", `A row of ${shown(first.table)} is skipped. ${reason}`);
+    const state = await this.#apply(first, async (now) => {
+      const keys = rows.flatMap(({ record, mark }) => (isSuperseded(now, record, mark) ? [] : keyDigest(record)));
+      return keys.length === 0 ? null : { type: "rejected", keys, reason };
     });
+    if (state === null) this.#noteUnstored(first, reason);
     return state !== null;
   }
 
   /** Call it when a whole later version of a rejected row, or its deletion, is committed. */
   async repaired(destination: Destination): Promise<void> {
-    const key = keyDigest(destination.record);
-    await this.#change(destination, async (now, save) => {
-      if (now.rejected === undefined) return;
-      const keys = now.rejected.keys.filter((each) => each !== key);
-      await save({ ...now, rejected: keys.length === 0 ? undefined : { ...now.rejected, keys } });
-    });
+    await this.#apply(destination, { type: "repaired", key: keyDigest(destination.record) });
   }
 
   /**
-   * Notes missed records in the state of the topic's copy. Otherwise the rest of a reading would pass for the whole
+   * Notes missed records in the state of the topic's copy. Otherwise the rest of a snapshot would pass for the whole
    * table, and remove the other rows. `record` is one of that topic. False if the copy is not known yet.
    */
   async missed({ topic, reason, atMs }: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
-    const step = async (now: CopyState, save: SaveState): Promise<void> => {
-      if (now.id > atMs) return;
-      // The end offsets may be those of a deleted topic. The next record brings new ones.
-      const spoiled = now.reading && { reading: { ...now.reading, isSpoiled: true }, end: null };
-      await save({ ...now, ...spoiled, trouble: reason, gapMs: atMs });
-    };
+    const event: CopyEvent = { type: "gap", text: reason, atMs };
     const destination = record && destinationOf(record, this.#options);
     if (destination) {
       if (!destination.isCaptured || this.checkName(destination) !== null) return true;
-      if ((await this.#change(destination, step)) === null) this.#noteUnstored(destination, reason);
+      if ((await this.#apply(destination, event)) === null) this.#noteUnstored(destination, reason);
       return true;
     }
     const fed = [...(await this.#states.readAll())].filter(([, state]) => state.topic === topic);
-    for (const [copy, state] of fed) await this.#transition(copy, state, step);
+    for (const [copy, state] of fed) await this.#transition(copy, state, event);
     return fed.length > 0;
   }
 
   /**
-   * The source table is gone, so its reading never ends. The copy stays, and the reading's late records are skipped.
+   * The source table is gone, so its snapshot never ends. The copy stays, and the snapshot's late records are skipped.
    */
   async abandon(record: SinkRecord, mark: ReadingMark): Promise<void> {
     const { topic } = record.origin;
@@ -262,31 +267,25 @@ export class Copies {
     const destination = { table, record, mark, isCaptured: true, feed: topic };
     if (this.checkName(destination) !== null) return void this.#unstored.delete(table);
     const end = { offsets: await readingEnds(this.#context, topic), timestamp: record.timestamp ?? null };
-    await this.#change(destination, async (now, save) => {
-      if (now.id >= mark.id || now.isShared || now.sourceTopic !== mark.topic) return;
-      const supersedes = now.id === 0 ? this.#options.deletes : now.supersedes;
-      await save({ ...now, id: mark.id, reading: null, supersedes, end, trouble: null, rejected: undefined });
-      await this.#rebuilds.dropWork(table);
-    });
+    await this.#apply(destination, { type: "sourceDropped", mark, end, deletes: this.#options.deletes });
   }
 
   /**
    * In the transaction, before its writes: whether the states that exist are still those of the plan. They then
    * stay so.
-   * After its writes: whether the other copies still have none. A reading that has written one of these rows has one.
+   * After its writes: whether the other copies still have none. A snapshot that has written one of these rows has one.
    */
-  async areCurrent(planned: ReadonlyMap<string, CopyState | null>, isBefore: boolean): Promise<boolean> {
+  async areCurrent(planned: ReadonlyMap<string, StoredCopy | null>, isBefore: boolean): Promise<boolean> {
     const copies = [...planned].filter(([, state]) => (state !== null) === isBefore).map(([copy]) => copy);
     const states = await this.#states.read(copies, this.#target.shareLock);
     return copies.every((copy) => states.get(copy)?.revision === planned.get(copy)?.revision);
   }
 
-  /** Publishes the readings that all tasks have written. Returns the copies that are not complete. */
+  /** Publishes the snapshots that all tasks have written. Returns the copies that are not complete. */
   async upkeep(): Promise<TableState[]> {
     const states = await this.#states.readAll();
     for (const [copy, state] of states) {
-      // A reading that lacks a rejected row would remove that row from the copy.
-      if (state.reading === null || state.end === null || state.rejected !== undefined) continue;
+      if (state.end === null || !awaitsTasks(state)) continue;
       // The task that publishes sees the progress of the others only in their committed offsets.
       this.#context.requestCommit();
       if (performance.now() < (this.#blocked.get(copy)?.retryAtMs ?? 0)) continue;
@@ -296,10 +295,10 @@ export class Copies {
       )
         states.set(copy, await this.#tryToEnd(copy, state));
     }
-    const reading = [...states].filter(([, state]) => state.reading !== null);
-    for (const copy of this.#blocked.keys()) if (!states.get(copy)?.reading) this.#blocked.delete(copy);
-    [this.isBusy, this.hasChanged] = [reading.some(([, { end, rejected }]) => end !== null && !rejected), false];
-    this.#context.setMetric("RebuildingTables", reading.length);
+    const open = [...states.values()].filter(({ snapshot }) => snapshot !== null);
+    for (const copy of this.#blocked.keys()) if (!states.get(copy)?.snapshot) this.#blocked.delete(copy);
+    [this.isBusy, this.hasChanged] = [open.some(awaitsTasks), false];
+    this.#context.setMetric("RebuildingTables", open.length);
     const stored = [...states].map(([copy, state]) => tableStateOf(copy, state, this.#blocked.get(copy)?.problem));
     return [...stored, ...this.#unstored.values()].filter((each) => each !== null);
   }
@@ -318,26 +317,17 @@ export class Copies {
     return topic === undefined || hasCommitted(this.#context, topic, await readingEnds(this.#context, topic));
   }
 
-  /** At a new reading: if the source says that the table's first feed is gone, this topic takes the table over. */
-  async #followRename(destination: Destination, state: CopyState | null): Promise<CopyState | null> {
+  /** At a new snapshot: if the source says that the table's first feed is gone, this topic takes the table over. */
+  async #followRename(destination: Destination, state: StoredCopy | null): Promise<StoredCopy | null> {
     const { table: copy, record } = destination;
     const formerTopic = headerText(record.headers, FORMER_TOPIC_HEADER);
     if (formerTopic === null || formerTopic === state?.formerTopic) return state;
     const table = await this.#tables.find(this.#tables.nameOf(copy));
     if (topicOfFeed(firstFeedOf(table)) !== formerTopic) return state;
-    return this.#change(destination, (now, save) => {
-      const isShared = now.isShared && now.trouble !== SIMILAR;
-      return save({
-        ...now,
-        formerTopic,
-        isShared,
-        topic: record.origin.topic,
-        sourceTopic: destination.mark?.topic ?? now.sourceTopic,
-      });
-    });
+    return this.#apply(destination, { type: "renamed", formerTopic, topics: topicsOf(destination) });
   }
 
-  async #hasOtherFeed({ table: copy, feed, mark, record }: Destination, state: CopyState | null): Promise<boolean> {
+  async #hasOtherFeed({ table: copy, feed, mark, record }: Destination, state: StoredCopy | null): Promise<boolean> {
     if (
       state !== null &&
       state.id > 0 &&
@@ -351,96 +341,80 @@ export class Copies {
     return differ(first, feed) && topicOfFeed(first) !== state?.formerTopic;
   }
 
-  #share(destination: Destination): Promise<CopyState | null> {
-    return this.#change(destination, async (now, save) => {
-      const [topic, first = topic] = [destination.record.origin.topic, topicOfFeed(this.#feeds.get(destination.table))];
-      const isAccident = first !== topic && foldedTopic(first) === foldedTopic(topic);
-      const trouble = isAccident ? SIMILAR : now.reading === null ? now.trouble : SHARED;
-      await save({ ...now, isShared: true, reading: null, supersedes: false, trouble });
-      await this.#rebuilds.dropWork(destination.table);
-    });
+  #share(destination: Destination): Promise<StoredCopy | null> {
+    const [topic, first = topic] = [destination.record.origin.topic, topicOfFeed(this.#feeds.get(destination.table))];
+    const isSimilar = first !== topic && foldedTopic(first) === foldedTopic(topic);
+    return this.#apply(destination, { type: "shared", isSimilar });
   }
 
-  async #note(destination: Destination, trouble: string): Promise<CopyState | null> {
-    const state = this.#cache.get(destination.table) ?? null;
-    return state?.trouble ? state : this.#change(destination, (now, save) => save({ ...now, trouble }));
+  /** Whether the sink has read records for this copy before. */
+  async #hadRecords({ table, record, feed }: Destination): Promise<boolean> {
+    if (this.#seen.get(table)) return true;
+    const { topic } = record.origin;
+    // One topic has the records of several tables, so its offsets say nothing about this one.
+    if (this.#options.tableFormat.includes("${source.") && !feed.endsWith(` ${topic}`)) return false;
+    const { length } = await this.#context.offsetRanges(topic);
+    return ((await this.#context.committedOffsets?.(topic, length)) ?? []).some((offset) => (offset ?? 0) > 0);
   }
 
-  #begin(destination: Destination, id: number): Promise<CopyState | null> {
-    const { table: copy, record, mark } = destination;
-    return this.#change(destination, async (now, save) => {
-      if (now.id >= id || now.isShared) return;
-      const table = await this.#target.describe(this.#tables.nameOf(copy));
-      const supersedes =
-        this.#options.deletes && isOnlyFeed(destination, table, this.#options.tableFormat, this.#context.rawConfig);
-      const isSpoiled = id <= (now.gapMs ?? 0);
-      const reading: CopyReading = { ...NEW_READING, isSpoiled, mode: supersedes ? "undecided" : "upsert" };
-      const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
-      await save({
-        ...now,
-        ...topics,
-        id,
-        reading,
-        supersedes,
-        end: null,
-        rejected: undefined,
-        slot: now.slot === 0 ? 1 : 0,
-      });
-      await this.#rebuilds.dropWork(copy);
-      this.#context.log("info", `Reading ${id} of ${shown(copy)} has begun`);
+  async #absenceOf(destination: Destination, id: number): Promise<TablePresence> {
+    if (!(await this.#hadRecords(destination))) return "new";
+    const others = [...(await this.#states.readAll()).values()];
+    return others.some((each) => each.id === id && each.topic === destination.record.origin.topic) ? "moved" : "gone";
+  }
+
+  #begin(destination: Destination, mark: ReadingMark): Promise<StoredCopy | null> {
+    const { deletes, tableFormat } = this.#options;
+    return this.#apply(destination, async (now) => {
+      if (newsIn(now, mark) !== "snapshot") return null;
+      const found = await this.#target.describe(this.#tables.nameOf(destination.table));
+      const supersedes = deletes && isOnlyFeed(destination, found, tableFormat, this.#context.rawConfig);
+      const table = found === null ? await this.#absenceOf(destination, mark.id) : "present";
+      this.#context.log("info", `Snapshot ${mark.id} of ${shown(destination.table)} has begun`);
+      return { type: "began", id: mark.id, topics: topicsOf(destination), supersedes, table };
     });
   }
 
   async #decide(change: Change, id: number): Promise<void> {
-    await this.#change(change, async (now, save) => {
-      if (now.id !== id || now.reading?.mode !== "undecided") return;
-      // A reading that stays undecided is that of an empty table, so its first row cannot just be a bad record.
+    await this.#apply(change, async (now) => {
+      if (now.id !== id || now.snapshot?.mode !== "undecided") return null;
+      // A snapshot that stays undecided is that of an empty table, so its first row cannot just be a bad record.
       const decision = await this.#rebuilds.decide(change, now).catch((error: Error) => {
         throw error instanceof DataError || this.#dialect.failureOf(error).isBadRecord
           ? new Misfit(error.message)
           : error;
       });
-      await save({ ...now, reading: { ...now.reading, ...decision } });
+      return { type: "decided", ...decision };
     });
   }
 
   /** The source has a new column with the name of one that it dropped, whose values must not stay. */
-  async #dropReused(change: Change, table: Table, { obsolete }: CopyReading): Promise<boolean> {
+  async #dropReused(change: Change, table: Table, { obsolete }: CopySnapshot): Promise<boolean> {
     const reused = change.fields
       .map(({ name }) => this.#target.columnOf(table, name)?.name ?? "")
       .filter((name) => obsolete.includes(name));
     if (reused.length === 0) return false;
-    await this.#change(change, async (now, save) => {
-      const names = now.reading?.obsolete.filter((name) => reused.includes(name)) ?? [];
-      if (now.reading === null || names.length === 0) return;
+    await this.#apply(change, async (now) => {
+      const names = now.snapshot?.obsolete.filter((name) => reused.includes(name)) ?? [];
+      if (names.length === 0) return null;
       await this.#rebuilds.dropColumns((await this.#target.describe(table)) ?? table, names);
-      await save({
-        ...now,
-        reading: { ...now.reading, obsolete: now.reading.obsolete.filter((name) => !names.includes(name)) },
-      });
+      return { type: "columnsDropped", names };
     });
     return true;
   }
 
-  /** A table of the reading is missing: another task has moved on or died while publishing, or the user dropped it. */
-  async #recover(destination: Destination, planned: CopyState): Promise<void> {
-    await this.#change(destination, async (now, save) => {
-      if (now.revision !== planned.revision || now.reading === null) return;
-      if (now.reading.isPublishing) return this.#end(destination.table, now, save);
-      const trouble = `A table for the reading of ${shown(destination.table)} was dropped`;
-      await save({ ...now, trouble, reading: { ...now.reading, mode: "fresh", isSpoiled: true } });
+  /** A table of the snapshot is missing: another task has moved on or died while publishing, or the user dropped it. */
+  async #recover(destination: Destination, planned: StoredCopy): Promise<void> {
+    await this.#apply(destination, async (now) => {
+      if (now.revision !== planned.revision || now.snapshot === null) return null;
+      return now.snapshot.isPublishing ? this.#written(destination.table, now, now.id) : { type: "workDropped" };
     });
   }
 
   /** A view or a long query can keep one table from being published, which must not stop the others. */
-  async #tryToEnd(copy: string, state: CopyState): Promise<CopyState> {
+  async #tryToEnd(copy: string, state: StoredCopy): Promise<StoredCopy> {
     try {
-      const ended = await this.#transition(copy, state, (now, save) =>
-        this.#target.impatiently(async () => {
-          if (now.id === state.id && now.reading !== null && !now.rejected) await this.#end(copy, now, save);
-        }),
-      );
-      return ended ?? state;
+      return (await this.#transition(copy, state, (now) => this.#written(copy, now, state.id))) ?? state;
     } catch (error) {
       if (!(error instanceof Misfit) && /^0?$/.test(this.#dialect.failureOf(error).code)) throw error;
       const problem = printable((error as Error).message, []);
@@ -449,29 +423,18 @@ export class Copies {
     }
   }
 
-  async #end(copy: string, state: CopyState, save: SaveState): Promise<void> {
-    const { mode, hasRows, isSpoiled } = state.reading as CopyReading;
-    const ended = {
-      ...state,
-      reading: null,
-      trouble: null,
-      ...(mode === "rebuild" && !isSpoiled && { formerTopic: undefined }),
+  async #written(copy: string, now: StoredCopy, id: number): Promise<CopyEvent> {
+    return {
+      type: "written",
+      id,
+      deletes: this.#options.deletes,
+      hasTables: await this.#rebuilds.hasTables(copy, now),
     };
-    if (isSpoiled) await save({ ...ended, trouble: state.trouble });
-    else if (!hasRows && mode !== "fresh")
-      await save({ ...ended, trouble: `The sink has missed a reading of ${shown(copy)}` });
-    else if (mode === "upsert" && this.#options.deletes) await save({ ...ended, trouble: `${shown(copy)} ${ROUTED}` });
-    else await this.#rebuilds.publish(copy, state, ended, save);
-    await this.#rebuilds.dropWork(copy);
-    this.#context.log("info", `Reading ${state.id} of ${shown(copy)} has ended`);
   }
 
-  async #change(
-    { table: copy, record, mark }: Destination,
-    step: (now: CopyState, save: SaveState) => Promise<void>,
-  ): Promise<CopyState | null> {
-    const topics = { topic: record.origin.topic, sourceTopic: mark?.topic ?? record.origin.topic };
-    const first = { id: 0, reading: null, supersedes: false, end: null, isShared: false, trouble: null, revision: 0 };
+  /** Null if the copy has no state afterwards, as when that cannot be stored. */
+  async #apply(destination: Destination, event: EventSource): Promise<StoredCopy | null> {
+    const copy = destination.table;
     try {
       await this.#states.prepare(copy);
     } catch (error) {
@@ -481,24 +444,28 @@ export class Copies {
       this.#tables.clear();
       return null;
     }
-    return this.#transition(copy, { ...topics, ...first, slot: 0 }, step);
+    return this.#transition(copy, { ...newCopy(topicsOf(destination)), revision: 0 }, event);
   }
 
-  /** Runs a step with the copy's present state, or `initial` if it has none, while no other task runs one. */
-  async #transition(
-    copy: string,
-    initial: CopyState,
-    step: (now: CopyState, save: SaveState) => Promise<void>,
-  ): Promise<CopyState | null> {
+  /** Applies an event to the copy's present state, or `initial` if it has none, while no other task does so. */
+  async #transition(copy: string, initial: StoredCopy, source: EventSource): Promise<StoredCopy | null> {
     const target = this.#target;
     try {
       const result = await target.exclusively(this.#tables.nameOf(copy), async () => {
         let state = (await this.#states.read([copy], "FOR UPDATE")).get(copy) ?? null;
-        await step(state ?? initial, async (next) => {
+        const now = state ?? initial;
+        const save: SaveState = async (next) => {
           const revised = { ...next, revision: (state?.revision ?? Date.now()) + 1 };
           await this.#states.write(copy, revised, state === null);
           state = revised;
-        });
+        };
+        const event = typeof source === "function" ? await source(now, save) : source;
+        if (event === null) return state;
+        const step = stepCopy(now, event);
+        const perform = (): Promise<void> => this.#rebuilds.perform(copy, now, step, save);
+        await (event.type === "written" ? target.impatiently(perform) : perform());
+        if (now.snapshot && !step.state.snapshot)
+          this.#context.log("info", `Snapshot ${now.id} of ${shown(copy)} has ended`);
         return state;
       });
       return this.#cache.set(copy, result);

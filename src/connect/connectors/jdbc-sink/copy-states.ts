@@ -1,64 +1,78 @@
 /**
  * What the tasks of a sink share about each copy. It is in a table beside the copies, which is created on first need.
  */
+
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import type { SinkRecord } from "../../api/records.ts";
 import type { TableState } from "../../api/table-state.ts";
+import {
+  type CopyFault,
+  type CopyState,
+  FAULTS,
+  SNAPSHOT_MODES,
+  snapshotReason,
+  standingFault,
+} from "../sink-support/copy-machine.ts";
 import { rereadCommand } from "../sink-support/readings.ts";
 import { rereadRemedy } from "../sink-support/table-states.ts";
 import { plainText } from "../sink-support/values.ts";
 import type { Target, TargetName } from "./dialect.ts";
 
-const readingSchema = v.object({
-  /**
-   * - `upsert`: the records are written as any others, and no row is removed.
-   * - `undecided`: no record has shown the table's columns yet.
-   * - `fresh`: there was no table, so there is nothing to remove.
-   * - `merge`: rows go to the table, and their keys to the work table. Rows of other keys are removed at the end.
-   * - `rebuild`: rows go to the work table, which replaces the table at the end.
-   */
-  mode: v.picklist(["upsert", "undecided", "fresh", "merge", "rebuild"]),
-  /** The sink's columns that the source no longer has. A merge drops them at its end. */
-  obsolete: v.array(v.string()),
-  /** A record of the phase `open` or `last` has arrived. */
-  hasRows: v.boolean(),
-  /** A record of the reading was skipped, so its result is not the whole table. */
-  isSpoiled: v.boolean(),
-  /** The work table may already have replaced the table. */
-  isPublishing: v.boolean(),
-});
-
-const stateSchema = v.object({
-  /** The topic that the sink reads, and the one that the source gave the table. */
+/** A `CopyState` under the names that it has had since 0.6: `reading` is its snapshot, `trouble` its fault's text. */
+const storedSchema = v.object({
   topic: v.string(),
   sourceTopic: v.string(),
-  /** Of the latest reading, or 0. */
   id: v.number(),
-  /** Null once that has ended. */
-  reading: v.nullable(readingSchema),
-  /** Records of earlier readings are superseded by it. */
+  reading: v.nullable(
+    v.object({
+      mode: v.picklist(SNAPSHOT_MODES),
+      obsolete: v.array(v.string()),
+      hasRows: v.boolean(),
+      isSpoiled: v.boolean(),
+      isPublishing: v.boolean(),
+      lacksEarlierRecords: v.optional(v.boolean()),
+    }),
+  ),
   supersedes: v.boolean(),
-  /** The high watermarks, and the record's timestamp, when its end was first seen. */
   end: v.nullable(v.object({ offsets: v.array(v.number()), timestamp: v.nullable(v.number()) })),
-  /** Which of two names the work table has. A new one never takes the name of one that tasks may still write. */
   slot: v.picklist([0, 1]),
-  /** Several topics or source tables feed the table, so no reading is of all its rows. */
   isShared: v.boolean(),
-  /** Why the copy may differ from its source. */
   trouble: v.nullable(v.string()),
-  /** The rows whose latest change the table could not take: a digest of each key, and why the last one failed. */
+  code: v.optional(v.picklist(Object.keys(FAULTS) as CopyFault["code"][])),
   rejected: v.optional(v.object({ keys: v.array(v.string()), reason: v.string() })),
-  /** When the sink last found records missing from the topic. A reading that began earlier may lack rows. */
   gapMs: v.optional(v.number()),
-  /** The topic that fed the table before its source table was renamed, such as from "Users" to users. */
   formerTopic: v.optional(v.string()),
-  /** Counts the changes, so that a task notices that its table was replaced. */
+  awaitsTable: v.optional(v.boolean()),
   revision: v.number(),
 });
 
-export type CopyReading = v.InferOutput<typeof readingSchema>;
-export type CopyState = v.InferOutput<typeof stateSchema>;
+export interface StoredCopy extends CopyState {
+  /** Counts the changes, so that a task notices that its table was replaced. */
+  readonly revision: number;
+}
+
+/** Releases 0.6 and 0.7 stored no code. Their texts began like this, or else were those of gaps. */
+const FORMER_TEXTS: readonly (readonly [start: string, code: CopyFault["code"]])[] = [
+  ["Records of", "skipped"],
+  ["several topics", "shared"],
+  ["two topics with similar names", "similar"],
+  ["The sink has missed a reading", "missedSnapshot"],
+  ["A table for the reading", "workDropped"],
+  ['"', "routed"],
+];
+
+export function decodeCopy(json: string): StoredCopy {
+  const { reading, trouble: text, code, ...rest } = v.parse(storedSchema, JSON.parse(json));
+  const formerCode = FORMER_TEXTS.find(([start]) => text?.startsWith(start))?.[1] ?? "gap";
+  return { ...rest, snapshot: reading, fault: text === null ? null : { code: code ?? formerCode, text } };
+}
+
+/** Only ASCII, whatever the database's character set is. */
+export function encodeCopy({ snapshot, fault, ...rest }: StoredCopy): string {
+  const json = JSON.stringify({ ...rest, reading: snapshot, trouble: fault?.text ?? null, code: fault?.code });
+  return json.replace(/[^ -~]/g, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
 
 const digest = (...parts: string[]): string => createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 16);
 
@@ -69,7 +83,8 @@ const SKIPPED_REMEDY = "Repair those rows in the source. If you change the copy'
 
 /** For the task's status. Null if the copy is complete. `blocked` says why its new version cannot be published. */
 export function tableStateOf(table: string, state: CopyState, blocked: string | undefined): TableState | null {
-  const { trouble, rejected, reading, end, sourceTopic: topic, isShared } = state;
+  const { rejected, snapshot, sourceTopic: topic, isShared } = state;
+  const fault = standingFault(state);
   const incomplete = (reason: string, remedy: string): TableState => ({
     table,
     topic,
@@ -79,18 +94,16 @@ export function tableStateOf(table: string, state: CopyState, blocked: string | 
   });
   if (blocked !== undefined)
     return incomplete(`its new version cannot be published yet: ${blocked}`, "Remove the cause. The sink keeps trying");
-  if (trouble !== null && reading?.isSpoiled !== false)
+  if (fault !== null)
     return incomplete(
-      trouble,
+      fault.text,
       rereadRemedy(topic, isShared ? "Give each source table a copy of its own" : "Remove the cause if it remains"),
     );
   if (rejected !== undefined) {
     const reason = `the last change of ${rejected.keys.length} of its rows was skipped. ${rejected.reason}`;
     return incomplete(reason, `${SKIPPED_REMEDY}, run: ${rereadCommand(topic)}`);
   }
-  if (reading === null) return null;
-  const reason = end === null ? "the source has not ended its snapshot" : "not all tasks have written its snapshot";
-  return { table, topic, state: "snapshotting", reason, remedy: null };
+  return snapshot && { table, topic, state: "snapshotting", reason: snapshotReason(state), remedy: null };
 }
 
 /** A copy is identified by the table's name as its records give it. */
@@ -116,9 +129,9 @@ export class CopyStates {
   }
 
   /** `lock` follows the SELECT. A copy without a state is not in the result. */
-  async read(copies: readonly string[], lock = ""): Promise<Map<string, CopyState>> {
+  async read(copies: readonly string[], lock = ""): Promise<Map<string, StoredCopy>> {
     const target = this.#target;
-    const states = new Map<string, CopyState>();
+    const states = new Map<string, StoredCopy>();
     for (const [schema, own] of Map.groupBy(copies, (copy) => target.nameOf(copy).schema)) {
       if (!(await this.#exists(schema))) continue;
       const names = own.map((copy) => target.literal(copy));
@@ -128,7 +141,7 @@ export class CopyStates {
   }
 
   /** A connector of the same name may have copies in another schema, so only names are taken from the tables found. */
-  async readAll(): Promise<Map<string, CopyState>> {
+  async readAll(): Promise<Map<string, StoredCopy>> {
     const target = this.#target;
     const copies = new Set<string>();
     for (const schema of await target.schemasWith(this.#name))
@@ -148,13 +161,9 @@ export class CopyStates {
   }
 
   /** Call it inside `exclusively`. It waits for the writes that rely on the earlier state. */
-  async write(copy: string, state: CopyState, isNew: boolean): Promise<void> {
+  async write(copy: string, state: StoredCopy, isNew: boolean): Promise<void> {
     const target = this.#target;
-    // Only ASCII, whatever the database's character set is.
-    const json = JSON.stringify(state).replace(
-      /[^ -~]/g,
-      (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
-    );
+    const json = encodeCopy(state);
     const [table, name, text] = [this.#quoted(target.nameOf(copy).schema), target.literal(copy), target.literal(json)];
     await target.query(
       isNew
@@ -174,11 +183,11 @@ export class CopyStates {
     return this.#existing.has(quoted);
   }
 
-  async #select(into: Map<string, CopyState>, schema: string | null, rest: string): Promise<void> {
+  async #select(into: Map<string, StoredCopy>, schema: string | null, rest: string): Promise<void> {
     const table = this.#quoted(schema);
     for (const [copy, text] of await this.#target.query(`SELECT table_name, state FROM ${table} ${rest}`)) {
       try {
-        into.set(copy as string, v.parse(stateSchema, JSON.parse(text as string)));
+        into.set(copy as string, decodeCopy(text as string));
       } catch (cause) {
         throw new Error(`The row of ${JSON.stringify(copy)} in ${table} is corrupt, or of a later release: delete it`, {
           cause,

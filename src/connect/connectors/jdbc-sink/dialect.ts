@@ -3,7 +3,7 @@ import type { SinkTaskContext } from "../../api/connector.ts";
 import type { Schema, Value } from "../../api/schema.ts";
 import type { NamedValue } from "../sink-support/values.ts";
 import type { SinkOptions } from "./options.ts";
-import type { Group } from "./rows.ts";
+import type { Group, Row } from "./rows.ts";
 import type { ColumnType } from "./types.ts";
 
 /** The start of the comment on each table and column that the sink has created. */
@@ -77,7 +77,8 @@ export interface Target {
   replace(table: Table, next: Table, spare: TargetName): Promise<void>;
   /** A value, as `write` takes it. @throws DataError */
   format(schema: Schema | null, value: Value, type: ColumnType): string | null;
-  write(group: Group): Promise<void>;
+  /** Returns the rows that an upsert had to insert without their unchanged values. */
+  write(group: Group): Promise<readonly Row[]>;
   close(): Promise<void>;
 }
 

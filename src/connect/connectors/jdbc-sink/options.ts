@@ -1,6 +1,8 @@
 /** What the JDBC sink does, whichever of Debezium's and Confluent's settings said so. */
+
 import { ConfigError } from "../../api/errors.ts";
 import type { ConfigOf } from "../../api/settings.ts";
+import { compareSettings } from "../../settings/compare-settings.ts";
 import { type ConnectionOptions, SSL_MODES } from "../postgres/connection.ts";
 
 export interface Server {
@@ -63,6 +65,7 @@ export const commonSettings = {
     default: "__debezium_unavailable_value",
     doc: "The source's text for a TOAST value that did not change. Such a column keeps its value.",
   },
+  ...compareSettings,
 } as const;
 
 export const KEY_MODES = ["none", "kafka", "record_key", "record_value"] as const;

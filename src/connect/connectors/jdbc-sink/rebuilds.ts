@@ -2,8 +2,9 @@
  * The steps of a reading that change tables: its work table is created, and at the end the result is published. Each
  * runs inside `exclusively`, and can be repeated, because MySQL commits its statements one by one.
  */
-import type { Change } from "./changes.ts";
-import type { CopyReading, CopyState, CopyStates } from "./copy-states.ts";
+import { type CopySnapshot, type CopyState, type CopyStep, stepCopy } from "../sink-support/copy-machine.ts";
+import { type Change, Misfit } from "./changes.ts";
+import type { CopyStates } from "./copy-states.ts";
 import type { Column, Table, Target, TargetName } from "./dialect.ts";
 import { firstFeedOf, topicOfFeed } from "./feeds.ts";
 import { commentFor, hasType, type Tables } from "./tables.ts";
@@ -28,7 +29,7 @@ export class Rebuilds {
   }
 
   /** Chooses the mode from the reading's first row, and creates the work table. @throws Misfit */
-  async decide(change: Change, { slot, formerTopic }: CopyState): Promise<Pick<CopyReading, "mode" | "obsolete">> {
+  async decide(change: Change, { slot, formerTopic }: CopyState): Promise<Pick<CopySnapshot, "mode" | "obsolete">> {
     const [target, tables] = [this.#target, this.#tables];
     const table = await target.describe(tables.nameOf(change.table));
     if (table === null) return { mode: "fresh", obsolete: [] };
@@ -68,29 +69,39 @@ export class Rebuilds {
     return true;
   }
 
-  /** Makes the table equal to a complete reading, and stores `ended`. */
-  async publish(copy: string, state: CopyState, ended: CopyState, save: SaveState): Promise<void> {
+  /** Whether the tables exist that a merge or a rebuild has written. */
+  async hasTables(copy: string, { slot, snapshot }: CopyState): Promise<boolean> {
+    const table = await this.#target.describe(this.#tables.nameOf(copy));
+    return (table !== null || snapshot?.mode === "rebuild") && this.#target.exists(this.workName(copy, table, slot));
+  }
+
+  /** Performs the step's effect, and stores its state. */
+  async perform(copy: string, before: CopyState, { state, effect }: CopyStep, save: SaveState): Promise<void> {
+    if (effect === undefined) return state === before ? undefined : save(state);
     const target = this.#target;
-    const reading = state.reading as CopyReading;
     const table = await target.describe(this.#tables.nameOf(copy));
-    const work = await target.describe(this.workName(copy, table, state.slot));
-    if (reading.mode === "rebuild" && work !== null) {
-      await save({ ...state, reading: { ...reading, isPublishing: true } });
+    const workTable = async (): Promise<Table> => {
+      const work = await target.describe(this.workName(copy, table, before.slot));
+      if (work === null) throw new Misfit("Its work table was dropped");
+      return work;
+    };
+    if (effect === "replace") {
+      const work = await workTable();
+      await save(stepCopy(before, { type: "publishing" }).state);
       const name = target.quote({ schema: null, name: this.#tables.nameOf(copy).name });
-      if (table !== null) await target.replace(table, work, this.workName(copy, table, 1 - state.slot));
+      if (table !== null) await target.replace(table, work, this.workName(copy, table, 1 - before.slot));
       else await target.query(`ALTER TABLE ${work.quotedName} RENAME TO ${name}`);
-    } else if (table !== null && (reading.mode === "undecided" || (reading.mode === "merge" && work !== null))) {
-      await this.dropColumns(table, reading.obsolete);
+    }
+    if (table !== null && (effect === "prune" || effect === "empty")) {
+      const condition = effect === "prune" ? unseenIn(table, await workTable()) : "";
+      await this.dropColumns(table, before.snapshot?.obsolete ?? []);
       await target.transaction(async () => {
         // First, because it waits for the writes that are under way, and holds up later ones.
-        await save(ended);
-        await target.query(
-          `DELETE FROM ${table.quotedName}${work === null || reading.mode === "undecided" ? "" : unseenIn(table, work)}`,
-        );
+        await save(state);
+        await target.query(`DELETE FROM ${table.quotedName}${condition}`);
       });
-      return;
-    }
-    await save(ended);
+    } else await save(state);
+    await this.dropWork(copy);
   }
 
   async dropColumns(table: Table, names: readonly string[]): Promise<void> {

@@ -1,8 +1,10 @@
 /** The task of the JDBC sink: batches, the search for a bad record, and retries. */
+
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import { hasCaptureHeader } from "../../values/reading-header.ts";
 import { readingOf } from "../sink-support/readings.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
 import type { Dialect } from "./dialect.ts";
@@ -68,7 +70,7 @@ export class JdbcSinkTask implements SinkTask {
       for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
     } catch (error) {
       await this.stop();
-      const { isRetriable } = this.#dialect.failureOf(error);
+      const isRetriable = error instanceof RetriableError || this.#dialect.failureOf(error).isRetriable;
       if (!isRetriable || this.retries++ === maxRetries) throw error;
       const message = `Cannot write to ${this.#dialect.name}: ${(error as Error).message}`;
       this.context.setWarning(message);
@@ -84,6 +86,10 @@ export class JdbcSinkTask implements SinkTask {
     if (!followsKeys(this.options)) return;
     for (const partition of partitions) this.#gaps.add(partition, cause);
     this.#upkeepMs = -Infinity;
+  }
+
+  skippedChange(origin: RecordPosition): void {
+    this.missedRecords([origin], `errors.tolerance has skipped the record at offset ${origin.offset}`);
   }
 
   async flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
@@ -175,7 +181,10 @@ export class JdbcSinkTask implements SinkTask {
       const [record, rejection] = [records[0]!, error instanceof DataError ? error : new DataError(message)];
       if (failure.isBadRow && (await writer.skips(record, rejection, failure.isBadValue)))
         misfits = [{ record, error: rejection }];
-      else await this.context.reject(record, rejection);
+      else {
+        await this.context.reject(record, rejection);
+        if (hasCaptureHeader(record)) this.skippedChange(record.origin);
+      }
     }
     for (const { record, error } of misfits) {
       if (this.context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all")

@@ -1,14 +1,16 @@
 /** Writes records over one connection, each call in one transaction. */
+
 import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
+import { isSuperseded } from "../sink-support/copy-machine.ts";
 import { readingOf } from "../sink-support/readings.ts";
 import { BadValue, type Change, changeOf, type Destination, destinationOf, Misfit } from "./changes.ts";
 import { Copies } from "./copies.ts";
-import { type CopyState, keyDigest } from "./copy-states.ts";
+import { keyDigest, type StoredCopy } from "./copy-states.ts";
 import type { Dialect, Table, Target } from "./dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
-import { groupsOf, type Row, rowOf } from "./rows.ts";
+import { groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
 import { Tables } from "./tables.ts";
 
 /** A change event that its table cannot take. The copy's state notes that, and the other tables go on. */
@@ -22,12 +24,24 @@ interface Plan {
   readonly skipped: SkippedRecord[];
   /** By copy and key: the rejected rows whose last record in the batch repairs them. */
   readonly repairs: Map<string, Destination>;
+  /** The captured rows that lack an unchanged value, which only the copy can have. */
+  readonly partial: Map<Row, Destination>;
   /** The state of each copy, on which the plan relies. */
-  readonly states: Map<string, CopyState | null>;
+  readonly states: Map<string, StoredCopy | null>;
 }
 
 /** Rolls back a transaction whose plan is outdated. */
 class OutdatedPlan extends Error {}
+
+/** Rolls back a transaction that has inserted rows without a value, because their copies' states must say so first. */
+class UnsentValues extends Error {
+  readonly rows: readonly Destination[];
+
+  constructor(message: string, rows: readonly Destination[]) {
+    super(message);
+    this.rows = rows;
+  }
+}
 
 export class Writer {
   /** Null unless the sink upserts by the record's key. */
@@ -37,12 +51,14 @@ export class Writer {
   readonly #options: SinkOptions;
   readonly #signal: AbortSignal;
   readonly #placeholder: Placeholder;
+  readonly #warn: (message: string) => void;
 
   constructor(target: Target, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
     this.#target = target;
     this.#options = options;
     this.#signal = context.signal;
-    this.#tables = new Tables(target, dialect, options, (message) => context.log("warn", message));
+    this.#warn = (message) => context.log("warn", message);
+    this.#tables = new Tables(target, dialect, options, this.#warn);
     this.#placeholder = new Placeholder(options.placeholder);
     this.copies = followsKeys(options) ? new Copies(target, this.#tables, dialect, options, context) : null;
   }
@@ -55,18 +71,22 @@ export class Writer {
       if (mark?.phase === "dropped") await this.copies?.abandon(record, mark);
       else records.push(record);
     }
+    const noted = new Set<SinkRecord>();
     for (;;) {
       try {
         const { version } = this.#tables;
         const plan = await this.#plan(records);
         // Otherwise planning has changed a table or a state, which the earlier rows do not reflect.
         if (this.#tables.version === version) {
-          const skipped = await this.#execute(plan);
+          const skipped = await this.#execute(plan, noted);
           for (const destination of plan.repairs.values()) await this.copies?.repaired(destination);
           return skipped;
         }
       } catch (error) {
-        if (!(error instanceof OutdatedPlan)) throw error;
+        if (error instanceof UnsentValues) {
+          await this.copies?.reject(error.rows, error.message);
+          for (const { record } of error.rows) noted.add(record);
+        } else if (!(error instanceof OutdatedPlan)) throw error;
         this.clear();
       }
       this.#signal.throwIfAborted();
@@ -78,7 +98,7 @@ export class Writer {
     const destination = destinationOf(record, this.#options);
     if (this.copies === null || !destination?.isCaptured) return false;
     const kind = changeOf(destination, this.#options)?.kind;
-    if (kind !== "delete" || !isInvalidValue) return this.copies.reject(destination, error);
+    if (kind !== "delete" || !isInvalidValue) return this.copies.reject([destination], error.message);
     await this.copies.repaired(destination);
     return true;
   }
@@ -95,7 +115,7 @@ export class Writer {
 
   async #plan(records: readonly SinkRecord[]): Promise<Plan> {
     const [tables, copies] = [this.#tables, this.copies];
-    const plan: Plan = { rows: [], skipped: [], repairs: new Map(), states: new Map() };
+    const plan: Plan = { rows: [], skipped: [], repairs: new Map(), partial: new Map(), states: new Map() };
     for (const record of records) {
       const destination = destinationOf(record, this.#options);
       if (destination === null) continue;
@@ -106,7 +126,7 @@ export class Writer {
       }
       const state = copies && (await copies.track(destination));
       plan.states.set(destination.table, state);
-      if (copies?.isSuperseded(destination, state)) continue;
+      if (isSuperseded(state, record, destination.mark)) continue;
       const key = state?.rejected && keyDigest(record);
       const rejectedId = key && state?.rejected?.keys.includes(key) ? `${key} ${destination.table}` : null;
       let change: Change | null = null;
@@ -117,9 +137,17 @@ export class Writer {
           copies === null ? { table: tables.nameOf(change.table), keys: null } : await copies.route(change, state);
         if (route === null) continue;
         const check = (): Promise<void> => this.#check(new Map([[destination.table, state]]), state !== null);
-        const table = tables.cached(route.table, change) ?? (await tables.prepare(route.table, change, check));
+        let table = tables.cached(route.table, change) ?? null;
+        if (table === null) {
+          await copies?.checkTable(change, state);
+          table = await tables.prepare(route.table, change, check);
+        }
+        if (table !== null) await copies?.foundTable(change, state);
         const row = table && this.#rowOf(change, table);
         if (row !== null) plan.rows.push(row);
+        // During a snapshot, the source has yet to read such a row, and will then send all its values.
+        if (row?.unchanged.length && copies !== null && change.isCaptured && change.mark?.phase !== "open")
+          plan.partial.set(row, destination);
         // The skipped record may have had a large value that this one leaves out.
         if (rejectedId !== null && !row?.unchanged.length) plan.repairs.set(rejectedId, destination);
         if (route.keys !== null && change.kind === "write")
@@ -132,7 +160,7 @@ export class Writer {
           continue;
         }
         if (rejectedId !== null) plan.repairs.delete(rejectedId);
-        if (error instanceof BadValue && !(await copies.reject(destination, error))) throw error;
+        if (error instanceof BadValue && !(await copies.reject([destination], error.message))) throw error;
         if (error instanceof BadValue || (await copies.misfit(destination, change, state, error)))
           plan.skipped.push({ record, error });
       }
@@ -150,13 +178,27 @@ export class Writer {
   }
 
   /** @throws OutdatedPlan, and writes nothing, if a table or a state has changed */
-  async #execute({ rows, states, skipped }: Plan): Promise<readonly SkippedRecord[]> {
+  async #execute(
+    { rows, states, skipped, partial, repairs }: Plan,
+    noted: ReadonlySet<SinkRecord>,
+  ): Promise<readonly SkippedRecord[]> {
     const target = this.#target;
     if (rows.length === 0 && (this.copies === null || states.size === 0)) return skipped;
     const reduces = this.#options.reduces && this.#options.insertMode !== "insert";
     await target.transaction(async () => {
       await this.#check(states, true);
-      for (const group of groupsOf(rows, reduces)) await target.write(group);
+      const unsent: Row[] = [];
+      for (const group of groupsOf(rows, reduces)) unsent.push(...(await target.write(group)));
+      for (const own of Map.groupBy(unsent, ({ table }) => table).values()) {
+        const [message, lacking] = [unsentValueWarning(own[0] as Row), own.flatMap((row) => partial.get(row) ?? [])];
+        if (lacking.some(({ record }) => !noted.has(record))) throw new UnsentValues(message, lacking);
+        if (lacking.length === 0) this.#warn(message);
+        for (const { record, table } of lacking) {
+          // An earlier deletion in this batch does not repair the row.
+          const id = `${keyDigest(record)} ${table}`;
+          if ((repairs.get(id)?.record.origin.offset ?? Infinity) < record.origin.offset) repairs.delete(id);
+        }
+      }
       await this.#check(states, false);
       if (!(await target.areCurrent([...new Set(rows.map(({ table }) => table))]))) throw new OutdatedPlan();
     });

@@ -97,6 +97,9 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
         await connection.query("ROLLBACK");
       }
     },
+    async count({ description: { schema, name } }) {
+      return Number((await connection.query(`SELECT COUNT(*) FROM ${quoteTable(schema, name)}`))[0]?.[0]);
+    },
     positionAt(offset) {
       const { file, pos } = parseOffset(offset);
       return { ...OUTSIDE_TRANSACTION, file, pos, offset, timeMicros: Date.now() * 1000, snapshot: "incremental" };

@@ -18,6 +18,37 @@ const READING_LOCK_MS = 1_000;
 
 export const isReadOnly = (error: unknown): boolean => sqlState(error) === READ_ONLY_TRANSACTION;
 
+/** The columns whose type, or the base type of whose domain, is sorted by operators of another schema. */
+const operatorSchemasSql = (oid: number): string => `
+  WITH RECURSIVE types (name, type) AS (
+    SELECT attname, atttypid FROM pg_catalog.pg_attribute WHERE attrelid = ${oid} AND attnum > 0
+    UNION ALL SELECT name, typbasetype FROM types JOIN pg_catalog.pg_type t ON t.oid = type AND typtype = 'd')
+  SELECT name, nspname FROM types JOIN pg_catalog.pg_opclass c ON opcintype = type AND opcdefault
+    JOIN pg_catalog.pg_am m ON m.oid = opcmethod AND amname = 'btree'
+    JOIN pg_catalog.pg_namespace n ON n.oid = opcnamespace AND nspname <> 'pg_catalog'`;
+
+/**
+ * Compares the key as ORDER BY does. That takes the type's own order, whereas a plain `>` is looked up in the search
+ * path, and compares a citext as text if the extension is not there.
+ */
+async function keyRange(
+  query: Query,
+  { oid }: CapturedTable,
+  key: readonly string[],
+  operator: string,
+  values: readonly string[],
+): Promise<string> {
+  const schemas = new Map((await query(operatorSchemasSql(oid))).map(([name, schema]) => [name, schema]));
+  const [names, literals] = [key.map(quoteIdentifier), values.map(quoteLiteral)];
+  if (!key.some((name) => schemas.has(name))) return `(${names.join(", ")}) ${operator} (${literals.join(", ")})`;
+  const compare = (at: number, sign: string): string =>
+    `${names[at]} OPERATOR(${quoteIdentifier(schemas.get(key[at]) ?? "pg_catalog")}.${sign}) ${literals[at]}`;
+  if (operator === "=") return key.map((_, at) => compare(at, "=")).join(" AND ");
+  const after = (at: number): string =>
+    at === key.length - 1 ? compare(at, ">") : `${compare(at, ">=")} AND (${compare(at, ">")} OR ${after(at + 1)})`;
+  return after(0);
+}
+
 export function chunkSource(
   database: Database,
   config: Config,
@@ -64,8 +95,9 @@ export function chunkSource(
       );
       const key = table.description.keyColumns.map(quoteIdentifier).join(", ");
       const [operator, values] = only === undefined ? [">", after] : ["=", only];
-      const range = values === null ? "true" : `(${key}) ${operator} (${values.map(quoteLiteral).join(", ")})`;
       const captured = described.get(table) as CapturedTable;
+      const range =
+        values === null ? "true" : await keyRange(query, captured, table.description.keyColumns, operator, values);
       const sql = `SELECT ${columns.join(", ")} ${fromClause(captured)} WHERE ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
       // A reading goes on, because sinks wait for its end. The table's state says that it is not published.
       if (!isReading && !captured.isPublished)
@@ -74,6 +106,10 @@ export function chunkSource(
       const rows = await database.select(sql, READING_LOCK_MS);
       // A migration between the description and the query also fails this check.
       return (await isCurrent(captured)) ? rows : null;
+    },
+    async count(table) {
+      const sql = `SELECT pg_catalog.count(*) ${fromClause(described.get(table) as CapturedTable)}`;
+      return Number((await database.select(sql, READING_LOCK_MS))[0]?.[0]);
     },
     async signal(id, type) {
       const [schema = "", name = ""] = config["signal.data.collection"].split(".");

@@ -4,7 +4,7 @@
  */
 
 import type { SourceMap } from "../../api/records.ts";
-import { deflated, inflated } from "../change-capture/reading-state.ts";
+import { deflated, inflated } from "../../values/packed-json.ts";
 import { idOf, type TableFilter, type TableName } from "../change-capture/table-filter.ts";
 import type { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";

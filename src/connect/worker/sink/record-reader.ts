@@ -1,7 +1,9 @@
 /** Converts and transforms the records that a sink has fetched, and handles those that it rejects. */
+
 import type { RecordHeader } from "../../../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import type { Header, RecordPosition, SinkRecord } from "../../api/records.ts";
+import { hasCaptureHeader } from "../../values/reading-header.ts";
 import type { RecordErrors, Step } from "../record-errors.ts";
 import type { Steps } from "../steps.ts";
 import { type DeadLetters, placeOf } from "./dead-letters.ts";
@@ -29,6 +31,8 @@ class Origin implements RecordPosition {
 }
 
 export class RecordReader {
+  /** Called for a change event that a converter or a transform has failed on, and that was skipped. */
+  onSkippedChange: (origin: RecordPosition) => void = () => {};
   readonly #steps: Steps;
   readonly #errors: RecordErrors;
   readonly #deadLetters: DeadLetters | null;
@@ -73,7 +77,10 @@ export class RecordReader {
         if (record !== null) records.push(record);
       } catch (error) {
         if (await this.#errors.retries(fetched, step, error)) i--;
-        else await this.#skip(fetched, fetched, step, error);
+        else {
+          await this.#skip(fetched, fetched, step, error);
+          if (hasCaptureHeader(fetched)) this.onSkippedChange({ topic, partition, offset });
+        }
       }
     }
     return records;

@@ -3,6 +3,7 @@
  *
  * A rebalance is a job that the loop runs between two calls of the task, so the task is never called twice at once.
  */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf } from "../../../../base/message-of.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
@@ -10,6 +11,8 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { TableComparison } from "../../api/table-state.ts";
+import { COMPARE_SOURCE } from "../../settings/compare-settings.ts";
 import { abandonsReading } from "../../values/reading-header.ts";
 import type { SinkPlan } from "../config/connector-config.ts";
 import { RecordErrors } from "../record-errors.ts";
@@ -26,6 +29,13 @@ const IDLE_PUT_MS = 1_000;
 const COMMIT_INTERVAL_MS_MIN = 10;
 const LAG_INTERVAL_MS = 2_000;
 const READING = "Reading from Kafka";
+const UNCOMPARED_COPIES_MAX = 1_000;
+const UNCOMPARED = {
+  result: "never",
+  compared_at: null,
+  equal_at: null,
+  detail: `${COMPARE_SOURCE} is not set`,
+} as const;
 
 export class SinkLoop implements TaskLoop {
   readonly #run: TaskRun;
@@ -33,6 +43,7 @@ export class SinkLoop implements TaskLoop {
   readonly #worker: WorkerConfig;
   readonly #errors: RecordErrors;
   readonly #jobs: (() => Promise<void>)[] = [];
+  readonly #compare: (context: SinkTaskContext) => void;
   #consumer!: SinkConsumer;
   #reader!: RecordReader;
   #deadLetters: DeadLetters | null = null;
@@ -46,7 +57,8 @@ export class SinkLoop implements TaskLoop {
   #failedFlushes = 0;
   #wasPaused = false;
 
-  constructor(run: TaskRun, plan: SinkPlan, worker: WorkerConfig) {
+  constructor(run: TaskRun, plan: SinkPlan, worker: WorkerConfig, compare: (context: SinkTaskContext) => void) {
+    this.#compare = compare;
     this.#run = run;
     this.#plan = plan;
     this.#worker = worker;
@@ -79,6 +91,7 @@ export class SinkLoop implements TaskLoop {
     const [run, plan] = [this.#run, this.#plan];
     this.#deadLetters = await DeadLetters.open(run, plan);
     this.#reader = new RecordReader(stepsOf(plan), this.#errors, this.#deadLetters);
+    this.#reader.onSkippedChange = (origin) => this.#task?.skippedChange?.(origin);
     const listener = {
       keepsSession: true,
       assigned: (added: readonly TopicPartition[]) => this.#enqueue(() => this.#open(added)),
@@ -91,8 +104,14 @@ export class SinkLoop implements TaskLoop {
     this.#consumer = new SinkConsumer(client, plan.topics, listener, run.warn);
     run.onChange = () => this.#consumer.wake();
     if (run.isStopping) throw new Stopped();
+    const isCompared = Boolean(plan.config[COMPARE_SOURCE]);
+    const copies = new Map<string, TableComparison>();
     const context: SinkTaskContext = {
       ...run.context(plan.raw),
+      noteCopy: (table) => {
+        if (isCompared || copies.has(table) || copies.size >= UNCOMPARED_COPIES_MAX) return;
+        run.setComparisons([...copies.set(table, { table, ...UNCOMPARED }).values()], [], null);
+      },
       topicId: (topic) => this.#consumer.topicIdOf(topic),
       offsetRanges: (topic) => offsetRangesOf(client, topic),
       committedOffsets: (topic, count) => this.#consumer.committedOffsets(topic, count),
@@ -115,6 +134,7 @@ export class SinkLoop implements TaskLoop {
         }),
     };
     this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
+    if (isCompared && run.id.task === 0) this.#compare(context);
   }
 
   async #step(): Promise<void> {

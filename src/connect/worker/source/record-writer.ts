@@ -1,4 +1,5 @@
 /** Transforms and converts a source's records, and hands them to the producer. */
+
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { RecordHeader } from "../../../../protocol/records/builder.ts";
 import type { Client } from "../../../client/client.ts";
@@ -13,6 +14,7 @@ import type { BadRecord, RecordErrors, Step } from "../record-errors.ts";
 import { type Steps, stepsOf } from "../steps.ts";
 import type { TaskRun } from "../task-run.ts";
 import { ensureTopic } from "../topics.ts";
+import type { Deliveries } from "./deliveries.ts";
 import type { PendingPoll } from "./pending-offsets.ts";
 
 const PRODUCE: Step = { stage: "KAFKA_PRODUCE", className: "org.apache.kafka.clients.producer.KafkaProducer" };
@@ -24,9 +26,11 @@ export class RecordWriter {
   readonly #producer: Producer;
   readonly #errors: RecordErrors;
   readonly #steps: Steps;
+  readonly #deliveries: Deliveries | null;
   #admin: Client | null = null;
 
-  constructor(run: TaskRun, plan: SourcePlan, producer: Producer, errors: RecordErrors) {
+  constructor(run: TaskRun, plan: SourcePlan, producer: Producer, errors: RecordErrors, deliveries: Deliveries | null) {
+    this.#deliveries = deliveries;
     this.#run = run;
     this.#plan = plan;
     this.#producer = producer;
@@ -38,11 +42,13 @@ export class RecordWriter {
   async write(records: readonly SourceRecord[], poll: PendingPoll): Promise<void> {
     const producer = this.#producer;
     const { key: keyStep, value: valueStep, header: headerStep, transforms } = this.#steps;
-    const delivered = this.#callbackOf(poll);
+    const callbacks = new Map<string, DeliveryCallback>();
+    const callbackOf = (sourceTopic: string): DeliveryCallback => this.#callbackOf(poll, sourceTopic);
     const topics = new Set<string>();
     const nowMs = Date.now();
     for (let i = 0; i < records.length; i++) {
       let record: SourceRecord | null = records[i] as SourceRecord;
+      const sourceTopic = record.topic;
       if (record.awaitsEarlier) {
         await producer.flush();
         if (this.#run.failure !== null) return;
@@ -72,7 +78,10 @@ export class RecordWriter {
         if (value instanceof Promise) value = await value;
       } catch (error) {
         if (await this.#errors.retries(records[i], step, error)) i--;
-        else await this.#errors.skip(badRecord(records[i] as SourceRecord, step, error));
+        else {
+          await this.#errors.skip(badRecord(records[i] as SourceRecord, step, error));
+          this.#deliveries?.skipped(sourceTopic, `${step.className} failed on it`);
+        }
         continue;
       }
       const { topic } = record;
@@ -82,6 +91,8 @@ export class RecordWriter {
       poll.outstanding++;
       const timestamp = record.timestamp ?? -1;
       const encoded = { timestamp: timestamp < 0 ? nowMs : timestamp, key, value, headers };
+      const delivered = callbacks.getOrInsertComputed(sourceTopic, callbackOf);
+      if (key !== null) this.#deliveries?.sending(sourceTopic, topic, producer.partitionCount(topic));
       if (!producer.send(topic, encoded, delivered, partition)) await producer.waitForSpace();
       if (this.#run.failure !== null) return;
     }
@@ -90,11 +101,12 @@ export class RecordWriter {
   }
 
   /** A failed record stays outstanding, so no later offset is stored. */
-  #callbackOf(poll: PendingPoll): DeliveryCallback {
+  #callbackOf(poll: PendingPoll, sourceTopic: string): DeliveryCallback {
     return (error) => {
       if (error === null) poll.outstanding--;
       else if (this.#isTolerated(error)) {
         poll.outstanding--;
+        this.#deliveries?.skipped(sourceTopic, "it was too large");
         const place = "a record that was too large";
         this.#errors.skip({ step: PRODUCE, error, place, details: () => "not kept" }).catch(this.#run.fail);
       } else this.#run.fail(new Error(`Cannot write a record to Kafka: ${error.message}`, { cause: error }));

@@ -4,6 +4,7 @@
  * At least once, polling goes on while records are in flight, and offsets are stored beside it. Exactly once, records
  * and offsets are written in one transaction.
  */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { SourceOffset, SourceTask, SourceTaskContext } from "../../api/connector.ts";
@@ -17,6 +18,7 @@ import type { TaskLoop } from "../running-task.ts";
 import type { WorkerConfig } from "../settings.ts";
 import { Stopped, type TaskRun } from "../task-run.ts";
 import type { TaskStart } from "../types.ts";
+import { Deliveries } from "./deliveries.ts";
 import { PendingOffsets, type PendingPoll } from "./pending-offsets.ts";
 import { RecordWriter } from "./record-writer.ts";
 
@@ -46,6 +48,7 @@ export class SourceLoop implements TaskLoop {
   readonly #run: TaskRun;
   readonly #errors: RecordErrors;
   readonly #pending = new PendingOffsets();
+  readonly #deliveries = new Deliveries();
   /** Stored, and not yet accepted by the task's `commit`. By `partitionId`. */
   readonly #stored = new Map<string, SourceOffset>();
   #task: SourceTask | null = null;
@@ -68,10 +71,17 @@ export class SourceLoop implements TaskLoop {
     if (run.isStopping) return;
     const context: SourceTaskContext = {
       ...run.context(plan.raw),
-      offset: async (partition) => store.table.get(run.id.connector, partition),
+      offset: async (partition) => this.#deliveries.restore(store.table.get(run.id.connector, partition)),
+      deliveryFaults: (afterId) => this.#deliveries.faultsAfter(afterId),
     };
     this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
-    const writer = new RecordWriter(run, plan, producer, this.#errors);
+    const writer = new RecordWriter(
+      run,
+      plan,
+      producer,
+      this.#errors,
+      this.#task.followsDeliveries ? this.#deliveries : null,
+    );
     if (plan.transactionMs === null) await this.#runAtLeastOnce(producer, writer);
     else await this.#runExactlyOnce(producer, writer, plan.transactionMs);
   }
@@ -131,7 +141,10 @@ export class SourceLoop implements TaskLoop {
     else if (oldest !== this.#awaited) run.stalls.beginWait(WRITING);
     this.#awaited = oldest;
     if (offsets.length > 0)
-      await run.watch("Storing the offsets", store.write(store.table.encode(run.id.connector, offsets)));
+      await run.watch(
+        "Storing the offsets",
+        store.write(store.table.encode(run.id.connector, this.#deliveries.addTo(offsets))),
+      );
     await this.#notifyTask(offsets);
   }
 
@@ -162,7 +175,7 @@ export class SourceLoop implements TaskLoop {
       await sendOffsets(
         producer,
         worker["offset.storage.topic"] as string,
-        store.table.encode(run.id.connector, offsets),
+        store.table.encode(run.id.connector, this.#deliveries.addTo(offsets)),
       );
       await producer.transaction.end(true);
     }

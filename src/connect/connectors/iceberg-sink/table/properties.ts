@@ -15,6 +15,8 @@ export const COPY_OF = "odradek.copy-of";
 export const ONLY_CONNECTOR = "odradek.only-connector";
 /** `ID TOPIC` of the latest reading that could not replace the table, and so may have left outdated rows in it. */
 export const NOT_REBUILT = "odradek.not-rebuilt";
+/** `ID TOPIC`: `errors.tolerance` has skipped a change event, which only a snapshot with a greater id makes up for. */
+export const SKIPPED = "odradek.skipped";
 /** The sequence number of the last snapshot that changed a column's type. */
 export const RETYPED_AT = "odradek.retyped-at-sequence";
 

@@ -6,6 +6,7 @@
  * the ordinary one, which keeps listing the old files, and a hidden one, which only the sink's state names. The new
  * schema is in that state too. So claims, offsets and rollbacks cover both versions with one commit.
  */
+import { type CopyState, NEW_SNAPSHOT, newCopy, type SnapshotEnd } from "../../sink-support/copy-machine.ts";
 import type { Properties, TableMetadata } from "../format/metadata.ts";
 import { lastIdOf, type TableSchema } from "../format/types.ts";
 
@@ -14,13 +15,6 @@ export const REBUILD = "odradek.rebuild.state";
 export const HIDDEN_LIST = "odradek.rebuild.files";
 /** Stands for no hidden files. The state cannot lose an entry, because the table's properties would keep it. */
 export const NO_HIDDEN_LIST = "none";
-
-export interface ReadingEnd {
-  /** The high watermark of each partition, taken after the source had finished. All its rows are below them. */
-  readonly offsets: readonly number[];
-  /** Of the record that showed that the source had finished. Null if it had none. */
-  readonly timestamp: number | null;
-}
 
 export interface RebuildState {
   /** The topic that the sink consumes. Ids of different topics cannot be compared. */
@@ -33,11 +27,28 @@ export interface RebuildState {
   /** False while only deletions without a schema were seen. They show the new key, but not the other columns. */
   readonly knowsColumns: boolean;
   /** Null until a task has seen that the source has finished. */
-  readonly end: ReadingEnd | null;
+  readonly end: SnapshotEnd | null;
   /** The schema of the new version. Null once that version is published. */
   readonly hiddenSchema: TableSchema | null;
   /** The source table was dropped during its reading, so there is no new version. */
   readonly isAbandoned?: boolean;
+}
+
+/** The state for `stepCopy`. Its snapshot never ends, because a rollback can take the publication back. */
+export function copyStateOf({ topic, sourceTopic, readingId: id, hasSeenReading, end }: RebuildState): CopyState {
+  const snapshot = { ...NEW_SNAPSHOT, mode: "rebuild", hasRows: hasSeenReading } as const;
+  return { ...newCopy({ topic, sourceTopic }), id, snapshot, supersedes: true, end };
+}
+
+/** What a table stores of a result of `stepCopy`. */
+export function storedPartOf({
+  topic,
+  sourceTopic,
+  id,
+  snapshot,
+  end,
+}: CopyState): Omit<RebuildState, "knowsColumns" | "hiddenSchema"> {
+  return { topic, sourceTopic, readingId: id, hasSeenReading: snapshot?.hasRows ?? true, end };
 }
 
 export const rebuildIn = (state: Properties): RebuildState | null => JSON.parse(state[REBUILD] ?? "null");

@@ -1,15 +1,24 @@
 /**
- * Builds a table again when its source reads the source table again, as after a migration. ADR 59 has the contract with
- * the source, and `rebuild-state.ts` says where the new version is kept. A rebuild has three steps, each one commit by
- * whichever task gets there first:
+ * The driver of `copy-machine.ts` for Iceberg: it builds a table again from a new snapshot, as after a migration.
+ * `rebuild-state.ts` says where the new version is kept. A rebuild has three steps, each one commit by whichever task
+ * gets there first:
  *
  * 1. At the first record of a later reading, a task starts an empty, hidden version. From then on all tasks write to
  *    that version, and skip the records from before the reading, whose effect the reading includes.
  * 2. At the first record that shows that the source has finished, a task stores the topic's end offsets.
  * 3. When the table's offsets have reached those in every partition, a task publishes the hidden version.
  */
+
 import type { SinkRecord } from "../../../api/records.ts";
 import type { TableState } from "../../../api/table-state.ts";
+import {
+  type CopyState,
+  isSuperseded,
+  newCopy,
+  newsIn,
+  snapshotReason,
+  stepCopy,
+} from "../../sink-support/copy-machine.ts";
 import type { ReadingMark } from "../../sink-support/readings.ts";
 import { rereadRemedy } from "../../sink-support/table-states.ts";
 import { nameOf } from "../catalog/files.ts";
@@ -21,8 +30,15 @@ import type { TableOptions } from "../settings.ts";
 import { ORPHAN_AGE_MS } from "../table/cleaner.ts";
 import { emptiedKeyLog } from "../table/key-log-files.ts";
 import { type Progress, progressIn } from "../table/progress.ts";
-import { NOT_REBUILT } from "../table/properties.ts";
-import { HIDDEN_LIST, NO_HIDDEN_LIST, REBUILD, type RebuildState } from "../table/rebuild-state.ts";
+import { NOT_REBUILT, SKIPPED } from "../table/properties.ts";
+import {
+  copyStateOf,
+  HIDDEN_LIST,
+  NO_HIDDEN_LIST,
+  REBUILD,
+  type RebuildState,
+  storedPartOf,
+} from "../table/rebuild-state.ts";
 import { nextSnapshot, withoutHiddenVersion } from "../table/snapshots.ts";
 import type { Attempt, Table } from "../table/table.ts";
 import { newSchemaFor } from "./new-table.ts";
@@ -57,12 +73,16 @@ export type GroupOffsets = (topic: string, partitions: number) => Promise<readon
 
 const showsColumns = ({ kind, schema }: Change): boolean => kind !== "delete" || schema !== null;
 
+const cappedAt = ({ readingId }: RebuildState, mark: ReadingMark): ReadingMark =>
+  mark.id > readingId ? { ...mark, id: readingId } : mark;
+
 export class Rebuilder {
   readonly #table: Table;
   readonly #options: TableOptions;
   readonly #owner: RebuildOwner;
   /** The old files of the hidden version that were found to exist. */
   readonly #foundFiles = new Set<string>();
+  readonly #copyStates = new WeakMap<RebuildState, CopyState>();
   /** Why the hidden version of this reading will never be published. */
   #failure: { readonly readingId: number; readonly reason: string } | null = null;
 
@@ -85,13 +105,22 @@ export class Rebuilder {
       const remedy = step === null ? acceptance : `${acceptance}. ${rereadRemedy(topic, step && `Or ${step}`)}`;
       return { table, topic, state: "incomplete", reason, remedy };
     }
+    const skipped = this.#skipped;
+    if (skipped.id >= readingId) {
+      const remedy = `To accept that, remove the table property ${SKIPPED}. ${rereadRemedy(skipped.topic, "Or remove the cause")}`;
+      return {
+        table,
+        topic: skipped.topic,
+        state: "incomplete",
+        reason: "errors.tolerance has skipped records",
+        remedy,
+      };
+    }
     if (rebuild === null || (!isHidden && rebuild.end !== null)) return null;
     const topic = rebuild.sourceTopic;
     if (this.#failure?.readingId === readingId)
       return { table, topic, state: "incomplete", reason: this.#failure.reason, remedy: rereadRemedy(topic) };
-    const reason =
-      rebuild.end === null ? "the source has not ended its snapshot" : "not all tasks have written its snapshot";
-    return { table, topic, state: "snapshotting", reason, remedy: null };
+    return { table, topic, state: "snapshotting", reason: snapshotReason(rebuild), remedy: null };
   }
 
   /** Whether only the other partitions keep the hidden version from being published. */
@@ -101,15 +130,15 @@ export class Rebuilder {
   }
 
   /** The hot path. Whether the record is from before the reading that the table is built from. */
-  isOutdated({ origin, timestamp = null }: SinkRecord, mark: ReadingMark | null): boolean {
-    const { rebuild } = this.#table;
-    if (rebuild === null || (mark?.id ?? 0) >= rebuild.readingId || origin.topic !== rebuild.topic) return false;
-    if (!this.#options.upserts) return false;
-    if (rebuild.end === null) return true;
-    // A source whose offsets were reset sends no id again. Its records are younger than the reading's last one, but are
-    // below the end offsets if the sink was behind when it stored them.
-    const isYounger = timestamp !== null && timestamp > (rebuild.end.timestamp ?? Infinity);
-    return origin.offset < (rebuild.end.offsets[origin.partition] ?? 0) && !isYounger;
+  isOutdated(record: SinkRecord, mark: ReadingMark | null): boolean {
+    return this.#options.upserts && isSuperseded(this.#copyOf(record.origin.topic), record, mark);
+  }
+
+  /** Stores that a change event of the snapshot `id`, or from after it, was skipped. */
+  async noteSkipped(id: number, sourceTopic: string): Promise<void> {
+    const isNews = (): boolean => id > this.#skipped.id && id >= this.#table.readingId;
+    const update: Update = { action: "set-properties", updates: { [SKIPPED]: `${id} ${sourceTopic}` } };
+    if (isNews()) await this.#table.commit(async () => (isNews() ? { updates: [update] } : null));
   }
 
   /** The hot path. Whether `follow` must be called before the record is written. */
@@ -154,12 +183,12 @@ export class Rebuilder {
     let isAbandoned = false;
     await table.commit(async () => {
       const state = await this.#owner.readState();
-      isAbandoned = mark.id > table.readingId && this.#owner.obstacleTo(origin.topic) === null;
+      const before = { ...newCopy({ topic: origin.topic, sourceTopic: mark.topic }), id: table.readingId };
+      const step = stepCopy(before, { type: "sourceDropped", mark, end: { offsets, timestamp }, deletes: true });
+      isAbandoned = step.effect === "discard" && this.#owner.obstacleTo(origin.topic) === null;
       if (!isAbandoned) return null;
-      const reading = { topic: origin.topic, sourceTopic: mark.topic, readingId: mark.id, end: { offsets, timestamp } };
       const rebuild: RebuildState = {
-        ...reading,
-        hasSeenReading: true,
+        ...storedPartOf(step.state),
         knowsColumns: true,
         hiddenSchema: null,
         isAbandoned,
@@ -200,20 +229,30 @@ export class Rebuilder {
     return { readingId: Number(id), topic, sourceTopic };
   }
 
+  get #skipped(): { id: number; topic: string } {
+    const [id = "-1", topic = ""] = this.#table.metadata.properties?.[SKIPPED]?.split(" ") ?? [];
+    return { id: Number(id), topic };
+  }
+
+  /** Null if the table has had no snapshot of this topic. */
+  #copyOf(topic: string): CopyState | null {
+    const { rebuild } = this.#table;
+    return rebuild?.topic === topic ? this.#copyStates.getOrInsertComputed(rebuild, copyStateOf) : null;
+  }
+
   #newsIn(record: SinkRecord, change: Change, mark: ReadingMark | null): News | null {
     const { topic } = record.origin;
     const { rebuild } = this.#table;
     const own = rebuild?.topic === topic ? rebuild : null;
-    if (mark !== null && mark.id > (own?.readingId ?? 0)) {
+    const news = mark && newsIn(this.#copyOf(topic), mark);
+    if (mark !== null && news === "snapshot") {
       if (this.#owner.obstacleTo(topic) === null) return "new reading";
       if (mark.phase === "last" && mark.id > this.#notRebuilt.readingId) return "not rebuilt";
     }
     if (own === null || this.isOutdated(record, mark)) return null;
     if (!own.knowsColumns && showsColumns(change) && this.#owner.obstacleTo(topic) === null) return "columns";
-    if (mark === null || mark.id < own.readingId) return null;
-    const isFirstOfReading = mark.phase !== "done" && !own.hasSeenReading;
-    const isFirstAfterReading = mark.phase !== "open" && own.end === null;
-    return isFirstOfReading || isFirstAfterReading ? "progress" : null;
+    // A later snapshot that may not replace the table still carries on an unfinished version.
+    return mark && newsIn(this.#copyOf(topic), cappedAt(own, mark)) && "progress";
   }
 
   /** A version that has only had deletions has no rows, so it also begins again when a record shows the columns. */
@@ -222,18 +261,19 @@ export class Rebuilder {
     const { record, change, mark } = arrival;
     const knowsColumns = showsColumns(change);
     const hiddenSchema = this.#schemaFor(arrival, knowsColumns);
-    const rebuild: RebuildState =
-      isNewReading && mark !== null
-        ? {
-            topic: record.origin.topic,
-            sourceTopic: mark.topic,
-            readingId: mark.id,
-            hasSeenReading: mark.phase !== "done",
-            knowsColumns,
-            end: null,
-            hiddenSchema,
-          }
-        : { ...(table.rebuild as RebuildState), knowsColumns, hiddenSchema };
+    let rebuild: RebuildState = { ...(table.rebuild as RebuildState), knowsColumns, hiddenSchema };
+    if (isNewReading && mark !== null) {
+      const topics = { topic: record.origin.topic, sourceTopic: mark.topic };
+      const begun = stepCopy(newCopy(topics), {
+        type: "began",
+        id: mark.id,
+        topics,
+        supersedes: true,
+        table: "present",
+      });
+      const { state: copy } = stepCopy(begun.state, { type: "progressed", mark, end: null });
+      rebuild = { ...storedPartOf(copy), knowsColumns, hiddenSchema };
+    }
     // The key log has the keys of the old version, which may be of other columns.
     const keyLog = isNewReading ? emptiedKeyLog(state, this.#options.connector) : {};
     const changed = { ...state, ...keyLog, [REBUILD]: JSON.stringify(rebuild) };
@@ -253,19 +293,18 @@ export class Rebuilder {
 
   async #storeProgress(state: Properties, { record, mark, endOffsets }: Arrival): Promise<Attempt> {
     const before = this.#table.rebuild as RebuildState;
-    const isFinished = mark?.phase !== "open";
-    const rebuild: RebuildState = {
-      ...before,
-      hasSeenReading: before.hasSeenReading || mark?.phase !== "done",
-      end: before.end ?? (isFinished ? { offsets: await endOffsets(), timestamp: record.timestamp ?? null } : null),
-    };
+    const [copy, own] = [copyStateOf(before), cappedAt(before, mark as ReadingMark)];
+    const end =
+      newsIn(copy, own) === "end" ? { offsets: await endOffsets(), timestamp: record.timestamp ?? null } : null;
+    const rebuild = { ...before, ...storedPartOf(stepCopy(copy, { type: "progressed", mark: own, end }).state) };
     const changed = { ...state, [REBUILD]: JSON.stringify(rebuild) };
     return await nextSnapshot(this.#table, { operation: "append", state: changed });
   }
 
   async #isDue(progress: Progress, groupOffsets: GroupOffsets | null): Promise<boolean> {
     const table = this.#table;
-    const { topic, readingId, hasSeenReading, knowsColumns, end } = table.rebuild as RebuildState;
+    const rebuild = table.rebuild as RebuildState;
+    const { topic, readingId, knowsColumns, end } = rebuild;
     // Readers of an empty table have nothing to lose, so they see the rows as they arrive, as in a new table.
     if (knowsColumns && table.snapshot?.summary?.["total-data-files"] === "0") return true;
     if (end === null) return false;
@@ -275,10 +314,10 @@ export class Rebuilder {
       // After a rollback, the group's offset is past records that the table no longer has.
       return Math.max(offset ?? 0, lostUntil === undefined ? (ofGroup[partition] ?? 0) : 0) >= endOffset;
     });
-    const isMissed = isWritten && !hasSeenReading;
-    if (isMissed)
-      this.#failure = { readingId, reason: "the topic no longer has the rows that the source has read again" };
-    return isWritten && !isMissed;
+    if (!isWritten) return false;
+    const step = stepCopy(copyStateOf(rebuild), { type: "written", id: readingId, deletes: true, hasTables: true });
+    if (step.state.fault !== null) this.#failure = { readingId, reason: step.state.fault.text };
+    return step.effect === "replace";
   }
 
   /** No snapshot refers to the hidden files, so another engine takes them for orphans once they are old. */

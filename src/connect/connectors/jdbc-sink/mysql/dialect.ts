@@ -43,7 +43,7 @@ export function optionsOf({ connection }: SinkOptions): MysqlOptions {
 export const mysqlDialect: Dialect = {
   name: "MySQL",
   async open(options, context) {
-    return new MysqlTarget(await MysqlConnection.open(optionsOf(options), context.signal), options, context);
+    return new MysqlTarget(await MysqlConnection.open(optionsOf(options), context.signal), options);
   },
   check: (options) =>
     MysqlConnection.check(optionsOf(options), async (connection) => {

@@ -2,7 +2,7 @@
 import { DataError } from "../../../api/errors.ts";
 import { errorNumber, type MysqlConnection } from "../../mysql/connection.ts";
 import type { SinkOptions } from "../options.ts";
-import { type Group, type Row, unsentValueWarning } from "../rows.ts";
+import type { Group, Row } from "../rows.ts";
 
 /** Well below any server's max_allowed_packet. A longer row goes alone. */
 const STATEMENT_CHARACTERS_MAX = 1 << 20;
@@ -36,17 +36,15 @@ function onDuplicate({ table, columns, keyLength }: Row): string {
 export class MysqlStatements {
   readonly #connection: MysqlConnection;
   readonly #options: SinkOptions;
-  readonly #warn: (message: string) => void;
 
-  constructor(connection: MysqlConnection, options: SinkOptions, warn: (message: string) => void) {
+  constructor(connection: MysqlConnection, options: SinkOptions) {
     this.#connection = connection;
     this.#options = options;
-    this.#warn = warn;
   }
 
-  async write(group: Group): Promise<void> {
+  async write(group: Group): Promise<readonly Row[]> {
     try {
-      await this.#run(group);
+      return await this.#run(group);
     } catch (error) {
       if (errorNumber(error) === OVERFLOW && (error as Error).message.includes("~"))
         throw new DataError("A row with another key has the same value in a unique index");
@@ -54,8 +52,9 @@ export class MysqlStatements {
     }
   }
 
-  async #run(group: Group): Promise<void> {
+  async #run(group: Group): Promise<readonly Row[]> {
     const [first] = group;
+    const inserted: Row[] = [];
     const { insertMode } = this.#options;
     const from = `DELETE FROM ${first.table.quotedName}`;
     // TRUNCATE would commit.
@@ -64,17 +63,19 @@ export class MysqlStatements {
     else if (insertMode === "insert") await this.#inStatements(insertInto(first), group.map(tuple), ",", "");
     else if (insertMode === "upsert" && first.unchanged.length === 0)
       await this.#inStatements(insertInto(first), group.map(tuple), ",", onDuplicate(first));
-    else for (const row of group) await this.#update(row);
+    else for (const row of group) if (await this.#update(row)) inserted.push(row);
+    return inserted;
   }
 
-  async #update(row: Row): Promise<void> {
+  /** True if there was no such row, and it was inserted. */
+  async #update(row: Row): Promise<boolean> {
     const sent = assignments(row).filter((_, at) => !row.unchanged.some((column) => column === row.columns[at]));
     const [[matched] = []] = await this.#connection.query(
       `UPDATE ${row.table.quotedName} SET ${sent} WHERE ${keyMatch(row)}`,
     );
-    if (Number(matched) > 0 || this.#options.insertMode === "update") return;
+    if (Number(matched) > 0 || this.#options.insertMode === "update") return false;
     await this.#connection.query(insertInto(row) + tuple(row));
-    this.#warn(unsentValueWarning(row));
+    return true;
   }
 
   async #inStatements(start: string, parts: readonly string[], separator: string, end: string): Promise<void> {

@@ -1,6 +1,5 @@
 /** One connection to MySQL or MariaDB: its tables, and the statements that define them. */
 import { createHash } from "node:crypto";
-import type { SinkTaskContext } from "../../../api/connector.ts";
 import { DataError, RetriableError } from "../../../api/errors.ts";
 import type { Schema, Value } from "../../../api/schema.ts";
 import { type MysqlConnection, quoteName, quoteTable, quoteText } from "../../mysql/connection.ts";
@@ -8,7 +7,7 @@ import type { NamedValue } from "../../sink-support/values.ts";
 import { shown } from "../changes.ts";
 import { type Column, OWN_COMMENT, type Table, type Target, type TargetName } from "../dialect.ts";
 import type { SinkOptions } from "../options.ts";
-import type { Group } from "../rows.ts";
+import type { Group, Row } from "../rows.ts";
 import type { ColumnType } from "../types.ts";
 import { MysqlStatements } from "./statements.ts";
 import { type KeyText, keyTextLength, kindOfDeclaration, literalOf, mysqlColumnType } from "./types.ts";
@@ -40,10 +39,10 @@ export class MysqlTarget implements Target {
   readonly #kinds = new WeakMap<Schema, string>();
   #isInTransaction = false;
 
-  constructor(connection: MysqlConnection, options: SinkOptions, context: SinkTaskContext) {
+  constructor(connection: MysqlConnection, options: SinkOptions) {
     this.#connection = connection;
     this.#database = options.connection.database;
-    this.#statements = new MysqlStatements(connection, options, (message) => context.log("warn", message));
+    this.#statements = new MysqlStatements(connection, options);
   }
 
   nameOf(table: string): TargetName {
@@ -193,7 +192,7 @@ export class MysqlTarget implements Target {
     return literalOf(schema, value, type.name);
   }
 
-  write(group: Group): Promise<void> {
+  write(group: Group): Promise<readonly Row[]> {
     return this.#statements.write(group);
   }
 

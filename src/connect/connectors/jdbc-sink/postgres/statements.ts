@@ -21,8 +21,12 @@ export function insertSql(row: Row): string {
   return `INSERT INTO ${row.table.quotedName} (${names}) OVERRIDING SYSTEM VALUE SELECT ${values} FROM ${sourceOf(row)}`;
 }
 
+const isAbsent = (row: Row): string => `NOT EXISTS (SELECT FROM ${row.table.quotedName} t WHERE ${keyMatch(row)})`;
+
+/** Selects the keys of the rows that it inserts, as the parameters have them. */
 export function insertAbsentSql(row: Row): string {
-  return `${insertSql(row)} WHERE NOT EXISTS (SELECT FROM ${row.table.quotedName} t WHERE ${keyMatch(row)})`;
+  const key = row.columns.slice(0, row.keyLength).map((_, at) => `u.c${at}`);
+  return `WITH inserted AS (${insertSql(row)} WHERE ${isAbsent(row)}) SELECT ${key} FROM ${sourceOf(row)} WHERE ${isAbsent(row)}`;
 }
 
 export function upsertSql(row: Row): string {

@@ -8,7 +8,7 @@ import type { NamedValue } from "../../sink-support/values.ts";
 import { checkName, folded, shown } from "../changes.ts";
 import { type Column, OWN_COMMENT, type Table, type Target, type TargetName } from "../dialect.ts";
 import type { SinkOptions } from "../options.ts";
-import { type Group, unsentValueWarning } from "../rows.ts";
+import type { Group, Row } from "../rows.ts";
 import { columnText, newColumnType } from "../types.ts";
 import { keepingPrivileges, makePrivate } from "./privileges.ts";
 import { deleteSql, insertAbsentSql, insertSql, parametersOf, updateSql, upsertSql } from "./statements.ts";
@@ -86,17 +86,15 @@ export class PostgresTarget implements Target {
   readonly literal = quoteLiteral;
   readonly #client: Client;
   readonly #options: SinkOptions;
-  readonly #context: SinkTaskContext;
   #isInTransaction = false;
 
   static async open(options: SinkOptions, context: SinkTaskContext): Promise<PostgresTarget> {
-    return new PostgresTarget(await connect({ ...options.connection, signal: context.signal }), options, context);
+    return new PostgresTarget(await connect({ ...options.connection, signal: context.signal }), options);
   }
 
-  private constructor(client: Client, options: SinkOptions, context: SinkTaskContext) {
+  private constructor(client: Client, options: SinkOptions) {
     this.#client = client;
     this.#options = options;
-    this.#context = context;
   }
 
   nameOf(table: string): TargetName {
@@ -247,7 +245,7 @@ export class PostgresTarget implements Target {
     return this.transaction(() => keepingPrivileges(this, table, next, () => this.query(swap)));
   }
 
-  async write(group: Group): Promise<void> {
+  async write(group: Group): Promise<readonly Row[]> {
     const [row] = group;
     const { insertMode } = this.#options;
     const parameters = parametersOf(group);
@@ -258,9 +256,12 @@ export class PostgresTarget implements Target {
     else if (insertMode === "update") await count(updateSql(row));
     else if (insertMode === "insert") await count(insertSql(row));
     else if (row.unchanged.length === 0) await count(upsertSql(row));
-    else if ((await count(updateSql(row))) < group.length && (await count(insertAbsentSql(row))) > 0) {
-      this.#context.log("warn", unsentValueWarning(row));
+    else if ((await count(updateSql(row))) < group.length) {
+      const { rows } = await this.#client.query({ text: insertAbsentSql(row), values: parameters, rowMode: "array" });
+      const keys = new Set(rows.map((key) => key.join("\0")));
+      return group.filter(({ values }) => keys.has(values.slice(0, row.keyLength).join("\0")));
     }
+    return [];
   }
 
   close(): Promise<void> {

@@ -1,0 +1,228 @@
+import { expect, test } from "bun:test";
+import { modelTest } from "../../../../base/testing/model.ts";
+import {
+  type CopyEvent,
+  type CopyState,
+  isSuperseded,
+  newCopy,
+  newsIn,
+  REJECTED_ROWS_MAX,
+  stepCopy,
+} from "./copy-machine.ts";
+import type { ReadingMark } from "./readings.ts";
+
+const topics = { topic: "t", sourceTopic: "t" };
+const markOf = (phase: ReadingMark["phase"], id: number): ReadingMark => ({ phase, id, topic: "t" });
+const after = (...events: CopyEvent[]): CopyState =>
+  events.reduce((state, event) => stepCopy(state, event).state, newCopy(topics));
+
+const end = { offsets: [10], timestamp: 100 };
+const BEGAN = { type: "began", id: 5, topics, supersedes: true, table: "present" } as const;
+const MERGE = { type: "decided", mode: "merge", obsolete: [] } as const;
+const LAST = { type: "progressed", mark: markOf("last", 5), end } as const;
+const DONE = { ...LAST, mark: markOf("done", 5) };
+const WRITTEN = { type: "written", id: 5, deletes: true, hasTables: true } as const;
+
+test("only a greater id begins a snapshot", () => {
+  for (const state of [after(BEGAN, MERGE, LAST), after(BEGAN, MERGE, LAST, WRITTEN)]) {
+    expect([4, 5, 6].map((id) => newsIn(state, markOf("open", id)))).toEqual([null, null, "snapshot"]);
+    expect(stepCopy(state, BEGAN)).toEqual({ state });
+  }
+});
+
+test("a record without the snapshot's id is written if it is after that snapshot's end", () => {
+  const isSkipped = (offset: number, timestamp: number): boolean =>
+    isSuperseded(after(BEGAN, LAST), { origin: { topic: "t", partition: 0, offset }, timestamp }, null);
+  expect([isSkipped(9, 100), isSkipped(10, 100), isSkipped(9, 101)]).toEqual([true, false, false]);
+});
+
+const TOO_MANY = {
+  type: "rejected",
+  keys: Array.from({ length: REJECTED_ROWS_MAX + 1 }, (_, n) => `${n}`),
+  reason: "",
+};
+
+test.each([
+  ["missedSnapshot", [BEGAN, MERGE, DONE]],
+  ["routed", [{ ...BEGAN, supersedes: false }, LAST]],
+  ["shared", [BEGAN, MERGE, { type: "shared", isSimilar: false }, LAST]],
+  ["skipped", [BEGAN, MERGE, TOO_MANY, LAST]],
+  ["createdLate", [{ ...BEGAN, table: "gone" }, { ...MERGE, mode: "fresh" }, DONE]],
+  ["createdLate", [{ ...BEGAN, table: "moved" }, { ...MERGE, mode: "fresh" }, LAST]],
+])("a snapshot ends with the fault %s, and removes no row (%#)", (code, events) => {
+  const { state, effect = "discard" } = stepCopy(after(...events), WRITTEN);
+  expect([state.fault?.code, state.snapshot, effect]).toEqual([code, null, "discard"]);
+});
+
+type Rows = Map<number, number>;
+/** A null value deletes the row. */
+type Change = { key: number; value: number | null; mark: ReadingMark | null; timestamp: number };
+
+/** A table, and its topic of two partitions. */
+class ModelSource {
+  readonly rows: Rows = new Map();
+  readonly log: Change[][] = [[], []];
+  nowMs = 1;
+  #id = 0;
+  /** The keys that the open snapshot has yet to read. */
+  #unread: number[] | null = null;
+
+  write(key: number, value: number | null, phase: ReadingMark["phase"] = this.#unread ? "open" : "done"): void {
+    if (value === null) this.rows.delete(key);
+    else this.rows.set(key, value);
+    this.log[key % 2].push({
+      key,
+      value,
+      mark: this.#id === 0 ? null : markOf(phase, this.#id),
+      timestamp: ++this.nowMs,
+    });
+  }
+
+  /** Removes a row without a record, and begins a snapshot. */
+  migrate(key: number): void {
+    this.rows.delete(key);
+    [this.#id, this.#unread] = [++this.nowMs, [...this.rows.keys()]];
+  }
+
+  finishSnapshot(rowsMax = Infinity): void {
+    for (const key of this.#unread?.splice(0, rowsMax) ?? [])
+      if (this.rows.has(key)) this.write(key, this.rows.get(key));
+    if (this.#unread?.length !== 0) return;
+    const [[key, value] = [0, null]] = this.rows;
+    this.write(key, value, "last");
+    this.#unread = null;
+  }
+}
+
+/** Performs the machine's effects on maps, as the JDBC sink does on tables. */
+class ModelSink {
+  state = newCopy(topics);
+  table: Rows | null = new Map();
+  work: Rows | null = null;
+  readonly positions = [0, 0];
+  readonly #source: ModelSource;
+  readonly #mode: "merge" | "rebuild";
+  readonly #count: (event: string) => void;
+
+  constructor(source: ModelSource, mode: "merge" | "rebuild", count: (event: string) => void) {
+    [this.#source, this.#mode, this.#count] = [source, mode, count];
+  }
+
+  apply(event: CopyEvent): void {
+    const { state, effect } = stepCopy(this.state, event);
+    this.state = state;
+    if (state.fault !== null) this.#count(state.fault.code);
+    if (effect === undefined) return;
+    this.#count(effect);
+    const before = [...(this.table ?? [])];
+    if (effect === "replace") this.table = this.work;
+    if (effect === "empty") this.table?.clear();
+    if (effect === "prune") this.table = new Map(before.filter(([key]) => this.work.has(key)));
+    this.work = null;
+    // No row is removed that the snapshot has, as far as the sink has read it.
+    for (const [key] of before.filter(([key]) => !this.table.has(key))) {
+      const read = this.#source.log[key % 2].slice(0, this.positions[key % 2]);
+      expect(read.findLast((each) => each.key === key && each.mark?.id === state.id)?.value ?? null).toBeNull();
+    }
+  }
+
+  read(partition: number, fate = "read"): void {
+    const change = this.#source.log[partition][this.positions[partition]];
+    if (change === undefined) return;
+    const { key, mark, timestamp } = change;
+    const origin = { topic: "t", partition, offset: this.positions[partition]++ };
+    if (fate === "expire") this.apply({ type: "gap", text: "", atMs: this.#source.nowMs });
+    if (fate === "expire") return;
+    if (mark !== null) {
+      this.apply({ ...BEGAN, id: mark.id, table: this.table === null ? "gone" : "present" });
+      const offsets = this.#source.log.map(({ length }) => length);
+      this.apply({ type: "progressed", mark, end: newsIn(this.state, mark) === "end" ? { offsets, timestamp } : null });
+    }
+    if (isSuperseded(this.state, { origin, timestamp }, mark)) return;
+    if (fate === "skip") this.apply({ type: "skipped", text: "" });
+    else if (fate === "reject") this.apply({ type: "rejected", keys: [`${key}`], reason: "" });
+    else this.#write(change);
+  }
+
+  upkeep(): void {
+    const { id, end } = this.state;
+    const hasTables = this.work !== null && (this.table !== null || this.#mode === "rebuild");
+    if (end?.offsets.every((offset, at) => this.positions[at] >= offset)) this.apply({ ...WRITTEN, id, hasTables });
+  }
+
+  drain(): void {
+    this.#source.finishSnapshot();
+    for (const [partition, log] of this.#source.log.entries()) for (const _ of log) this.read(partition);
+    this.upkeep();
+  }
+
+  #write({ key, value }: Change): void {
+    const mode = (): string | undefined => this.state.snapshot?.mode;
+    if (mode() === "undecided" && value !== null) {
+      this.apply({ ...MERGE, mode: this.table === null ? "fresh" : this.#mode });
+      this.work = new Map();
+    }
+    if (mode() === this.#mode && this.work === null) this.apply({ type: "workDropped" });
+    if (mode() !== "rebuild" && this.table === null && value !== null) {
+      for (const type of ["tableMissing", "tableCreated"] as const) this.apply({ type });
+      this.table = new Map();
+    }
+    for (const rows of [this.work, mode() === "rebuild" ? null : this.table]) {
+      if (value === null) rows?.delete(key);
+      else rows?.set(key, value);
+    }
+    this.apply({ type: "repaired", key: `${key}` });
+  }
+}
+
+const WEIGHTS = {
+  write: 12,
+  delete: 5,
+  migrate: 3,
+  chunk: 10,
+  read: 50,
+  upkeep: 15,
+  drain: 3,
+  expire: 1,
+  skip: 1,
+  reject: 2,
+  dropTable: 1,
+  dropWork: 1,
+};
+
+modelTest(
+  "a copy is equal to its source or says why not, and an undisturbed snapshot repairs it",
+  {
+    generate: (dice) => ({
+      setup: dice.pick(["merge", "rebuild"] as const),
+      steps: Array.from({ length: 100 }, () => ({
+        kind: dice.weighted(Object.entries(WEIGHTS).map(([kind, weight]) => [weight, kind])),
+        key: dice.below(5),
+      })),
+    }),
+    run({ setup, steps }, { count }) {
+      const source = new ModelSource();
+      const sink = new ModelSink(source, setup, count);
+      const isComplete = (): boolean => !sink.state.snapshot && !sink.state.fault && !sink.state.rejected;
+      for (const { kind, key } of steps) {
+        if (kind === "write" || kind === "delete") source.write(key, kind === "write" ? source.nowMs : null);
+        else if (kind === "migrate") source.migrate(key);
+        else if (kind === "chunk") source.finishSnapshot(2);
+        else if (kind === "dropTable") sink.table = null;
+        else if (kind === "dropWork") sink.work = null;
+        else if (kind === "upkeep" || kind === "drain") sink[kind]();
+        else sink.read(key % 2, kind);
+        // A dropped table shows only at its next row.
+        if (kind === "drain" && isComplete() && sink.table !== null) expect(sink.table).toEqual(source.rows);
+      }
+      source.migrate(0);
+      sink.drain();
+      expect([isComplete(), sink.table ?? new Map()]).toEqual([true, source.rows]);
+    },
+  },
+  {
+    seeds: 500,
+    longSeeds: 20_000,
+    mustReach: ["replace", "prune", "empty", "gap", "skipped", "workDropped", "createdLate"],
+  },
+);
