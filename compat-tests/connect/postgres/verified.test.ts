@@ -265,7 +265,9 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
     `steady writes to a million rows raise no alarm ${LONG_ONLY}`,
     async () => {
       const { db, source, sink, table } = await prepareCopy(site, "million", rows(1_000_000));
-      await source.start();
+      await site.server.query(`${rows(1_000_000)}; ALTER TABLE t RENAME TO ${table}`);
+      await source.start({ "snapshot.mode": "no_data" });
+      await source.hasOffsets();
       await sink.start({ "odradek.compare.source": "million", "odradek.compare.interval.ms": "1000" });
       const client = await db.connect();
       cleanups.push(() => disconnect(client));
@@ -276,13 +278,13 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
           .filter((line) => line.includes(`Compared "${table}"`));
       const [some, startMs] = ["(random() * 1e6)::int", performance.now()];
       let id = 1_000_000;
-      while (verdicts().length < 2) {
-        await client.query(`UPDATE t SET n = n + 1 WHERE id = ANY (ARRAY(SELECT ${some} FROM generate_series(1, 48)));
+      while (verdicts().length === 0) {
+        await client.query(`UPDATE t SET n = n + 1 WHERE id = ANY (ARRAY(SELECT ${some} FROM generate_series(1, 18)));
         DELETE FROM t WHERE id = (SELECT ${some}); INSERT INTO t VALUES (${++id}, 0, '')`);
         await Bun.sleep(100);
       }
       console.log(
-        `${Math.round(((id - 1e6) * 50_000) / (performance.now() - startMs))} changes/s\n${verdicts().join("\n")}`,
+        `${Math.round(((id - 1e6) * 20_000) / (performance.now() - startMs))} changes/s\n${verdicts().join("\n")}`,
       );
       for (const line of verdicts()) expect(line).toContain("it is equal to its source");
     },

@@ -239,6 +239,11 @@ export class PeriodicComparison {
       if (!isWritten && job.ends !== null) context.requestCommit();
       if (!isWritten) return null;
     }
+    const delay = this.#delays.get(check.result.table);
+    if (delay?.isFailure === false) {
+      delay.reason = "its comparison is under way";
+      this.#publish();
+    }
     await check.runRound();
     if (check.result.error !== null) throw new Error(check.result.error);
     // After a change of the columns, the ledger has started again.
