@@ -189,7 +189,6 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
     const trusting = start(db, { "offset.mismatch.strategy": "trust_slot" }, offset);
     await db.query("INSERT INTO t VALUES (2)");
     expect(await trusting.through("c t 2")).toEqual(["c t 2"]);
-    expect(trusting.warning).toContain("public.t (changes were skipped");
     const rival = start(db, { "slot.max.retries": "0", "slot.drop.on.stop": "true" }, trusting.offset);
     expect(await rival.failure()).toContain("Each connector needs a slot.name of its own");
     await stop(db, trusting);

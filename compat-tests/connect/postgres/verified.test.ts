@@ -90,8 +90,10 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
       always: [["compound", "id name_type, n int, PRIMARY KEY (id, n)"]],
       long: [["citext", "id ext.citext PRIMARY KEY, n int"]],
     })("with a %s key whose operators are outside the search path", async (name, columns) => {
-      const sql = `CREATE SCHEMA ext; CREATE EXTENSION citext SCHEMA ext; CREATE DOMAIN name_type AS ext.citext; CREATE TABLE t (${columns});
-        INSERT INTO t SELECT translate(md5((g / ${name === "citext" ? 1 : 3})::text), 'ace', 'ACE'), g FROM generate_series(1, 300) g`;
+      const sql = `CREATE SCHEMA ext; CREATE EXTENSION citext SCHEMA ext;
+        CREATE DOMAIN name_type AS ext.citext; CREATE TABLE t (${columns});
+        INSERT INTO t SELECT translate(md5((g / ${name === "citext" ? 1 : 3})::text), 'ace', 'ACE'), g
+        FROM generate_series(1, 300) g`;
       const { db, settles } = await copied(name, sql, { "incremental.snapshot.chunk.size": "20" });
       await db.query("ALTER TABLE t ADD c int DEFAULT 7");
       await settles();
@@ -217,8 +219,10 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
 
     test("a repair that does not help is tried twice", async () => {
       const { source, sink, table } = await copied("futile", rows(5), {}, true);
-      await site.server.query(`CREATE FUNCTION spoil() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n = 9; RETURN NEW; END';
-        CREATE TRIGGER spoil BEFORE UPDATE ON ${table} FOR EACH ROW EXECUTE FUNCTION spoil(); UPDATE ${table} SET n = 9`);
+      await site.server.query(`CREATE FUNCTION spoil() RETURNS trigger
+        LANGUAGE plpgsql AS 'BEGIN NEW.n = 9; RETURN NEW; END';
+        CREATE TRIGGER spoil BEFORE UPDATE ON ${table} FOR EACH ROW EXECUTE FUNCTION spoil();
+        UPDATE ${table} SET n = 9`);
       await sink.shows("2 snapshots have not helped");
       const config = await source.config();
       await sink.restart();

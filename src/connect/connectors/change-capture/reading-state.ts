@@ -51,8 +51,6 @@ const stateSchema = v.object({
   lists: v.optional(v.record(v.string(), v.string())),
   /** Why the stream's position was lost, until the snapshot that follows has ended. */
   lostPosition: v.optional(v.string()),
-  /** Why the stream has skipped changes of any table, until the tables' states say so. */
-  skipped: v.optional(v.string()),
   /** Of the last `DeliveryFault` that the states reflect. */
   faultId: v.optional(v.number()),
 });
@@ -75,11 +73,6 @@ export const encodeReadings = (state: ReadingState): string => packed(state);
 /** The part of an offset that outlives its position in the log. */
 export function afterLostPosition(offset: SourceMap, lostPosition: string): SourceMap {
   return { [READINGS]: encodeReadings({ ...parseReadings(offset), lostPosition }) };
-}
-
-/** The same, if the stream goes on at a later position without a snapshot. */
-export function afterSkippedChanges(offset: SourceMap, skipped: string): SourceMap {
-  return { [READINGS]: encodeReadings({ ...parseReadings(offset), skipped }) };
 }
 
 export type Tally = NonNullable<TableReading["tally"]>;

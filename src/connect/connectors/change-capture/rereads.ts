@@ -90,11 +90,6 @@ export class Rereads<P extends Position> {
   /** Call it before the stream's first record. It acts on what has changed in the connector's settings. */
   async start(): Promise<void> {
     await followLists(this.#states, this.#parts.chunks, this.#parts.config);
-    const { skipped } = this.#states.common;
-    if (skipped !== undefined) {
-      for (const table of await this.#parts.chunks.tables()) this.#states.changed(table, skipped);
-      this.#states.remember({ skipped: undefined });
-    }
     await this.#followFaults();
     await this.#readRequests();
   }

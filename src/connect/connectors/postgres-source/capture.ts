@@ -9,7 +9,7 @@ import type { SourceMap, SourceRecord } from "../../api/records.ts";
 import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import { followLists } from "../change-capture/list-changes.ts";
-import { afterLostPosition, afterSkippedChanges } from "../change-capture/reading-state.ts";
+import { afterLostPosition } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
 import { Rereads } from "../change-capture/rereads.ts";
 import type { TableFilter } from "../change-capture/table-filter.ts";
@@ -376,10 +376,7 @@ export class Capture {
     const maySkip = this.config["offset.mismatch.strategy"] !== "trust_offset" && !this.recoversWithSnapshot;
     if (!maySkip) throw new PositionLostError(cause);
     this.context.log("warn", `${cause}; skipping the changes between them`);
-    return {
-      ...offsetAt(slotLsn, Date.now() * 1000),
-      ...afterSkippedChanges(offset, `changes were skipped: ${cause}`),
-    };
+    return offsetAt(slotLsn, Date.now() * 1000);
   }
 
   private describer(events: Events, watched: (table: TableEvents) => TableEvents, watch: MigrationWatch): Describe {

@@ -16,7 +16,8 @@ export const FAULTS = {
   shared: "several topics or tables feed it, so a snapshot of one has removed no rows and changed no key",
   similar: "two topics with similar names feed it, as after a rename that only changed the case",
   routed:
-    'it may keep rows that its source no longer has. Other topics may feed it too, so a snapshot removes rows only if its comment starts with "odradek"',
+    "it may keep rows that its source no longer has. Other topics may feed it too, " +
+    'so a snapshot removes rows only if its comment starts with "odradek"',
   missedSnapshot: "the sink has missed a snapshot: it got only the records after it",
   workDropped: "a table for its snapshot was dropped",
   createdLate:
