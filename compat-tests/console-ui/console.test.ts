@@ -129,6 +129,19 @@ inBrowser("one node", () => {
       expect(await rows(page, "public.t").textContent()).toContain("<b>truncated</b>Read it");
     }));
 
+  test("a sink's page says when each copy was last found equal", async () => {
+    const comparisons = [
+      { table: "checked", result: "differs", compared_at: Date.UTC(2026, 0, 3), equal_at: Date.UTC(2026, 0, 2) },
+      { table: "fresh", result: "never", compared_at: null, equal_at: null },
+    ];
+    worker.add("copy", {});
+    worker.setTask("copy", { state: "RUNNING", comparisons });
+    await withPage(`${site.url}/connectors/copy`, async (page) => {
+      expect(await rows(page, "checked").textContent()).toContain("2026-01-02 05:30:00");
+      expect(await rows(page, "fresh").textContent()).toContain("Never compared");
+    }).finally(() => worker.connectors.delete("copy"));
+  });
+
   test("a topic's page has its Iceberg table", async () => {
     await site.createTopic("laked", 1, []);
     worker.add("lake", {});

@@ -1,18 +1,9 @@
 /** When each copy of a sink was last found equal to its source. */
 import type { JSX } from "preact";
-import type { ConnectorTask } from "../../../src/services/http/connect-types.ts";
+import type { ConnectorTask, CopyComparison } from "../../../src/services/http/connect-types.ts";
 import { dateTime, words } from "../../lib/format.ts";
 import { Badge, Card, type Tone } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
-
-interface CopyComparison {
-  readonly table: string;
-  readonly result: string;
-  readonly comparedMs: number | null;
-  readonly equalMs: number | null;
-}
-
-type ComparedTask = ConnectorTask & { readonly comparisons?: readonly CopyComparison[] };
 
 const tones: Readonly<Record<string, Tone>> = { equal: "good", differs: "warn" };
 
@@ -28,8 +19,8 @@ const columns: Column<CopyComparison>[] = [
   { title: "Last found equal", cell: ({ equalMs }) => (equalMs === null ? "Never" : dateTime(equalMs)) },
 ];
 
-export function Comparisons({ tasks }: { tasks: readonly ComparedTask[] }): JSX.Element | null {
-  const byTable = new Map(tasks.flatMap(({ comparisons = [] }) => comparisons).map((each) => [each.table, each]));
+export function Comparisons({ tasks }: { tasks: readonly ConnectorTask[] }): JSX.Element | null {
+  const byTable = new Map(tasks.flatMap(({ comparisons }) => comparisons).map((each) => [each.table, each]));
   if (byTable.size === 0) return null;
   return (
     <Card title="Comparisons with the source">

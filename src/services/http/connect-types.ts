@@ -10,6 +10,15 @@ export interface TaskTable {
   readonly remedy: string | null;
 }
 
+/** The last comparison of a sink's table with its source. */
+export interface CopyComparison {
+  readonly table: string;
+  /** `never`, `equal`, `partial` or `differs`. */
+  readonly result: string;
+  readonly comparedMs: number | null;
+  readonly equalMs: number | null;
+}
+
 export interface ConnectorTask {
   readonly id: number;
   readonly state: string;
@@ -22,6 +31,7 @@ export interface ConnectorTask {
   /** The records that it has skipped or dropped since it started. */
   readonly dropped: number;
   readonly tables: readonly TaskTable[];
+  readonly comparisons: readonly CopyComparison[];
 }
 
 /** A table that an Iceberg sink writes a topic to. The lag is that in this topic. */

@@ -20,6 +20,12 @@ interface Status {
   readonly warning?: string;
   readonly stalled_since?: number;
   readonly tables?: readonly TaskTable[];
+  readonly comparisons?: readonly {
+    readonly table: string;
+    readonly result: string;
+    readonly compared_at: number | null;
+    readonly equal_at: number | null;
+  }[];
   readonly metrics?: Readonly<Record<string, number>>;
 }
 
@@ -91,7 +97,7 @@ function summaryOf(name: string, { info: { config, type }, status: { connector, 
     type,
     state: (failed ?? connector).state,
     error: shown(failed?.trace ?? tasks.find((task) => task.last_error)?.last_error),
-    tasks: tasks.map(({ id, state, worker_id, trace, last_error, warning, stalled_since, metrics, tables = [] }) => ({
+    tasks: tasks.map(({ id, state, worker_id, trace, last_error, warning, stalled_since, metrics, ...lists }) => ({
       id,
       state,
       worker: worker_id,
@@ -99,7 +105,14 @@ function summaryOf(name: string, { info: { config, type }, status: { connector, 
       warning: shown(warning),
       stalledSinceMs: stalled_since ?? null,
       dropped: metrics?.["total-records-skipped"] ?? 0,
-      tables: tables.map((each) => ({
+      // Their details stay out, because the message of a failure may quote a value.
+      comparisons: (lists.comparisons ?? []).map(({ table, result, compared_at, equal_at }) => ({
+        table,
+        result,
+        comparedMs: compared_at,
+        equalMs: equal_at,
+      })),
+      tables: (lists.tables ?? []).map((each) => ({
         ...each,
         reason: shown(each.reason) ?? "",
         remedy: shown(each.remedy ?? undefined),

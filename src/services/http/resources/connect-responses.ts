@@ -2,6 +2,13 @@
 import type * as Connect from "../connect-types.ts";
 import { flag, integer, list, nothing, nullable, number, object, type SchemaOf, text } from "./schema-of.ts";
 
+const comparison = object<Connect.CopyComparison>({
+  table: text,
+  result: text,
+  comparedMs: nullable(number),
+  equalMs: nullable(number),
+});
+
 const task = object<Connect.ConnectorTask>({
   id: integer,
   state: text,
@@ -10,6 +17,7 @@ const task = object<Connect.ConnectorTask>({
   warning: nullable(text),
   stalledSinceMs: nullable(number),
   dropped: number,
+  comparisons: list(comparison),
   tables: list(
     object<Connect.TaskTable>({ table: text, topic: text, state: text, reason: text, remedy: nullable(text) }),
   ),
