@@ -157,10 +157,10 @@ test("restore warns of a topic that loses its rule, and adds the rules before th
   expect(await odradek(["backup", "--to", path, "--topics", "cards"])).toMatchObject({ exitCode: 0 });
   const restore = (...more) => odradek(["restore", "--from", path, ...more]);
   const partly = async (...more) => (await restore("--topics", "cards", "--dry-run", ...more)).stderr;
-  expect(await partly("--rename", "cards=cards-before")).toMatch(/cards-before .* without masking rule cards\./);
+  expect(await partly("--rename", "cards=cards-before")).toMatch(/rules do not cover it: cards-before/);
   await change("DELETE /topics/cards", undefined);
   await writeMaskingRules(client, new Map([["cards", null]]));
-  expect(await partly()).toContain("without masking rule cards.");
+  expect(await partly()).toContain("rules do not cover it: cards.");
 
   const [segment] = globSync(join(path, "data/*/*.cards-0.*"));
   writeFileSync(segment, Buffer.alloc(statSync(segment).size));

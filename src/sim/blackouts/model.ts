@@ -200,7 +200,7 @@ class Run {
     }
   }
 
-  /** Names a partition that these brokers know, and whose leader is not ready. By default, it must be able to commit. */
+  /** Names a partition whose leader, as these brokers know it, is not ready: by default, to commit. */
   #unserved(
     brokers: readonly Machine[],
     isReady = (leader: Replica): boolean => this.#canCommit(leader),

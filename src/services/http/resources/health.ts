@@ -51,7 +51,7 @@ export function unhealthyPartitions(session: Session, { name, partitions }: Topi
   });
 }
 
-/** Adds where the logs of offline partitions end, as far as their brokers have reported it. Those partitions come first. */
+/** Adds where the logs of offline partitions end, as far as brokers have reported it. Those come first. */
 export function withLogEnds(
   offline: readonly UnhealthyPartition[],
   reports: readonly LeaderlessOfNode[],
