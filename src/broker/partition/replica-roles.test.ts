@@ -399,10 +399,3 @@ test("a leader that loses its registration within an epoch fails its waiting pro
   await lone.settle();
   expect([produce.outcome, consumer.isWoken]).toEqual(["NOT_LEADER_OR_FOLLOWER", true]);
 });
-
-test("a log that never had a record rejects a producer's second batch until it has the first", async () => {
-  const { replica } = await LoneReplica.open(alone);
-  const send = (producerId: number, baseSequence: number) =>
-    errorOf(() => replica.append(batchAt(0, { producerId, producerEpoch: 0, baseSequence }), 1, "client"));
-  expect([send(7, 1), send(7, 0), send(7, 1), send(8, 5)]).toEqual(["OUT_OF_ORDER_SEQUENCE_NUMBER", null, null, null]);
-});

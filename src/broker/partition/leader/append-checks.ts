@@ -2,7 +2,7 @@
 
 import type { RecordScan } from "../../../../base/batch-scanner.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import { baseSequence, producerId } from "../../../../protocol/records/batch.ts";
+import { producerId } from "../../../../protocol/records/batch.ts";
 import type { RecordValidator, ValidatedRecords } from "../../../../protocol/records/validate.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import { SWITCH_PREFIX } from "../../config/rows/own-topic.ts";
@@ -21,7 +21,7 @@ interface AppendTarget {
 
 /**
  * Validates one batch and writes its offsets into it, in place if possible. Returns null for a batch to ignore.
- * @throws the errors of validation; NOT_ENOUGH_REPLICAS, RECORD_LIST_TOO_LARGE, OUT_OF_ORDER_SEQUENCE_NUMBER.
+ * @throws the errors of validation; NOT_ENOUGH_REPLICAS, RECORD_LIST_TOO_LARGE.
  */
 export function placeBatch(
   { rules, role, name, topic, logEndOffset, log }: AppendTarget,
@@ -51,18 +51,5 @@ export function placeBatch(
     const message = `The batch of ${sizeBytes} bytes is larger than a segment of ${rules.segmentBytes}`;
     throw new KafkaError("RECORD_LIST_TOO_LARGE", message);
   }
-  if (logEndOffset === 0 && origin === "client") checkFirstSequence(name, placed.bytes);
   return placed;
-}
-
-/**
- * An unknown producer may begin with any sequence, because its state may have expired. In a log that never had a record
- * it cannot have. Its first batch was rejected instead, as by a leader that was not ready, and could never be appended
- * after this one (KAFKA-15591).
- */
-function checkFirstSequence(partition: string, bytes: Uint8Array): void {
-  const [id, sequence] = [producerId(bytes, 0), baseSequence(bytes, 0)];
-  if (id < 0 || sequence <= 0) return;
-  const message = `Producer ${id} sent sequence ${sequence} to ${partition}, whose first batch must have sequence 0`;
-  throw new KafkaError("OUT_OF_ORDER_SEQUENCE_NUMBER", message);
 }
