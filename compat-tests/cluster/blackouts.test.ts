@@ -149,7 +149,8 @@ test("doctor explains a partition that waits, and what an unclean election gives
   await produce("a", "b");
   await behind.stop();
   await produce("c");
-  await whole.stop();
+  await whole.kill();
+  rmSync(join(whole.directory, "replication-offset-checkpoint"), { force: true }); // as if it lagged
   writeFileSync(behind.file, `${readFileSync(behind.file)}min.insync.replicas=2\n`);
   await Promise.all([empty.start(), behind.start()]);
 

@@ -48,7 +48,7 @@ export function findSetAside(disk: Disk, directory: string, names: readonly stri
   return found.sort((a, b) => a.modifiedMs - b.modifiedMs);
 }
 
-/** Yields null for a segment that ends in bytes which are no batch. Each batch is valid until the next. */
+/** Yields null for a segment that is empty, or ends in bytes which are no batch. A batch is valid until the next. */
 export function* batchesSetAside(disk: Disk, path: string): Generator<Uint8Array | null> {
   for (const segment of segmentsIn(disk, path)) {
     const file = disk.open(segment, { readOnly: true });
@@ -56,7 +56,7 @@ export function* batchesSetAside(disk: Disk, path: string): Generator<Uint8Array
       const sizeBytes = disk.sizeBytes(file);
       const walk = new WholeWalk(disk, file, 0, sizeBytes);
       while (walk.next()) yield walk.bytes.subarray(walk.at, walk.at + walk.sizeBytes);
-      if (walk.position + walk.sizeBytes < sizeBytes) yield null;
+      if (sizeBytes === 0 || walk.position + walk.sizeBytes < sizeBytes) yield null;
     } finally {
       disk.close(file);
     }
@@ -136,7 +136,7 @@ export class SetAside {
     const records = `${log.name}: The leader lacks this replica's ${kind} records at offsets ${from} to ${log.logEndOffset - 1}`;
     const level = kind === "committed" ? "error" : "info";
     this.remove(name);
-    if ((await this.makeRoom(sizeBytes)) && (await this.copy(log, from, name, request))) {
+    if ((await this.makeRoom(sizeBytes, kind)) && (await this.copy(log, from, name, request))) {
       this.kept.set(name, { name, kind, sizeBytes, modifiedMs: clock.nowMs() });
       this.blocked.delete(log.name);
       return logger[level](
@@ -148,7 +148,7 @@ export class SetAside {
     const noRoom = `${records}, and there is no room to set ${sizeBytes} bytes aside (odradek.set.aside.bytes)`;
     if (kind === "unconfirmed" || this.limitBytes === 0) {
       this.blocked.delete(log.name);
-      return logger[level](`${noRoom}. They are deleted`);
+      return logger[kind === "committed" ? "error" : "warn"](`${noRoom}. They are deleted`);
     }
     if (!this.blocked.has(log.name)) logger.error(`${noRoom}. The replica keeps them, and stays out of the ISR`);
     this.blocked.set(log.name, request);
@@ -161,10 +161,10 @@ export class SetAside {
     return limit < 0 ? disk.space(path).totalBytes / PARTS_OF_DISK : limit;
   }
 
-  private async makeRoom(sizeBytes: number): Promise<boolean> {
+  private async makeRoom(sizeBytes: number, kind: SetAsideKind): Promise<boolean> {
     const sum = (logs: readonly SetAsideLog[]): number => logs.reduce((total, each) => total + each.sizeBytes, 0);
     const { all, limitBytes } = this;
-    if (sum(all.filter(({ kind }) => kind === "committed")) + sizeBytes > limitBytes) return false;
+    if (sum(all.filter((each) => each.kind === "committed")) + sizeBytes > limitBytes) return false;
     let excessBytes = sum(all) + sizeBytes - limitBytes;
     if (excessBytes > 0) {
       await this.removeUnconfirmed((each) => {
@@ -173,6 +173,7 @@ export class SetAside {
         return isNeeded;
       });
     }
+    if (kind === "committed" && !this.reserve.hasSpare(sizeBytes)) await this.removeUnconfirmed(() => true);
     return this.reserve.hasSpare(sizeBytes);
   }
 
@@ -232,6 +233,7 @@ export class SetAside {
     const { disk, clock } = this.options;
     const end = segment.sizeBytes;
     const start = offset <= segment.baseOffset ? 0 : (segment.locate(offset)?.position ?? end);
+    if (start === end) return;
     segment.fileUpTo(end);
     const source = disk.open(segment.file.path, { readOnly: true });
     try {

@@ -47,7 +47,7 @@ export class LogDamaged extends Error {
     super(
       `${path} is corrupt at byte ${position}: offset ${offset} was fsynced but is in no valid batch (run odradek verify ` +
         `to list all corruption; to discard the records from there on, set this partition to ${offset} in ` +
-        `${RECOVERY_POINTS_FILE} and ${HIGH_WATERMARKS_FILE} and restart)`,
+        `${RECOVERY_POINTS_FILE} and ${HIGH_WATERMARKS_FILE}, delete any .kafka_cleanshutdown, and restart)`,
     );
     this.path = path;
     this.position = position;

@@ -52,9 +52,13 @@ export function compareLogs(replicas: readonly ComparedReplica[], minInsync: num
     return { best: bestCandidate, waitsFor: [], isComplete: true, isDecided: true };
   }
   const idsWhere = (holds: (replica: ComparedReplica) => boolean): number[] =>
-    replicas.filter(holds).map(({ id }) => id);
+    replicas
+      .filter(holds)
+      .map(({ id }) => id)
+      .sort((a, b) => a - b);
   if (bestCandidate === null) {
-    const waitsFor = idsWhere(({ isCandidate }) => isCandidate);
+    const away = idsWhere(({ isCandidate, log }) => isCandidate && log !== "offline");
+    const waitsFor = away.length > 0 ? away : idsWhere(({ isCandidate }) => isCandidate);
     return { best: latestOf(reported), waitsFor, isComplete: false, isDecided: false };
   }
   const better = latestOf(reported.filter((each) => disproves(each, bestCandidate)));

@@ -135,6 +135,8 @@ export interface PartitionRegistration {
    * keeps those that had an unclean shutdown, and exists at every feature level. Missing if empty.
    */
   readonly formerIsr?: readonly number[] | undefined;
+  /** The replicas that an unclean election has passed over, until they rejoin the ISR. Missing if empty. */
+  readonly overruled?: readonly number[] | undefined;
   readonly leader: number;
   readonly leaderRecoveryState: number;
   readonly leaderEpoch: number;

@@ -141,7 +141,7 @@ export function partitionRecord(
       directories: assigned ? [...partition.directories] : [],
       eligibleLeaderReplicas: elr,
       lastKnownElr,
-      ...formerIsrField(partition.formerIsr),
+      ...formerIsrField(partition),
     },
     target.versions.partition,
   );

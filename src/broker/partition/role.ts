@@ -7,6 +7,7 @@ export interface PartitionRole extends LedRole {
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly number[];
   readonly formerIsr?: readonly number[] | undefined;
+  readonly overruled?: readonly number[] | undefined;
   readonly leaderRecoveryState?: number;
   /** The replicas that a reassignment adds. */
   readonly addingReplicas?: readonly number[];

@@ -14,7 +14,9 @@ import { votersOf } from "./voters.ts";
 export const RESTART_TIMEOUTS = 4;
 
 export function restartOf(election: Election | null, log: OffsetAndEpoch): Restart {
-  return { startedEmpty: election === null ? log.offset === 0 : election.startedEmpty === true, logs: new Map() };
+  // A vote without a log is that of a new cluster's founder.
+  const isEmpty = log.offset === 0 && election?.votedFor == null;
+  return { startedEmpty: isEmpty || election?.startedEmpty === true, logs: new Map() };
 }
 
 export function isAtLeast(log: OffsetAndEpoch, other: OffsetAndEpoch): boolean {

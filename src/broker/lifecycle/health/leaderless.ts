@@ -88,6 +88,7 @@ function describeReplica({ id, log, isCandidate }: ComparedReplica): string {
 function describeElection(replicas: readonly ComparedReplica[], best: ReportedReplica | null): string {
   if (best === null) return "No running broker has its log, so there is none to elect.";
   const unseen = replicas.filter((each) => !hasLog(each)).map(({ id }) => id);
-  const holder = unseen.length > 0 ? `only broker ${unseen.join(", ")} has` : "only a lost disk had";
+  const holder =
+    unseen.length > 0 ? `only broker ${unseen.sort((a, b) => a - b).join(" or ")} has` : "only a lost disk had";
   return `An unclean election would elect broker ${best.id}, and give up any records from offset ${best.log.endOffset} on that ${holder}.`;
 }

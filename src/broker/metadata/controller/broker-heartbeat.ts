@@ -25,8 +25,9 @@ type BrokerControlState = "fenced" | "unfenced" | "controlledShutdown" | "shutdo
 export function* heartbeat(
   state: ControllerState,
   request: HeartbeatRequest,
-  { nowMs, ticksMs, context }: ControllerCall,
+  call: ControllerCall,
 ): Steps<ControllerResult<HeartbeatResponse>> {
+  const { nowMs, ticksMs, context } = call;
   const { image, heartbeats } = state;
   const { brokerId: id, currentMetadataOffset } = request;
   const broker = checkEpoch(image, id, request.brokerEpoch);
@@ -45,7 +46,7 @@ export function* heartbeat(
   const records = before === after ? lost : [...lost, ...(yield* recordsFor(without, broker, after))];
   // These changes start from the image, so a heartbeat that has changed partitions leaves them to the next one.
   const mayChange = records.length === 0 && !request.wantShutDown;
-  const elections = mayChange ? yield* electFromLogs(state, id, request.logs ?? [], ticksMs) : null;
+  const elections = mayChange ? yield* electFromLogs(state, id, request.logs ?? [], call) : null;
   if (elections !== null) records.push(...elections.records, ...(yield* stepAside(state, broker)));
   heartbeats.touch(id, after === "fenced" || after === "shutdownNow", currentMetadataOffset);
   if (supports.cordonedDirectories(level)) records.push(...directoriesCordoned(broker, request.cordonedLogDirs));

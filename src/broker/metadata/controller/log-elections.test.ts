@@ -139,7 +139,9 @@ describe.each([
     expect(elect().records).toEqual([]);
     cluster.report(2, 7);
     elect();
-    expect(cluster.partition).toMatchObject({ leader: 2, isr: [2], leaderRecoveryState: 1 });
+    expect(cluster.partition).toMatchObject({ leader: 2, isr: [2], leaderRecoveryState: 1, overruled: [1, 3] });
+    cluster.fence(2);
+    expect(cluster.partition.overruled).toEqual([1, 3]);
   });
 
   test("a broker that never reports delays an election only if it is a candidate", () => {
@@ -157,6 +159,8 @@ describe.each([
   test("the next leader epoch is above that of every log", () => {
     const cluster = new Cluster(level);
     cluster.restart(1, 2);
+    cluster.restart(3);
+    cluster.heartbeat(3);
     for (const id of [1, 2, 1]) {
       const log = { ...endingAt(9), lastEpoch: 7 };
       cluster.heartbeat(id, [{ topicId, partition: 0, leaderEpoch: cluster.partition.leaderEpoch, log }]);

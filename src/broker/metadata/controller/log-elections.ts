@@ -1,5 +1,8 @@
 /** Elects leaders for the partitions whose log ends a heartbeat reports, and warns of those that keep waiting. */
+
+import type { Random } from "../../../../base/ports.ts";
 import { eachFew, type Steps } from "../../../../base/slices.ts";
+import { candidatesOf } from "../candidates.ts";
 import { NO_LEADER } from "../image.ts";
 import type { MetadataRecord } from "../records/record.ts";
 import { partitionRecord, targetOf } from "../snapshot.ts";
@@ -8,10 +11,13 @@ import { compareReported } from "./choose-leader.ts";
 import { electionOf } from "./leader-updates.ts";
 import type { LogReport } from "./log-reports.ts";
 import { baseChange, type PartitionChange, partitionChange } from "./partition-change.ts";
+import type { ControllerCall } from "./quorum-controller.ts";
 import type { ControllerState } from "./state.ts";
 
 /** No checksum covers a leader epoch, and a corrupt one must not use up the range. */
 const EPOCHS_AHEAD_MAX = 100_000;
+
+const SKIPPED_EPOCHS_MAX = 1_000;
 
 export interface LogElections {
   readonly records: readonly MetadataRecord[];
@@ -22,7 +28,7 @@ export function* electFromLogs(
   state: ControllerState,
   brokerId: number,
   reports: readonly LogReport[],
-  nowMs: number,
+  { ticksMs: nowMs, random }: ControllerCall,
 ): Steps<LogElections> {
   const { image, topicConfigs } = state;
   const { logs } = state.heartbeats;
@@ -42,9 +48,9 @@ export function* electFromLogs(
     if (!base.comparesLogs) return;
     const election = electionOf(topicConfigs, image, topic.name);
     const change = epochBeyond(base, report) ?? partitionChange({ ...base, election });
-    if (change !== null) records.push(change);
+    if (change !== null) records.push(...(election === "unclean" ? [] : skippedEpochs(base, change, random)), change);
     else if (isOverdue) {
-      const brokers = compareReported(base).waitsFor.toSorted((a, b) => a - b);
+      const brokers = compareReported(base).waitsFor;
       waiting.getOrInsertComputed(brokers.join(", "), () => []).push(`${topic.name}-${report.partition}`);
     }
   });
@@ -56,13 +62,24 @@ export function* electFromLogs(
  * A log can have a later leader epoch than the metadata, if the quorum has gone on from a controller's old disk. The
  * next leader's epoch must be above it, or followers would not accept that log's records.
  */
-function epochBeyond(
-  { image, topicId, partitionId, partition }: PartitionChange,
-  { log }: LogReport,
-): MetadataRecord | null {
-  if (log === "offline" || log.lastEpoch <= partition.leaderEpoch) return null;
-  if (log.lastEpoch > partition.leaderEpoch + EPOCHS_AHEAD_MAX) return null;
-  const epochs = { leaderEpoch: log.lastEpoch, partitionEpoch: partition.partitionEpoch + 1 };
+function epochBeyond(base: PartitionChange, { log }: LogReport): MetadataRecord | null {
+  const ahead = log === "offline" ? 0 : log.lastEpoch - base.partition.leaderEpoch;
+  return ahead > 0 && ahead <= EPOCHS_AHEAD_MAX ? raiseEpoch(base, ahead) : null;
+}
+
+/**
+ * For the same reason, a candidate that is away may have other records in the epoch that comes next, and would never
+ * notice that its log differs. So an election from the logs of the others skips a random number of epochs.
+ */
+function skippedEpochs(base: PartitionChange, { type, value }: MetadataRecord, random: Random): MetadataRecord[] {
+  const { partition, heartbeats } = base;
+  const isByLog = type === "PartitionChangeRecord" && partition.formerIsr?.includes(value.leader) === true;
+  if (!isByLog || candidatesOf(partition).every((id) => heartbeats.isResponsive(id))) return [];
+  return [raiseEpoch(base, random.below(SKIPPED_EPOCHS_MAX))];
+}
+
+function raiseEpoch({ image, topicId, partitionId, partition }: PartitionChange, by: number): MetadataRecord {
+  const epochs = { leaderEpoch: partition.leaderEpoch + by, partitionEpoch: partition.partitionEpoch + 1 };
   return partitionRecord(topicId, partitionId, { ...partition, ...epochs }, targetOf(image));
 }
 

@@ -131,7 +131,10 @@ export function partitionChange(change: PartitionChange): MetadataRecord | null 
     directories: changedDirectories(target),
     eligibleLeaderReplicas: changedIds(nextEligible, partition.elr),
     lastKnownElr: elr ? lastKnownElr(target, named) : null,
-    ...formerIsrField(nextFormerIsr(target, elected, wantedIsr)),
+    ...formerIsrField({
+      formerIsr: nextFormerIsr(target, elected, wantedIsr),
+      overruled: nextOverruled(target, isUnclean, wantedIsr),
+    }),
   };
   const changes =
     value.isr !== null ||
@@ -201,6 +204,14 @@ function nextFormerIsr(target: Target, { leader, unclean }: Elected, isr: readon
   const left = candidatesOf(partition).filter((id) => !isr.includes(id) && keepsLog(target, id));
   if (left.length === 0 || leader === NO_LEADER) return left;
   return isr.length < appliedMinInsync(image, topicName, assignment.replicas) ? left : [];
+}
+
+/** Tells a replica that was down during an unclean election that the records which it truncates may be committed. */
+function nextOverruled(target: Target, isUnclean: boolean, isr: readonly number[]): number[] {
+  const { replicas, overruled = [] } = target.partition;
+  return (isUnclean && target.comparesLogs ? replicas : overruled).filter(
+    (id) => !isr.includes(id) && keepsLog(target, id),
+  );
 }
 
 /** Before metadata.version 3.6-IV0 an ISR shrink needs a leader epoch bump, so the record repeats the leader. */

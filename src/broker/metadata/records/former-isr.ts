@@ -1,7 +1,7 @@
 /**
- * Stores a partition's former ISR in a tagged field of its PartitionRecord and PartitionChangeRecord, at every feature
- * level. Each record has the whole list. A record without the field empties it, so a controller that does not know the
- * list cannot leave an outdated one.
+ * Stores a partition's former ISR and its overruled replicas in a tagged field of its PartitionRecord and
+ * PartitionChangeRecord, at every feature level. Each record has both lists whole. A record without the field empties
+ * them, so a controller that does not know them cannot leave outdated ones.
  */
 
 import { readOwnTag, writeWithOwnTags } from "../../../../protocol/bytes/own-tags.ts";
@@ -12,6 +12,7 @@ import type { RecordSchema } from "../../../../protocol/message.ts";
 export interface WithFormerIsr {
   /** See `PartitionRegistration`. Missing if empty. */
   readonly formerIsr?: readonly number[] | undefined;
+  readonly overruled?: readonly number[] | undefined;
 }
 
 const FORMER_ISR_TAG = 20_000;
@@ -20,8 +21,8 @@ const UUID_BYTES = 16;
 /** Both records begin with the partition id and the topic id. */
 const KEY_BYTES = INT32_BYTES + UUID_BYTES;
 
-export function formerIsrField(formerIsr: readonly number[] = []): WithFormerIsr {
-  return formerIsr.length === 0 ? {} : { formerIsr };
+export function formerIsrField({ formerIsr = [], overruled = [] }: WithFormerIsr): WithFormerIsr {
+  return { ...(formerIsr.length === 0 ? {} : { formerIsr }), ...(overruled.length === 0 ? {} : { overruled }) };
 }
 
 /** Extends the schemas of those two records, and returns any other unchanged. */
@@ -36,16 +37,18 @@ export function withFormerIsr(schema: RecordSchema<unknown>): RecordSchema<unkno
       const field = readOwnTag(body, tagsAt(body, version), FORMER_ISR_TAG);
       if (field === null) return value;
       const ids = new Reader(field);
-      const formerIsr = Array.from({ length: ids.compactArrayLength(INT32_BYTES) }, () => ids.int32());
-      return { ...(value as object), formerIsr };
+      const list = (): number[] => Array.from({ length: ids.compactArrayLength(INT32_BYTES) }, () => ids.int32());
+      return { ...(value as object), ...formerIsrField({ formerIsr: list(), overruled: list() }) };
     },
     write(to, value, version) {
-      const { formerIsr } = value as WithFormerIsr;
-      if (formerIsr === undefined) return schema.write(to, value, version);
+      const { formerIsr = [], overruled = [] } = value as WithFormerIsr;
+      if (formerIsr.length + overruled.length === 0) return schema.write(to, value, version);
       const [plain, ids] = [new Writer(64), new Writer(32)];
       schema.write(plain, value, version);
-      ids.compactArrayLength(formerIsr.length);
-      for (const id of formerIsr) ids.int32(id);
+      for (const list of [formerIsr, overruled]) {
+        ids.compactArrayLength(list.length);
+        for (const id of list) ids.int32(id);
+      }
       const body = plain.finishBytes();
       writeWithOwnTags(to, body, tagsAt(body, version), [[FORMER_ISR_TAG, ids.finishBytes()]]);
     },

@@ -39,7 +39,7 @@ function partitionFromRecord(value: PartitionRecord & WithFormerIsr): PartitionR
     leaderRecoveryState: value.leaderRecoveryState,
     leaderEpoch: value.leaderEpoch,
     partitionEpoch: value.partitionEpoch,
-    ...formerIsrField(value.formerIsr),
+    ...formerIsrField(value),
   };
 }
 
@@ -68,7 +68,7 @@ export function mergePartition(
     leaderRecoveryState: change.leaderRecoveryState === -1 ? before.leaderRecoveryState : change.leaderRecoveryState,
     leaderEpoch: leads ? before.leaderEpoch + 1 : before.leaderEpoch,
     partitionEpoch: before.partitionEpoch + 1,
-    ...formerIsrField(change.formerIsr),
+    ...formerIsrField(change),
   };
 }
 

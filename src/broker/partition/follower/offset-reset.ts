@@ -4,6 +4,7 @@ import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import { ListOffsets } from "../../../../protocol/generated/list-offsets.ts";
 import { OffsetForLeaderEpoch } from "../../../../protocol/generated/offset-for-leader-epoch.ts";
 import type { Replica } from "../replica.ts";
+import { startOfUnknownEpochs } from "./divergence.ts";
 import type { LeaderChannel } from "./fetcher.ts";
 
 const timestamps = { latest: -1, earliest: -2, earliestLocal: -4 } as const;
@@ -29,6 +30,11 @@ export async function resetToLeaderRange(
   const { log, name } = leader.replica;
   const warn = (target: string): void =>
     logger.warn(`Reset fetch offset for partition ${name} from ${log.logEndOffset} to the leader's ${target}`);
+  const unknownFrom = startOfUnknownEpochs(leader.replica, leader.leaderEpoch);
+  if (unknownFrom !== null) {
+    await keepFrom(unknownFrom);
+    return () => log.truncateTo(unknownFrom);
+  }
   const leaderEnd = await leaderOffset(leader, "latest");
   if (leaderEnd < log.logEndOffset) {
     await keepFrom(leaderEnd);
