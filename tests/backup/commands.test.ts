@@ -167,6 +167,13 @@ test("--until leaves out a bad write and the transaction that was open, and has 
   };
   await producer.send("until", "first");
   await commit(1);
+  // A slow append must not give the markers of one transaction different times, which would put it in doubt.
+  const replica = source.nodes[0].services.replicas.get("until", 0);
+  const append = replica.append.bind(replica);
+  replica.append = (...args) => {
+    Bun.sleepSync(3);
+    return append(...args);
+  };
   const beforeBackups = await moment();
   await alterOffsets(client, "then", [{ topic: "until", partition: 0, offset: 1 }]);
   await producer.send("until", "second");

@@ -76,10 +76,12 @@ function markerResult(
 /** Writes one marker per partition, even if the partition is repeated. */
 async function writeToAll(services: Services, marker: WritableTxnMarker): Promise<Codes> {
   const codes = new NameMap<number | Promise<number>>();
+  // One time for all partitions: a restore finds the markers of one transaction by their times (ADR 47).
+  const nowMs = services.clock.nowMs();
   for (const { name, partitionIndexes } of marker.topics) {
     for (const partition of partitionIndexes) {
       const key = keyOf(name, partition);
-      if (!codes.has(key)) codes.set(key, writeTo(services, name, partition, endOf(marker, services.clock.nowMs())));
+      if (!codes.has(key)) codes.set(key, writeTo(services, name, partition, endOf(marker, nowMs)));
     }
   }
   const found = await Promise.all(codes.values());
