@@ -215,3 +215,49 @@ withTopic(
     expect(await warningsWith({ acls: true })).toBe("");
   },
 );
+
+withTopic("a failback in steps revives nothing in the later ones", async ({ a, b, create, rounds, failback }) => {
+  await a.createTopic("t-east", 1);
+  for (const kind of ["user", "acl", "quota"]) await knobs[kind].set(a, "alice", 1);
+  await write(a, numbered("shared", 5));
+  await commit(a, "g", 5);
+  await create({ acls: true, users: true, quotas: true });
+  await rounds();
+  await failover(b);
+  for (const kind of ["user", "acl"]) await knobs[kind].set(b, "alice", null);
+  await commit(b, "g", 2);
+  await failback({ topics: "t-east", users: false });
+  await knobs.quota.set(a, "bob", 1);
+  const { "user alice": _user, "acl alice": _acl, ...kept } = stateOf(a);
+  const { differences } = await a.mirror({ action: "alter", name: "m", topics: "t.*", users: true, failback: true });
+  expect(stateOf(a)).toEqual(kept);
+  expect(differences.filter(({ state }) => state === "extra").map(({ name, follows }) => [name, follows])).toEqual([
+    ["ACL ALLOW WRITE on TOPIC:LITERAL:t of User:alice", true],
+    ["alice (SCRAM-SHA-256)", true],
+    ["user bob", false],
+  ]);
+  await rounds();
+  expect(await offsetsOf(a, "g")).toEqual([2]);
+});
+
+withTopic("what is revoked after a failover with --topics stays revoked", async (sites) => {
+  const { a, b, create, rounds, failback } = sites;
+  const kinds = ["user", "acl", "membership"];
+  for (const name of ["alice", "bob"]) for (const kind of kinds) await knobs[kind].set(a, name, 1);
+  await create({ acls: true, users: true });
+  await rounds();
+  const { warnings } = await b.mirror({ action: "failover", name: "m", topics: ".*" });
+  for (const kind of kinds) await knobs[kind].set(b, "alice", null);
+  await knobs.user.set(b, "bob", 2);
+  const decided = stateOf(b);
+  await rounds();
+  expect(stateOf(b)).toEqual(decided);
+  await failback();
+  await rounds();
+  expect([stateOf(a), stateOf(b)]).toEqual([decided, decided]);
+  expect(String(warnings)).toMatch(/still follows the source/);
+  await failover(b);
+  await switchTo(a);
+  await rounds();
+  expect([stateOf(a), stateOf(b)]).toEqual([decided, decided]);
+});

@@ -49,10 +49,9 @@ async function compareFollowed(comparison: Comparison, kind: FollowedKind<unknow
   const own = await kind.readOwn(context);
   // Without --users no keys are read, so a user of both clusters is listed: its passwords may differ.
   const theirs = await (isCopied && kind.name === "user" ? kind.readSource(source, comparison) : kind.read(source));
-  const copies =
-    failback === undefined
-      ? copiesOf(context, mirror.name, kind.name)
-      : new Map(failback?.claimed(kind, own).map((entry) => [kind.idOf(entry), CLAIMED]));
+  const isRunning = failback === undefined || failback?.earlier !== undefined;
+  const copies = isRunning ? copiesOf(context, mirror.name, kind.name) : new Map<string, string>();
+  for (const entry of failback?.claimed(kind, own) ?? []) copies.set(kind.idOf(entry), CLAIMED);
   const found = differencesOf(
     kind,
     own,

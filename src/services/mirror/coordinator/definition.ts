@@ -11,7 +11,7 @@ import { LATER_SETTINGS, type MirrorRow, row } from "../state.ts";
 import type { MirrorChanges, MirrorSettings, Promotion, SourceConfig, StateDifference } from "../types.ts";
 import { invalid } from "../validate.ts";
 import { checkMasks, compareSites } from "./comparison.ts";
-import { Failback, NO_HANDOVER } from "./failback.ts";
+import { type EarlierStep, Failback, NO_HANDOVER } from "./failback.ts";
 import { followKind } from "./follow-state.ts";
 import { followedKinds, sourceUsers } from "./followed-kinds.ts";
 import { askHandover } from "./handover.ts";
@@ -160,11 +160,30 @@ export async function planFailback(mirror: Mirror, changes: MirrorChanges): Prom
   return { defined, failback, differences, warnings: handover === null ? [NO_HANDOVER] : [] };
 }
 
-export async function failbackOf(mirror: Mirror, source: Client): Promise<Failback | null> {
+/** For `alter --failback`: the source also decides about the topics and kinds that it adds. It stores nothing. */
+async function planFurtherFailback(mirror: Mirror, changes: MirrorChanges): Promise<FailbackPlan> {
   const { context, name } = mirror;
-  const { settings } = mirror.row;
+  const defined = await checkedRow(mirror, changes, mirror.row);
+  const topics = new Set(context.state.all("topic", name).keys());
+  // The mirror that an interrupted switch has stored has claimed nothing yet.
+  const earlier = mirror.row.demotedMs === undefined ? { settings: mirror.row.settings, topics } : undefined;
+  const plan = async (client: Client): Promise<FailbackPlan> => {
+    const failback = await failbackOf(mirror, client, defined.settings, earlier);
+    const differences = await compareSites(mirror, client, defined.settings, failback ?? undefined);
+    return { defined, failback, differences, warnings: failback === null ? [NO_HANDOVER] : [] };
+  };
+  return changes.source === undefined ? mirror.withSource(plan) : probe(context, changes.source, plan);
+}
+
+export async function failbackOf(
+  mirror: Mirror,
+  source: Client,
+  settings: MirrorSettings = mirror.row.settings,
+  earlier?: EarlierStep,
+): Promise<Failback | null> {
+  const { context, name } = mirror;
   const handover = await askHandover(context, source, name, settings.topics);
-  return handover === null || handover === "unknown" ? null : new Failback(context, settings, handover);
+  return handover === null || handover === "unknown" ? null : new Failback(context, settings, handover, earlier);
 }
 
 /** Resolves with what the command reports besides the mirror's description. */
@@ -176,7 +195,7 @@ export async function define(
   const { context, name } = mirror;
   const { failback = false, startAt } = changes;
   if (isNew) checkNameIsFree(mirror, failback);
-  const plan = isNew && failback ? await planFailback(mirror, changes) : null;
+  const plan = failback ? await (isNew ? planFailback : planFurtherFailback)(mirror, changes) : null;
   const defined = plan?.defined ?? (await checkedRow(mirror, changes, isNew ? undefined : mirror.row));
   if (isNew) await context.state.clear(name);
   // Before the mirror's row, so that no round ever takes a revoked entry for this cluster's own.
@@ -192,7 +211,7 @@ export async function define(
     // The command returns with revoked rights gone, or with the error. The rounds try again.
     for (const kind of isRunning ? kinds : [])
       await followKind(mirror, client, kind).catch((cause) => mirror.errors.set(kind.name, messageOf(cause)));
-    if (failback) await (plan === null ? await failbackOf(mirror, client) : plan.failback)?.removeDeletedTopics(mirror);
+    await plan?.failback?.removeDeletedTopics(mirror);
     if (!(await checkMasks(mirror, client))) warnings.push(UNKNOWN_MASKS);
   });
   if (failback && isRunning) await awaitVerdicts(mirror, mirror.topics());

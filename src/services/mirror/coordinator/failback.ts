@@ -18,11 +18,18 @@ import { deleteCopies, newRow, sourceOffsets } from "./topics.ts";
 
 export const NO_HANDOVER =
   "The source does not report that it was promoted from this cluster. So no options are carried over, and users, ACLs " +
-  "and topics that it has deleted or changed stay here as they are. It reports that after a whole mirror was promoted, " +
+  "and topics that it has deleted or changed stay here as they are. It reports that once all topics of a mirror are promoted, " +
   "if it is newer than Odradek 0.7 and the principal has Describe on its cluster.";
+
+/** What the mirror covered before an `alter --failback`. What this cluster has added to that since is its own. */
+export interface EarlierStep {
+  readonly settings: MirrorSettings;
+  readonly topics: ReadonlySet<string>;
+}
 
 /** The source decides about what both its promoted mirror and the new one cover. */
 export class Failback {
+  readonly earlier: EarlierStep | undefined;
   readonly #context: MirrorContext;
   readonly #settings: MirrorSettings;
   readonly #handover: Handover;
@@ -30,9 +37,10 @@ export class Failback {
   readonly #groups: { matches(groupId: string): boolean };
   readonly #deletedGroups: ReadonlySet<string>;
 
-  constructor(context: MirrorContext, settings: MirrorSettings, handover: Handover) {
+  constructor(context: MirrorContext, settings: MirrorSettings, handover: Handover, earlier?: EarlierStep) {
     const topics = patternOf(settings.topics);
     const groups = [settings, handover.settings].map((each) => patternOf(each.groups, "groups"));
+    this.earlier = earlier;
     this.#context = context;
     this.#settings = settings;
     this.#handover = handover;
@@ -48,7 +56,11 @@ export class Failback {
     const isList = "only" in decided;
     const ids = new Set(isList ? decided.only : decided.except);
     const scope = { context: this.#context, topics: this.#topics, promoted: new Set<string>(), groups: this.#groups };
-    return own.filter((entry) => ids.has(kind.idOf(entry)) === isList && kind.covers(scope, entry));
+    const entries = own.filter((entry) => ids.has(kind.idOf(entry)) === isList && kind.covers(scope, entry));
+    const { earlier } = this;
+    if (earlier === undefined || !isMirrored(kind.name, earlier.settings)) return entries;
+    const covered = { ...scope, topics: earlier.topics, groups: patternOf(earlier.settings.groups, "groups") };
+    return entries.filter((entry) => !kind.covers(covered, entry));
   }
 
   /** A group that also reads other topics here stays. */
@@ -56,7 +68,8 @@ export class Failback {
     return (
       this.#deletedGroups.has(groupId) &&
       this.#groups.matches(groupId) &&
-      offsets.every(({ topic }) => this.#topics.has(topic))
+      offsets.every(({ topic }) => this.#topics.has(topic)) &&
+      (this.earlier === undefined || offsets.some(({ topic }) => !this.earlier?.topics.has(topic)))
     );
   }
 
@@ -81,9 +94,13 @@ export class Failback {
       await state.write(claimed.map((entry) => copyRow(name, kind, entry, CLAIMED)));
     }
     const groups = (await offsetsKind.read(client)).filter(({ groupId }) => this.#groups.matches(groupId));
+    const added = this.#topics.difference(this.earlier?.topics ?? new Set());
     await state.write(
-      offsetsWithin(groups, this.#topics).map(({ groupId, offsets }) =>
-        row("group", name, groupId, Object.fromEntries(offsets.map((each) => [partitionName(each), each.offset]))),
+      offsetsWithin(groups, added).map(({ groupId, offsets }) =>
+        row("group", name, groupId, {
+          ...state.get("group", name, groupId),
+          ...Object.fromEntries(offsets.map((each) => [partitionName(each), each.offset])),
+        }),
       ),
     );
     const warnings: string[] = [];

@@ -30,6 +30,9 @@ export function failoverWarnings(
     [...mirror.deletedAtSource].filter((topic) => missing.has(topic)),
     (names) => `The source had deleted ${names}, or hidden it. The copy stays.`,
   );
+  const settings = mirror.context.state.get("mirror", mirror.name)?.settings;
+  if (!isWhole && (settings?.acls || settings?.users))
+    warnings.push("The mirror still follows the source, also in who has access. A failover without --topics ends it.");
   const rewinds = rewindProblem(mirror, new Set(missing.keys()));
   if (rewinds !== null) warnings.push(`${rewinds} Stop them, and reset their offsets.`);
   const errors = [...mirror.errors].flatMap(([step, error]) => (step === "source" ? [] : error));

@@ -10,7 +10,15 @@ import type { Acl } from "../../../client/admin/acls.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Change } from "../../../client/table/topic-table.ts";
 import { membershipKind } from "../../cluster-state/acls.ts";
-import { compareEntries, type EntryChange, entriesById, isDenied, isRejected } from "../../cluster-state/entries.ts";
+import {
+  compareEntries,
+  type EntryChange,
+  entriesById,
+  entryOf,
+  entryText,
+  isDenied,
+  isRejected,
+} from "../../cluster-state/entries.ts";
 import { isMirrored, stateKinds } from "../../cluster-state/kinds.ts";
 import { firstNames, type MirrorContext, policyViolation, toController, waitFor } from "../context.ts";
 import { row } from "../state.ts";
@@ -48,13 +56,27 @@ export function copiesOf({ state }: MirrorContext, mirror: string, kind: Followe
 export const copyRow = <Entry>(mirror: string, kind: FollowedKind<Entry>, entry: Entry, fingerprint: string): Change =>
   row(kind.name, mirror, kind.idOf(entry), kind.name === "acl" ? (entry as Acl) : fingerprint);
 
+/** Once this cluster is the primary for some topics, access that it has removed or changed is not copied again. */
+function isRevokedHere<Entry>(
+  kind: FollowedKind<Entry>,
+  { promoted }: MirrorScope,
+  copies: ReadonlyMap<string, string>,
+  { id, own, wanted }: EntryChange<Entry>,
+): boolean {
+  const copy = copies.get(id);
+  if (promoted.size === 0 || copy === undefined || copy === CLAIMED || wanted === undefined) return false;
+  return kind.grants(wanted) && (own === undefined || kind.fingerprintOf(own) !== copy);
+}
+
 /** Whether the mirror makes this change. */
 export function sourceDecides<Entry>(
   kind: FollowedKind<Entry>,
   scope: MirrorScope,
   copies: ReadonlyMap<string, string>,
-  { id, own, wanted }: EntryChange<Entry>,
+  change: EntryChange<Entry>,
 ): boolean {
+  const { id, own, wanted } = change;
+  if (isRevokedHere(kind, scope, copies, change)) return false;
   if (own !== undefined && copies.get(id) !== CLAIMED && copies.get(id) !== kind.fingerprintOf(own)) return false;
   return wanted === undefined ? kind.removes(scope, own as Entry) : kind.covers(scope, wanted);
 }
@@ -124,13 +146,21 @@ async function follow<Entry>(
     "a mirror changes only its copies",
   );
   const rejections = await applyChanges(mirror, kind, [...changes]);
-  const left = differences.filter((change) => !changes.has(change) || rejections.has(change.id));
+  // These keep their rows, so that later rounds and a failback know that they were copies.
+  const revoked = new Map(
+    differences
+      .filter((change) => isRevokedHere(kind, scope, before, change))
+      .map((change) => [change.id, entryText(kind, entryOf(change))]),
+  );
+  const left = differences.filter(
+    (change) => (!changes.has(change) && !revoked.has(change.id)) || rejections.has(change.id),
+  );
   const leftIds = new Set(left.map(({ id }) => id));
   const copies = copiesOf(context, name, kind.name);
   const theirs = entriesById(kind, onSource);
   const rows = [...new Set([...theirs.keys(), ...copies.keys()])].flatMap((id): Change[] => {
     const entry = theirs.get(id);
-    if (rejections.has(id)) return [];
+    if (rejections.has(id) || revoked.has(id)) return [];
     if (entry === undefined || leftIds.has(id)) return copies.has(id) ? [row(kind.name, name, id, null)] : [];
     const isCopy = copies.has(id) || ((adopts || kind.adoptsEqual) && kind.covers(scope, entry));
     const fingerprint = kind.fingerprintOf(entry);
@@ -147,6 +177,10 @@ async function follow<Entry>(
   if (kept.length > 0)
     warnings.push(
       `These ${plural} are not copied, because this cluster has its own: ${firstNames(kept.map(({ id }) => id))}.`,
+    );
+  if (revoked.size > 0)
+    warnings.push(
+      `These ${plural} were removed or changed here after a promotion, and are not copied again: ${firstNames([...revoked.values()])}.`,
     );
   mirror.warnings.set(kind.name, warnings);
 }

@@ -1,5 +1,5 @@
 /** The kinds of state that a mirror copies entry by entry, and which of their entries it may touch. */
-import { patternTypes, resourceTypes } from "../../../../protocol/acls.ts";
+import { patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
 import { isMembership } from "../../../broker/metadata/acl-groups.ts";
 import type { Acl } from "../../../client/admin/acls.ts";
 import { describeAcls } from "../../../client/admin/acls.ts";
@@ -30,6 +30,8 @@ export interface FollowedKind<Entry> extends WritableKind<Entry> {
   covers(scope: MirrorScope, entry: Entry): boolean;
   /** Whether a copy is removed with its original. */
   removes(scope: MirrorScope, entry: Entry): boolean;
+  /** Whether the entry may give access. */
+  grants(entry: Entry): boolean;
   /** Shows whether a copy was changed here. It is stored in a topic, so it must give nothing away. */
   fingerprintOf(entry: Entry): string;
   /** An entry that this cluster had already counts as a copy if it equals the source's. */
@@ -45,6 +47,7 @@ function followed<Entry>(kind: WritableKind<Entry>, special: Partial<FollowedKin
     readSource: (source) => kind.read(source),
     covers,
     removes: covers,
+    grants: () => false,
     fingerprintOf: kind.contentOf,
     adoptsEqual: true,
     ...special,
@@ -82,16 +85,19 @@ export const followedKinds: Readonly<Record<FollowedName, FollowedKind<unknown>>
       return patternType === patternTypes.PREFIXED || resourceName === "*" || groups.matches(resourceName);
     },
     removes: ({ topics, promoted }, acl) => appliesTo(topics, acl) || !appliesTo(promoted, acl),
+    grants: ({ permissionType }) => permissionType === permissionTypes.ALLOW,
     adoptsEqual: false,
   }),
   membership: followed(membershipKind, {
     readOwn: async (context) => ownAcls(context).filter(isMembership),
     covers: ({ context }) => context.hasAuthorizer,
+    grants: () => true,
   }),
   quota: followed(quotaKind),
   user: followed(userKind, {
     readOwn: async ({ image }) => Array.from(image().scramCredentials.values(), scramKeysOf),
     readSource: sourceUsers,
+    grants: () => true,
     // The source must not decide the password of a super user here.
     covers: ({ context }, { name }) => !context.config.static.access.superUsers.has(`User:${name}`),
     // A hash of the key would let a reader of the topic test guessed passwords. Any client gets the salt at a login.

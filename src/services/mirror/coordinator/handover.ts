@@ -23,11 +23,18 @@ function findPromoted(
   command: HandoverCommand,
 ): readonly [rows: string, MirrorRow] | undefined {
   const pattern = patternOf(command.topics);
+  // A promotion or failover with --topics leaves the mirror running, even if no topic is left.
+  const hasPromotedAll = (name: string): boolean => {
+    const topics = state.all("topic", name);
+    return topics.size > 0 && topics.values().every(({ isPromoted }) => isPromoted);
+  };
   const promoted = [
     ...state.mirrorNames().map((name) => [name, state.mirror(name)] as const),
     ...Array.from(state.all("former", ""), ([name, former]) => [formerName(name), former] as const),
   ].filter(
-    ([, each]) => each.sourceClusterId === command.sourceClusterId && (each.state === "promoted" || each.switchStep),
+    ([name, each]) =>
+      each.sourceClusterId === command.sourceClusterId &&
+      (each.state === "promoted" || each.switchStep || hasPromotedAll(name)),
   );
   return (
     promoted.find(([name]) => name === command.name || name === formerName(command.name)) ??
