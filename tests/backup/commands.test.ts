@@ -354,6 +354,28 @@ test("a run that fails removes its objects, so that it does not keep a disk full
   expect(segmentsIn("full")).toHaveLength(3);
 });
 
+test("a run without room for a fresh copy of a compacted topic still reports its backup", async () => {
+  const eager = { "segment.ms": "1", "min.cleanable.dirty.ratio": "0" };
+  await newTopic(client, "renewed", 1, { "cleanup.policy": "compact", ...eager });
+  await write(client, "renewed", [recordOf("old", "key")]);
+  await succeeds(backup("renewed"));
+  await until(async () => {
+    await write(client, "renewed", [recordOf("new", "key")]);
+    return !(await valuesOf(client, "renewed")).includes("old");
+  });
+  await Bun.sleep(1_010);
+  {
+    using _ = fullDiskFor(/data\/0+3-/);
+    expect(await backup("renewed", "--keep", "1s")).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining("Backed up 1 topic"),
+      stderr: expect.stringMatching(/not copied afresh.*ENOSPC/),
+    });
+  }
+  await succeeds(backup("renewed", "--keep", "1s"));
+  expect(await valuesOf(client, await restoreCopy("renewed"))).not.toContain("old");
+});
+
 test("a shorter --keep frees a location that is too full for another backup", async () => {
   await newTopic(client, "shrunk");
   for (const _ of [1, 2]) await succeeds(backup("shrunk"));

@@ -66,7 +66,13 @@ export async function backUp(options: BackupOptions): Promise<Manifest> {
     keepMs === null || last === null ? noDamage.logIds : await logsToRenew(client, archive, backup, keepMs);
   if (logIds.size === 0) return backup;
   // The fresh copies are a second backup, because only the first one can restore the times since the last run.
-  return copyRounds(options, { parent: backup, last: backup, damage: { ...noDamage, logIds } }, problems);
+  const renewal = { parent: backup, last: backup, damage: { ...noDamage, logIds } };
+  return copyRounds(options, renewal, [...problems]).catch((failure) => {
+    if (!(failure instanceof StoreError)) throw failure;
+    // The first backup is complete, and no later run would report its problems.
+    const problem = `Compacted partitions were not copied afresh, so the location keeps what compaction has removed. It needs room for another copy of them: ${failure.message}`;
+    return { ...backup, problems: [...backup.problems, problem] };
+  });
 }
 
 interface Continuation {
