@@ -41,7 +41,7 @@ export const LONG_LANES: Readonly<Record<string, readonly string[]>> = {
   "long http": ["tests/http/"],
   "long sign-on": ["compat-tests/console-ui/keycloak.test.ts"],
   "long active-directory": ["compat-tests/ldap/samba.test.ts"],
-  "long sites": ["src/sim/mirror/two-sites.test.ts", "src/sim/mirror/state-model.test.ts", "compat-tests/two-sites/"],
+  "long sites": ["src/sim/mirror/two-sites.test.ts", "src/sim/backup/state-model.test.ts", "compat-tests/two-sites/"],
   "long mirror": ["src/sim/mirror/", "compat-tests/mirror/"],
   "long jobs": ["compat-tests/share/jobs.test.ts", "src/sim/client/share-model.test.ts"],
   "long client": ["src/sim/client/", "compat-tests/client/", "tests/package/libraries.test.ts"],

@@ -10,14 +10,14 @@ import { restore } from "../../services/backup/restore/restore.ts";
 import { MemoryStore } from "../../services/backup/testing/memory-archive.ts";
 import { type KindName, type MirrorFlag, stateKinds } from "../../services/cluster-state/kinds.ts";
 import type { MirrorCommand, MirrorResults, StateDifference } from "../../services/mirror/types.ts";
-import { CommandProcess } from "../backup/command.ts";
+import { consumed } from "../mirror/logs.ts";
+import { takeJobs } from "../mirror/share-worker.ts";
+import { Site } from "../mirror/site.ts";
+import { knobs, stateOf, WITH_ACLS_AND_QUEUES } from "../mirror/site-state.ts";
+import { Sites } from "../mirror/sites.ts";
+import { Writer } from "../mirror/writer.ts";
 import { World } from "../world.ts";
-import { consumed } from "./logs.ts";
-import { takeJobs } from "./share-worker.ts";
-import { Site } from "./site.ts";
-import { knobs, stateOf, WITH_ACLS_AND_QUEUES } from "./site-state.ts";
-import { Sites } from "./sites.ts";
-import { Writer } from "./writer.ts";
+import { CommandProcess } from "./command.ts";
 
 const name = "dr";
 /** Some rounds of the mirror. */
