@@ -167,6 +167,13 @@ test("--until leaves out a bad write and the transaction that was open, and has 
   };
   await producer.send("until", "first");
   await commit(1);
+  // A slow append must not give the markers of one transaction different times, which would put it in doubt.
+  const replica = source.nodes[0].services.replicas.get("until", 0);
+  const append = replica.append.bind(replica);
+  replica.append = (...args) => {
+    Bun.sleepSync(3);
+    return append(...args);
+  };
   const beforeBackups = await moment();
   await alterOffsets(client, "then", [{ topic: "until", partition: 0, offset: 1 }]);
   await producer.send("until", "second");
@@ -345,6 +352,28 @@ test("a run that fails removes its objects, so that it does not keep a disk full
   using _ = fullDiskFor(/manifests/);
   expect((await backup("full")).exitCode).toBe(1);
   expect(segmentsIn("full")).toHaveLength(3);
+});
+
+test("a run without room for a fresh copy of a compacted topic still reports its backup", async () => {
+  const eager = { "segment.ms": "1", "min.cleanable.dirty.ratio": "0" };
+  await newTopic(client, "renewed", 1, { "cleanup.policy": "compact", ...eager });
+  await write(client, "renewed", [recordOf("old", "key")]);
+  await succeeds(backup("renewed"));
+  await until(async () => {
+    await write(client, "renewed", [recordOf("new", "key")]);
+    return !(await valuesOf(client, "renewed")).includes("old");
+  });
+  await Bun.sleep(1_010);
+  {
+    using _ = fullDiskFor(/data\/0+3-/);
+    expect(await backup("renewed", "--keep", "1s")).toMatchObject({
+      exitCode: 2,
+      stdout: expect.stringContaining("Backed up 1 topic"),
+      stderr: expect.stringMatching(/not copied afresh.*ENOSPC/),
+    });
+  }
+  await succeeds(backup("renewed", "--keep", "1s"));
+  expect(await valuesOf(client, await restoreCopy("renewed"))).not.toContain("old");
 });
 
 test("a shorter --keep frees a location that is too full for another backup", async () => {
