@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { openSource } from "../../src/connect/compare/connectors.ts";
+import { openCopy, openSource } from "../../src/connect/compare/connectors.ts";
 import { lakes, UPSERT } from "../../src/connect/connectors/iceberg-sink/testing/lake.ts";
 import jdbcSink from "../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
 import { recordsOf, startSink } from "../../src/connect/connectors/sink-support/testing/sink.ts";
@@ -273,6 +273,50 @@ describe.skipIf(!hasPostgres() || !hasMysql("mariadb"))("odradek compare", () =>
     expect(await comparing).toMatchObject({
       exitCode: 0,
       stdout: "EQUAL    a: 5000 rows\nOf 1 table, none differs.\n",
+    });
+  });
+
+  describe("a slow scan of MariaDB", () => {
+    /** The table is too large for the buffers on the way, so the server's statement stays open. */
+    async function scanOf(side: string, prepare = "DO 0") {
+      const { query, source, sink } = await databases.MariaDB();
+      await query(`CREATE TABLE t (id int PRIMARY KEY, body text)
+        SELECT seq AS id, repeat('x', 400) AS body FROM mysql.seq_1_to_60000`);
+      await mariadb.query(prepare);
+      if (side === "source") {
+        const { tables, close } = await openSource(source, () => {}, true);
+        return { query, batches: tables[0].records(), [Symbol.dispose]: close };
+      }
+      const table = await (await openCopy(sink, true)).open("t", [{ name: "body", schema: null, value: null }]);
+      return { query, batches: table.rows(), [Symbol.dispose]: table.close };
+    }
+
+    test.each([
+      ["source", "ALTER TABLE t ADD c int"],
+      ["source", "FLUSH TABLES t"],
+      ["copy", "ALTER TABLE t ADD c int"],
+    ])("in the %s gives way to %s", async (side, statement) => {
+      let waiting: Promise<unknown> | undefined;
+      const read = async (): Promise<void> => {
+        using scan = await scanOf(side);
+        for await (const _ of scan.batches) {
+          waiting ??= scan.query(statement);
+          await Bun.sleep(600);
+        }
+      };
+      expect(await read().catch(String)).toContain("another session needs a lock");
+      await waiting;
+    });
+
+    test("outlasts the user's time limit for statements", async () => {
+      const limit = (seconds: number): string => `ALTER USER capture@'127.0.0.1' WITH MAX_STATEMENT_TIME ${seconds}`;
+      using scan = await scanOf("copy", limit(1)).finally(() => mariadb.query(limit(0)));
+      let rowCount = 0;
+      for await (const rows of scan.batches) {
+        if (rowCount === 0) await Bun.sleep(1500);
+        rowCount += rows.length;
+      }
+      expect(rowCount).toBe(60_000);
     });
   });
 

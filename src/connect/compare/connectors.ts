@@ -21,16 +21,16 @@ export interface Pipeline {
 
 const plugins = new Plugins();
 
-/** With `givesWay`, a scan of PostgreSQL ends when another session waits for its lock. @throws ConfigError */
+/** With `givesWay`, a scan of a database ends when another session waits for its lock. @throws ConfigError */
 export async function openSource(raw: RawConfig, warn: (message: string) => void, givesWay = false): Promise<Source> {
   const { className } = await plugins.connectorOf(raw);
   const database = /^io\.debezium\.connector\.(postgresql|mysql|mariadb)\./.exec(className)?.[1];
   if (database === "postgresql") return (await import("./postgres-source.ts")).openPostgresSource(raw, warn, givesWay);
-  if (database !== undefined) return (await import("./mysql-source.ts")).openMysqlSource(database, raw, warn);
+  if (database !== undefined) return (await import("./mysql-source.ts")).openMysqlSource(database, raw, warn, givesWay);
   throw new ConfigError("connector.class", `The source must be for PostgreSQL, MySQL or MariaDB, but is ${className}.`);
 }
 
-/** With `givesWay`, a scan of PostgreSQL ends when another session waits for its lock. @throws ConfigError */
+/** With `givesWay`, a scan of a database ends when another session waits for its lock. @throws ConfigError */
 export async function openCopy(raw: RawConfig, givesWay = false): Promise<Copy> {
   const { className } = await plugins.connectorOf(raw);
   if (className.endsWith("IcebergSinkConnector")) return (await import("./iceberg-copy.ts")).icebergCopy(raw);

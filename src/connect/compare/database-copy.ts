@@ -21,7 +21,7 @@ import { quoteIdentifier } from "../connectors/postgres/identifiers.ts";
 import { CopyReader } from "../connectors/postgres-source/copy-reader.ts";
 import { decodeCopyRow } from "../connectors/postgres-source/snapshot.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
-import { givingWay } from "./postgres-locks.ts";
+import { givingWayInMysql, givingWayInPostgres } from "./giving-way.ts";
 import type { CopiedTable, Copy } from "./sides.ts";
 import { printsAlike, spellingOf } from "./value-texts.ts";
 
@@ -46,8 +46,7 @@ export function databaseCopy(options: SinkOptions, givesWay: boolean): Copy {
       const change = destination && comparedChangeOf(destination, options);
       return change?.kind === "write" ? [{ table: change.table, fields: [...change.key, ...change.fields] }] : [];
     },
-    open: (table, fields) =>
-      options.isMysql ? openMysql(options, table, fields) : openPostgres(options, table, fields, givesWay),
+    open: (table, fields) => (options.isMysql ? openMysql : openPostgres)(options, table, fields, givesWay),
     close() {},
   };
 }
@@ -123,7 +122,9 @@ async function openPostgres(
     const select = (list: string): ReadAhead<Texts> =>
       new CopyReader(client, `COPY (SELECT ${list} FROM ${name}) TO STDOUT`, LIMITS, decodeCopyRow);
     const copied = copiedTable(columns, select, () => destroy(client));
-    return givesWay ? { ...copied, rows: () => givingWay(options.connection, client, copied.rows()) } : copied;
+    return givesWay
+      ? { ...copied, rows: () => givingWayInPostgres(options.connection, client, copied.rows()) }
+      : copied;
   } catch (error) {
     destroy(client);
     throw error;
@@ -153,10 +154,14 @@ async function openMysql(
   options: SinkOptions,
   table: string,
   fields: readonly NamedValue[],
+  givesWay: boolean,
 ): Promise<CopiedTable | null> {
   const [name = "", database = options.connection.database] = table.split(".").reverse();
-  const connection = await MysqlConnection.open(mysqlOptionsOf(options), new AbortController().signal);
+  const open = (): Promise<MysqlConnection> =>
+    MysqlConnection.open(mysqlOptionsOf(options), new AbortController().signal);
+  const connection = await open();
   try {
+    await connection.liftTimeLimit();
     const rows = await connection.query(`SELECT COLUMN_NAME, DATA_TYPE FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA = ${quoteText(database)} AND TABLE_NAME = ${quoteText(name)}`);
     if (rows.length === 0) {
@@ -178,7 +183,10 @@ async function openMysql(
       connection.stream(sql, { add, complete: () => queue.complete(), fail: (error) => queue.fail(error) });
       return queue;
     };
-    return copiedTable(columns, select, () => connection.close());
+    const copied = copiedTable(columns, select, () => connection.close());
+    return givesWay
+      ? { ...copied, rows: () => givingWayInMysql(open, quoteTable(database, name), copied.rows()) }
+      : copied;
   } catch (error) {
     connection.close();
     throw error;

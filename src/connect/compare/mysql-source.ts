@@ -11,6 +11,7 @@ import { limitLockWaits, openSession } from "../connectors/mysql-source/session.
 import { currentSettings, validateSettings } from "../connectors/mysql-source/settings.ts";
 import { loadTable, readSnapshot } from "../connectors/mysql-source/snapshot.ts";
 import { OUTSIDE_TRANSACTION } from "../connectors/mysql-source/source-block.ts";
+import { givingWayInMysql } from "./giving-way.ts";
 import type { Source, SourceTable } from "./sides.ts";
 import { keepingRows } from "./stored-values.ts";
 
@@ -21,6 +22,7 @@ export async function openMysqlSource(
   connector: string,
   written: RawConfig,
   warn: (message: string) => void,
+  givesWay: boolean,
 ): Promise<Source> {
   const { config, raw } = currentSettings(written);
   validateSettings(config, raw);
@@ -47,14 +49,17 @@ export async function openMysqlSource(
         return records;
       },
       async *records() {
+        const quoted = quoteTable(name.schema, name.name);
         const reader = await session.connect();
         try {
           await limitLockWaits(reader, config);
-          await reader.query(`SET ${session.server.isMariaDb ? "max_statement_time" : "max_execution_time"} = 0`);
+          await reader.liftTimeLimit();
           await reader.query("START TRANSACTION READ ONLY");
           // The lock keeps the table's columns as they are.
-          await reader.query(`SELECT 1 FROM ${quoteTable(name.schema, name.name)} LIMIT 0`);
-          for await (const { records } of readSnapshot(session, reader, [name], point, history)) yield records;
+          await reader.query(`SELECT 1 FROM ${quoted} LIMIT 0`);
+          const scan = readSnapshot(session, reader, [name], point, history);
+          for await (const { records } of givesWay ? givingWayInMysql(session.connect, quoted, scan) : scan)
+            yield records;
         } finally {
           reader.close();
         }

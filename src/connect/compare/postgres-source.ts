@@ -17,7 +17,7 @@ import {
   validateSettings,
 } from "../connectors/postgres-source/settings.ts";
 import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
-import { givingWay } from "./postgres-locks.ts";
+import { givingWayInPostgres } from "./giving-way.ts";
 import type { Source, SourceTable } from "./sides.ts";
 import { keepingRows } from "./stored-values.ts";
 
@@ -54,7 +54,7 @@ export async function openPostgresSource(
         await queryOn(client)(`BEGIN READ ONLY; SET row_security = off;
           SET lock_timeout = ${config["snapshot.lock.timeout.ms"]}; SELECT ${fromClause(captured)} LIMIT 0`);
         const scan = readSnapshot(client, [captured], 0, config, events, () => {});
-        for await (const { records } of givesWay ? givingWay(options, client, scan) : scan) yield records;
+        for await (const { records } of givesWay ? givingWayInPostgres(options, client, scan) : scan) yield records;
       } finally {
         destroy(client);
       }

@@ -2,18 +2,16 @@
 import { randomUUID } from "node:crypto";
 import { type ChunkSource, chunkColumns } from "../change-capture/incremental-snapshots.ts";
 import type { Row, TableEvents } from "../change-capture/tables.ts";
-import { errorNumber, isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
+import { isLockTimeout, isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
 import { capturedTables } from "./catalog.ts";
 import { parseOffset } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
-import type { Session } from "./session.ts";
+import { limitLockWaits, type Session } from "./session.ts";
 import { tableFilterOf } from "./settings.ts";
 import { loadTable, rowDecoder, selectSql } from "./snapshot.ts";
 import { type BinlogPosition, OUTSIDE_TRANSACTION } from "./source-block.ts";
 import type { Column, Table } from "./table.ts";
 import { isBinary } from "./types.ts";
-
-const LOCK_WAIT_TIMEOUT = 1205;
 
 /** A number in quotes would be compared as a double. */
 function literalOf(column: Column, text: string): string {
@@ -68,7 +66,7 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
     signal,
     isTransient,
     isReadOnly,
-    isLockTimeout: (error) => errorNumber(error) === LOCK_WAIT_TIMEOUT,
+    isLockTimeout,
     tables: (lists) => capturedTables(connection, lists ? tableFilterOf({ ...config, ...lists }) : filter),
     async describe(name) {
       const table = filter.captures(name) ? await loadTable(session, connection, history, name) : null;
@@ -98,7 +96,14 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
       }
     },
     async count({ description: { schema, name } }) {
-      return Number((await connection.query(`SELECT COUNT(*) FROM ${quoteTable(schema, name)}`))[0]?.[0]);
+      const counter = await session.connect();
+      try {
+        await limitLockWaits(counter, config);
+        await counter.liftTimeLimit();
+        return Number((await counter.query(`SELECT COUNT(*) FROM ${quoteTable(schema, name)}`))[0]?.[0]);
+      } finally {
+        counter.close();
+      }
     },
     positionAt(offset) {
       const { file, pos } = parseOffset(offset);

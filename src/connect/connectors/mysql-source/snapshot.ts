@@ -87,7 +87,7 @@ export async function beginSnapshot(
 ): Promise<{ readonly point: ResumePoint; readonly tables: readonly TableName[] }> {
   const { config, server, filter } = session;
   await limitLockWaits(reader, config);
-  await reader.query(`SET ${server.isMariaDb ? "max_statement_time" : "max_execution_time"} = 0`);
+  await reader.liftTimeLimit();
   await reader.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   const locker = server.isMariaDb || config["snapshot.locking.mode"] === "none" ? null : await session.connect();
   try {

@@ -35,6 +35,9 @@ export function errorNumber(error: unknown): number | null {
   return sqlState === undefined || errno === undefined ? null : errno;
 }
 
+const LOCK_WAIT_TIMEOUT = 1205;
+export const isLockTimeout = (error: unknown): boolean => errorNumber(error) === LOCK_WAIT_TIMEOUT;
+
 export const SYNTAX_ERROR = 1064;
 /** A missing table or database, or a missing privilege. */
 export const UNREADABLE_TABLE: readonly number[] = [1044, 1049, 1142, 1143, 1146];
@@ -175,6 +178,12 @@ export class MysqlConnection {
   /** The rows by the names of their columns. */
   records(sql: string): Promise<Record<string, Cell>[]> {
     return this.#query(sql, false);
+  }
+
+  /** For statements that read a whole table, whatever limit the server or the user has. */
+  async liftTimeLimit(): Promise<void> {
+    const isMariaDb = /mariadb/i.test(String((await this.query("SELECT VERSION()"))[0]?.[0]));
+    await this.query(`SET ${isMariaDb ? "max_statement_time" : "max_execution_time"} = 0`);
   }
 
   #query<Row>(sql: string, rowsAsArray: boolean): Promise<Row[]> {

@@ -109,7 +109,7 @@ export function chunkSource(
     },
     async count(table) {
       const sql = `SELECT pg_catalog.count(*) ${fromClause(described.get(table) as CapturedTable)}`;
-      return Number((await database.select(sql, READING_LOCK_MS))[0]?.[0]);
+      return Number((await database.select(sql, READING_LOCK_MS, { hasTimeLimit: false }))[0]?.[0]);
     },
     async signal(id, type) {
       const [schema = "", name = ""] = config["signal.data.collection"].split(".");

@@ -30,9 +30,10 @@ export class Database {
   readonly query: Query = (sql) => this.#inTurn((client) => queryOn(client)(sql));
 
   /** For SQL with a user's condition in it: one statement, which cannot write. A policy that hides rows fails it. */
-  readonly select = (text: string, lockTimeoutMs = 0): ReturnType<Query> =>
+  readonly select = (text: string, lockTimeoutMs = 0, { hasTimeLimit = true } = {}): ReturnType<Query> =>
     this.#inTurn(async (client) => {
       await client.query(`BEGIN READ ONLY; SET LOCAL row_security = off; SET LOCAL lock_timeout = ${lockTimeoutMs}`);
+      if (!hasTimeLimit) await client.query("SET LOCAL statement_timeout = 0");
       const statement = { text, rowMode: "array", queryMode: "extended" } as const;
       return (await client.query(statement).finally(() => client.query("ROLLBACK"))).rows;
     });
