@@ -233,6 +233,16 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
       expect(await source.config()).toEqual(config);
     });
 
+    test("no repair removes a row whose record the source skips", async () => {
+      const { db, sink, table } = await copied("skipping", rows(5), { "errors.tolerance": "all" }, true);
+      await db.query("UPDATE t SET body = repeat('x', 1200000) WHERE id = 1");
+      const { tables } = await sink.shows(incomplete("1 row that differs"));
+      expect(tables[0].remedy).toContain("that the source reports");
+      const foundMs = Date.now();
+      await sink.shows(({ comparisons }) => comparisons[0].compared_at > foundMs);
+      expect(await site.server.query(`SELECT FROM ${table}`)).toHaveLength(5);
+    });
+
     test("an Iceberg table is repaired", async () => {
       const { db, source, sink, checked } = await prepareCopy(site, "lake", rows(5));
       await source.start({ "snapshot.mode": "no_data" });
@@ -261,7 +271,8 @@ describe.skipIf(!hasPostgres())("a copy is equal, or has a state", () => {
         200,
       );
       await db.query("ALTER TABLE t ADD c int");
-      await sink.shows("another session needs a lock");
+      // The status has the reason only until the next attempt.
+      await until(() => site.worker.log().includes("another session needs a lock"));
     });
   });
 

@@ -22,12 +22,13 @@ export const findingSchema = v.object({
   /** The snapshots that the worker has asked for since the table last had no difference. */
   repairs: v.number(),
   /** What a difference needs: the snapshot that was just asked for, or the user. */
-  repair: v.nullable(v.picklist(["requested", "exhausted", "manual", "keyless"])),
+  repair: v.nullable(v.picklist(["requested", "exhausted", "manual", "keyless", "skipping"])),
   /** The source's requests for snapshots of the table at that time. */
   requests: v.string(),
 });
 
 export type Finding = v.InferOutput<typeof findingSchema>;
+export type Remedy = "auto" | "manual" | "keyless" | "skipping";
 export type Verdict = Pick<Finding, "result" | "detail">;
 
 /**
@@ -61,7 +62,7 @@ export function verdictOf(rounds: readonly TableResult[]): Verdict | null {
 export function nextFinding(
   before: Finding | undefined,
   found: Verdict & Pick<Finding, "topics" | "comparedMs" | "requests">,
-  remedy: "auto" | "manual" | "keyless",
+  remedy: Remedy,
 ): Finding {
   const equalMs = found.result === "equal" ? found.comparedMs : (before?.equalMs ?? null);
   if (found.result !== "differs") return { ...found, equalMs, repairs: 0, repair: null };
@@ -92,6 +93,7 @@ export function stateOf(table: string, { topics, detail, repair, repairs }: Find
       `${repairs} snapshots have not helped. Find the rows with odradek compare, remove the cause`,
     ),
     manual: rereadRemedy(topics),
+    skipping: rereadRemedy(topics, "Remove the cause that the source reports"),
     keyless: rereadRemedy(topics, "Give the source table a primary key"),
   };
   return {

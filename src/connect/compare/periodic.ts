@@ -8,7 +8,7 @@ import { messageOf } from "../../../base/message-of.ts";
 import type { ConfigOf, RawConfig } from "../api/settings.ts";
 import { hasCommitted, REREAD_MODE, REREAD_REQUEST, readingEnds } from "../connectors/sink-support/readings.ts";
 import { incompleteWarning } from "../connectors/sink-support/table-states.ts";
-import { type Herder, HerderError } from "../herder/herder.ts";
+import { type Herder, HerderError, type TaskStatus } from "../herder/herder.ts";
 import { COMPARE_SOURCE, compareSettings } from "../settings/compare-settings.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
 import type { Redact } from "../worker/config/config-reader.ts";
@@ -21,6 +21,7 @@ import {
   findingSchema,
   isDue,
   nextFinding,
+  type Remedy,
   stateOf,
   type Verdict,
   verdictOf,
@@ -52,6 +53,13 @@ interface TableJob {
 
 const requestsOf = (source: RawConfig, topics: readonly string[]): string =>
   topics.map((topic) => source[REREAD_REQUEST + topic] ?? "").join(" ");
+
+/** A status lists only so many tables, and any of the others may have the state too. */
+function mayHaveState(task: TaskStatus, topics: readonly string[], wanted: "incomplete" | "snapshotting"): boolean {
+  const listed = task.tables?.filter(({ state }) => state === wanted) ?? [];
+  const count = task.metrics?.[wanted === "incomplete" ? "IncompleteTables" : "SnapshottingTables"] ?? 0;
+  return count > listed.length || listed.some(({ topic }) => topics.includes(topic));
+}
 
 export class PeriodicComparison {
   readonly #parts: ComparisonParts;
@@ -164,9 +172,7 @@ export class PeriodicComparison {
           roundEndMs: 0,
           ends: null,
         }));
-      // A request restarts the source's task, which must keep its slot.
-      const isAuto = raw[REREAD_MODE]?.trim().toLowerCase() === "auto" && !/true/i.test(raw["slot.drop.on.stop"] ?? "");
-      await this.#runJobs(new Set(jobs), isAuto, CATCH_UP_MS + 2 * copy.commitIntervalMs);
+      await this.#runJobs(new Set(jobs), raw, CATCH_UP_MS + 2 * copy.commitIntervalMs);
     } finally {
       for (const check of checks) check.close();
       source?.close();
@@ -175,7 +181,7 @@ export class PeriodicComparison {
   }
 
   /** Tables take turns, so that they wait for the connectors together. */
-  async #runJobs(jobs: Set<TableJob>, isAuto: boolean, catchUpMs: number): Promise<void> {
+  async #runJobs(jobs: Set<TableJob>, source: RawConfig, catchUpMs: number): Promise<void> {
     const { context, herder } = this.#parts;
     const requested: string[] = [];
     while (jobs.size > 0) {
@@ -185,7 +191,7 @@ export class PeriodicComparison {
         try {
           const verdict = await this.#advance(job, catchUpMs);
           if (verdict === null) continue;
-          const remedy = !check.result.canBeReread ? "keyless" : isAuto ? "auto" : "manual";
+          const remedy = await this.#remedyOf(check, source);
           const found = { ...verdict, topics: topics.join(" "), comparedMs: Date.now(), requests };
           const finding = nextFinding(this.#findings.get(table), found, remedy);
           await this.#store(table, finding);
@@ -208,6 +214,18 @@ export class PeriodicComparison {
     if (requested.length > 0) await herder.patch(this.#config[COMPARE_SOURCE], changes);
   }
 
+  async #remedyOf({ result, topics }: TableCheck, source: RawConfig): Promise<Remedy> {
+    const has = (name: string, value: string): boolean => source[name]?.trim().toLowerCase() === value;
+    if (!result.canBeReread) return "keyless";
+    if (has("errors.tolerance", "all")) {
+      // A snapshot would skip the same records, and the sink would then remove their rows.
+      const { tasks } = await this.#parts.herder.status(this.#config[COMPARE_SOURCE]);
+      if (tasks.some((task) => mayHaveState(task, topics, "incomplete"))) return "skipping";
+    }
+    // A request restarts the source's task, which must keep its slot.
+    return has(REREAD_MODE, "auto") && !has("slot.drop.on.stop", "true") ? "auto" : "manual";
+  }
+
   /** Attempts that have scanned the table and come to nothing get rarer, down to one for each interval. */
   #delay({ check }: TableJob, failure: unknown): void {
     const { "odradek.compare.wait.ms": waitMs, "odradek.compare.interval.ms": intervalMs } = this.#config;
@@ -215,6 +233,7 @@ export class PeriodicComparison {
     const count = (this.#delays.get(table)?.count ?? 0) + Number(check.hasRun);
     const untilMs = performance.now() + (check.hasRun ? exponentialBackoffMs(waitMs, count - 1, intervalMs) : 0);
     const reason = `its comparison ${isFailure ? "has failed" : "is postponed"}: ${this.#shown(failure)}`;
+    if (check.hasRun) this.#parts.run.log(isFailure ? "warn" : "info", `Table ${JSON.stringify(table)}: ${reason}`);
     this.#delays.set(table, { reason, isFailure, count, untilMs });
   }
 
@@ -261,12 +280,9 @@ export class PeriodicComparison {
       const { tasks } = await herder.status(name);
       if (tasks.length === 0 || tasks.some((task) => task.state !== "RUNNING" || task.stalled_since !== undefined))
         throw new Postponed(`connector ${name} is not running, or is stalled`);
-      for (const { tables = [], metrics = {} } of tasks) {
-        const listed = tables.filter(({ state }) => state === "snapshotting");
-        // A status lists only so many tables.
-        if (listed.some(({ topic }) => topics.includes(topic)) || (metrics.SnapshottingTables ?? 0) > listed.length)
-          throw new Postponed("a snapshot is under way");
-        lagMs = Math.max(lagMs, metrics.MilliSecondsBehindSource ?? 0);
+      for (const task of tasks) {
+        if (mayHaveState(task, topics, "snapshotting")) throw new Postponed("a snapshot is under way");
+        lagMs = Math.max(lagMs, task.metrics?.MilliSecondsBehindSource ?? 0);
       }
     }
     this.#gatedMs = performance.now();
