@@ -109,7 +109,7 @@ export class RecordMask {
     const hasMembers = paths.children.size > 0 || shown.length > 0;
     let value = decodePart(record, part, hasMembers, this.#schemas);
     if (hasMembers && ![value].flat().every(isObject)) throw new PayloadError("it has no fields");
-    for (const tree of shown) value = showJson(value, [tree]) ?? {};
+    if (shown.length > 0) value = showJson(value, shown) ?? {};
     return bytesOf(maskJson(value, [paths]));
   }
 

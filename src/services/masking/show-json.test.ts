@@ -1,6 +1,7 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { Dice } from "../../../base/testing/dice.ts";
 import { maskingRuleOf } from "../../broker/config/policies/masking-rule.ts";
+import * as paths from "./mask-json.ts";
 import { RecordMask } from "./mask-record.ts";
 
 const maskOf = (...specs) =>
@@ -42,6 +43,14 @@ test("the key and the headers are hidden unless listed, and an error's text even
 
 test.each([null, "value.a", ["a"]].map((show) => ({ show })))("%j is invalid", ({ show }) => {
   expect(() => maskOf({ show, fields: [{ path: "key", remove: true }] })).toThrow("must be a");
+});
+
+test("each rule is matched once for all items of a list", () => {
+  using step = spyOn(paths, "step");
+  const listOf = (item) => JSON.stringify({ items: Array(100).fill(item) });
+  const rules = Array.from({ length: 10 }, (_, n) => ({ show: ["value.items.id", `value.items.f${n}`] }));
+  expect(masked(listOf({ id: 1, f0: 2 }), ...rules)).toBe(listOf({ id: 1 }));
+  expect(step).toHaveBeenCalledTimes(3 * rules.length);
 });
 
 test("random rules show a field exactly if every list has its path, and no rule masks it", () => {
