@@ -81,6 +81,7 @@ test("a changed password ends the session, and removes its cookie", async () => 
   await setPassword("pä:ß +&");
   const session = await signIn("kim", "pä:ß +&");
   expect(await statusesOf(session)).toEqual([200, 200]);
+  expect((await post("kim:pä", "ß +&")).status).toBe(403);
   await setPassword("another");
   const { status, headers } = await call("GET /session", session);
   expect([status, headers.get("set-cookie")]).toEqual([401, expect.stringContaining("Max-Age=0")]);

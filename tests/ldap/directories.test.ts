@@ -49,6 +49,29 @@ describe.skipIf(!hasOpenLdap())("OpenLDAP", () => {
     for (const password of ["old", "old", "hush"]) expect(await forgetful.sessionOf("sam", password)).toBe(401);
   });
 
+  test("a user with too many groups is told so, and can sign out during an outage", async () => {
+    await using ldap = await directoryWith({ global: ["sizelimit 2"] });
+    for (const name of ["a", "b"]) await ldap.addGroup(name, [userDn("sam")]);
+    await using node = await ldap.node();
+    const origin = node.cluster.nodes[0].httpUrl;
+    const call = (method, path, cookie = "", body?) =>
+      fetch(origin + path, {
+        method,
+        body,
+        headers: { origin, cookie },
+        redirect: "manual",
+        tls: { rejectUnauthorized: false },
+      });
+    const signIn = await call("POST", "/auth/password", "", new URLSearchParams({ username: "sam", password: "hush" }));
+    const [cookie] = signIn.headers.get("set-cookie").split(";");
+    const { noAccess } = await (await call("GET", "/api/v1/session", cookie)).json();
+    await ldap.end("SIGKILL");
+    const statuses = [(await call("DELETE", "/api/v1/topics/t", cookie)).status];
+    for (const method of ["GET", "DELETE", "GET"])
+      statuses.push((await call(method, "/api/v1/session", cookie)).status);
+    expect([noAccess, statuses]).toEqual([expect.stringContaining("--ldap-user"), [503, 503, 204, 401]]);
+  });
+
   test("an hour of retries does not lock the account, and a right password works again after a lockout", async () => {
     const policy = `cn=policy,${SUFFIX}`;
     await using ldap = await directoryWith({

@@ -48,10 +48,16 @@ function bareName(group: string): string {
 }
 
 /** For a caller that may do nothing. It names only those groups of the ACLs that resemble one of the caller's. */
-export function noAccessCause({ caller, image, services }: Session, isSignedIn: boolean): string {
+export function noAccessCause(
+  { caller, image, services }: Session,
+  isSignedIn: boolean,
+  isFromDirectory: boolean,
+): string {
   const { principal, tokenGroups = [] } = caller;
   const claim = services.config.get("odradek.oauth.groups.claim");
   if (tokenGroups.includes(UNKNOWN_GROUPS)) {
+    if (isFromDirectory)
+      return "Not all of your groups could be read from the directory, so the deny ACLs of all groups apply to you. If you have too many, narrow odradek.ldap.group.base.dn or odradek.ldap.group.filter. odradek doctor --ldap-user shows the groups that were found.";
     return `The provider did not send your groups in the claim ${claim}. Entra ID leaves them out for a user with more than 200 (group overage): have it send only the groups that are assigned to the application, or use app roles. For any other cause, see the broker's log.`;
   }
   const groups = [...tokenGroups.filter(isGroup), ...(services.authorizer?.listedGroupsOf(principal) ?? [])];

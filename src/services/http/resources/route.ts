@@ -33,6 +33,7 @@ declare module "fastify" {
     isSignedIn: boolean;
     /** That session began with a password. */
     hasPassword: boolean;
+    isFromDirectory: boolean;
     /** Of the session's provider, which may be more than the session has the names of. */
     groupCount: number | undefined;
     /** Set by the route that produces, for the audit log. */

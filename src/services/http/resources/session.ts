@@ -23,7 +23,9 @@ export const session: Resource = async (app, gateway) => {
         groups: [...new Set([...named, ...(authorizer?.listedGroupsOf(principal) ?? [])])],
         unlistedGroups: (request.groupCount ?? named.length) - named.length,
         permissions,
-        noAccess: hasAny ? null : noAccessCause(session, request.isSignedIn && !request.hasPassword),
+        noAccess: hasAny
+          ? null
+          : noAccessCause(session, request.isSignedIn && !request.hasPassword, request.isFromDirectory),
         clusterName: session.services.config.get("odradek.cluster.name") || null,
         authenticated: authMethod !== "anonymous",
         isSignedIn: request.isSignedIn,

@@ -40,6 +40,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
   app.decorateRequest("hasExpired");
   app.decorateRequest("isSignedIn", false);
   app.decorateRequest("hasPassword", false);
+  app.decorateRequest("isFromDirectory", false);
   app.decorateRequest("groupCount");
   app.decorateRequest("produced");
   app.addHook("onRequest", async (request, reply) => {
@@ -53,9 +54,10 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
     if (!isOwnOrigin) requirePreflighted(request);
     if (!parts.isReady()) throw new KafkaError("BROKER_NOT_AVAILABLE", "The node is starting or shutting down.");
     const origin = httpActor(request.raw, settings.listener.name);
-    const identity = await authenticator.authenticate(request.raw, origin, isOwnOrigin);
-    const { principal, tokenGroups, expiresAtMs, hasEnded } = identity;
     const route = routeOptions.url ?? "";
+    const isSignOut = request.method === "DELETE" && route === "/api/v1/session";
+    const identity = await authenticator.authenticate(request.raw, origin, isOwnOrigin, isSignOut);
+    const { principal, tokenGroups, expiresAtMs, hasEnded } = identity;
     if (hasEnded !== undefined && isProxyTraffic(request.method, route)) {
       const message = "REST Proxy's routes do not take the console's session. Use Basic or Bearer credentials.";
       throw new HttpError(403, "SASL_AUTHENTICATION_FAILED", message);
@@ -75,6 +77,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
       services.clock.nowMs() >= expiresAtMs || hasEnded?.() === true || identity.hasChanged?.() === true;
     request.isSignedIn = hasEnded !== undefined;
     request.hasPassword = identity.hasPassword === true;
+    request.isFromDirectory = identity.isFromDirectory === true;
     request.groupCount = identity.groupCount;
     if (request.is404) throw noSuchRoute();
     routeOptions.config.authorize?.(request);

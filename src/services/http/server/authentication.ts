@@ -94,7 +94,11 @@ export class Authenticator {
   ): Promise<string[] | null> {
     assert(this.#rules !== undefined && this.passwordSessions !== null, "the listener takes passwords");
     const credentials = Buffer.from(`${user}:${password}`).toString("base64");
-    const identity = await this.#accepted(await this.#basic(this.#rules, credentials), origin, SIGN_IN_METHOD);
+    // Basic would take the rest of such a name as the beginning of the password.
+    const checked = user.includes(":")
+      ? { cause: "the user name has a colon" }
+      : await this.#basic(this.#rules, credentials);
+    const identity = await this.#accepted(checked, origin, SIGN_IN_METHOD);
     if (identity === null) return null;
     const { principal } = identity;
     const cookie = await this.passwordSessions.begin(principal, credentials, pageOrigin);
@@ -108,6 +112,7 @@ export class Authenticator {
     request: IncomingMessage,
     origin: Omit<Actor, "principal">,
     takesCookie: boolean,
+    isSignOut: boolean,
   ): Promise<Identity> {
     const { link } = socketOf(request);
     const relayed = this.#parts.relayedBy?.(link);
@@ -117,7 +122,7 @@ export class Authenticator {
     const rules = this.#rules;
     if (rules === undefined) return { principal: this.#certified(link, origin), expiresAtMs: Infinity };
     if (header === undefined && takesCookie && (this.#sessions ?? this.passwordSessions) !== null)
-      return this.#signedIn(request, origin, rules);
+      return this.#signedIn(request, origin, rules, isSignOut);
     if (header === undefined) throw unauthorized(rules, "Authentication is required.");
     const [, scheme = "", credentials = ""] = /^(\w+) +([\w.~+/-]+=*)$/.exec(header) ?? [];
     let identity: Identity | Rejection = { cause: "the Authorization header is neither Basic nor Bearer" };
@@ -150,9 +155,15 @@ export class Authenticator {
     services.failedLogins?.http.log(`Failed authentication with ${origin.host} on the HTTP listener`, cause);
   }
 
-  async #signedIn(request: IncomingMessage, origin: Omit<Actor, "principal">, rules: LoginRules): Promise<Identity> {
+  async #signedIn(
+    request: IncomingMessage,
+    origin: Omit<Actor, "principal">,
+    rules: LoginRules,
+    isSignOut: boolean,
+  ): Promise<Identity> {
     const { cookie } = request.headers;
-    const identity = (await this.#ofSingleSignOn(cookie)) ?? (await this.#ofPasswordSession(request, origin, rules));
+    const identity =
+      (await this.#ofSingleSignOn(cookie)) ?? (await this.#ofPasswordSession(request, origin, rules, isSignOut));
     if (identity === null) throw signInRequired(request, this.#parts.settings, rules);
     // A browser adds the cookie to any site's request. It also names that site, which the origin check has accepted.
     if (!isRead(request) && request.headers.origin === undefined)
@@ -171,11 +182,17 @@ export class Authenticator {
     request: IncomingMessage,
     origin: Omit<Actor, "principal">,
     rules: LoginRules,
+    isSignOut: boolean,
   ): Promise<Identity | null> {
     const sessions = this.passwordSessions;
     const session = await sessions?.find(request.headers.cookie);
     if (!sessions || !session) return null;
-    const identity = await this.#accepted(await this.#basic(rules, session.credentials), origin, SIGN_IN_METHOD);
+    const checked = await this.#basic(rules, session.credentials);
+    // Otherwise a user could not sign out while the directory is down, and the session would work again afterwards.
+    const identity =
+      "cause" in checked && checked.unavailable !== undefined && isSignOut
+        ? { principal: session.principal, expiresAtMs: session.expiresAtMs }
+        : await this.#accepted(checked, origin, SIGN_IN_METHOD);
     if (identity?.principal === session.principal)
       return { ...identity, hasPassword: true, hasEnded: () => sessions.hasEnded(session) };
     // An open page would go on sending the old password, until the directory locks the account.
