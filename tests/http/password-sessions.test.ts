@@ -96,3 +96,7 @@ test("a sign-in is audited, and neither the audit log nor the settings show the 
   expect(key).toStartWith("key-");
   expect(JSON.stringify([...settings]) + (await audit())).not.toContain(key);
 });
+
+test("the page after a sign-out that is not stored yet says that a restart loses it", async () => {
+  expect((await call("GET //auth/signed-out?pending", {})).text).toContain("If this broker restarts");
+});

@@ -40,7 +40,7 @@ export const ssoRoutes: Resource = async (app, parts) => {
     if (!hasSso && !app.authenticator?.passwordSessions) throw noSuchRoute();
     const text =
       "pending" in (query as object)
-        ? "This browser is signed out. Your sessions in other browsers end when the cluster has an active controller again."
+        ? "This browser is signed out. Your sessions in other browsers end when the cluster has an active controller again. If this broker restarts before that, they stay valid: sign in and out again."
         : "Your sessions of this console have ended.";
     return sendNotice(reply, "Signed out", text, hasSso);
   });
