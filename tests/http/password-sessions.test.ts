@@ -81,6 +81,7 @@ test("a changed password ends the session, and removes its cookie", async () => 
   await setPassword("pä:ß +&");
   const session = await signIn("kim", "pä:ß +&");
   expect(await statusesOf(session)).toEqual([200, 200]);
+  expect((await post("kim:pä", "ß +&")).status).toBe(403);
   await setPassword("another");
   const { status, headers } = await call("GET /session", session);
   expect([status, headers.get("set-cookie")]).toEqual([401, expect.stringContaining("Max-Age=0")]);
@@ -94,4 +95,8 @@ test("a sign-in is audited, and neither the audit log nor the settings show the 
   const settings = await describeConfigs(await cluster.client("admin"), "broker", ["", "1"]);
   expect(key).toStartWith("key-");
   expect(JSON.stringify([...settings]) + (await audit())).not.toContain(key);
+});
+
+test("the page after a sign-out that is not stored yet says that a restart loses it", async () => {
+  expect((await call("GET //auth/signed-out?pending", {})).text).toContain("If this broker restarts");
 });
