@@ -295,8 +295,8 @@ export const clusterMutants: readonly Mutant[] = [
   {
     name: "a timed-out transaction is not aborted",
     file: "src/broker/txn/shard.ts",
-    find: 'if (status !== "Ongoing" || startedMs + timeoutMs >= nowMs) return;',
-    replace: 'if (status !== "Ongoing" || startedMs + 1e6 * timeoutMs >= nowMs) return;',
+    find: "if (startedMs + timeoutMs >= nowMs) return;",
+    replace: "if (startedMs + 1e6 * timeoutMs >= nowMs) return;",
   },
   {
     name: "a new coordinator sends no markers for prepared transactions",
