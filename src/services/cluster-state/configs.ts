@@ -15,7 +15,8 @@ import type { Client } from "../../client/client.ts";
 import { ClientError, check, nullIfUnsupported } from "../../client/errors.ts";
 import { readPolicies } from "../topic-policies/store.ts";
 import { chunks, type SendChange, type StateKind, type WritableKind } from "./entries.ts";
-import { type KindName, metadataParts } from "./kinds.ts";
+import type { KindName } from "./kinds.ts";
+import { metadataParts } from "./metadata-parts.ts";
 
 export const RESOURCES_PER_REQUEST = 200;
 

@@ -4,7 +4,8 @@ import * as ownRows from "../../broker/config/rows/own.ts";
 import { groupConfigKind, maskingRuleKind } from "./configs.ts";
 import { compareEntries } from "./entries.ts";
 import { kindsByName } from "./inventory.ts";
-import { isMirrored, KIND_NAMES, metadataParts } from "./kinds.ts";
+import { isMirrored, KIND_NAMES } from "./kinds.ts";
+import { metadataParts } from "./metadata-parts.ts";
 
 test("every prefix of the cluster's own state says whether it travels", () => {
   const prefixes = Object.entries(ownRows).flatMap(([name, value]) => (name.endsWith("_PREFIX") ? [value] : []));

@@ -3,7 +3,7 @@ import { type ConfigEntry, configSources, describeConfigs } from "../../client/a
 import type { Client } from "../../client/client.ts";
 import { RESOURCES_PER_REQUEST } from "./configs.ts";
 import { chunks, type StateKind } from "./entries.ts";
-import { metadataParts } from "./kinds.ts";
+import { metadataParts } from "./metadata-parts.ts";
 
 /** These decide which records exist, so they travel also where a topic inherits them from its broker. */
 export const INHERITED: readonly string[] = [
