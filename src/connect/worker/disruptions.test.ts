@@ -120,6 +120,25 @@ test("a sink's task learns of a topic that was created again before it gets the 
   expect(events).toEqual(["old", `missed ${name}`, "new"]);
 });
 
+test("it also learns of that if its group has revoked the partition in between", async () => {
+  const [name, events] = ["again-revoked", []];
+  await broker.createTopic({ name });
+  await broker.seed(name, ["old"]);
+  const task = {
+    put: (records) => void events.push(...records.map(({ value }) => value)),
+    missedRecords: () => void events.push("missed"),
+    close: () => void events.push("closed"),
+  };
+  const connector = await runSink(name, task, { "consumer.override.group.protocol": "consumer" });
+  await connector.until(() => events.length > 0);
+  await deleteTopic(name, connector);
+  await connector.until(() => events.includes("closed"));
+  await broker.createTopic({ name });
+  await broker.seed(name, ["new"]);
+  await connector.until(() => events.includes("new"));
+  expect(events).toEqual(["old", "closed", "missed", "new"]);
+});
+
 test.each([
   ["classic", "Heartbeat"],
   ["consumer", "ConsumerGroupHeartbeat"],

@@ -56,6 +56,8 @@ export class SinkLoop implements TaskLoop {
   #commitAtMs = 0;
   #failedFlushes = 0;
   #wasPaused = false;
+  /** By partition name. Revoked partitions stay, because a group revokes those of a deleted topic. */
+  readonly #openedTopicIds = new Map<string, string>();
 
   constructor(run: TaskRun, plan: SinkPlan, worker: WorkerConfig, compare: (context: SinkTaskContext) => void) {
     this.#compare = compare;
@@ -237,6 +239,14 @@ export class SinkLoop implements TaskLoop {
         }
       }
     });
+    const recreated: TopicPartition[] = [];
+    for (const partition of partitions) {
+      const [name, topicId] = [partitionName(partition), this.#consumer.topicIdOf(partition.topic)];
+      if (topicId === null) continue;
+      if ((this.#openedTopicIds.get(name) ?? topicId) !== topicId) recreated.push(partition);
+      this.#openedTopicIds.set(name, topicId);
+    }
+    if (recreated.length > 0) await this.#missed(recreated, "the topic was created again, so records may be missing");
   }
 
   async #reopen(recreated: readonly TopicPartition[]): Promise<void> {
@@ -244,7 +254,6 @@ export class SinkLoop implements TaskLoop {
     this.#run.log("warn", `Reopening ${recreated.map(partitionName).join(", ")}: the topic was created again`);
     await this.#release(recreated, false);
     await this.#open(recreated);
-    await this.#missed(recreated, "the topic was created again, so records may be missing");
   }
 
   async #missed(partitions: readonly TopicPartition[], cause: string): Promise<void> {
