@@ -94,6 +94,7 @@ test.skipIf(!apacheAvailable())(
       for (const device of cut) await device.cutPower();
       restore?.();
       if (fate === "returns empty") victim.wipe();
+      if (fate !== "stays away") devices[victim.id - 1]?.sync();
       // The group is paused, so that it cannot commit a lost offset again before the check.
       group.signal("SIGSTOP");
       const committed = [...group.acknowledged];

@@ -35,6 +35,12 @@ export class LoopDevice {
     this.#mount(join(this.#home.path, "outer.img"), 600 * MIB, this.#outer);
     this.#mount(join(this.#outer, "inner.img"), 400 * MIB, directory);
     cpSync(saved, directory, { recursive: true });
+    this.sync();
+  }
+
+  /** Makes the files that a test has put there survive a power loss. */
+  sync(): void {
+    must("sync", "--file-system", this.#mounts.at(-1) as string);
   }
 
   freeze(): void {
