@@ -184,6 +184,14 @@ async function printed(quorum: Quorum, name: Script, args: readonly string[], un
   }
 }
 
+/** A broker of ours also registers these features, which tell the controller how far it can trust its logs. */
+const OWN_FEATURES = ["odradek.flush.before.ack", "odradek.log.ends", "odradek.min.insync.replicas"];
+const OWN_FEATURES_PRINTED = [
+  OWN_FEATURES.map((name) => `{"name":"${name}","minSupportedVersion":0,"maxSupportedVersion":1},`).join(""),
+  OWN_FEATURES.map((name) => `${name}: 0-1, `).join(""),
+];
+const withoutOwnFeatures = (line: string) => OWN_FEATURES_PRINTED.reduce((rest, own) => rest.replace(own, ""), line);
+
 /** Requires the same view of both sides, and returns it. */
 async function same<View extends string | string[]>(
   [odradek, apache]: readonly Quorum[],
@@ -296,7 +304,7 @@ describe.skipIf(!have)("a quorum that changes", () => {
           "--files",
           files(side)[at] as string,
         ]);
-        const records = recordsIn(side.normalised(stdout));
+        const records = recordsIn(side.normalised(stdout)).map(withoutOwnFeatures);
         // When a snapshot is written is a matter of bytes and of the moment: it may know one voter or all.
         return at === 0 ? records : records.map((record) => record.replace(/^(KRaftVoters .*"voters":)\[.*\]/, "$1"));
       });
@@ -316,6 +324,7 @@ describe.skipIf(!have)("a quorum that changes", () => {
         .replace(/\bepoch[= ]\d+|\boffset \d+|\btime \S+/gi, "<n>")
         .replace(/^\d\d:\d\d:\d\d.*\n/gm, "")
         .split("\n")
+        .map(withoutOwnFeatures)
         .sort();
     });
     expect(tree.join("\n")).toMatch(/alice/);
