@@ -192,7 +192,7 @@ export class SetAside {
   private forgetDeleted(): void {
     const { clock, disk, path } = this.options;
     if (clock.ticksMs() - this.listedMs < LISTED_MS) return;
-    if (!this.kept.values().some(({ kind }) => kind === "committed")) return;
+    if (![...this.kept.values()].some(({ kind }) => kind === "committed")) return;
     this.listedMs = clock.ticksMs();
     try {
       const present = new Set(disk.list(path).map(({ name }) => name));
