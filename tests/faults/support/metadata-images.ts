@@ -96,7 +96,8 @@ class MetadataHistory implements History<Moment> {
     const { random } = this;
     const survival = new Prng(this.seed ^ 0x5eed);
     // Also of the checkpoint, which would refuse a log that ends below what was synced.
-    if (this.deviceLies) node.disk.lies = () => true;
+    // Not of snapshots: a node refuses to start on an incomplete one, and then shows no missing change.
+    if (this.deviceLies) node.disk.lies = (path) => !path.includes(".checkpoint");
     beforeEachWrite(node, random, (path) => {
       const ofMetadata = path.startsWith(METADATA_LOG);
       if (ofMetadata && path.includes(".checkpoint")) this.snapshots.add(path);
