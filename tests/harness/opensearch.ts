@@ -1,7 +1,7 @@
-/** A real OpenSearch node on loopback, from conda-forge. `compat:setup -- --long` installs it. */
+/** A real OpenSearch node on loopback, from conda-forge. `compat:setup` installs it. */
 import { cpSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { available, cache, folder, temporary } from "./place.ts";
+import { available, cache, folder, has, temporary } from "./place.ts";
 import { freePorts } from "./ports.ts";
 import { run } from "./process.ts";
 import { type ServerProcess, serverProcess } from "./server-process.ts";
@@ -11,8 +11,10 @@ export const OPENSEARCH_PREFIX = join(cache, "opensearch");
 const NOBODY = 65534;
 const isRoot = process.getuid?.() === 0;
 
-export const hasOpenSearch = (): boolean =>
-  available("OpenSearch (setup with --long)", existsSync(join(OPENSEARCH_PREFIX, "bin/opensearch")));
+export function hasOpenSearch(): boolean {
+  const isInstalled = existsSync(join(OPENSEARCH_PREFIX, "bin/opensearch"));
+  return has("micromamba") ? available("OpenSearch", isInstalled) : isInstalled;
+}
 
 export interface OpenSearch extends ServerProcess {
   readonly url: string;

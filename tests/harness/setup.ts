@@ -293,7 +293,7 @@ async function fetchServer(prefix: string, program: string, ...packages: string[
 async function fetchFromCondaForge(): Promise<boolean> {
   if (!(await fetchPostgres()) || (needsImages && !(await fetchNode(run)))) return false;
   if (!(await fetchServer(MYSQL_PREFIX, "mysqld", "mysql-server=9.6.0", "mysql-client=9.6.0"))) return false;
-  if (isLong && !(await fetchServer(OPENSEARCH_PREFIX, "opensearch", "opensearch=3.5.0"))) return false;
+  if (!(await fetchServer(OPENSEARCH_PREFIX, "opensearch", "opensearch=3.5.0"))) return false;
   return (await fetchMinio()) && (await fetchPrograms(HELM)) && (!isLong || fetchPrograms(KUBERNETES));
 }
 

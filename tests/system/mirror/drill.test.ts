@@ -7,7 +7,7 @@ import { expect, test } from "bun:test";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inParallel } from "../../../base/parallel.ts";
-import { isLong, LONG_ONLY } from "../../../base/testing/long.ts";
+import { isLong } from "../../../base/testing/long.ts";
 import { runCommand } from "../../../src/cli/testing/run.ts";
 import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
@@ -24,7 +24,7 @@ const MIB = String(1 << 20);
 const RECORD_BYTES = { history: 50_000, recent: 50_000, clicks: 0 };
 /** What `retention.bytes` of the topic "recent" keeps at least. */
 const RETAINED_RECORDS = 20;
-const groups = Array.from({ length: 1_000 }, (_, n) => `group-${n}`);
+const groups = Array.from({ length: isLong ? 1_000 : 20 }, (_, n) => `group-${n}`);
 const manual = readFileSync(join(root, "docs/mirroring.md"), "utf8");
 
 class Drill {
@@ -202,6 +202,23 @@ async function firstCopyAndOutage(drill, link) {
   expect(gaps.map((each) => each.topic)).toEqual(["recent", topic]);
 }
 
+async function switchAndBack(drill) {
+  const { primary, standby } = drill.sites;
+  for (const [next, previous, base] of [
+    [standby, primary, 100],
+    [primary, standby, 200],
+  ]) {
+    expect(await drill.stopStreams(previous)).toBe(drill.clicks.length);
+    await drill.commit(previous, base);
+    await drill.switchTo(next, previous);
+    drill.startStreams(next);
+    await drill.load(next);
+    await drill.processed(next);
+    await drill.check(previous, next);
+  }
+  expect(await valuesOf(primary.client, "seen")).toEqual(drill.clicks);
+}
+
 async function lostPrimary(drill, link) {
   const { primary, standby } = drill.sites;
   link.setLink("down");
@@ -230,8 +247,8 @@ async function lostPrimary(drill, link) {
   await drill.check(primary, standby);
 }
 
-test.skipIf(!isLong || !distantSitesAvailable || !apacheAvailable())(
-  `the manual's disaster recovery ${LONG_ONLY}`,
+test.skipIf(!distantSitesAvailable || !apacheAvailable())(
+  "the manual's disaster recovery",
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const link = cleanup.use(await distantSites(60));
@@ -239,19 +256,7 @@ test.skipIf(!isLong || !distantSitesAvailable || !apacheAvailable())(
     const primary = await drill.startSite("primary", link.sites[0]);
     const standby = await drill.startSite("standby", link.sites[1]);
     await firstCopyAndOutage(drill, link);
-    for (const [next, previous, base] of [
-      [standby, primary, 100],
-      [primary, standby, 200],
-    ]) {
-      expect(await drill.stopStreams(previous)).toBe(drill.clicks.length);
-      await drill.commit(previous, base);
-      await drill.switchTo(next, previous);
-      drill.startStreams(next);
-      await drill.load(next);
-      await drill.processed(next);
-      await drill.check(previous, next);
-    }
-    expect(await valuesOf(primary.client, "seen")).toEqual(drill.clicks);
+    if (isLong) await switchAndBack(drill);
     await lostPrimary(drill, link);
     // After a failover the application processes again what it had not committed.
     expect(await drill.stopStreams(standby)).toBeGreaterThanOrEqual(drill.clicks.length);

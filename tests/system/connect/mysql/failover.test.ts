@@ -1,13 +1,14 @@
 import { expect, test } from "bun:test";
-import { isLong, LONG_ONLY } from "../../../../base/testing/long.ts";
+import { longOnly } from "../../../../base/testing/long.ts";
 import { mysql } from "../../../../src/connect/connectors/mysql-source/connector.ts";
 import { createCaptureUser, hasMysql, startMysql } from "../../../harness/mysql.ts";
 import { until } from "../../../harness/wait.ts";
 import { RunningSource } from "../postgres/source-task.ts";
 
 for (const flavor of ["mysql", "mariadb"] as const) {
-  test.skipIf(!isLong || !hasMysql(flavor))(
-    `a replica of ${flavor} is followed once it has all that was captured ${LONG_ONLY}`,
+  const withServers = test.skipIf(!hasMysql(flavor));
+  (flavor === "mysql" ? withServers : longOnly(withServers))(
+    `a replica of ${flavor} is followed once it has all that was captured`,
     async () => {
       const [primary, replica] = await Promise.all([
         startMysql(flavor),

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { isLong, LONG_ONLY } from "../../../../base/testing/long.ts";
 import { deleteTopics } from "../../../../src/client/admin/topics.ts";
 import { ClientProperties } from "../../../../src/client/properties.ts";
 import { elasticsearch, opensearch } from "../../../../src/connect/connectors/search-sink/connector.ts";
@@ -12,7 +11,7 @@ import { hasPostgres, startPostgres } from "../../../harness/postgres.ts";
 import { startPipeline } from "../pipeline.ts";
 import { runTutorial } from "../tutorial.ts";
 
-describe.skipIf(!isLong || !hasOpenSearch() || !hasPostgres())(`the sink on OpenSearch ${LONG_ONLY}`, () => {
+describe.skipIf(!hasOpenSearch() || !hasPostgres())("the sink on OpenSearch", () => {
   let server: OpenSearch;
   beforeAll(async () => {
     server = await startOpenSearch();
