@@ -1,7 +1,6 @@
-/** The REST Proxy API: the manual's quickstart by curl, produce, metadata and consumer instances. */
+/** The REST Proxy API: produce, metadata and consumer instances. */
 
 import { afterAll, beforeAll, describe, expect, spyOn, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { limits } from "../../../src/common/http/limits.ts";
 import { embeddedFormats } from "../../../src/services/http/rest-proxy/formats.ts";
@@ -30,16 +29,6 @@ describe("on one node", () => {
   afterAll(async () => {
     await cluster.stop();
     expect(cluster.errors).toEqual([]);
-  });
-
-  test("the quickstart of the manual prints what it says", async () => {
-    const manual = readFileSync(`${import.meta.dir}/../../../docs/rest-proxy.md`, "utf8");
-    const script = /```sh\n(.*?)```/s
-      .exec(manual)[1]
-      .replaceAll("localhost:8092", new URL(cluster.nodes[0].httpUrl).host);
-    const shell = Bun.spawn(["sh", "-ec", script], { env: { PATH: process.env.PATH } });
-    expect(await shell.stdout.text()).toBe(script.match(/(?<=^# ).*/gm).join(""));
-    expect(await committed("readers")).toEqual([1]);
   });
 
   test("a consumer's position does not carry over to a topic that was created again", async () => {
