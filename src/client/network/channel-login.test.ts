@@ -69,3 +69,40 @@ test("an authentication whose connection has closed sends nothing on the next co
   expect((await second).errorCode).toBe(0);
   expect(failures).toEqual(["connection closed"]);
 });
+
+/** Authenticates for 10 s. The last response takes `delayMs`, and one request follows it. */
+async function openSession(delayMs: number) {
+  const opened = await open();
+  const { channel, clock, peer, hashed, answers } = opened;
+  const first = channel.send(Heartbeat, beat);
+  await answers(1);
+  await answers(2);
+  hashed[0]?.();
+  await peer.waitForRequests(3);
+  clock.advance(delayMs);
+  await answers(3, 10_000);
+  expect(await answers(4)).toBe("Heartbeat");
+  await first;
+  return opened;
+}
+
+test("after a pause of the process, no request is sent before the re-authentication, although its timer is late", async () => {
+  const { channel, clock, answers } = await openSession(0);
+  clock.ticksMs = () => 11_000;
+  channel.send(Heartbeat, beat).catch(() => {});
+  expect(await answers(5)).toBe("SaslHandshake");
+});
+
+test("a session's lifetime includes the time that its last response took to arrive", async () => {
+  const { channel, clock, answers } = await openSession(3_000);
+  clock.advance(7_000);
+  channel.send(Heartbeat, beat).catch(() => {});
+  expect(await answers(5)).toBe("SaslHandshake");
+});
+
+test("a session is used even if the authentication took nearly as long as its lifetime", async () => {
+  const { channel, clock, answers } = await openSession(9_600);
+  clock.advance(4_000);
+  channel.send(Heartbeat, beat).catch(() => {});
+  expect(await answers(5)).toBe("Heartbeat");
+});

@@ -38,7 +38,11 @@ export interface SessionOptions {
 export class Session {
   private readonly options: SessionOptions;
   private versions: PeerVersions = new Map();
-  private renewal: "none" | "due" | "inProgress" = "none";
+  /** When the re-authentication is due, or null if the session does not expire. */
+  private renewalDueMs: number | null = null;
+  private isRenewalInProgress = false;
+  /** When the latest SASL request was sent. */
+  private requestedMs = 0;
   /** Until the re-authentication is due, and then until it times out. */
   private cancelTimer: Cancel = () => {};
   private isClosed = false;
@@ -47,9 +51,9 @@ export class Session {
     this.options = options;
   }
 
-  /** No other request may be sent meanwhile. */
+  /** No other request may be sent meanwhile. It reads the clock, because after a pause I/O can precede the timer. */
   get isRenewing(): boolean {
-    return this.renewal !== "none";
+    return this.renewalDueMs !== null && this.options.clock.ticksMs() >= this.renewalDueMs;
   }
 
   start(): void {
@@ -59,8 +63,9 @@ export class Session {
   /** Starts a re-authentication that is due. No request may be in flight. */
   renew(): void {
     const { login, clock, timeoutMs, onFailure } = this.options;
-    if (this.renewal !== "due" || login === null) return;
-    this.renewal = "inProgress";
+    if (this.isRenewalInProgress || login === null) return;
+    this.isRenewalInProgress = true;
+    this.cancelTimer();
     this.cancelTimer = clock.after(timeoutMs, () => onFailure("SASL authentication timed out"));
     this.authenticate(login);
   }
@@ -105,18 +110,29 @@ export class Session {
   }
 
   private authenticated(sessionMs: number): void {
-    const { clock, random, onReady, onRenewal } = this.options;
-    const wasRenewing = this.isRenewing;
-    this.renewal = "none";
+    const wasRenewing = this.isRenewalInProgress;
+    this.isRenewalInProgress = false;
+    this.renewalDueMs = null;
     this.cancelTimer();
-    if (sessionMs > 0) {
-      this.cancelTimer = clock.after(sessionMs * (RENEWAL_FRACTION + random.below(101) / 1000), () => {
-        this.renewal = "due";
-        onRenewal();
-      });
-    }
-    if (wasRenewing) onRenewal();
-    else onReady();
+    if (sessionMs > 0) this.scheduleRenewal(sessionMs);
+    if (wasRenewing) this.options.onRenewal();
+    else this.options.onReady();
+  }
+
+  /**
+   * The broker began the session between the last request and its response, so that time counts as used. Half of the
+   * lifetime always remains: a broker that is slow to authenticate would otherwise get no other request.
+   */
+  private scheduleRenewal(sessionMs: number): void {
+    const { clock, random, onRenewal } = this.options;
+    const nowMs = clock.ticksMs();
+    const usableMs = sessionMs * (RENEWAL_FRACTION + random.below(101) / 1000);
+    const delayMs = Math.max(usableMs - (nowMs - this.requestedMs), sessionMs / 2);
+    this.renewalDueMs = nowMs + delayMs;
+    this.cancelTimer = clock.after(delayMs, () => {
+      this.renewalDueMs = nowMs; // a timer can be a little early
+      onRenewal();
+    });
   }
 
   private failAuthentication(reason: string): void {
@@ -127,6 +143,7 @@ export class Session {
   private call<Request, Response>(message: Message<Request, Response>, request: Request): Promise<Response> {
     const version = commonVersion(this.versions, message, Infinity);
     if (version === null) throw new KafkaError("UNSUPPORTED_VERSION", `the peer does not support ${message.name}`);
+    this.requestedMs = this.options.clock.ticksMs();
     return new Promise((resolve) => {
       this.options.send(message, request, version, (response) => {
         const error = saslErrorOf(response);
