@@ -1,10 +1,17 @@
 /** Runs Apache's test methods in several JVMs at once. Its tests share static state, so each JVM runs one at a time. */
 
+import { availableParallelism } from "node:os";
 import { freePorts } from "../../../tests/harness/ports.ts";
 import { removeAbandonedHomes, SuiteWorker, type TestResult, type WorkerOptions } from "./worker.ts";
 
 /** Enough for the largest cluster, with a metrics port for each restart. */
 const PORTS_PER_JVM = 80;
+
+/**
+ * These give a client about 150 ms to re-authenticate, or one poll to learn that it is throttled. The first JVM begins
+ * with them, and until it has finished them only one JVM runs for each core.
+ */
+const NEEDS_SPARE_CPU = /EndToEndAuthorization|#testThrottledRequest$/;
 
 export interface MethodRun {
   /** `package.Class#method` */
@@ -21,15 +28,27 @@ export interface RunOptions extends WorkerOptions {
 
 export async function runMethods(runs: readonly MethodRun[], options: RunOptions): Promise<void> {
   removeAbandonedHomes();
-  const queue = [...runs];
-  await Promise.all(Array.from({ length: Math.min(options.jobs, queue.length) }, () => work(queue, options)));
+  const sensitive = runs.filter(({ method }) => NEEDS_SPARE_CPU.test(method));
+  const others = runs.filter((run) => !sensitive.includes(run));
+  const sensitiveDone = Promise.withResolvers<void>();
+  const nextOther = (): MethodRun | undefined => others.shift();
+  const nextOfFirstJvm = (): MethodRun | undefined => {
+    if (sensitive.length === 0) sensitiveDone.resolve();
+    return sensitive.shift() ?? nextOther();
+  };
+  await Promise.all(
+    Array.from({ length: options.jobs }, async (_, index) => {
+      if (index >= availableParallelism()) await sensitiveDone.promise;
+      await work(index === 0 ? nextOfFirstJvm : nextOther, options);
+    }),
+  );
 }
 
-async function work(queue: MethodRun[], options: RunOptions): Promise<void> {
+async function work(next: () => MethodRun | undefined, options: RunOptions): Promise<void> {
   const ports = await freePorts(PORTS_PER_JVM);
   let worker: SuiteWorker | undefined;
   try {
-    for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
+    for (let run = next(); run !== undefined; run = next()) {
       const finished = [...run.leftOut];
       const report = (result: TestResult): void => {
         finished.push(result.variant);
