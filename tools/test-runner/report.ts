@@ -33,7 +33,17 @@ export function failuresOf({ name, output }: Result): string[] {
     if (END_OF_TEST.test(line)) lines = [];
   }
   if (failures.length === 0) failures.push(output.trimEnd().split("\n"));
-  return failures.map((failure) => `── FAILED ${name}\n${failure.slice(-LINES_PER_FAILURE).join("\n")}\n`);
+  return failures.map((failure) => `── FAILED ${name}\n${excerptOf(failure).join("\n")}\n`);
+}
+
+/** The last lines. If the error's message begins before them, also its beginning, which names the cause. */
+function excerptOf(lines: readonly string[]): string[] {
+  const tailStart = Math.max(0, lines.length - LINES_PER_FAILURE);
+  const errorStart = lines.findIndex((line) => /^(error|\w*Error): /.test(line));
+  if (errorStart < 0 || errorStart >= tailStart) return lines.slice(tailStart);
+  const headEnd = errorStart + LINES_PER_FAILURE;
+  if (headEnd >= tailStart) return lines.slice(errorStart);
+  return [...lines.slice(errorStart, headEnd), `… ${tailStart - headEnd} more lines`, ...lines.slice(tailStart)];
 }
 
 function notesOf(results: readonly Result[], shortForms: number): string[] {
