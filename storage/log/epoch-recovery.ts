@@ -35,8 +35,12 @@ export class EpochRecovery {
     const last = lastOffsetOf(bytes, at);
     // Without a high watermark the log may be Apache's, which writes the checkpoint in the background.
     const isFsynced = highWatermark !== undefined && last < Math.max(recoveryPoint, highWatermark);
-    const listed = isFsynced && !this.wasEmpty ? this.epochs.epochFor(last) : null;
-    if (listed !== null) return listed;
+    const { earliest } = this.epochs;
+    if (isFsynced && !this.wasEmpty && earliest !== null) {
+      // A batch below the first entry was deleted, but is still in its segment. Assigning its epoch would remove all
+      // later entries, which the fsynced batches after it do not restore.
+      return this.epochs.epochFor(last) ?? Math.min(epoch, earliest.epoch);
+    }
     if (cleanShutdown || last < recoveryPoint) this.assignIfNewer(bytes, at);
     else this.epochs.correct(epoch, batch.baseOffset(bytes, at), last);
     return epoch;
@@ -73,7 +77,10 @@ export class EpochRecovery {
     const fault = this.fault(firstSegmentRecovered);
     if (fault === null) return;
     this.epochs.clear();
-    this.options.logger.warn(`Rebuilding the leader epochs of ${this.options.path} from its batches: ${fault}`);
+    // If all records are deleted, startup itself has dropped the only entry, which is no reason for a warning.
+    if (this.wasEmpty) {
+      this.options.logger.warn(`Rebuilding the leader epochs of ${this.options.path} from its batches: ${fault}`);
+    }
     const buffer = new Uint8Array(REPLAY_BUFFER_BYTES);
     for (const segment of this.segments.all) {
       const walk = segment.headersFrom(0, buffer);
@@ -85,7 +92,7 @@ export class EpochRecovery {
   private fault(firstSegmentRecovered: boolean): string | null {
     if (this.epochs.fault !== null) return this.epochs.fault;
     if (!this.wasEmpty && this.epochs.latest !== null) return null;
-    if (firstSegmentRecovered) return null; // then all segments were, with their epochs
+    if (this.wasEmpty && firstSegmentRecovered) return null; // then all segments were, with their epochs
     const walk = this.segments.first.headersFrom(0);
     return walk.next() && leaderEpochOf(walk.bytes, walk.at) >= 0 ? "the checkpoint is empty" : null;
   }

@@ -110,10 +110,10 @@ describe("leader epochs", () => {
   });
 
   /** After a power loss the disk has the batches and the given epochs. */
-  async function unsynced(made: Fixture, stale: string, recoveryPoint: number): Promise<Log> {
+  async function unsynced(made: Fixture, stale: string, recoveryPoint: number, checkpoints = {}): Promise<Log> {
     made.disk.kill();
     made.disk.plant("/data/orders-0/leader-epoch-checkpoint", new TextEncoder().encode(stale));
-    return opened(made, { cleanShutdown: false, recoveryPoint });
+    return opened(made, { cleanShutdown: false, recoveryPoint, ...checkpoints });
   }
 
   test("are corrected by batches that were not synced, where a crash has left older ones", async () => {
@@ -144,6 +144,32 @@ describe("leader epochs", () => {
     expect(() => again.readCopy(3, 10, 6, true)).toThrow("leader epoch 1, expected 3");
     expect(again.readCopy(4, 10, 6, true).length).toBeGreaterThan(0);
   });
+
+  test.each([0, 2])(
+    "are not replaced by those of deleted batches (checkpointed log start offset %d)",
+    async (start) => {
+      const made = fixture();
+      const log = await opened(made);
+      for (const epoch of [0, 0, 1, 1, 3, 3]) append(log, { epoch });
+      const again = await unsynced(made, "0\n2\n1 2\n3 4\n", 0, { logStartOffset: start, highWatermark: 6 });
+      expect(pairs(again.epochs)).toEqual([
+        [1, 2],
+        [3, 4],
+      ]);
+      expect(again.readCopy(start, 10_000, 6, true).length).toBe((log.sizeBytes / 6) * (6 - start));
+    },
+  );
+
+  test.each([0, 4])(
+    "keep the last epoch after a crash if all records are deleted (recovery point %d)",
+    async (point) => {
+      const made = fixture();
+      const log = await opened(made);
+      for (const epoch of [0, 0, 1, 1]) append(log, { epoch });
+      const again = await unsynced(made, "0\n1\n1 4\n", point, { logStartOffset: 4, highWatermark: 4 });
+      expect(pairs(again.epochs)).toEqual([[1, 4]]);
+    },
+  );
 
   test("are rebuilt from the batches if any byte of the file is corrupt", async () => {
     const made = fixture({ segmentBytes: 500 });

@@ -122,7 +122,7 @@ class Run {
     this.batches.push({ ...common, first, last: first + count - 1, marker, bytes });
   }
 
-  async apply(step: Step): Promise<void> {
+  async apply(step: Step, dice: Dice): Promise<void> {
     const { log, made } = this;
     if (step.kind === "append" || step.kind === "end") this.append(step);
     else if (step.kind === "roll") log.roll();
@@ -136,16 +136,18 @@ class Run {
       expect(await finish(made.clock, log.truncateTo(offset))).toBe(offset < this.end);
       if (offset < this.end) [this.rebuiltAt, this.rebuiltFrom] = [offset, this.start];
       this.batches = this.batches.filter(({ last }) => last < offset);
-    } else await this.restart(step.kind === "restart");
+    } else await this.restart(step.kind === "restart", dice);
   }
 
-  async restart(isClean: boolean): Promise<void> {
+  async restart(isClean: boolean, dice: Dice): Promise<void> {
     const { log, made } = this;
     await finish(made.clock, isClean ? log.close() : log.sync());
     made.disk.crash();
     if (isClean) await this.verify();
-    const checkpoints = { cleanShutdown: isClean, logStartOffset: this.start, recoveryPoint: log.recoveryPoint };
-    this.log = await finish(made.clock, opened(made, checkpoints));
+    // A broker checkpoints recovery points less often than high watermarks, so after a crash they can be far behind.
+    const recoveryPoint = isClean ? log.recoveryPoint : dice.pick([0, log.recoveryPoint]);
+    const checkpoints = { logStartOffset: this.start, highWatermark: this.highWatermark, recoveryPoint };
+    this.log = await finish(made.clock, opened(made, { cleanShutdown: isClean, ...checkpoints }));
     // A clean shutdown leaves a snapshot at the end.
     if (!isClean || this.start === this.end) this.rebuiltFrom = this.start;
     // The end of a transaction that was complete before the restart counts as replicated.
@@ -264,7 +266,7 @@ const model: Model<{ segmentBytes: number; indexIntervalBytes: number; prealloca
     const run = new Run(fixture(setup));
     run.log = await opened(run.made);
     for (const step of steps) {
-      await run.apply(step);
+      await run.apply(step, dice);
       count(step.kind);
       run.checkOffsets();
       run.checkRange(dice);
