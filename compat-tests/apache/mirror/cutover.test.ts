@@ -47,6 +47,8 @@ async function startCurrent() {
   let broker = await startApache({ settings });
   return {
     bootstrap: broker.bootstrap,
+    // A transaction that ends during the restart can lose its markers: see oracle/leaderless-markers.test.ts.
+    dropsMarkers: true,
     dispose: () => broker.dispose(),
     async crash() {
       await broker.kill();
@@ -243,7 +245,10 @@ async function cutOver(startSource, { switchesToApache = false } = {}) {
         );
     }
   }
-  expect(orders.some((line) => line.includes("aborted"))).toBe(false);
+  // `orders` was read from the source. The writer numbers its records, and each transaction has ten.
+  const aborted = orders.filter((line) => line.includes("aborted"));
+  const transactions = new Set(aborted.map((line) => Math.floor(Number(line.split(" ").at(-1)) / 10)));
+  expect(transactions.size, aborted.join("\n")).toBeLessThanOrEqual(source.dropsMarkers ? 1 : 0);
 
   const later = await startWriter(target.bootstrap, "after").stop();
   expect(later).not.toContain("failure");
