@@ -4,18 +4,23 @@
  */
 import { describe, expect, test } from "bun:test";
 import { Prng } from "../../base/prng.ts";
+import { FakeClock } from "../../base/testing/fake-clock.ts";
+import { isLong } from "../../base/testing/long.ts";
 import { buildControlBatch } from "../../protocol/records/builder.ts";
+import { LOG_CHECKPOINTS } from "../files/checkpoint.ts";
 import { LogDirectory } from "../log-dir/log-dir.ts";
-import { allBytes, append, batchAt, type Fixture, fixture, opened, settle } from "../testing/log-fixture.ts";
+import { allBytes, append, batchAt, type Fixture, finish, fixture, opened, settle } from "../testing/log-fixture.ts";
 import type { Log } from "./log.ts";
 
 const topicId = "S7lkWmYJQbS8F3X3Ho0dCw";
 
 /** What the log should hold: one entry per batch. */
 interface Model {
-  readonly batches: { readonly offset: number; readonly bytes: Uint8Array }[];
+  readonly batches: { readonly offset: number; readonly epoch: number; readonly bytes: Uint8Array }[];
   logEnd: number;
   logStart: number;
+  /** The highest log start offset so far. */
+  deletedBelow: number;
   /** Acknowledged by a sync. */
   durable: number;
   /** No crash leaves less: truncations are synced before they return. */
@@ -28,21 +33,15 @@ async function open(made: Fixture): Promise<LogDirectory> {
   const recoveryPointBytes = () => 1500;
   const options = { disk, clock, random, logger, path: "/data" };
   const opening = LogDirectory.open({ ...options, settingsFor: () => settings, recoveryPointBytes });
-  await settle(clock);
-  return opening;
-}
-
-async function finish(made: Fixture, promise: Promise<unknown>): Promise<void> {
-  await settle(made.clock);
-  await promise;
+  return finish(clock, opening);
 }
 
 class Run {
   readonly random: Prng;
-  readonly made: Fixture;
+  made: Fixture;
   directory!: LogDirectory;
   log!: Log;
-  readonly model: Model = { batches: [], logEnd: 0, logStart: 0, durable: 0, epoch: 1 };
+  readonly model: Model = { batches: [], logEnd: 0, logStart: 0, deletedBelow: 0, durable: 0, epoch: 1 };
   readonly unfinished: Promise<unknown>[] = [];
   crashes = 0;
   lost = 0;
@@ -53,6 +52,8 @@ class Run {
   }
 
   async start(): Promise<void> {
+    // Each process has its own clock: the old one's scheduler may be waiting for a timer that was dropped.
+    this.made = { ...this.made, clock: new FakeClock(this.made.clock.nowMs()) };
     this.directory = await open(this.made);
     this.log = await this.directory.create("orders", 0, topicId);
   }
@@ -62,21 +63,22 @@ class Run {
     const choice = random.below(100);
     if (choice < 60) {
       const count = 1 + random.below(4);
-      if (random.below(20) === 0) model.epoch++;
+      if (random.below(5) === 0) model.epoch++;
       const offset = log.logEndOffset;
       const bytes = append(log, { count, epoch: model.epoch, valueBytes: 10 + random.below(80) });
-      model.batches.push({ offset, bytes });
+      model.batches.push({ offset, epoch: model.epoch, bytes });
       model.logEnd = offset + count;
     } else if (choice < 72) {
       const upTo = log.logEndOffset;
-      await finish(made, log.sync());
+      await finish(made.clock, log.sync());
       expect(log.durableOffset).toBeGreaterThanOrEqual(upTo);
       model.durable = log.durableOffset;
     } else if (choice < 76) {
       this.unfinished.push(log.sync().catch(() => {})); // a crash may come before it is done
     } else if (choice < 80) {
       log.updateHighWatermark(log.durableOffset);
-      await finish(made, this.directory.checkpoint());
+      // A broker writes each file at an interval of its own.
+      await finish(made.clock, this.directory.checkpoint(LOG_CHECKPOINTS.filter(() => random.below(2) === 0)));
     } else if (choice < 83) {
       log.applyRetention(made.clock.nowMs());
       this.startMoved();
@@ -93,6 +95,7 @@ class Run {
   private startMoved(): void {
     const { model, log } = this;
     model.logStart = log.logStartOffset;
+    model.deletedBelow = Math.max(model.deletedBelow, model.logStart);
     model.durable = Math.max(model.durable, model.logStart);
   }
 
@@ -101,15 +104,14 @@ class Run {
     const batch = model.batches[random.below(model.batches.length)];
     if (batch === undefined || batch.offset < log.logStartOffset) return;
     model.batches.splice(model.batches.indexOf(batch));
-    await finish(made, log.truncateTo(batch.offset));
+    await finish(made.clock, log.truncateTo(batch.offset));
     model.logEnd = batch.offset;
     model.durable = log.durableOffset;
     model.epoch++;
   }
 
   async stopCleanly(): Promise<void> {
-    await finish(this.made, this.directory.close(1));
-    this.made.clock.dropTimers();
+    await finish(this.made.clock, this.directory.close(1));
     this.made.disk.crash(); // a clean stop leaves nothing to lose
     this.model.durable = this.model.logEnd;
     await this.start();
@@ -135,7 +137,6 @@ class Run {
     disk.fault = () => "EIO";
     await settle(clock);
     disk.fault = () => null;
-    clock.dropTimers();
     this.unfinished.length = 0;
   }
 
@@ -157,6 +158,11 @@ class Run {
     model.logEnd = log.logEndOffset;
     model.durable = log.durableOffset;
     expect(log.durableOffset).toBe(log.logEndOffset);
+    for (const { offset, epoch } of kept.filter(({ offset }) => offset >= log.logStartOffset)) {
+      // The epochs of deleted records may be gone, although a crash has lost the new log start offset.
+      const isUnlisted = offset < model.deletedBelow && offset < (log.epochs.earliest?.startOffset ?? 0);
+      expect(log.epochs.epochFor(offset)).toBe(isUnlisted ? null : epoch);
+    }
     for (const { epoch, startOffset } of log.epochs.entries()) {
       expect(epoch).toBeLessThanOrEqual(model.epoch);
       expect(startOffset).toBeLessThanOrEqual(log.logEndOffset);
@@ -176,7 +182,8 @@ function firstBatchOffset(bytes: Uint8Array, otherwise: number): number {
 }
 
 describe("a log under power loss", () => {
-  test.each(Array.from({ length: 60 }, (_, seed) => seed))("loses nothing that was synced (seed %d)", async (seed) => {
+  const seeds = Array.from({ length: isLong ? 1000 : 60 }, (_, seed) => seed);
+  test.each(seeds)("loses nothing that was synced (seed %d)", async (seed) => {
     const run = new Run(seed);
     await run.start();
     for (let i = 0; i < 150; i++) await run.step();
@@ -199,7 +206,7 @@ test("after a failed fsync, recovery reads the disk instead of the page cache", 
   const made = fixture();
   const log = await opened(made);
   append(log);
-  await finish(made, log.sync());
+  await finish(made.clock, log.sync());
   append(log);
   made.disk.fault = (operation) => (operation === "sync" ? "EIO" : null);
   const failing = log.sync();
@@ -215,13 +222,13 @@ test("closing a log fsyncs each file once, and does not retry a failed fsync", a
   const made = fixture();
   const log = await opened(made);
   append(log);
-  await finish(made, log.sync());
+  await finish(made.clock, log.sync());
   const synced: string[] = [];
   made.disk.fault = (operation, path) => {
     if (operation === "sync") synced.push(path);
     return null;
   };
-  await finish(made, log.close());
+  await finish(made.clock, log.close());
   expect(synced).toContain("/data/orders-0/00000000000000000000.log");
   expect(synced).toEqual([...new Set(synced)]);
 });
@@ -234,7 +241,7 @@ test("aborted transactions that recovery has truncated do not return after the n
   const marker = buildControlBatch("ABORT", new Uint8Array(6), 1, { ...transaction, baseOffset: 1 });
   log.append(marker, "coordinator");
   log.roll();
-  await finish(made, log.sync());
+  await finish(made.clock, log.sync());
   made.disk.crash("none");
   // The disk has lost the batches, but kept the index.
   made.disk.plant("/data/orders-0/00000000000000000000.log", new Uint8Array(0));
@@ -242,7 +249,7 @@ test("aborted transactions that recovery has truncated do not return after the n
   expect(recovered.logEndOffset).toBe(0);
   for (let n = 0; n < 2; n++) append(recovered);
   recovered.roll();
-  await finish(made, recovered.sync());
+  await finish(made.clock, recovered.sync());
   made.disk.crash("none");
   const again = await opened(made, { cleanShutdown: false, recoveryPoint: 2 });
   expect(again.abortedTransactions(0, 2)).toEqual([]);
@@ -253,7 +260,7 @@ test("a full index takes no more entries, and later batches are still found", as
   const log = await opened(made);
   const batches = Array.from({ length: 20 }, (_, n) => batchAt(n, { timestamp: 1_000 + n }));
   log.append(new Uint8Array(batches.flatMap((bytes) => [...bytes])), "replication");
-  await finish(made, log.sync());
+  await finish(made.clock, log.sync());
   made.disk.kill();
   const again = await opened(made, { cleanShutdown: false, recoveryPoint: 0 });
   expect(again.segmentCount).toBe(1);
@@ -268,7 +275,7 @@ test.each([
   const made = fixture({ segmentIndexBytes: 400, indexIntervalBytes: 0, segmentBytes: 100_000 });
   const log = await opened(made);
   for (let n = 0; n < 5; n++) append(log, { timestamp: 1_000 + n });
-  await finish(made, log.close());
+  await finish(made.clock, log.close());
   const path = `/data/orders-0/00000000000000000000.${suffix}`;
   const bytes = made.disk.contentOf(path).slice();
   bytes[bytes.length - (suffix === "index" ? 6 : 2)] = 7; // the offset of the last entry
@@ -291,7 +298,7 @@ test("a power loss during an fsync leaves no hole in a compacted log", async () 
   };
   const log = await opened(made);
   for (let i = 0; i < 3; i++) append(log);
-  await finish(made, log.sync());
+  await finish(made.clock, log.sync());
   for (let i = 0; i < 5; i++) append(log);
   expect(log.segmentCount).toBe(2);
   const first = "00000000000000000000.log";
