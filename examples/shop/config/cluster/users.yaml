@@ -82,7 +82,7 @@ spec:
       - resource: { type: topic, name: "*" }
         operations: [Read, DescribeConfigs]
       - resource: { type: group, name: "*" }
-        operations: [Describe]
+        operations: [Describe, DescribeConfigs]
       - resource: { type: transactionalId, name: "*" }
         operations: [Describe]
       - resource: { type: cluster }
