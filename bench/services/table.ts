@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { spreadOf, text } from "../measure.ts";
-import { figure, ratio } from "../report/doc-tables.ts";
+import { figure } from "../report/doc-tables.ts";
 import { type Run, withSection } from "../results.ts";
 
 /** Of one round. Costs are those of all three brokers, for one record. */
@@ -43,17 +43,15 @@ export function servicesReport({ byVariant }: ServicesResults): string[] {
   ]);
 }
 
+/** Without Apache's figures: three JVMs saturate the two cores of the published runs, so a ratio would be unfair. */
 export function servicesTable(results: ServicesResults): string[] {
   const { byVariant, run, recordsPerSecond, warmUpSeconds } = results;
-  const pair = (key: keyof ServicesFigures) => (bySystem: BySystem) =>
-    [bySystem.Odradek, bySystem.Apache].map((rounds) => figure(median(rounds, key))).join("/");
-  const cpuRatio = ({ Odradek, Apache }: BySystem) => ratio(median(Odradek, "cpuMicros"), median(Apache, "cpuMicros"));
+  const own = (key: keyof ServicesFigures) => (bySystem: BySystem) => figure(median(bySystem.Odradek, key));
   const columns: (readonly [string, (bySystem: BySystem) => string])[] = [
-    ["Brokers' CPU for a record, µs", pair("cpuMicros")],
-    ["÷ Apache", cpuRatio],
-    ["Wake-ups for a record", pair("wakeUps")],
-    ["Until consumed, p50 ms", pair("p50Ms")],
-    ["p99 ms", pair("p99Ms")],
+    ["Brokers' CPU for a record, µs", own("cpuMicros")],
+    ["Wake-ups for a record", own("wakeUps")],
+    ["Until consumed, p50 ms", own("p50Ms")],
+    ["p99 ms", own("p99Ms")],
   ];
   return [
     `| ${figure(recordsPerSecond)} records/s | ${columns.map(([heading]) => heading).join(" | ")} |`,
@@ -62,7 +60,7 @@ export function servicesTable(results: ServicesResults): string[] {
       ([title, all]) => `| ${title} | ${columns.map(([, of]) => of(all)).join(" | ")} |`,
     ),
     "",
-    `Pairs are Odradek/Apache, after ${warmUpSeconds} s of warm-up each. ${run.versions}, commit ${run.commit}; cores: ${run.machine}.`,
+    `After ${warmUpSeconds} s of warm-up. ${run.versions}, commit ${run.commit}; cores: ${run.machine}.`,
   ];
 }
 
