@@ -208,9 +208,8 @@ class Run {
     expect(hiddenBy(found)).toEqual(hiddenBy(aborted));
   }
 
-  /** Like Apache's, the lookups by time may also see deleted records of the first segment. */
   checkTimes(dice: Dice): void {
-    if (this.start > 0 || this.end === 0) return;
+    if (this.end === 0) return;
     const records = this.batches.flatMap(({ first, last, timestamp, epoch }) =>
       Array.from({ length: last - first + 1 }, (_, n) => ({
         offset: first + n,
@@ -219,7 +218,10 @@ class Run {
       })),
     );
     const wanted = NOW_MS + dice.between(-1, 25);
-    expect(this.log.offsetForTimestamp(wanted)).toEqual(records.find(({ timestamp }) => timestamp >= wanted) ?? null);
+    const first = records.find(({ offset, timestamp }) => offset >= this.start && timestamp >= wanted);
+    expect(this.log.offsetForTimestamp(wanted)).toEqual(first ?? null);
+    // The largest timestamp comes from the time index, which also covers the deleted records of the first segment.
+    if (this.start > 0) return;
     expect(this.log.offsetOfMaxTimestamp()).toEqual(records.reduce((a, b) => (b.timestamp > a.timestamp ? b : a)));
   }
 

@@ -16,12 +16,23 @@ export function offsetForTimestamp(
   startOffset: number,
   check: RangeCheckFor,
 ): TimestampedOffset | null {
-  const segment = segments.find((candidate) => {
-    const reachesTimestamp = candidate.largestTimestamp() >= timestamp;
-    if (candidate.timesDisagree) check(candidate, 0, candidate.sizeBytes);
-    return reachesTimestamp;
-  });
-  if (segment === undefined) return null;
+  for (const segment of segments) {
+    const reachesTimestamp = segment.largestTimestamp() >= timestamp;
+    if (segment.timesDisagree) check(segment, 0, segment.sizeBytes);
+    if (!reachesTimestamp) continue;
+    const found = searchSegment(segment, timestamp, startOffset, check);
+    // In the first segment, the only records that reach the timestamp may be deleted ones.
+    if (found !== null || segment.baseOffset >= startOffset) return found;
+  }
+  return null;
+}
+
+function searchSegment(
+  segment: Segment,
+  timestamp: number,
+  startOffset: number,
+  check: RangeCheckFor,
+): TimestampedOffset | null {
   const walk =
     walkFromMatchingEntry(segment, timestamp, startOffset) ?? walkFromEarlierEntry(segment, timestamp, startOffset);
   const searchedFrom = walk.position;
