@@ -72,9 +72,14 @@ export class EpochRecovery {
     }
   }
 
+  /** Without a checkpoint, only the epochs of reindexed segments are known. Other batches would contradict them. */
+  dropPartialList(): void {
+    if (this.wasEmpty) this.epochs.clear();
+  }
+
   /** Rebuilds a corrupt or missing checkpoint from the batches. Epochs without a batch are lost. */
-  async rebuildIfNeeded(firstSegmentRecovered: boolean): Promise<void> {
-    const fault = this.fault(firstSegmentRecovered);
+  async rebuildIfNeeded(allSegmentsRecovered: boolean): Promise<void> {
+    const fault = this.fault(allSegmentsRecovered);
     if (fault === null) return;
     this.epochs.clear();
     // If all records are deleted, startup itself has dropped the only entry, which is no reason for a warning.
@@ -89,10 +94,10 @@ export class EpochRecovery {
     }
   }
 
-  private fault(firstSegmentRecovered: boolean): string | null {
+  private fault(allSegmentsRecovered: boolean): string | null {
     if (this.epochs.fault !== null) return this.epochs.fault;
     if (!this.wasEmpty && this.epochs.latest !== null) return null;
-    if (this.wasEmpty && firstSegmentRecovered) return null; // then all segments were, with their epochs
+    if (this.wasEmpty && allSegmentsRecovered) return null; // that has collected their epochs
     const walk = this.segments.first.headersFrom(0);
     return walk.next() && leaderEpochOf(walk.bytes, walk.at) >= 0 ? "the checkpoint is empty" : null;
   }

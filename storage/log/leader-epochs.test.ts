@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { MemoryDisk } from "../../base/testing/memory-disk.ts";
 import { FilePool } from "../segment/file-pool.ts";
-import { append, type Fixture, fixture, opened } from "../testing/log-fixture.ts";
+import { append, type Fixture, finish, fixture, opened } from "../testing/log-fixture.ts";
 import { LeaderEpochs } from "./leader-epochs.ts";
 import type { Log } from "./log.ts";
 
@@ -168,6 +168,23 @@ describe("leader epochs", () => {
       for (const epoch of [0, 0, 1, 1]) append(log, { epoch });
       const again = await unsynced(made, "0\n1\n1 4\n", point, { logStartOffset: 4, highWatermark: 4 });
       expect(pairs(again.epochs)).toEqual([[1, 4]]);
+    },
+  );
+
+  test.each([true, false])(
+    "are rebuilt in full if the first index is missing too (clean shutdown: %p)",
+    async (cleanShutdown) => {
+      const made = fixture();
+      const log = await opened(made);
+      for (const epoch of [0, 1, 2]) {
+        if (epoch > 0) log.roll();
+        append(log, { epoch });
+      }
+      await finish(made.clock, log.close());
+      made.disk.unlink("/data/orders-0/leader-epoch-checkpoint");
+      made.disk.unlink("/data/orders-0/00000000000000000000.index");
+      const again = await finish(made.clock, opened(made, { cleanShutdown, recoveryPoint: 3 }));
+      expect(again.epochs.entries()).toEqual(log.epochs.entries());
     },
   );
 

@@ -156,13 +156,15 @@ class Loader {
     await this.openSegments(names.sort());
     const idleProducers = this.clean || left === null ? null : await this.recoverIdle(names);
     if (!this.clean && idleProducers === null) await this.recoverTail();
+    const allSegmentsRecovered = this.segments.all.every((segment) => this.reindexed.has(segment));
+    if (this.clean && !allSegmentsRecovered) this.epochRecovery.dropPartialList();
     const logEndOffset = this.findEnd();
     this.segments.active.activate(this.options.settings.preallocate);
     // Compare the leader epoch checkpoint with the batches only after a clean shutdown. After an unclean one, either
     // may be older than the other.
     if (this.clean) this.epochRecovery.compareWithBatches(logEndOffset);
     this.epochs.dropEmpty(logEndOffset);
-    await this.epochRecovery.rebuildIfNeeded(this.reindexed.has(this.segments.first));
+    await this.epochRecovery.rebuildIfNeeded(allSegmentsRecovered);
     const isTiered = (this.options.settings.tiering ?? "off") !== "off";
     const logStartOffset = isTiered ? this.logStart : Math.max(this.logStart, this.segments.first.baseOffset);
     this.epochs.truncateFromStart(logStartOffset); // retention may have run after the last fsync
