@@ -21,6 +21,8 @@ interface Model {
   logStart: number;
   /** The highest log start offset so far. */
   deletedBelow: number;
+  /** The log start offset that a DeleteRecords response has reported. */
+  acknowledgedStart: number;
   /** Acknowledged by a sync. */
   durable: number;
   /** No crash leaves less: truncations are synced before they return. */
@@ -41,7 +43,15 @@ class Run {
   made: Fixture;
   directory!: LogDirectory;
   log!: Log;
-  readonly model: Model = { batches: [], logEnd: 0, logStart: 0, deletedBelow: 0, durable: 0, epoch: 1 };
+  readonly model: Model = {
+    batches: [],
+    logEnd: 0,
+    logStart: 0,
+    deletedBelow: 0,
+    acknowledgedStart: 0,
+    durable: 0,
+    epoch: 1,
+  };
   readonly unfinished: Promise<unknown>[] = [];
   crashes = 0;
   lost = 0;
@@ -86,10 +96,16 @@ class Run {
       const to = log.logStartOffset + random.below(log.highWatermark - log.logStartOffset + 1);
       log.advanceLogStart(to, "records deleted");
       this.startMoved();
+      if (random.below(2) === 0) await this.acknowledgeStart();
     } else if (choice < 89 && model.batches.length > 0) await this.truncate();
     else if (choice < 91) made.clock.advance(60_000);
     else if (choice < 94) await this.stopCleanly();
     else await this.crash();
+  }
+
+  async acknowledgeStart(): Promise<void> {
+    await finish(this.made.clock, this.log.persistLogStart());
+    this.model.acknowledgedStart = this.log.logStartOffset;
   }
 
   private startMoved(): void {
@@ -145,6 +161,7 @@ class Run {
     const { log, model } = this;
     expect(log.logEndOffset).toBeGreaterThanOrEqual(model.durable);
     expect(log.logEndOffset).toBeLessThanOrEqual(model.logEnd);
+    expect(log.logStartOffset).toBeGreaterThanOrEqual(model.acknowledgedStart);
     this.lost += model.logEnd - log.logEndOffset;
     const kept = model.batches.filter(({ offset }) => offset < log.logEndOffset);
     const present = log.logEndOffset === log.logStartOffset ? new Uint8Array(0) : allBytes(log);
@@ -201,6 +218,32 @@ describe("a log under power loss", () => {
     expect(lost).toBeGreaterThan(10);
   });
 });
+
+test.each([false, true])(
+  "deleted records stay deleted if a power loss brings their segment back (kill first: %p)",
+  async (kills) => {
+    const run = new Run(1);
+    await run.start();
+    append(run.log, { count: 3 });
+    run.log.roll();
+    append(run.log);
+    await finish(run.made.clock, run.log.sync());
+    run.log.updateHighWatermark(4);
+    run.log.advanceLogStart(3, "records deleted");
+    await run.acknowledgeStart();
+    run.log.applyRetention(run.made.clock.nowMs());
+    expect(run.log.segmentCount).toBe(1);
+    await run.made.clock.run(120_000);
+    await finish(run.made.clock, run.directory.checkpoint());
+    if (kills) {
+      run.made.disk.kill();
+      await run.start();
+    }
+    run.made.disk.crash("none");
+    await run.start();
+    expect(run.log.logStartOffset).toBe(3);
+  },
+);
 
 test("after a failed fsync, recovery reads the disk instead of the page cache", async () => {
   const made = fixture();

@@ -50,6 +50,8 @@ export class GroupCommit {
   durableOffset: number;
   /** All records below this offset are fsynced in the segments. */
   flushedOffset: number;
+  /** No power loss brings back a deleted segment below this offset: the directory has been fsynced since. */
+  durableFirstBaseOffset: number;
   /** False until the first sync begins. A log that has not changed since it was opened never begins one. */
   hasSynced = false;
   /** This log's entry in the next commit round; null if it has not asked for one. */
@@ -78,8 +80,9 @@ export class GroupCommit {
   private readonly paths = new Map<string, Promise<void> | undefined>();
   private readonly writes = new Set<Promise<void>>();
 
-  constructor(log: CommittedLog, durableOffset: number) {
+  constructor(log: CommittedLog, durableOffset: number, durableFirstBaseOffset: number) {
     this.log = log;
+    this.durableFirstBaseOffset = durableFirstBaseOffset;
     this.durableOffset = durableOffset;
     this.flushedOffset = durableOffset;
   }
@@ -352,6 +355,7 @@ export class GroupCommit {
     const sealed = [...this.sealed]; // kept in the set until fsynced, for `recoveryPoint`
     const paths = [...this.paths];
     const directories = [...this.directories];
+    const firstBaseOffset = segments.first.baseOffset;
     this.paths.clear();
     this.directories.clear();
     this.changed = false;
@@ -380,6 +384,7 @@ export class GroupCommit {
     if (failure !== null) throw failure; // a file that was closed meanwhile was not fsynced
     for (const segment of sealed) this.sealed.delete(segment);
     this.isSyncingFiles = false;
+    if (directories.includes(this.log.options.path)) this.durableFirstBaseOffset = firstBaseOffset;
     this.flushedOffset = Math.max(this.flushedOffset, this.target);
     this.durableOffset = Math.max(this.durableOffset, this.target);
     if (this.token?.segment === active) {

@@ -53,7 +53,9 @@ export class LocalLog {
     this.durableLogStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
     this.highWatermark = this.localLogStartOffset;
-    this.commit = new GroupCommit(this, loaded.recoveryPoint);
+    // If a killed process still listed the log start offset, it may not have fsynced its last deletion of segments.
+    const maySegmentsReturn = options.cleanShutdown === false && (options.logStartOffset ?? 0) > 0;
+    this.commit = new GroupCommit(this, loaded.recoveryPoint, maySegmentsReturn ? 0 : this.segments.first.baseOffset);
     for (const segment of loaded.unsyncedSegments) this.commit.noteSealed(segment);
     for (const path of loaded.unsyncedPaths) this.commit.notePath(path);
     if (loaded.hasRenamed) this.commit.noteDirectory();

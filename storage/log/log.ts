@@ -173,9 +173,10 @@ export class Log {
     return this.options.settings.segmentBytes - this.segments.active.sizeBytes;
   }
 
-  /** Whether the log start offset must be checkpointed, because the first base offset does not give it. */
+  /** Whether the log start offset must be checkpointed: after a power loss, the first base offset may be below it. */
   get startsInsideSegment(): boolean {
-    return this.local.logStartOffset > this.segments.first.baseOffset || this.tiered.isEnabled;
+    const firstBaseOffset = Math.min(this.segments.first.baseOffset, this.commit.durableFirstBaseOffset);
+    return this.local.logStartOffset > firstBaseOffset || this.tiered.isEnabled;
   }
 
   get directory(): string {
