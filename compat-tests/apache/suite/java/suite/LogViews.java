@@ -60,7 +60,7 @@ public record LogViews(Node node) {
 
             Object liveLogDirs() {
                 return node.config().logDirs().stream()
-                        .filter(this::isLogDirOnline)
+                        .filter(path -> node.isBrokerRunning() ? isLogDirOnline(path) : new File(path).isDirectory())
                         .map(path -> new File(path).getAbsoluteFile())
                         .toList();
             }
