@@ -19,6 +19,9 @@ export const LANE_COUNT = 8;
  */
 const TIMED = /ConsumerProtocolMigrationTest#testOnlineMigrationWith\w+Members$/;
 
+/** One of SslProducerSendTest's tests spends two CPU minutes on RSA keys, and four JVMs may share two cores. */
+const TEST_TIMEOUT_MS = 480_000;
+
 export const suiteAvailable = (): boolean => available("Java with Apache Kafka's test jars", jars(SUITE_JARS) !== null);
 
 export async function expectVerdicts(chosen: readonly Verdict[], jobs: number): Promise<void> {
@@ -29,7 +32,13 @@ export async function expectVerdicts(chosen: readonly Verdict[], jobs: number): 
   });
   const logs = folder(join(cache, "apache-suite", "odradek"));
   const results: TestResult[] = [];
-  await runMethods(runs, { against: "odradek", jobs, timeoutMs: 240_000, logs, onResult: (one) => results.push(one) });
+  await runMethods(runs, {
+    against: "odradek",
+    jobs,
+    timeoutMs: TEST_TIMEOUT_MS,
+    logs,
+    onResult: (one) => results.push(one),
+  });
   expect(results.length).toBeGreaterThan(0);
   expect(mismatches(chosen, results), `The logs are in ${logs}`).toEqual([]);
 }
