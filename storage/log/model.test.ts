@@ -324,3 +324,15 @@ test("the transaction index is accepted after a rebuild forgot a transaction tha
     });
   }
 });
+
+test("a lookup by timestamp continues after a deleted batch that had to be verified first", async () => {
+  const made = fixture({ segmentBytes: 4_000, indexIntervalBytes: 200 });
+  const log = await opened(made);
+  for (const [offset, timestamp] of [19, 18, 4, 4, 4, 4].entries())
+    log.append(batchAt(offset, { timestamp }), "client");
+  await finish(made.clock, log.close());
+  const again = await finish(made.clock, opened(made));
+  again.updateHighWatermark(6);
+  again.advanceLogStart(1, "records deleted");
+  expect(again.offsetForTimestamp(10)?.offset).toBe(1);
+});

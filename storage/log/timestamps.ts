@@ -33,7 +33,7 @@ function searchSegment(
   startOffset: number,
   check: RangeCheckFor,
 ): TimestampedOffset | null {
-  const walk =
+  let walk =
     walkFromMatchingEntry(segment, timestamp, startOffset) ?? walkFromEarlierEntry(segment, timestamp, startOffset);
   const searchedFrom = walk.position;
   while (walk.next()) {
@@ -41,6 +41,8 @@ function searchSegment(
     check(segment, searchedFrom, walk.position + walk.sizeBytes);
     const found = recordIn(segment, walk, (at, offset) => at >= timestamp && offset >= startOffset);
     if (found !== null) return found;
+    // The check may have overwritten the header buffer, which all walks share.
+    walk = segment.headersFrom(walk.position + walk.sizeBytes);
   }
   check(segment, searchedFrom, segment.sizeBytes);
   return null;
