@@ -38,6 +38,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Invalid input on which Apache hangs, closes the connection or fails over gets a response, and an error message over 32 KiB is shortened. A few values that Apache accepts are rejected, such as the quota address `127.9` (`otherwise` in `compat-tests/apache/oracle/invalid/`).",
   ],
   Transactions: [
+    "A transaction's marker waits for a partition that has no leader. Apache Kafka 4.4.0 drops it, so the producer's next commit also commits the aborted records. That also applies to an Apache coordinator in a mixed cluster.",
     "A commit after the transaction timed out gets PRODUCER_FENCED, so a Streams thread recovers. Apache returns INVALID_TXN_STATE.",
     "A ListTransactions pattern is limited to 1,000 characters and 1,000 compiled instructions.",
     "With either broker, the 4.3.1 Java producer can end a transaction before it has sent its records: after an abort they join the next transaction, and a commit fails with INVALID_TXN_STATE. Call `flush()` first.",
