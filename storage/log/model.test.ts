@@ -220,7 +220,7 @@ class Run {
     const wanted = NOW_MS + dice.between(-1, 25);
     const first = records.find(({ offset, timestamp }) => offset >= this.start && timestamp >= wanted);
     expect(this.log.offsetForTimestamp(wanted)).toEqual(first ?? null);
-    // The largest timestamp comes from the time index, which also covers the deleted records of the first segment.
+    // As in Apache Kafka, the largest timestamp can be that of a deleted record in the first segment.
     if (this.start > 0) return;
     expect(this.log.offsetOfMaxTimestamp()).toEqual(records.reduce((a, b) => (b.timestamp > a.timestamp ? b : a)));
   }
