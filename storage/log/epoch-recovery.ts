@@ -51,6 +51,7 @@ export class EpochRecovery {
    * start offset, and no epoch may start below the log start offset. If they disagree, either could be wrong.
    */
   compareWithBatches(logEndOffset: number): void {
+    if (this.wasEmpty) return; // any entries came from the batches, deleted ones too
     const { path, logStartOffset = 0 } = this.options;
     const entries = this.epochs.entries();
     const from = entries[0]?.startOffset ?? logStartOffset;

@@ -144,6 +144,7 @@ class Run {
     await finish(made.clock, isClean ? log.close() : log.sync());
     made.disk.crash();
     if (isClean) await this.verify();
+    if (dice.chance(0.3)) this.removeRebuiltFiles(dice);
     // A broker checkpoints recovery points less often than high watermarks, so after a crash they can be far behind.
     const recoveryPoint = isClean ? log.recoveryPoint : dice.pick([0, log.recoveryPoint]);
     const checkpoints = { logStartOffset: this.start, highWatermark: this.highWatermark, recoveryPoint };
@@ -152,6 +153,19 @@ class Run {
     if (!isClean || this.start === this.end) this.rebuiltFrom = this.start;
     // The end of a transaction that was complete before the restart counts as replicated.
     this.highWatermark = this.log.updateHighWatermark(this.end);
+  }
+
+  /** An operator may delete the files that startup rebuilds from the batches. */
+  removeRebuiltFiles(dice: Dice): void {
+    const { disk } = this.made;
+    const { directory } = this.log;
+    for (const { name } of disk.list(directory)) {
+      const isRebuilt = /\.index$|\.timeindex$|^leader-epoch-checkpoint$/.test(name);
+      if (!isRebuilt || !dice.chance(0.6)) continue;
+      disk.unlink(`${directory}/${name}`);
+      // A segment is reindexed by recovering it, which rebuilds the producers as after a crash.
+      if (name.endsWith("index")) this.rebuiltFrom = this.start;
+    }
   }
 
   /** `odradek verify` finds no corruption in the closed log. */
