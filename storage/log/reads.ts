@@ -238,12 +238,16 @@ export class Reads {
     segment.noteLargestTimestamp(search);
   }
 
-  /** The first segment that the lookup would have to scan. The lookup stops at one that reaches the timestamp. */
+  /**
+   * The first segment that the lookup would have to scan, up to one with a remaining batch that reaches the timestamp.
+   * If that batch has lost its matching record, which is rare, the lookup loads the later segments itself.
+   */
   private firstUnpreparedSegment(timestamp: number, startOffset: number): Segment | null {
     for (const segment of this.segments.from(startOffset)) {
       if (!segment.isLargestTimestampKnown) return segment;
       if (segment.timesDisagree && !segment.checked.covers(0, segment.sizeBytes)) return segment;
-      if (segment.largestTimestamp() >= timestamp) return null;
+      const largest = segment.largestTimestampOffset;
+      if (largest.timestamp >= timestamp && largest.offset >= startOffset) return null;
     }
     return null;
   }

@@ -17,12 +17,12 @@ export function offsetForTimestamp(
   check: RangeCheckFor,
 ): TimestampedOffset | null {
   for (const segment of segments) {
-    const reachesTimestamp = segment.largestTimestamp() >= timestamp;
+    const reachesTimestamp = segment.largestTimestampOffset.timestamp >= timestamp;
     if (segment.timesDisagree) check(segment, 0, segment.sizeBytes);
     if (!reachesTimestamp) continue;
     const found = searchSegment(segment, timestamp, startOffset, check);
-    // In the first segment, the only records that reach the timestamp may be deleted ones.
-    if (found !== null || segment.baseOffset >= startOffset) return found;
+    // The largest timestamp may be that of a deleted record, or of a batch that compaction has emptied.
+    if (found !== null) return found;
   }
   return null;
 }

@@ -319,7 +319,7 @@ export class Segment {
     this.timesDisagree ||= disagrees;
   }
 
-  /** For retention and time lookups. Falls back to the file's modification time if no record has a timestamp. */
+  /** For retention. Falls back to the file's modification time if no record has a timestamp. */
   largestTimestamp(): number {
     const { timestamp } = this.largestTimestampOffset;
     return timestamp >= 0 ? timestamp : this.modifiedMs();

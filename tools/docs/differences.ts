@@ -31,6 +31,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "DeleteTopics and DeleteRecords fail with POLICY_VIOLATION for `__remote_log_metadata` while a topic is tiered. Apache allows both, and the remote segments become unreadable.",
     "The offset of the largest timestamp comes from both tiers. Apache looks only in the local log.",
     "After DeleteRecords, a timestamp lookup before the deletion returns the first remaining record. Apache returns none until the files are deleted, which can take five minutes.",
+    "A timestamp lookup goes on to later segments if compaction has removed the only matching record of one. Apache returns none while that record's empty batch remains.",
     "Producer state expires `producer.id.expiration.ms` after the last write. Apache goes by record timestamps, so it can forget a backfilling producer and accept duplicates.",
   ],
   Responses: [
