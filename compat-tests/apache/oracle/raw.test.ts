@@ -14,7 +14,7 @@ import { timelessSettings as settings } from "./fixed-time.ts";
 import { masks, sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
 import { differencesOf, noticesMutation } from "./raw/judge.ts";
-import { allHaveLearned } from "./raw/learned.ts";
+import { allHaveLearned, allHavePublished } from "./raw/learned.ts";
 import { condensed } from "./raw/recorded.ts";
 import { type Answered, runCase } from "./raw/run.ts";
 import known from "./raw.known.json";
@@ -75,8 +75,10 @@ describe.skipIf(!have)("raw requests", () => {
       const hasRejoin = one.title === OWN_REJOIN.title;
       const steps = hasRejoin ? one.steps.with(OWN_REJOIN.step, one.steps[OWN_REJOIN.step - 1]) : one.steps;
       const expected = isKnown || hasRejoin || otherwise !== undefined ? undefined : answers;
+      // Apache's coordinators see a new topic after its metadata cache does. Until then, they assign none of it.
+      const settled = one.steps.some(({ api }) => api === "FindCoordinator") ? allHavePublished : allHaveLearned;
       const [theirs, ours] = await Promise.all([
-        ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => allHaveLearned(to, [to]), expected })),
+        ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => settled(to, [to]), expected })),
         runCase(odradek, { ...one, steps }, sorts, [], { answers }),
       ]);
       const found = differencesOf(theirs, ours.map(condensed)).filter(
