@@ -70,6 +70,12 @@ export function librdkafkaClient(files: Files): StockClient {
   });
 }
 
+/**
+ * If a broker stops during a SCRAM exchange, kafkajs reports a failed authentication, and the application must send
+ * again. The repeated batch has the same sequence numbers, so it is still written once.
+ */
+const CLOSED_DURING_SCRAM = /SCRAM \w+ authentication failed: (Closed connection|Connection error|Not connected)/;
+
 export function nodeClient(files: Files, library: "kafkajs" | "odradek"): StockClient {
   const { Kafka, logLevel } = library === "kafkajs" ? kafkajs : (own as unknown as typeof kafkajs);
   // Both send the broker's name in the handshake, and then apply these options, so that no name is looked up.
@@ -94,7 +100,9 @@ export function nodeClient(files: Files, library: "kafkajs" | "odradek"): StockC
         for (let number = 0; !isStopped; await Bun.sleep((1000 * BATCH) / PER_SECOND)) {
           const partition = (number / BATCH) % way.partitions;
           const messages = Array.from({ length: BATCH }, () => ({ value: `${name}:${number++}`, partition }));
-          const [result] = await producer.send({ topic: way.topic, acks: -1, messages });
+          const [result] = await until(() => producer.send({ topic: way.topic, acks: -1, messages }), {
+            retries: (failure) => library === "kafkajs" && CLOSED_DURING_SCRAM.test(String(failure)),
+          });
           const [first, atMs] = [Number(result?.baseOffset), Date.now()];
           acknowledged.push(...messages.map(({ value }, at) => ({ partition, offset: first + at, value, atMs })));
         }
