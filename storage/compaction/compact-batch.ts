@@ -45,8 +45,8 @@ interface BatchRetention {
 
 export class BatchCompactor {
   readonly counts: CompactionCounts = { recordsRead: 0, recordsKept: 0, withoutKey: 0 };
-  /** The last offset of the last batch whose tombstones or marker have expired; -1 if there is none. */
-  lastExpiredOffset = -1;
+  /** The last offsets of the last batches whose tombstones and whose marker have expired; -1 if there is none. */
+  readonly expired = { tombstone: -1, marker: -1 };
   private readonly rules: CompactionRules;
   private readonly cursor = new RecordCursor();
   // The retained records, one entry each.
@@ -65,8 +65,8 @@ export class BatchCompactor {
    */
   compact(bytes: Uint8Array, at: number, keepLegacyTombstones: boolean): Uint8Array | null {
     const isExpired = this.isExpired(bytes, at, keepLegacyTombstones);
-    if (isExpired) this.lastExpiredOffset = lastOffsetOf(bytes, at);
     const retention = this.retentionOf(bytes, at, isExpired);
+    if (isExpired) this.expired[retention.orphanedMarker ? "marker" : "tombstone"] = lastOffsetOf(bytes, at);
     if (retention.discard && retention.emptied === "goes") return null;
     if (batch.magic(bytes, at) < 2) return this.compactLegacy(bytes, at, retention, !isExpired);
     const { tombstones, all } = this.selectRecords(bytes, at, retention.discard, !isExpired);

@@ -7,6 +7,7 @@ import * as batch from "../../protocol/records/batch.ts";
 import { RecordCursor } from "../../protocol/records/cursor.ts";
 import { readLegacyRecords } from "../../protocol/records/legacy.ts";
 import { type CompactableLog, CompactionStopped } from "../log/compactable-log.ts";
+import type { ExpiredOffsets } from "../log/expiry-marks.ts";
 import { isIntact, lastOffsetOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import { RELATIVE_OFFSET_MAX } from "../segment/offset-index.ts";
@@ -77,15 +78,24 @@ export async function compactLog(task: CompactionTask): Promise<CompactionResult
   for (const group of groupSegments(log.segmentsBetween(0, endOffset), log.settings, upperBoundOffset)) {
     output = log.openCleaned((group[0] as Segment).baseOffset);
     try {
-      const lastExpired = await compactGroup(task, { group, output, map, transactions, legacyHorizonMs }, result);
-      if (lastExpired >= log.keepsTombstonesFrom) throw new CompactionStopped("a follower has begun to copy the log");
+      const expired = await compactGroup(task, { group, output, map, transactions, legacyHorizonMs }, result);
+      checkNotLeased(log, expired);
+      if (expired.tombstone >= 0 || expired.marker >= 0) await log.marks.store(expired);
+      checkNotLeased(log, expired);
       await log.replace(group, output);
     } catch (error) {
       log.discard(output);
       throw error;
     }
   }
+  await log.marks.store({ cleanedTo: endOffset });
   return result;
+}
+
+function checkNotLeased(log: CompactableLog, { tombstone, marker }: ExpiredOffsets): void {
+  if (Math.max(tombstone, marker) >= log.keepsTombstonesFrom) {
+    throw new CompactionStopped("a follower has begun to copy the log");
+  }
 }
 
 /** Maps the keys of the dirty section to their last offsets, until the map is full. */
@@ -166,10 +176,10 @@ interface Group {
 }
 
 /**
- * Writes the retained records of a group into one new segment, then seals and fsyncs it. Returns the last offset at
+ * Writes the retained records of a group into one new segment, then seals and fsyncs it. Returns the last offsets at
  * which a tombstone or marker may have been removed.
  */
-async function compactGroup(task: CompactionTask, group: Group, result: CompactionResult): Promise<number> {
+async function compactGroup(task: CompactionTask, group: Group, result: CompactionResult): Promise<ExpiredOffsets> {
   const { log, nowMs, upperBoundOffset, pace, ioBytes } = task;
   const { output, map, transactions } = group;
   const { deleteRetentionMs } = log.settings;
@@ -205,7 +215,7 @@ async function compactGroup(task: CompactionTask, group: Group, result: Compacti
   await output.syncAll();
   const modifiedMs = (group.group.at(-1) as Segment).modifiedMs();
   output.setModified(modifiedMs);
-  return compactor.lastExpiredOffset;
+  return compactor.expired;
 }
 
 /** Buffers batches into larger writes. */

@@ -26,6 +26,8 @@ export const STRAY_DIRECTORY_SUFFIX = "-stray";
  * is the only log. Apache ignores the file.
  */
 export const COPY_MARK_FILE = "odradek.copy";
+/** In a log that was compacted: see expiry-marks.ts. Apache ignores the file. */
+export const EXPIRY_MARKS_FILE = "odradek.expired";
 /** In a log that was loaded with corrupt batches. */
 export const SALVAGE_MARK_FILE = "odradek.salvaged";
 

@@ -12,11 +12,13 @@ import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
 import type { SegmentStore } from "../segment/segment-store.ts";
 import type { LogSettings } from "../settings.ts";
+import type { ExpiryMarks } from "./expiry-marks.ts";
 import type { GroupCommit } from "./group-commit.ts";
 import type { LogOptions } from "./log-options.ts";
 
 export interface LogParts {
   readonly options: LogOptions;
+  readonly marks: ExpiryMarks;
   readonly segments: SegmentList;
   readonly store: SegmentStore;
   readonly commit: GroupCommit;
@@ -40,6 +42,17 @@ export class CompactableLog {
 
   get active(): Segment {
     return this.log.segments.active;
+  }
+
+  /** @internal */
+  get marks(): ExpiryMarks {
+    return this.log.marks;
+  }
+
+  /** @internal The highest offset at which a tombstone or transaction marker may have been removed; -1 if none was. */
+  get lastExpiredOffset(): number {
+    const { tombstone, marker } = this.marks.current;
+    return Math.max(tombstone, marker);
   }
 
   /** @internal See `LogOwner`. */

@@ -10,6 +10,7 @@ import { DiskError } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { baseOffset, NO_TIMESTAMP } from "../../protocol/records/batch.ts";
 import { diskFullError } from "../files/disk-full.ts";
+import { EXPIRY_MARKS_FILE } from "../files/names.ts";
 import type { AppendOrigin } from "../producer-state/append-origin.ts";
 import type { ProducerChanges, ProducerState } from "../producer-state/producer-state.ts";
 import { noTransaction, type TransactionFacts } from "../producer-state/verification.ts";
@@ -20,6 +21,7 @@ import { type AppendResult, ensureFits, measureAppend, noteEpochs } from "./appe
 import type { CommitRounds } from "./commit-rounds.ts";
 import type { CommitListener } from "./commit-ticket.ts";
 import { CompactableLog } from "./compactable-log.ts";
+import { ExpiryMarks } from "./expiry-marks.ts";
 import type { GroupCommit } from "./group-commit.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
 import { LocalLog } from "./local-log.ts";
@@ -82,8 +84,10 @@ export class Log {
     this.reads = new Reads(options, loaded, local, health.guard.bind(health));
     this.tiered = new TieredLog(local, this.reads);
     this.id = readPartitionMetadata(options.disk, options.path, loaded.fileNames.includes(PARTITION_METADATA_FILE));
+    const failed = (error: unknown): void => health.failed(error);
     this.compaction = new CompactableLog({
       options,
+      marks: new ExpiryMarks(options, loaded.fileNames.includes(EXPIRY_MARKS_FILE), local.logEndOffset, failed),
       segments: local.segments,
       store: local.store,
       commit: local.commit,
@@ -92,7 +96,7 @@ export class Log {
       completeAborted: (from, upTo) => this.reads.completion(from, upTo),
       keepsTombstonesFrom: () => health.owner?.keepsTombstonesFrom() ?? Infinity,
       guard: (use) => health.guard(use),
-      failed: (error) => health.failed(error),
+      failed,
     });
   }
 

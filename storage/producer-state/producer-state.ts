@@ -136,6 +136,11 @@ export class ProducerState {
     return first === Number.POSITIVE_INFINITY ? null : first;
   }
 
+  /** @internal Whether the log has records of a transaction, but not yet its marker. */
+  get hasOpenTransaction(): boolean {
+    return this.ongoing.length > 0;
+  }
+
   hasOngoingTransaction(producerId: number, producerEpoch: number): boolean {
     const entry = this.entries.get(producerId);
     return entry !== undefined && entry.currentTxnFirstOffset >= 0 && entry.producerEpoch === producerEpoch;

@@ -6,6 +6,7 @@ import { RecordCursor } from "../../protocol/records/cursor.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
+  EXPIRY_MARKS_FILE,
   INDEX_SUFFIX,
   indexName,
   LOG_SUFFIX,
@@ -372,7 +373,7 @@ function plausibleEnd(bytes: Uint8Array, at: number, next: number): number {
 }
 
 function isKnown(name: string): boolean {
-  if (name === LEADER_EPOCHS_FILE || name === PARTITION_METADATA_FILE) return true;
+  if (name === LEADER_EPOCHS_FILE || name === PARTITION_METADATA_FILE || name === EXPIRY_MARKS_FILE) return true;
   const suffixes = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, SNAPSHOT_SUFFIX];
   return offsetOf(name) !== null && suffixes.some((suffix) => name.endsWith(suffix));
 }

@@ -6,19 +6,20 @@
  */
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
 import { code } from "../../../protocol/errors.ts";
-import {
-  type EpochEndOffset,
-  OffsetForLeaderEpoch,
-  type OffsetForLeaderTopic,
-  type OffsetForLeaderTopicResult,
+import type {
+  EpochEndOffset,
+  OffsetForLeaderTopic,
+  OffsetForLeaderTopicResult,
 } from "../../../protocol/generated/offset-for-leader-epoch.ts";
+import type { LeaderCompaction } from "../partition/copy-lease.ts";
 import { errorCodeOf } from "../partition/error-codes.ts";
+import { EpochEndWithLease, type LeaseRequest, type LeaseResponse } from "../partition/lease-message.ts";
 import { api } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
 import { allows, forbidden, inHandler, noNames, only, without } from "./security/access.ts";
 
-export const offsetForLeaderEpoch = api({
-  message: OffsetForLeaderEpoch,
+export const offsetForLeaderEpoch = api<LeaseRequest, LeaseResponse>({
+  message: EpochEndWithLease,
   versions: [2, 4],
   listeners: ["broker"],
   access: [inHandler("CLUSTER", "CLUSTER_ACTION"), inHandler("TOPIC", "DESCRIBE")],
@@ -33,9 +34,25 @@ export const offsetForLeaderEpoch = api({
       ),
     }));
     const rejected = errorTopics(only(request.topics, denied, nameOf), code("TOPIC_AUTHORIZATION_FAILED"));
-    return { throttleTimeMs: 0, topics: [...topics, ...rejected] };
+    const response = { throttleTimeMs: 0, topics: [...topics, ...rejected] };
+    if (!ofNode || request.wantsLease !== true) return response;
+    return { ...response, compaction: grantLease(services, request.replicaId, topics[0]) };
   },
 });
+
+function grantLease(
+  { replicas }: Services,
+  followerId: number,
+  result: OffsetForLeaderTopicResult | undefined,
+): LeaderCompaction | undefined {
+  const first = result?.partitions[0];
+  if (result === undefined || first?.errorCode !== code("NONE")) return undefined;
+  const { followers, log, name } = replicas.online(result.topic, first.partition);
+  if (followers?.grantCopyLease(followerId) !== true) return undefined;
+  const { tombstone, marker } = log.compaction.marks.current;
+  const directory = replicas.directories.find(({ logs }) => logs.get(name) === log);
+  return { tombstone, marker, cleanedTo: directory?.cleaner.cleanedTo(name) ?? 0 };
+}
 
 const nameOf = ({ topic }: OffsetForLeaderTopic): string => topic;
 

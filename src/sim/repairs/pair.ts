@@ -2,10 +2,12 @@
 import { stackOf } from "../../../base/stack.ts";
 import * as batch from "../../../protocol/records/batch.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
+import { compactLog } from "../../../storage/compaction/compact.ts";
 import { readText, replaceFile } from "../../../storage/files/checkpoint.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import { createTopic } from "../../client/admin/topics.ts";
 import type { SocketClient } from "../../client/client.ts";
+import { committedIn } from "../mirror/logs.ts";
 import type { Setup } from "../mistakes/history.ts";
 import { Machine, newClient } from "../mistakes/machines.ts";
 import { Network } from "../network.ts";
@@ -30,10 +32,10 @@ export class ReplicaPair {
   }
 
   /** Creates the topic "t", and runs the history to its end. */
-  run(topicConfigs: Readonly<Record<string, string>>, history: () => Promise<void>): void {
+  run(topicConfigs: Readonly<Record<string, string>>, history: () => Promise<void>, brokerIds = [1, 2]): void {
     const { world, machines, client } = this;
     const configs = Object.entries(topicConfigs).map(([name, value]) => ({ name, value }));
-    const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }];
+    const assignments = [{ partitionIndex: 0, brokerIds }];
     let isDone = false;
     const run = async (): Promise<void> => {
       for (const machine of machines) await machine.format(true);
@@ -60,6 +62,26 @@ export class ReplicaPair {
   async checkpoint(machine: Machine): Promise<void> {
     await this.replica(machine)?.log.sync();
     for (const directory of machine.services?.replicas.directories ?? []) await directory.checkpoint();
+  }
+
+  /** Three passes remove the records, set the delete horizons, and let the tombstones and markers expire. */
+  async compact(machine: Machine, passes = 3): Promise<void> {
+    const { log } = this.replica(machine) as Replica;
+    await this.until(() => log.lastStableOffset === log.logEndOffset);
+    log.roll();
+    await this.checkpoint(machine);
+    const pace = { spent: () => null, warm: () => null };
+    const range = { log: log.compaction, firstDirtyOffset: 0, upperBoundOffset: log.logEndOffset };
+    const task = { ...range, random: this.world.dice("cleaner"), pace, mapBytes: 1 << 16, mapLoadFactor: 0.9 };
+    for (let n = 0; n < passes; n++) await compactLog({ ...task, nowMs: (2 + n) * 1e12, ioBytes: 8192 });
+    await machine.services?.replicas.directories[0]?.cleaner.cleaned(log.name, range.upperBoundOffset);
+  }
+
+  /** The keys that a `read_committed` consumer of this replica ends with. */
+  keys(machine: Machine): unknown[] {
+    const replica = this.replica(machine) as Replica;
+    const rows = new Map(committedIn(replica, replica.logEndOffset).map(({ key, value }) => [key, value]));
+    return [...rows.keys()].filter((key) => rows.get(key) !== null).sort();
   }
 
   /** Sets the partition's offset in a checkpoint file of a stopped node. */

@@ -119,10 +119,12 @@ export class LogMove {
     this.assigning = true;
     await Promise.race([this.options.assign(), this.cancelled.promise]);
     this.checkCanContinue(copy);
+    await inheritMarks(copy, replica.log);
     copy = await target.moving.settle(copy);
     this.copy = copy;
     await this.options.pause();
     try {
+      await inheritMarks(copy, replica.log); // the fetcher may have raised them
       await this.catchUp(copy, false); // unthrottled: replication is paused
       this.swap(copy);
     } finally {
@@ -220,6 +222,12 @@ export class LogMove {
       throw new KafkaError("UNKNOWN_SERVER_ERROR", "the log was truncated below the records that were already copied");
     }
   }
+}
+
+function inheritMarks(copy: Log, { compaction }: Log): Promise<void> | null {
+  const { current } = compaction.marks;
+  const isNeeded = compaction.settings.cleanupCompact || current !== copy.compaction.marks.current;
+  return isNeeded ? copy.compaction.marks.store(current) : null;
 }
 
 function wholeBatchesOf(log: Log, offset: number): Uint8Array {

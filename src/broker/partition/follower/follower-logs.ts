@@ -8,8 +8,8 @@ import { messageOf } from "../../../../base/message-of.ts";
 import { DiskError } from "../../../../base/ports.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import type { PartitionData } from "../../../../protocol/generated/fetch.ts";
-import { lacksRecords, renewedLease } from "../copy-lease.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./append.ts";
+import { needsLease, requestLease } from "./compaction-gaps.ts";
 import { keepDiverged } from "./divergence.ts";
 import { type FetchState, isThrottled } from "./fetch-state.ts";
 import type { FetcherOptions } from "./fetcher-options.ts";
@@ -96,12 +96,15 @@ export class FollowerLogs {
     const { log } = replica;
     const { highWatermark, logStartOffset, records } = data;
     if (isThrottled(followed)) this.options.quota.record(records?.length ?? 0);
-    const { traffic, nodeId } = this.options;
+    const { traffic, nodeId, clock } = this.options;
     traffic.replicationBytesIn += records?.length ?? 0;
     if (replica.role.addingReplicas?.includes(nodeId)) traffic.reassignmentBytesIn += records?.length ?? 0;
     followed.leaderHighWatermark = highWatermark;
     followed.leaderStartOffset = logStartOffset;
-    if (log.logEndOffset < highWatermark) this.checkNothingMissed(followed, data);
+    if (needsLease(followed, data, clock)) {
+      this.changeLog(followed, requestLease(this.leaderOf(followed), followed, clock));
+      return;
+    }
     log.producers.historyEndsAt(highWatermark); // lets producer state tell catch-up from new records
     try {
       if (records !== null && records.length > 0)
@@ -128,17 +131,6 @@ export class FollowerLogs {
     if (replica.heldOffset >= log.logEndOffset) onDurable(followed);
     else this.commit(followed);
     this.checkCopy(followed);
-  }
-
-  /** @throws Error if the log must be copied again, because it may have missed a tombstone or a marker. */
-  private checkNothingMissed({ replica, leaderEpoch }: FetchState, data: PartitionData): void {
-    const { log } = replica;
-    const isEmpty = log.logEndOffset <= Math.max(log.durableLogStartOffset, data.logStartOffset);
-    replica.copyLease = renewedLease(replica.copyLease, isEmpty, leaderEpoch, this.options.clock);
-    if (replica.copyLease !== null || data.records === null || log.tiered.isEnabled) return;
-    if (!lacksRecords(data.records, log.logEndOffset, data.highWatermark)) return;
-    replica.repairs?.request(replica, "compaction");
-    throw new Error("the leader has compacted records that this replica lacks, so it waits to be copied again");
   }
 
   /**

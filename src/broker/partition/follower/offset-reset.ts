@@ -86,7 +86,7 @@ async function isInEpoch(leader: FollowedLeader, epoch: number, offset: number):
   return end.leaderEpoch === epoch && end.endOffset > offset;
 }
 
-function checked<Response extends { readonly errorCode: number }>(response: Response | undefined): Response {
+export function checked<Response extends { readonly errorCode: number }>(response: Response | undefined): Response {
   if (response === undefined) throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION");
   if (response.errorCode !== code("NONE")) throw new KafkaError(errorName(response.errorCode));
   return response;

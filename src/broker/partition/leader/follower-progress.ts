@@ -23,7 +23,7 @@ export class FollowerProgress {
   fetchCount = 0;
   /** Null until the first fetch under this leader. */
   brokerEpoch: number | null = null;
-  /** If it began with an empty log: when it last fetched from outside the ISR, or below the high watermark. */
+  /** If it has a lease (copy-lease.ts): when it last fetched from outside the ISR, or below the high watermark. */
   behindMs = Number.NEGATIVE_INFINITY;
   /** Since when it could have been proposed for the ISR, had it not stepped aside. */
   keptOutSinceMs: number | null = null;

@@ -247,14 +247,21 @@ export class Leadership {
     return lowest;
   }
 
-  /** A lease begins with an empty log: see copy-lease.ts. */
+  /** See copy-lease.ts. False if that broker is no follower. */
+  grantCopyLease(nodeId: number): boolean {
+    const follower = this.followers.get(nodeId);
+    if (follower !== undefined) follower.behindMs = this.shared.clock.ticksMs();
+    return follower !== undefined;
+  }
+
+  /** A follower with an empty log gets a lease without a request. */
   private renewCopyLease(follower: FollowerProgress): void {
     const nowMs = this.shared.clock.ticksMs();
     const isEmpty = follower.endOffset <= Math.max(follower.startOffset, this.led.log.logStartOffset);
     if (isEmpty || nowMs - follower.behindMs < LEADER_KEEPS_MS) follower.behindMs = nowMs;
   }
 
-  /** The lowest log end offset of the followers that are copying the whole log; Infinity if there is none. */
+  /** The lowest log end offset of the followers that have a lease; Infinity if there is none. */
   get catchingUpFrom(): number {
     const sinceMs = this.shared.clock.ticksMs() - LEADER_KEEPS_MS;
     return Math.min(

@@ -16,7 +16,7 @@ const STEP_MS = 500;
 
 const reasons: Readonly<Record<Exclude<RepairCause, "interrupted">, string>> = {
   corruption: "its log is corrupt",
-  compaction: "the leader has compacted records that it lacks, which may include tombstones and transaction markers",
+  compaction: "it may have missed a tombstone or transaction marker that the leader has removed",
   request: "an operator has requested it",
 };
 
