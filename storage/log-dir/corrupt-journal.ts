@@ -10,8 +10,8 @@ import { isTokenFileName, REVOKED_TOKEN_FILE } from "../journal/format.ts";
 import { JournalCorrupt, journalPaths } from "../journal/read.ts";
 import { type JournalState, replayJournal } from "../journal/replay.ts";
 import { fileNames } from "../log/interrupted-work.ts";
+import { keptKindOf } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
-import { isReplacedLog } from "./replaced-logs.ts";
 
 const LIST_FILE = "odradek.corrupt-journal";
 
@@ -56,7 +56,7 @@ export function logsOfCorruptJournal({ disk, path }: LogDirectoryOptions): Set<s
   if (list === null) return new Set();
   const tokens = list.split("\n").filter((token) => token !== "" && disk.info(`${path}/${token}`) !== null);
   const names = disk.list(path).map(({ name }) => name);
-  if (tokens.length === 0 && !names.some(isReplacedLog)) {
+  if (tokens.length === 0 && !names.some((each) => keptKindOf(each) === "replaced")) {
     for (const name of names) if (name.startsWith(LIST_FILE)) removeFile(disk, `${path}/${name}`);
   }
   return new Set(tokens.map((token) => token.slice(0, token.indexOf("/"))));

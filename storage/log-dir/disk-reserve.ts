@@ -79,6 +79,12 @@ export class DiskReserve {
     return this.spareBytes >= bytes;
   }
 
+  /** @internal The free space above the reserve, and the disk's size. */
+  measured(): { readonly spareBytes: number; readonly totalBytes: number } {
+    const totalBytes = this.measure(this.options.clock.ticksMs());
+    return { spareBytes: this.spareBytes, totalBytes };
+  }
+
   /** Measures the free space, so that `isFull` is current in a directory that gets no appends. */
   check(): void {
     this.measure(this.options.clock.ticksMs());
@@ -112,12 +118,14 @@ export class DiskReserve {
     return this.usableBytes - this.reserveBytes - this.takenBytes;
   }
 
-  private measure(nowMs: number): void {
+  /** Returns the disk's size. */
+  private measure(nowMs: number): number {
     const { totalBytes, usableBytes } = this.options.space();
     this.measuredMs = nowMs;
     this.usableBytes = usableBytes;
     this.reserveBytes = Math.min(this.options.reserveBytes(), Math.floor(totalBytes / PARTS_OF_DISK));
     this.takenBytes = 0;
+    return totalBytes;
   }
 
   private setFull(isFull: boolean): void {

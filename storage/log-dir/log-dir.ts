@@ -31,12 +31,14 @@ import { logsOfCorruptJournal, MissingJournalEntries, replayOrListLogs } from ".
 import { CorruptionCounts } from "./corruption-counts.ts";
 import { DiskReserve } from "./disk-reserve.ts";
 import { findLogs } from "./find-logs.ts";
+import { KeptLogs } from "./kept-logs.ts";
 import { Progress } from "./load-progress.ts";
 import { LogCheckpoints } from "./log-checkpoints.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
+import { RepairManifests } from "./repair-manifests.ts";
 import { ReplacedLogs } from "./replaced-logs.ts";
 import { SalvagedLogs } from "./salvaged-logs.ts";
 import { SetAside } from "./set-aside.ts";
@@ -62,6 +64,10 @@ export class LogDirectory {
   readonly cleaner: CleanerState;
   readonly reserve: DiskReserve;
   readonly moving: MovingLogs;
+  /** @internal */
+  readonly kept: KeptLogs;
+  /** @internal */
+  readonly manifests: RepairManifests;
   /** @internal */
   readonly setAside: SetAside;
   /** @internal */
@@ -126,7 +132,9 @@ export class LogDirectory {
     });
     const { path, clock, logger, reserveBytes = () => 0 } = options;
     this.reserve = new DiskReserve({ path, clock, logger, space: () => this.space(), reserveBytes });
-    this.setAside = new SetAside(options, this.reserve, (error) => this.failIfDisk(error));
+    this.kept = new KeptLogs(options, (name) => this.deleteLater(name, 0));
+    this.manifests = new RepairManifests(options);
+    this.setAside = new SetAside(options, this.kept, this.reserve, (error) => this.failIfDisk(error));
     this.replaced = this.createReplacedLogs();
     this.rounds = new CommitRounds({
       ...options,
@@ -165,6 +173,7 @@ export class LogDirectory {
       logs: this.open,
       restore: (stray, topic, offsets) => this.strays.restore(stray, topic, offsets),
       files: this.files,
+      kept: this.kept,
       setAside: this.setAside,
       renameLog: (topic, partition, name) => this.mark(topic, partition, () => name),
       highWatermarkOf: (name) => this.open.get(name)?.highWatermark ?? this.checkpoints.heldHighWatermark(name),
@@ -448,7 +457,10 @@ export class LogDirectory {
     const incomplete = logsOfCorruptJournal(this.options);
     const { current, deleted, strays } = findLogs(this.options);
     this.strays.found(strays);
-    for (const each of [this.setAside, this.replaced]) each.found(strays.map(({ name }) => name));
+    const strayNames = strays.map(({ name }) => name);
+    await this.kept.found(strayNames, wait);
+    for (const each of [this.setAside, this.replaced]) each.found(strayNames);
+    this.manifests.load();
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
     this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;

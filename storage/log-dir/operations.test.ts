@@ -225,17 +225,19 @@ describe("a log that is replaced by a copy", () => {
     await done(replaced.replace("orders", 0, TOPIC_ID));
     const former = replaced.of(TOPIC_ID, 0);
     const copy = await done(directory.create("orders", 0, TOPIC_ID));
-    return { disk, replaced, former, copy, done, first: `/data/${former.name}/${logName(0)}` };
+    const passed = { why: "passed", repair: {}, log: { flushedOffset: 2 } };
+    const deleteBelow = (endOffset) => directory.kept.delete(former.name, { ...passed, endOffset });
+    return { disk, replaced, former, copy, done, deleteBelow, first: `/data/${former.name}/${logName(0)}.kept` };
   }
 
   test.each(["corrupt", "deleted"])("serves its valid batches, and does not skip a %s one", async (how) => {
-    const { disk, replaced, former, copy, first } = await beingReplaced();
-    replaced.deleteBelow(former, 0);
+    const { disk, replaced, former, copy, first, deleteBelow } = await beingReplaced();
+    await deleteBelow(0);
     expect(disk.info(first)).not.toBeNull();
     if (how === "corrupt") {
       expect(replaced.nextBatch(former, copy)).toEqual(disk.contentOf(first));
       corrupt(disk, first);
-    } else replaced.deleteBelow(former, 1);
+    } else await deleteBelow(1);
     expect(replaced.nextBatch(former, copy)).toBeNull();
     append(copy);
     expect(replaced.nextBatch(former, copy)).toEqual(batchAt(1));

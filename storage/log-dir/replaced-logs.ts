@@ -1,33 +1,25 @@
 /**
- * The former files of replicas that are being copied again (ADR 78). Each is a stray directory,
+ * The former files of replicas that are being copied again (ADR 78). Each is a kept log (kept-logs.ts),
  * `TOPIC-N.replaced_HIGHWATERMARK_TOPICID-stray`, whose existence tells a later startup that the copy is not whole. If
  * the log was open, `_LOGSTART_LOGEND` follows the topic id, and the files can become its log again.
  */
 
 import { assert } from "../../base/assert.ts";
 import { getOrInsert } from "../../base/portable.ts";
-import { withDiskSpace } from "../files/disk-full.ts";
-import {
-  DELETE_DIRECTORY_SUFFIX,
-  INDEX_SUFFIX,
-  LOG_SUFFIX,
-  logDirectoryName,
-  logName,
-  markedDirectoryName,
-  offsetOf,
-  STRAY_DIRECTORY_SUFFIX,
-} from "../files/names.ts";
-import { removeFile } from "../files/remove-tree.ts";
+import { readCheckedJson } from "../files/checked-json.ts";
+import { EXPIRY_MARKS_FILE, INDEX_SUFFIX, LOG_SUFFIX, logDirectoryName, logName, offsetOf } from "../files/names.ts";
+import type { ExpiredOffsets } from "../log/expiry-marks.ts";
 import { fileNames } from "../log/interrupted-work.ts";
-import { LEADER_EPOCHS_FILE, LeaderEpochs } from "../log/leader-epochs.ts";
+import { LeaderEpochs } from "../log/leader-epochs.ts";
 import type { Log } from "../log/log.ts";
-import { PARTITION_METADATA_FILE } from "../log/partition-metadata.ts";
 import { checkBatches } from "../log/read-check.ts";
 import { CorruptLog } from "../segment/corrupt-log.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { Segment } from "../segment/segment.ts";
 import { defaultLogSettings } from "../settings.ts";
+import { type Deletion, isSpareOf, KEPT_SUFFIX, type KeptLogs, keptName, keptSegments } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
+import type { RepairManifest } from "./repair-manifests.ts";
 import type { SetAside } from "./set-aside.ts";
 import type { RestoredOffsets, StrayLogs } from "./stray-logs.ts";
 
@@ -47,6 +39,7 @@ export type FormerEnd = Pick<Log, "epochs" | "logEndOffset" | "highWatermark">;
 export interface ReplacedLogsHost {
   readonly options: LogDirectoryOptions;
   readonly files: FilePool;
+  readonly kept: KeptLogs;
   readonly setAside: SetAside;
   readonly logs: ReadonlyMap<string, Log>;
   readonly restore: StrayLogs["restore"];
@@ -61,14 +54,10 @@ const NAME = /-(\d+)\.replaced_(\d+)_([0-9a-f]+)(?:_(\d+)_(\d+))?-stray$/;
 /** The leader checks the epoch of a batch that its follower has appended. */
 const anyEpochs = { epochFor: () => null, nextStartAfter: () => Infinity };
 
-export const isReplacedLog = (name: string): boolean => NAME.test(name);
-
 export class ReplacedLogs {
   private readonly host: ReplacedLogsHost;
   private readonly logs = new Map<string, ReplacedLog>();
   private readonly ends = new WeakMap<ReplacedLog, FormerEnd | null>();
-  /** The base offsets of the segments in which a copy has looked for a batch that its leader could not read. */
-  private readonly neededSegments = new WeakMap<ReplacedLog, Set<number>>();
 
   constructor(host: ReplacedLogsHost) {
     this.host = host;
@@ -99,18 +88,15 @@ export class ReplacedLogs {
   /** Frees the partition's name for a new log. If an earlier copy is not whole yet, that copy is deleted instead. */
   async replace(topic: string, partition: number, topicId: string): Promise<void> {
     const { host } = this;
-    if (this.of(topicId, partition) !== undefined) {
-      const deleted = this.deletedName(partition);
-      await host.renameLog(topic, partition, deleted);
-      return host.deleteSoon(deleted);
-    }
+    if (this.of(topicId, partition) !== undefined) return this.discardCopy(topic, partition);
     const open = host.logs.get(logDirectoryName(topic, partition));
     await open?.sync();
+    await open?.compaction.marks.store({}); // they may come from the cleaner checkpoint, which is about to be dropped
     const fsynced = open === undefined ? "" : `_${BigInt(open.logStartOffset)}_${BigInt(open.flushedOffset)}`;
     const highWatermark = Math.max(0, host.highWatermarkOf(logDirectoryName(topic, partition)));
-    const id = `replaced_${BigInt(highWatermark)}_${Buffer.from(topicId, "base64url").toString("hex")}${fsynced}`;
-    const name = markedDirectoryName(topic, partition, id, STRAY_DIRECTORY_SUFFIX);
-    await host.renameLog(topic, partition, name);
+    const id = `${BigInt(highWatermark)}_${Buffer.from(topicId, "base64url").toString("hex")}${fsynced}`;
+    const name = keptName(topic, partition, "replaced", id);
+    if ((await host.renameLog(topic, partition, name)) !== null) await host.kept.hide(name);
     this.found([name]);
   }
 
@@ -120,24 +106,42 @@ export class ReplacedLogs {
     return bases.length > 0 && bases.every((base) => this.hasSegment(log, base));
   }
 
+  /** Deletes the partition's current log, which is an unfinished copy. */
+  async discardCopy(topic: string, partition: number): Promise<void> {
+    const deleted = await this.host.renameLog(topic, partition, this.host.kept.deletedName());
+    if (deleted !== null) this.host.deleteSoon(deleted);
+  }
+
+  /** Sets the partition's current log aside, which is an unfinished copy, until its repair has ended. */
+  async keepSpare(topic: string, partition: number, repair: RepairManifest): Promise<void> {
+    const { kept, setAside, logs } = this.host;
+    const name = keptName(topic, partition, "committed", `${repair.id}_${kept.randomId()}`);
+    await logs.get(logDirectoryName(topic, partition))?.sync();
+    if ((await this.host.renameLog(topic, partition, name)) === null) return;
+    await kept.hide(name);
+    setAside.found([name]);
+  }
+
+  sparesOf(repair: RepairManifest): string[] {
+    return this.host.setAside.all.flatMap(({ name }) => (isSpareOf(name, repair) ? name : []));
+  }
+
+  async deleteSpares(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
+    for (const name of this.sparesOf(deletion.repair)) await this.host.setAside.delete(name, deletion);
+  }
+
   /**
-   * Makes the former files the partition's log again. The unfinished copy is set aside, because it may have the only
-   * valid copy of a batch; `onSetAside` gets what `delete` needs for it.
+   * Makes the former files the partition's log again, whose name must be free. It starts at `startOffset` or later, as
+   * far as it has records there.
    * @throws KAFKA_STORAGE_ERROR if the log then fails to load
    */
-  async restore(log: ReplacedLog, topic: string, onSetAside: (copy: ReplacedLog) => void): Promise<void> {
+  async restore(log: ReplacedLog, topic: string, startOffset: number): Promise<void> {
     const { host } = this;
     const { disk, path } = host.options;
     const { topicId, partition, fsynced } = log;
     assert(fsynced !== null, "only a log that was open is restored");
-    const current = logDirectoryName(topic, partition);
-    const logStartOffset = Math.max(fsynced.logStartOffset, host.logs.get(current)?.logStartOffset ?? 0);
-    const name = this.setAsideName(topic, partition);
-    removeFile(disk, `${path}/${current}/${PARTITION_METADATA_FILE}`);
-    if ((await host.renameLog(topic, partition, name)) !== null) {
-      host.setAside.found([name]);
-      onSetAside({ ...log, name });
-    }
+    const logStartOffset = Math.max(fsynced.logStartOffset, Math.min(startOffset, fsynced.recoveryPoint));
+    await host.kept.reveal(log.name);
     try {
       await host.restore({ path: `${path}/${log.name}`, partition }, topic, { ...fsynced, logStartOffset });
     } finally {
@@ -171,31 +175,34 @@ export class ReplacedLogs {
     });
   }
 
-  async delete(log: ReplacedLog): Promise<void> {
-    const name = this.deletedName(log.partition);
-    if (await this.rename(log, name)) this.host.deleteSoon(name);
+  async delete({ name, topicId, partition }: ReplacedLog, deletion: Deletion): Promise<void> {
+    await this.host.kept.delete(name, deletion);
+    this.logs.delete(`${topicId} ${partition}`);
   }
 
   /** Keeps the files until an operator deletes them, as committed records that the leader lacks. Returns their path. */
   async setAside(log: ReplacedLog, topic: string): Promise<string> {
-    const { disk, path } = this.host.options;
-    const name = this.setAsideName(topic, log.partition);
-    removeFile(disk, `${path}/${log.name}/${PARTITION_METADATA_FILE}`);
-    if (await this.rename(log, name)) this.host.setAside.found([name]);
-    return `${path}/${name}`;
+    const { kept, setAside, options } = this.host;
+    const name = keptName(topic, log.partition, "committed", kept.randomId());
+    if (await kept.rename(log.name, name)) setAside.found([name]);
+    this.logs.delete(`${log.topicId} ${log.partition}`);
+    return `${options.path}/${name}`;
   }
 
-  /**
-   * For a disk without room for both: deletes the segments that end at or below the offset. Those that have supplied a
-   * batch stay, because the copy may start over. After a restart, only a deleted segment after them shows that.
-   */
-  deleteBelow(log: ReplacedLog, offset: number): void {
+  /** Of the log in that directory: an open one, one that has failed to load, or former files. */
+  segmentSizes(name: string): number[] {
     const { disk, path } = this.host.options;
-    const bases = this.baseOffsets(log).filter((base) => base <= offset);
-    const lastDeleted = bases.findLastIndex((base) => !this.hasSegment(log, base));
-    for (const base of bases.slice(lastDeleted + 1, -1)) {
-      if (this.neededSegments.get(log)?.has(base) !== true) removeFile(disk, `${path}/${log.name}/${logName(base)}`);
-    }
+    const open = this.host.logs.get(name);
+    if (open !== undefined) return open.compaction.segmentsBetween(0, Infinity).map(({ sizeBytes }) => sizeBytes);
+    if (disk.info(`${path}/${name}`) === null) return [];
+    return keptSegments(disk, `${path}/${name}`).map((file) => disk.info(file)?.sizeBytes ?? 0);
+  }
+
+  /** As that of `CompactableLog`. Null if it is unknown. */
+  lastExpiredOffset({ name }: ReplacedLog): number | null {
+    const { disk, path } = this.host.options;
+    const marks = readCheckedJson<ExpiredOffsets>(disk, `${path}/${name}/${EXPIRY_MARKS_FILE}${KEPT_SUFFIX}`);
+    return typeof marks === "string" ? null : Math.max(marks.tombstone, marks.marker);
   }
 
   /** The batch that contains the copy's end offset, or the next one. Null if it is missing or corrupt. */
@@ -207,8 +214,7 @@ export class ReplacedLogs {
     for (let n = bases.findLastIndex((base) => base <= copy.logEndOffset); n >= 0 && n < bases.length; n++) {
       const baseOffset = bases[n] as number;
       if (!this.hasSegment(log, baseOffset)) return null;
-      getOrInsert(this.neededSegments, log, () => new Set()).add(baseOffset);
-      const segment = new Segment({ ...opening, baseOffset });
+      const segment = new Segment({ ...opening, baseOffset, suffix: KEPT_SUFFIX });
       try {
         const place = segment.locate(copy.logEndOffset);
         // A gap is real only if the batches around it are valid.
@@ -234,7 +240,7 @@ export class ReplacedLogs {
     if (baseOffset === undefined) return log.highWatermark;
     if (!this.hasSegment(log, baseOffset)) return null;
     const opening = { pool: this.host.files, clock, directory, settings: defaultLogSettings, rollJitterMs: 0 };
-    const segment = new Segment({ ...opening, baseOffset });
+    const segment = new Segment({ ...opening, baseOffset, suffix: KEPT_SUFFIX });
     try {
       if (segment.sizeBytes === 0) return baseOffset;
       const endOffset = segment.readNextOffset();
@@ -252,13 +258,12 @@ export class ReplacedLogs {
 
   private hasSegment({ name }: ReplacedLog, baseOffset: number): boolean {
     const { disk, path } = this.host.options;
-    return disk.info(`${path}/${name}/${logName(baseOffset)}`) !== null;
+    return disk.info(`${path}/${name}/${logName(baseOffset)}${KEPT_SUFFIX}`) !== null;
   }
 
   private epochsOf({ name }: ReplacedLog): LeaderEpochs {
-    const { disk, path } = this.host.options;
-    const hasEpochs = disk.info(`${path}/${name}/${LEADER_EPOCHS_FILE}`) !== null;
-    return new LeaderEpochs(this.host.files, `${path}/${name}`, hasEpochs);
+    const { path } = this.host.options;
+    return new LeaderEpochs(this.host.files, `${path}/${name}`, false, KEPT_SUFFIX);
   }
 
   /** Ascending. An index without its segment counts, so that a missing segment is not taken for a gap. */
@@ -266,31 +271,8 @@ export class ReplacedLogs {
     const { disk, path } = this.host.options;
     if (disk.info(`${path}/${name}`) === null) return [];
     const files = fileNames(disk, `${path}/${name}`).filter(
-      (file) => file.endsWith(LOG_SUFFIX) || file.endsWith(INDEX_SUFFIX),
+      (file) => file.endsWith(LOG_SUFFIX + KEPT_SUFFIX) || file.endsWith(INDEX_SUFFIX + KEPT_SUFFIX),
     );
     return [...new Set(files.flatMap((file) => offsetOf(file) ?? []))].sort((a, b) => a - b);
-  }
-
-  /** False if an operator has deleted the directory. */
-  private async rename({ name, topicId, partition }: ReplacedLog, to: string): Promise<boolean> {
-    const { options, files } = this.host;
-    const { disk, path } = options;
-    const exists = disk.info(`${path}/${name}`) !== null;
-    if (exists) disk.rename(`${path}/${name}`, `${path}/${to}`);
-    this.logs.delete(`${topicId} ${partition}`);
-    await withDiskSpace(options, () => files.syncDirectory(path));
-    return exists;
-  }
-
-  private setAsideName(topic: string, partition: number): string {
-    return markedDirectoryName(topic, partition, `committed_${this.randomId()}`, STRAY_DIRECTORY_SUFFIX);
-  }
-
-  private deletedName(partition: number): string {
-    return markedDirectoryName("replaced", partition, this.randomId(), DELETE_DIRECTORY_SUFFIX);
-  }
-
-  private randomId(): string {
-    return Buffer.from(this.host.options.random.bytes(16)).toString("hex");
   }
 }

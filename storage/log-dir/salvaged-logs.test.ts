@@ -92,7 +92,8 @@ test("former files come back with their offsets, also after a restart, and the c
   await run(directory.replaced.replace("orders", 0, TOPIC_ID));
   append(await run(directory.create("orders", 0, TOPIC_ID)));
   const { replaced } = await restart();
-  await run(replaced.restore(replaced.all[0], "orders", () => {}));
+  await run(replaced.keepSpare("orders", 0, { id: "id" }));
+  await run(replaced.restore(replaced.all[0], "orders", 0));
   const last = await restart();
   expect(last.log("orders", 0)).toMatchObject({ logStartOffset: 2, highWatermark: 5, logEndOffset: 5 });
   expect([last.replaced.all.length, last.setAside.all.length]).toEqual([0, 1]);
@@ -116,25 +117,8 @@ test("former files do not come back once a segment has made room for the copy", 
   log.roll();
   await run(replaced.replace("orders", 0, TOPIC_ID));
   expect(replaced.canRestore(replaced.all[0])).toBe(true);
-  replaced.deleteBelow(replaced.all[0], 5);
+  await directory.kept.delete(replaced.all[0].name, { why: "passed", repair: {}, log, endOffset: 5 });
   expect(replaced.canRestore(replaced.all[0])).toBe(false);
-});
-
-test("a former segment that has supplied a batch does not make room, so a copy can start over", async () => {
-  const { run, restart, directory, log, batches } = await begin();
-  const { replaced } = directory;
-  log.roll();
-  append(log);
-  log.roll();
-  await run(replaced.replace("orders", 0, TOPIC_ID));
-  const [former] = replaced.all;
-  const copy = await run(directory.create("orders", 0, TOPIC_ID));
-  expect(replaced.nextBatch(former, copy)).toEqual(batches[0]);
-  replaced.deleteBelow(former, 6);
-  expect([replaced.nextBatch(former, copy), replaced.canRestore(former)]).toEqual([batches[0], false]);
-  const next = await restart();
-  next.replaced.deleteBelow(next.replaced.all[0], 6);
-  expect(next.replaced.nextBatch(next.replaced.all[0], next.log("orders", 0))).toEqual(batches[0]);
 });
 
 test.each([0, 1])("a longer copy lacks former records if it has another epoch there: epoch %i", async (epoch) => {

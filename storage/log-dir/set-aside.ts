@@ -1,19 +1,18 @@
 /**
- * Keeps the records that a follower must truncate because its leader lacks them. They are copied into a stray
- * directory, `TOPIC-N.KIND_FROM_TO_EPOCH_ID-stray`, as segments that Apache's tools can read. It has no
- * `partition.metadata`, so it never becomes the partition's log again.
+ * Keeps the records that a follower must truncate because its leader lacks them. They are copied into a kept log
+ * (kept-logs.ts), `TOPIC-N.KIND_FROM_TO_EPOCH_ID-stray`, which never becomes the partition's log again.
  */
 import { type Disk, DiskError } from "../../base/ports.ts";
 import { nextSlice } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { isDiskFull } from "../files/disk-full.ts";
-import { LOG_SUFFIX, logName, markedDirectoryName, STRAY_DIRECTORY_SUFFIX } from "../files/names.ts";
-import { removeTree } from "../files/remove-tree.ts";
+import { logName } from "../files/names.ts";
 import type { Log } from "../log/log.ts";
 import type { SetAsideKind, SetAsideRequest } from "../log/log-options.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { DiskReserve } from "./disk-reserve.ts";
+import { type Deletion, KEPT_SUFFIX, type KeptLogs, keptKindOf, keptName, keptSegments } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 
 export interface SetAsideLog {
@@ -24,7 +23,6 @@ export interface SetAsideLog {
   readonly modifiedMs: number;
 }
 
-const NAME = /\.(committed|unconfirmed)_\w+-stray$/;
 const UNCONFIRMED_KEPT_MS = 7 * 24 * 3_600_000;
 /** By default, the copies may take the disk's size divided by this. */
 const PARTS_OF_DISK = 10;
@@ -33,15 +31,17 @@ const COPY_BYTES = 1 << 20;
 const LISTED_MS = 1_000;
 const WORK = "setting records aside";
 
-export const setAsideKindOf = (name: string): SetAsideKind | undefined =>
-  NAME.exec(name)?.[1] as SetAsideKind | undefined;
+export function setAsideKindOf(name: string): SetAsideKind | undefined {
+  const kind = keptKindOf(name);
+  return kind === "committed" || kind === "unconfirmed" ? kind : undefined;
+}
 
 /** Oldest first. */
 export function findSetAside(disk: Disk, directory: string, names: readonly string[]): SetAsideLog[] {
   const found = names.flatMap((name) => {
     const kind = setAsideKindOf(name);
     if (kind === undefined) return [];
-    const files = segmentsIn(disk, `${directory}/${name}`).flatMap((path) => disk.info(path) ?? []);
+    const files = keptSegments(disk, `${directory}/${name}`).flatMap((path) => disk.info(path) ?? []);
     const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
     return { name, kind, sizeBytes, modifiedMs: files.at(-1)?.modifiedMs ?? 0 };
   });
@@ -50,7 +50,7 @@ export function findSetAside(disk: Disk, directory: string, names: readonly stri
 
 /** Yields null for a segment that is empty, or ends in bytes which are no batch. A batch is valid until the next. */
 export function* batchesSetAside(disk: Disk, path: string): Generator<Uint8Array | null> {
-  for (const segment of segmentsIn(disk, path)) {
+  for (const segment of keptSegments(disk, path)) {
     const file = disk.open(segment, { readOnly: true });
     try {
       const sizeBytes = disk.sizeBytes(file);
@@ -63,15 +63,9 @@ export function* batchesSetAside(disk: Disk, path: string): Generator<Uint8Array
   }
 }
 
-function segmentsIn(disk: Disk, path: string): string[] {
-  return disk
-    .list(path)
-    .flatMap(({ name }) => (name.endsWith(LOG_SUFFIX) ? `${path}/${name}` : []))
-    .sort();
-}
-
 export class SetAside {
   private readonly options: LogDirectoryOptions;
+  private readonly files: KeptLogs;
   private readonly reserve: DiskReserve;
   private readonly failIfDisk: (error: unknown) => void;
   /** By name, oldest first. */
@@ -81,8 +75,14 @@ export class SetAside {
   private listedMs = Number.NEGATIVE_INFINITY;
   private copying: Promise<unknown> = Promise.resolve();
 
-  constructor(options: LogDirectoryOptions, reserve: DiskReserve, failIfDisk: (error: unknown) => void) {
+  constructor(
+    options: LogDirectoryOptions,
+    files: KeptLogs,
+    reserve: DiskReserve,
+    failIfDisk: (error: unknown) => void,
+  ) {
     this.options = options;
+    this.files = files;
     this.reserve = reserve;
     this.failIfDisk = failIfDisk;
   }
@@ -124,18 +124,18 @@ export class SetAside {
   }
 
   private async keepNow(log: Log, request: SetAsideRequest): Promise<void> {
-    const { logger, path, clock, disk } = this.options;
+    const { logger, path, clock } = this.options;
     const { kind } = request;
     const from = Math.max(request.offset, log.localLogStartOffset);
     const sizeBytes = log.bytesBetween(from, log.logEndOffset);
     if (sizeBytes === 0) return;
     // A copy that is repeated after a crash gets the same name. A topic that was created again has another id.
     const topicId = (log.topicId ?? "").replaceAll("-", "_");
-    const id = [kind, from, log.logEndOffset, log.epochs.epochFor(log.logEndOffset - 1) ?? 0, topicId].join("_");
-    const name = markedDirectoryName(log.topic, log.partition, id, STRAY_DIRECTORY_SUFFIX);
+    const id = [from, log.logEndOffset, log.epochs.epochFor(log.logEndOffset - 1) ?? 0, topicId].join("_");
+    const name = keptName(log.topic, log.partition, kind, id);
     const records = `${log.name}: The leader lacks this replica's ${kind} records at offsets ${from} to ${log.logEndOffset - 1}`;
     const level = kind === "committed" ? "error" : "info";
-    this.remove(name);
+    if (this.kept.has(name)) await this.delete(name, { why: "unfinished" });
     if ((await this.makeRoom(sizeBytes, kind)) && (await this.copy(log, from, name, request))) {
       this.kept.set(name, { name, kind, sizeBytes, modifiedMs: clock.nowMs() });
       this.blocked.delete(log.name);
@@ -143,7 +143,7 @@ export class SetAside {
         `${records}. They are set aside in ${path}/${name}; odradek recover --print ${path} prints them`,
       );
     }
-    removeTree(disk, `${path}/${name}`);
+    await this.delete(name, { why: "unfinished" });
     if (!request.isWanted()) return;
     const noRoom = `${records}, and there is no room to set ${sizeBytes} bytes aside (odradek.set.aside.bytes)`;
     if (kind === "unconfirmed" || this.limitBytes === 0) {
@@ -180,13 +180,14 @@ export class SetAside {
   private async removeUnconfirmed(isChosen: (log: SetAsideLog) => boolean): Promise<void> {
     const chosen = [...this.kept.values()].filter((each) => each.kind === "unconfirmed" && isChosen(each));
     for (const { name } of chosen) {
-      this.remove(name);
+      await this.delete(name, { why: "unconfirmed" });
       await nextSlice(this.options.clock, WORK);
     }
   }
 
-  private remove(name: string): void {
-    if (this.kept.delete(name)) removeTree(this.options.disk, `${this.options.path}/${name}`);
+  delete(name: string, deletion: Deletion): Promise<void> {
+    this.kept.delete(name);
+    return this.files.delete(name, deletion);
   }
 
   private forgetDeleted(): void {
@@ -206,10 +207,8 @@ export class SetAside {
   /** Copies bytes without validating them, so corruption does not stop it. False if it is incomplete. */
   private async copy(log: Log, from: number, name: string, { isWanted }: SetAsideRequest): Promise<boolean> {
     const { disk, path } = this.options;
-    const target = `${path}/${name}`;
     try {
-      disk.makeDirectory(target);
-      disk.makePrivate?.(target); // some topics hold passwords
+      const target = this.files.create(name);
       // Retention and compaction may replace segments meanwhile, so each one is looked up by its offset.
       for (let offset = from; isWanted() && offset < log.logEndOffset; ) {
         const [segment, next] = log.compaction.segmentsBetween(offset, log.logEndOffset);
@@ -237,7 +236,7 @@ export class SetAside {
     segment.fileUpTo(end);
     const source = disk.open(segment.file.path, { readOnly: true });
     try {
-      const target = disk.open(`${directory}/${logName(offset)}`);
+      const target = disk.open(`${directory}/${logName(offset)}${KEPT_SUFFIX}`);
       try {
         for (let at = start; at < end && isWanted(); at += COPY_BYTES) {
           const length = Math.min(COPY_BYTES, end - at);

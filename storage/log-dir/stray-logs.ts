@@ -11,9 +11,9 @@ import type { LogOptions } from "../log/log-options.ts";
 import { readPartitionMetadata } from "../log/partition-metadata.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import type { FoundLog } from "./find-logs.ts";
+import { keptKindOf } from "./kept-logs.ts";
 import type { LogCheckpoints } from "./log-checkpoints.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
-import { isReplacedLog } from "./replaced-logs.ts";
 
 export interface StrayLog {
   readonly path: string;
@@ -105,7 +105,7 @@ export class StrayLogs {
 
 /** Null for a log without records or topic id, and for the copy of an unfinished move, which may lack records. */
 export function readStrayLog(disk: Disk, directory: string, name: string): StrayLog | null {
-  if (isReplacedLog(name)) return null;
+  if (keptKindOf(name) !== undefined) return null;
   const path = `${directory}/${name}`;
   const partition = parseLogDirectoryName(name)?.partition;
   const files = disk.list(path).map((file) => file.name);

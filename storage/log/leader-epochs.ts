@@ -37,9 +37,9 @@ export class LeaderEpochs {
   private differsAtEnd = false;
   private saving: Promise<void> = Promise.resolve();
 
-  constructor(files: FilePool, directory: string, isListed = false) {
+  constructor(files: FilePool, directory: string, isListed = false, suffix = "") {
     this.files = files;
-    this.path = `${directory}/${LEADER_EPOCHS_FILE}`;
+    this.path = `${directory}/${LEADER_EPOCHS_FILE}${suffix}`;
     const lines = parseCheckpoint(readText(files.disk, this.path, isListed) ?? "", 2);
     const entries = typeof lines === "string" ? lines : parseEpochEntries(lines);
     this.fault = typeof entries === "string" ? entries : null;

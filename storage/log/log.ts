@@ -52,6 +52,7 @@ export class Log {
   private readonly rounds: CommitRounds | undefined;
   private readonly tail: LogTail;
   private readonly reads: Reads;
+  private readonly cleanEndOffset: number;
   private id: string | null;
 
   /** Loads the log, and after an unclean shutdown recovers it from the recovery point on. */
@@ -80,6 +81,7 @@ export class Log {
     this.epochs = local.epochs;
     this.producers = local.producers;
     this.rounds = options.rounds;
+    this.cleanEndOffset = options.cleanShutdown === true ? local.logEndOffset : -1;
     this.tail = new LogTail(local);
     this.reads = new Reads(options, loaded, local, health.guard.bind(health));
     this.tiered = new TieredLog(local, this.reads);
@@ -157,6 +159,11 @@ export class Log {
     return unstable === null
       ? this.local.highWatermark
       : Math.min(Math.max(unstable, this.local.logStartOffset), this.local.highWatermark);
+  }
+
+  /** @internal Whether it was loaded after a clean shutdown, and has not grown since. */
+  get isAsAtCleanShutdown(): boolean {
+    return this.local.logEndOffset <= this.cleanEndOffset;
   }
 
   get sizeBytes(): number {

@@ -12,6 +12,7 @@ import {
 } from "../files/checkpoint.ts";
 import { LOST_AND_FOUND, parseLogDirectoryName, REMOTE_INDEX_DIRECTORY } from "../files/names.ts";
 import { CLEAN_SHUTDOWN_FILE } from "../log-dir/clean-shutdown.ts";
+import { keptKindOf } from "../log-dir/kept-logs.ts";
 import { LOCK_FILE } from "../log-dir/log-dir.ts";
 import { setAsideKindOf } from "../log-dir/set-aside.ts";
 import type { RecordCheck } from "./batches.ts";
@@ -120,6 +121,7 @@ export async function verifyPartitions(given: DirectoryToVerify, checkpoints: Ch
     else if (parsed.kind === "delete") report.note(where, "marked for deletion");
     else if (setAsideKindOf(name) !== undefined)
       report.note(where, "records that were set aside: see odradek recover --print");
+    else if (keptKindOf(name) !== undefined) report.note(where, `files that a repair has ${keptKindOf(name)}`);
     else if (parsed.topic !== skipTopic) {
       const plain = `${parsed.topic}-${parsed.partition}`;
       const current = parsed.kind === "current";

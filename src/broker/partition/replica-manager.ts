@@ -28,7 +28,7 @@ import { DeletedSequences } from "./leader/first-sequences.ts";
 import { logEndOf } from "./log-end.ts";
 import { PeriodicTasks } from "./periodic-tasks.ts";
 import type { RemoteTier } from "./remote-tier.ts";
-import type { RepairedPartition } from "./repair/repair.ts";
+import type { RepairedPartition } from "./repair/repair-files.ts";
 import { Repairs } from "./repair/repairs.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaManagerOptions } from "./replica-manager-options.ts";

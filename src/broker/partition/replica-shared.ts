@@ -8,7 +8,7 @@ import type { RemoteTier } from "./remote-tier.ts";
 import type { Repairs } from "./repair/repairs.ts";
 import type { SyncPressure } from "./sync-pressure.ts";
 
-export type ReplicaRepairs = Pick<Repairs, "request" | "isCopying" | "copied" | "formerBatch">;
+export type ReplicaRepairs = Pick<Repairs, "request" | "isCopying" | "mayAppend" | "copied" | "formerBatch">;
 
 export interface ReplicaShared {
   readonly repairs?: ReplicaRepairs;

@@ -162,13 +162,19 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     return this.leadership;
   }
 
+  /** Its broker is in a controlled shutdown, or nothing was appended since its clean shutdown. */
+  get isRestartingCleanly(): boolean {
+    const isStopping = this.shared.leader.broker(this.nodeId)?.inControlledShutdown === true;
+    return isStopping || this.log.isAsAtCleanShutdown;
+  }
+
   get repairs(): ReplicaRepairs | undefined {
     return this.shared.repairs;
   }
 
   corruptionFound(error: CorruptLog): void {
     error.isReplicated = this.role.replicas.length > 1;
-    if (this.failure === null) this.repairs?.request(this, "corruption", error.segmentOffset);
+    if (this.failure === null) this.repairs?.request(this, "corruption");
   }
 
   keepsTombstonesFrom(): number {

@@ -5,7 +5,7 @@ import { type Finding, problem, someOf } from "./finding.ts";
 
 const causes: Readonly<Record<RepairCause, string>> = {
   corruption: "because of corruption",
-  compaction: "because its leader had compacted records that it missed",
+  compaction: "because it may have missed a tombstone or transaction marker",
   request: "at an operator's request",
   interrupted: "since before its last startup",
 };

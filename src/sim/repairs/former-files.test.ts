@@ -39,6 +39,11 @@ async function startCopy(pair, formerFiles) {
   }
   const copied = formerFiles.endsWith("were copied to their end") ? ACKNOWLEDGED : 20;
   await pair.until(() => isCopying() && pair.replica(follower)?.logEndOffset >= copied);
+  // As release 0.8 did on a small disk, or as this one does if the third replica then fails too.
+  if (formerFiles === "were partly deleted") {
+    const [{ name }] = follower.services.replicas.directories[0].replaced.all;
+    follower.node.disk.erase(`/data/${name}/00000000000000000000.log.kept`);
+  }
   if (formerFiles.startsWith("have a bad copy")) {
     follower.services.replicas.repairs.request(pair.replica(follower), "corruption");
   }
@@ -48,7 +53,6 @@ async function startCopy(pair, formerFiles) {
 function crashLeader(formerFiles, losesRecords, check) {
   const pair = new ReplicaPair();
   const [leader, follower] = pair.machines;
-  // The simulated disks are so small that a copy deletes the former segments that it has passed.
   pair.run(formerFiles === "were partly deleted" ? { "internal.segment.bytes": "1024" } : {}, async () => {
     await write(pair);
     await startCopy(pair, formerFiles);
@@ -102,7 +106,7 @@ test.each([
       await askAny(pair.client, ElectLeaders, { electionType: 1, topicPartitions, timeoutMs: 5_000 });
       await pair.until(() => pair.replica(leader).role.isr.length === 2);
       await pair.until(() => follower.services.replicas.repairs.unfinished.length === 0);
-      await pair.until(() => filesOf(follower, /\.committed\w+-stray\/\d+\.log$/).length > 0);
+      await pair.until(() => filesOf(follower, /\.committed\w+-stray\/\d+\.log\.kept$/).length > 0);
     }),
   NO_TEST_TIMEOUT,
 );
@@ -131,7 +135,7 @@ test(
   () =>
     crashLeader("failed to load in a blackout", true, (pair, leader, follower) => {
       for (const each of [leader, follower]) expect(committedIn(pair.replica(each)).length).toBe(LOST_FROM);
-      expect(filesOf(follower, /\.committed\w+-stray\/\d+\.log$/).length).toBe(1);
+      expect(filesOf(follower, /\.committed\w+-stray\/\d+\.log\.kept$/).length).toBe(1);
       expect(pair.lines.some((line) => line.includes("The leader may lack committed records"))).toBe(true);
     }),
   NO_TEST_TIMEOUT,

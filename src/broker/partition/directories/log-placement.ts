@@ -129,7 +129,9 @@ export class LogPlacement {
     const count = (directory: LogDirectory) => directory.logs.size + (this.beingCreated.get(directory) ?? 0);
     const name = `${topic.name}-${partition}`;
     const online = this.options.directories.filter((directory) => directory.offline === null);
-    const here = online.find((each) => each.logs.has(name) || each.corruptLogs.has(name));
+    const here =
+      online.find((each) => each.logs.has(name) || each.corruptLogs.has(name)) ??
+      online.find(({ replaced }) => replaced.of(topic.id, partition) !== undefined);
     if (here !== undefined) return here;
     const offline = this.offlineDirectoryOf(topic.partitions.get(partition), started);
     if (offline !== undefined) throw new KafkaError("KAFKA_STORAGE_ERROR", `${offline.path} is offline`);

@@ -1,19 +1,30 @@
 /** Applies the rules of copy-lease.ts to a follower that is behind its leader. */
 import type { Clock } from "../../../../base/ports.ts";
+import { KafkaError } from "../../../../protocol/errors.ts";
 import type { PartitionData } from "../../../../protocol/generated/fetch.ts";
 import type { Log } from "../../../../storage/log/log.ts";
-import { hasMissed, inheritedMarks, isBriefAbsence, lacksRecords, renewedLease } from "../copy-lease.ts";
+import {
+  hasMissed,
+  inheritedMarks,
+  isBriefAbsence,
+  type LeaderCompaction,
+  lacksRecords,
+  renewedLease,
+} from "../copy-lease.ts";
 import { EpochEndWithLease } from "../lease-message.ts";
 import type { Replica } from "../replica.ts";
+import { appendFetched } from "./append.ts";
 import type { FetchState } from "./fetch-state.ts";
 import { checked, type FollowedLeader, type Reset } from "./offset-reset.ts";
+
+export class MustBeCopied extends Error {}
 
 const isEmpty = (log: Log, leaderStartOffset: number): boolean =>
   log.logEndOffset <= Math.max(log.durableLogStartOffset, leaderStartOffset);
 
 /**
  * Whether the follower must call `requestLease`, and then fetch these records again.
- * @throws Error if the log must be copied again
+ * @throws MustBeCopied
  */
 export function needsLease({ replica, leaderEpoch }: FetchState, data: PartitionData, clock: Clock): boolean {
   const { log } = replica;
@@ -31,16 +42,13 @@ export function needsLease({ replica, leaderEpoch }: FetchState, data: Partition
   return false;
 }
 
-/** The result stores what the log inherits from its leader. It throws if the log must be copied again. */
+/** The result stores what the log inherits from its leader. It may throw MustBeCopied. */
 export async function requestLease(leader: FollowedLeader, followed: FetchState, clock: Clock): Promise<Reset> {
-  const { nodeId, channel, timeoutMs, replica, leaderEpoch } = leader;
-  const { topic, partition, log } = replica;
+  const { replica, leaderEpoch } = leader;
+  const { log } = replica;
   const { source } = log.compaction.marks.current;
   const began = { leaderEpoch, ticksMs: clock.ticksMs(), wallMs: clock.nowMs() };
-  const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, leaderEpoch: source?.leaderEpoch ?? leaderEpoch }];
-  const request = { replicaId: nodeId, topics: [{ topic, partitions }], wantsLease: true };
-  const { topics, compaction } = await channel.send(EpochEndWithLease, request, null, { timeoutMs });
-  const sharedBelow = checked(topics[0]?.partitions[0]).endOffset;
+  const { compaction, sharedBelow } = await askLeader(leader, source?.leaderEpoch ?? leaderEpoch);
   return async () => {
     const follower = {
       endOffset: log.logEndOffset,
@@ -57,7 +65,43 @@ export async function requestLease(leader: FollowedLeader, followed: FetchState,
   };
 }
 
+/**
+ * The result appends a batch from the replica's former files, which the leader cannot read. If the leader has removed
+ * a later tombstone or marker, the batch could revive a deleted key or an aborted record.
+ * @throws CORRUPT_MESSAGE in that case
+ */
+export async function prepareFormerBatch(leader: FollowedLeader, bytes: Uint8Array): Promise<Reset> {
+  const { log, rules } = leader.replica;
+  const { compaction } = await askLeader(leader, leader.leaderEpoch);
+  const unreadable = `the leader cannot read offset ${log.logEndOffset}`;
+  const { tombstone, marker } = compaction ?? { tombstone: rules.compacted ? Infinity : -1, marker: -1 };
+  if (Math.max(tombstone, marker, log.compaction.lastExpiredOffset) >= log.logEndOffset) {
+    throw new KafkaError(
+      "CORRUPT_MESSAGE",
+      `${unreadable}, and the batch in the former files could revive a deleted key`,
+    );
+  }
+  return async () => {
+    const { marks } = log.compaction;
+    if (marks.current.source !== null) await marks.store({ source: null }); // the former files may be less compacted
+    if (appendFetched(log, bytes, leader.leaderEpoch) === 0) throw new KafkaError("CORRUPT_MESSAGE", unreadable);
+  };
+}
+
+/** `sharedBelow` is where that epoch ends in the leader's log. */
+async function askLeader(
+  { nodeId, channel, timeoutMs, replica, leaderEpoch }: FollowedLeader,
+  epoch: number,
+): Promise<{ compaction: LeaderCompaction | undefined; sharedBelow: number }> {
+  const partitions = [{ partition: replica.partition, currentLeaderEpoch: leaderEpoch, leaderEpoch: epoch }];
+  const request = { replicaId: nodeId, topics: [{ topic: replica.topic, partitions }], wantsLease: true };
+  const { topics, compaction } = await channel.send(EpochEndWithLease, request, null, { timeoutMs });
+  return { compaction, sharedBelow: checked(topics[0]?.partitions[0]).endOffset };
+}
+
 function copyAgain(replica: Replica): never {
   replica.repairs?.request(replica, "compaction");
-  throw new Error("this replica may have missed a tombstone or transaction marker, so it waits to be copied again");
+  throw new MustBeCopied(
+    "this replica may have missed a tombstone or transaction marker, so it waits to be copied again",
+  );
 }

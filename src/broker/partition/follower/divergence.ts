@@ -3,15 +3,17 @@ import type { Replica } from "../replica.ts";
 
 /** Sets the records from `offset` on aside. Null if they are surely uncommitted, or if a mirror has removed them. */
 export function keepDiverged(
-  { log, role, rules, followsUncleanElection }: Replica,
+  { log, role, rules, followsUncleanElection, isRestartingCleanly }: Replica,
   nodeId: number,
   offset: number,
   isWanted: () => boolean,
 ): Promise<void> | null {
   if (offset >= log.logEndOffset || rules.mirror !== null) return null;
   const isCommitted = offset < log.highWatermark || followsUncleanElection || role.overruled?.includes(nodeId) === true;
-  // The leader was elected from the same ISR, so it has every committed record. Producers wait for this follower.
-  if (!isCommitted && role.isr.includes(nodeId)) return null;
+  // In the ISR, or around a clean restart, the high watermark is current and the leader was elected from the same ISR.
+  // A log without epochs is truncated before any leader has compared it, so nothing is known of its records.
+  const isCurrent = log.epochs.latest !== null && (role.isr.includes(nodeId) || isRestartingCleanly);
+  if (!isCommitted && isCurrent) return null;
   return log.setAside({ offset, kind: isCommitted ? "committed" : "unconfirmed", isWanted });
 }
 

@@ -9,7 +9,7 @@ import { DiskError } from "../../../../base/ports.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import type { PartitionData } from "../../../../protocol/generated/fetch.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./append.ts";
-import { needsLease, requestLease } from "./compaction-gaps.ts";
+import { MustBeCopied, needsLease, prepareFormerBatch, requestLease } from "./compaction-gaps.ts";
 import { keepDiverged } from "./divergence.ts";
 import { type FetchState, isThrottled } from "./fetch-state.ts";
 import type { FetcherOptions } from "./fetcher-options.ts";
@@ -53,7 +53,7 @@ export class FollowerLogs {
     const { log } = followed.replica;
     // Without leader epochs divergence cannot be detected, so truncate to the high watermark.
     if (log.epochs.latest === null && log.logEndOffset > log.highWatermark) {
-      this.startDiskWork(followed, log.truncateTo(log.highWatermark));
+      this.truncateFrom(followed, log.highWatermark, () => log.truncateTo(log.highWatermark));
     } else this.ensureDurable(followed); // starts the fsync now if one is needed
   }
 
@@ -107,8 +107,12 @@ export class FollowerLogs {
     }
     log.producers.historyEndsAt(highWatermark); // lets producer state tell catch-up from new records
     try {
-      if (records !== null && records.length > 0)
+      if (records !== null && records.length > 0) {
+        if (replica.repairs?.mayAppend(replica, records.length) === false) {
+          throw new KafkaError("KAFKA_STORAGE_ERROR", "the copy waits for free disk space");
+        }
         appendFetched(log, records, leaderEpoch, logStartOffset, replica.flushesBeforeAck);
+      }
     } catch (cause) {
       // A full disk must not keep the log start offset from advancing, which is what frees it.
       if (cause instanceof KafkaError && cause.error === "KAFKA_STORAGE_ERROR") {
@@ -138,11 +142,12 @@ export class FollowerLogs {
    * files that this replica had before it was copied again. The next fetch has the leader check its epoch.
    */
   private appendFormerBatch(followed: FetchState): boolean {
-    const { replica, leaderEpoch, failures } = followed;
+    const { replica, failures } = followed;
     // After its first failed read, the leader serves the batches before the corrupt one.
     if (failures < (replica.role.isr.length > 1 ? WARN_AFTER_FAILURES : 1)) return false;
     const bytes = replica.repairs?.formerBatch(replica) ?? null;
-    return bytes !== null && appendFetched(replica.log, bytes, leaderEpoch) > 0;
+    if (bytes !== null) this.changeLog(followed, prepareFormerBatch(this.leaderOf(followed), bytes));
+    return bytes !== null;
   }
 
   /** A new leader's high watermark may be below what is committed, so a copy must reach its log end offset too. */
@@ -182,13 +187,18 @@ export class FollowerLogs {
     const offset = truncationOffset(log, leader);
     // Only a mirror's failback and an unclean election truncate records that were uploaded.
     const kept = replica.tier?.keptEndOffset(replica, offset) ?? offset;
-    const copied = this.keepDiverged(followed, offset);
     const truncate = async (): Promise<void> => {
       await log.truncateTo(kept);
       // If the logs are equal now, a fetch session has no further response that could end a copy.
       const isShared = (log.epochs.latest?.epoch ?? leader.epoch) === leader.epoch;
       followed.caughtUp = isShared && log.logEndOffset >= highWatermark;
     };
+    this.truncateFrom(followed, offset, truncate);
+  }
+
+  /** Runs the truncation once the records from that offset on are set aside, where they must be. */
+  private truncateFrom(followed: FetchState, offset: number, truncate: Reset): void {
+    const copied = this.keepDiverged(followed, offset);
     if (copied === null) this.startDiskWork(followed, truncate());
     else
       this.changeLog(
@@ -282,6 +292,10 @@ export class FollowerLogs {
     if (cause instanceof DiskError) {
       logger.error(`Partition ${name} marked as failed by the replica fetcher: ${message}`);
       this.host.drop(followed);
+      return;
+    }
+    if (cause instanceof MustBeCopied) {
+      this.host.drop(followed); // while it waits for its turn, each fetch would bring the same records
       return;
     }
     const pauseMs = exponentialBackoffMs(BACKOFF_MIN_MS, followed.failures++, settings.backoffMs);

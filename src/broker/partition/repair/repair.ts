@@ -1,47 +1,24 @@
-/**
- * Copies one replica again from its leader (ADR 78):
- *
- * 1. It stops fetching, and reports its log directory as lost (KIP-858). The controller then takes its leadership,
- *    removes it from the ISR and does not elect it.
- * 2. Its files are renamed, and it fetches into an empty log like any new replica.
- * 3. When the copy is whole, it deletes those files and reports its real directory.
- *
- * If the partition loses its leader meanwhile, the replica offers the best log that it has, and starts over later.
- * If it has none that can lead, it reports where its records end, so that no shorter log is elected.
- */
+/** Runs the whole copy of one replica: it gathers the facts for repair-machine.ts, and performs the effects. */
+import { assert } from "../../../../base/assert.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Clock, DiskError, type Logger, type Random } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { isDiskFull } from "../../../../storage/files/disk-full.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
-import type { ReplacedLog } from "../../../../storage/log-dir/replaced-logs.ts";
-import type { RepairCause, ReplicaRepair } from "../../../client/network/describe-event-loop.ts";
+import type { FoundManifest, RepairManifest } from "../../../../storage/log-dir/repair-manifests.ts";
+import type { ReplicaRepair } from "../../../client/network/describe-event-loop.ts";
 import { isLater, type LogEnd } from "../../metadata/best-log.ts";
-import { candidatesOf } from "../../metadata/candidates.ts";
 import { supports } from "../../metadata/features.ts";
-import { type MetadataImage, NO_LEADER, type PartitionRegistration, RECOVERING } from "../../metadata/image.ts";
+import type { MetadataImage, PartitionRegistration } from "../../metadata/image.ts";
 import { logEndOf } from "../log-end.ts";
 import type { Replica } from "../replica.ts";
-import {
-  hasLeft,
-  isMarkedLost,
-  leavesOneCandidate,
-  mayLeave,
-  mustReturn,
-  needsCorruptLog,
-  needsFormerLog,
-} from "./rules.ts";
+import { bytesForCopies, type CopyDemand, type CopyQueue, STALLED_MS } from "./copy-queue.ts";
+import { type RepairedPartition, RepairFiles } from "./repair-files.ts";
+import { hasBadLog, initialState, mayDeletePassed, mustRestore, step } from "./repair-machine.ts";
+import type { RepairEffect, RepairEvent, RepairFacts, RepairState } from "./repair-state.ts";
+import { hasLeft, isMarkedLost, needsFormerLog } from "./rules.ts";
 
-/** Two replicas that have left at the same time return, and each waits for a random part of this. */
 const RETURNED_WAIT_MS = 4_000;
-/** With less free space above the reserve, the former segments are deleted as the copy passes them. */
-const AMPLE_BYTES = 1 << 30;
-
-export interface RepairedPartition {
-  readonly topic: string;
-  readonly topicId: string;
-  readonly partition: number;
-}
 
 /** The replica manager. */
 export interface RepairHost {
@@ -62,97 +39,81 @@ export interface RepairHost {
   reopen(partition: RepairedPartition, isWanted: () => boolean, change: () => Promise<void>): Promise<void>;
 }
 
+export interface RepairOptions {
+  readonly host: RepairHost;
+  readonly subject: RepairedPartition;
+  readonly directory: LogDirectory;
+  readonly manifest: FoundManifest["manifest"];
+  /** The repair has entered another phase, so it or another one may be able to go on. */
+  advanced(): void;
+  ended(isRepaired: boolean): void;
+}
+
 export class Repair implements RepairedPartition {
   readonly topic: string;
   readonly topicId: string;
   readonly partition: number;
-  cause: RepairCause = "interrupted";
-  /** The current log must be replaced. That may be an earlier copy. */
-  isLogBad = false;
-  /** The base offset of the last segment that is known to be bad; Infinity if any may be. */
-  lastBadSegment = -1;
-  /** What this broker reports to the controller. */
-  isLost: boolean;
-  /** The copy has every record that its leader had. */
-  isWhole = false;
-  /** The copy has a batch from the former files. */
-  hasFormerBatch = false;
-  directory: LogDirectory;
-  /** Disk work, during which no step is taken. It never rejects for a fault of the disk. */
+  readonly files: RepairFiles;
+  /** The effects that are running. It never rejects for a fault of the disk. */
   working: Promise<void> | null = null;
   private readonly host: RepairHost;
-  private readonly ended: (isRepaired: boolean) => void;
+  private readonly options: RepairOptions;
+  private current: RepairState;
   private paused: Replica | null = null;
-  private leavesAfterMs = 0;
-  private copiesAfterMs = 0;
-  private waitsFor = "the controller";
-  private sawUncleanElection = false;
-  /** The log had failed to load when the only other candidate was elected, so the two were never compared. */
-  private missedElection = false;
-  private isReloading = false;
-  private warnedInEpoch = -1;
-  /** The unfinished copies that have given way to the former files. */
-  private readonly earlierCopies: { readonly directory: LogDirectory; readonly log: ReplacedLog }[] = [];
+  private isRestoring = false;
+  /** When the copy was admitted or last grew, and whether its last append found no room. */
+  private growth: { readonly atMs: number; readonly lacksRoom: boolean };
 
-  constructor(
-    host: RepairHost,
-    { topic, topicId, partition }: RepairedPartition,
-    directory: LogDirectory,
-    ended: (isRepaired: boolean) => void,
-  ) {
+  constructor(options: RepairOptions) {
+    const { host, subject } = options;
     this.host = host;
-    this.topic = topic;
-    this.topicId = topicId;
-    this.partition = partition;
-    this.directory = directory;
-    this.ended = ended;
-    const { state } = this;
-    const wasLost = this.formerLog !== undefined && state !== undefined && isMarkedLost(state, host.nodeId);
-    this.isLost = wasLost || this.replica === undefined;
+    this.options = options;
+    this.topic = subject.topic;
+    this.topicId = subject.topicId;
+    this.partition = subject.partition;
+    this.files = new RepairFiles(this, host.directories, options.directory);
+    this.growth = { atMs: host.clock.ticksMs(), lacksRoom: false };
+    const manifest = typeof options.manifest === "string" ? this.newManifest() : options.manifest;
+    const { registration, files } = this;
+    this.current = initialState({
+      manifest,
+      isLoaded: this.replica !== undefined,
+      isMarked: registration !== undefined && isMarkedLost(registration, host.nodeId),
+      hasFormer: files.former !== undefined,
+      hasSpare: files.hasSpare(manifest),
+    });
   }
 
-  get name(): string {
-    return `${this.topic}-${this.partition}`;
+  /** Release 0.8 stored no manifest, so its former files may have missed an election if they had failed to load. */
+  private newManifest(): RepairManifest {
+    return {
+      id: this.files.directory.kept.randomId(),
+      cause: "interrupted",
+      keepsFiles: this.options.manifest === "corrupt",
+      missedElection: this.files.former?.fsynced === null,
+      suppliedBatch: false,
+    };
   }
 
-  get formerLog(): ReplacedLog | undefined {
-    return this.directory.replaced.of(this.topicId, this.partition);
+  get state(): RepairState {
+    return this.current;
   }
 
   get status(): ReplicaRepair {
-    const { topic, partition, cause, waitsFor } = this;
-    const subject = { topic, partition, cause, path: this.directory.path };
-    return this.isLogBad ? { ...subject, state: "waiting", waitsFor } : { ...subject, state: "copying" };
+    const { topic, partition, state } = this;
+    const subject = { topic, partition, cause: state.manifest.cause, path: this.files.directory.path };
+    if (hasBadLog(state)) return { ...subject, state: "waiting", waitsFor: state.waitsFor };
+    if (this.growth.lacksRoom) return { ...subject, state: "waiting", waitsFor: "more free disk space" };
+    return { ...subject, state: "copying" };
   }
 
   /** The replica is about to have another log, for which an election must wait. */
   get isChangingLog(): boolean {
-    return this.isReloading || this.mustReload;
+    return this.isRestoring || this.mustRestore;
   }
 
-  private get mustReload(): boolean {
-    const { state, formerLog, directory, host } = this;
-    if (state === undefined || !this.isLost || directory.offline !== null) return false;
-    if (formerLog === undefined) return needsCorruptLog(state, host.nodeId) && directory.salvaged.mayLoad(this.name);
-    if (this.isWhole || !needsFormerLog(state, host.nodeId)) return false;
-    const copy = this.replica?.log;
-    const hasMoved = copy !== undefined && directory.log(this.topic, this.partition) !== copy;
-    if (hasMoved) return false;
-    try {
-      const isBehind = (copy?.logEndOffset ?? 0) <= formerLog.highWatermark || !this.hasCopiedAll(formerLog);
-      return isBehind && directory.replaced.canRestore(formerLog);
-    } catch (error) {
-      this.failed(error);
-      return false;
-    }
-  }
-
-  /** Whether a valid copy has reached the end of a former log that was open, and so lacked no record. */
-  private hasCopiedAll(formerLog: ReplacedLog): boolean {
-    if (this.isLogBad) return false;
-    const copy = this.replica?.log;
-    const former = formerLog.fsynced === null ? null : this.directory.replaced.endOf(formerLog);
-    return copy !== undefined && former !== null && !isLater(logEndOf(former), logEndOf(copy));
+  private get mustRestore(): boolean {
+    return this.files.directory.offline === null && this.guard(() => mustRestore(this.state, this.facts())) === true;
   }
 
   /**
@@ -160,241 +121,142 @@ export class Repair implements RepairedPartition {
    * high watermark would not do, because a follower's lags behind what was acknowledged. Null if the end is unknown.
    */
   logEndOfCopy(): LogEnd | "offline" | null {
-    const { state, formerLog, directory, replica } = this;
-    if (state === undefined || formerLog === undefined || directory.offline !== null) return "offline";
-    if (!needsFormerLog(state, this.host.nodeId)) return "offline";
+    const { registration, files, replica } = this;
+    if (registration === undefined || files.former === undefined || files.directory.offline !== null) return "offline";
     const copy = replica === undefined ? null : logEndOf(replica.log);
-    if (this.isWhole) return copy; // the controller may still have this report when the mark is withdrawn
-    try {
-      const former = directory.replaced.endOf(formerLog);
-      if (former === null) return null;
-      const end = logEndOf(former);
-      return copy !== null && isLater(copy, end) ? copy : end;
-    } catch (error) {
-      this.failed(error);
-      return null;
+    if (this.state.phase === "whole") return copy; // the controller may still have this report when the mark is withdrawn
+    if (!needsFormerLog(registration, this.host.nodeId)) return "offline";
+    const former = this.guard(() => files.formerEnd());
+    return former !== null && copy !== null && isLater(copy, former) ? copy : former;
+  }
+
+  demand(): CopyDemand {
+    const { files, registration, state, host } = this;
+    const { former, directory } = files;
+    const sizes = this.guard(() => directory.replaced.segmentSizes(former?.name ?? files.name)) ?? [];
+    const copiedBytes = former === undefined ? 0 : (this.replica?.log.sizeBytes ?? 0);
+    const remainingBytes = Math.max(0, sizes.reduce((sum, each) => sum + each, 0) - copiedBytes);
+    const mayDelete = registration !== undefined && mayDeletePassed(state, registration, host.nodeId);
+    return {
+      remainingBytes,
+      leastBytes: mayDelete ? sizes.reduce((largest, each) => Math.max(largest, each), 0) : remainingBytes,
+      isStalled: host.clock.ticksMs() - this.growth.atMs >= STALLED_MS,
+    };
+  }
+
+  /** Whether the copy may append that many bytes. */
+  mayGrow(bytes: number): boolean {
+    const lacksRoom = bytes > (this.guard(() => bytesForCopies(this.files.directory.reserve.measured())) ?? 0);
+    this.growth = { atMs: lacksRoom ? this.growth.atMs : this.host.clock.ticksMs(), lacksRoom };
+    return !lacksRoom;
+  }
+
+  /** Does what the metadata and the disk allow now. */
+  observe(queue: CopyQueue): void {
+    const wasAdmitted = this.state.isAdmitted;
+    if (this.files.directory.offline !== null) this.resume();
+    else this.guard(() => this.handle({ type: "observed", facts: this.facts(queue), isBusy: this.working !== null }));
+    if (wasAdmitted || !this.state.isAdmitted) return;
+    this.growth = { atMs: this.host.clock.ticksMs(), lacksRoom: false };
+    queue.add(this.demand());
+  }
+
+  handle(event: RepairEvent): void {
+    const { phase } = this.state;
+    const { state, effects } = step(this.state, event);
+    this.current = state;
+    // The decision holds for the log as it is now. The fetcher may append more before an effect runs.
+    const work = this.perform(effects, this.replica?.logEndOffset ?? 0);
+    if (work === undefined) {
+      if (state.phase !== phase) this.options.advanced();
+      return;
     }
+    assert(this.working === null, "a repair does one piece of disk work at a time");
+    this.working = work
+      .catch((error: unknown) => this.failed(error))
+      .finally(() => {
+        this.working = null;
+        if (this.state.phase !== phase) this.options.advanced();
+      });
   }
 
   private get replica(): Replica | undefined {
     return this.host.replicaOf(this.topicId, this.partition);
   }
 
-  /** Undefined once this broker has no replica of the partition. */
-  private get state(): PartitionRegistration | undefined {
+  private get registration(): PartitionRegistration | undefined {
     const state = this.host.image().topicsById.get(this.topicId)?.partitions.get(this.partition);
     return state?.replicas.includes(this.host.nodeId) ? state : undefined;
   }
 
-  private get canMarkLost(): boolean {
-    return supports.directoryAssignment(this.host.image().features.metadataVersion ?? 0);
-  }
-
-  replaceLog(cause: RepairCause, delayMs: number): void {
-    this.cause = cause;
-    this.isLogBad = true;
-    this.isWhole = false;
-    this.copiesAfterMs = this.host.clock.ticksMs() + delayMs;
-  }
-
-  /** Does what the metadata and the disk allow now. */
-  step(): void {
-    if (this.working !== null) return;
-    const { state } = this;
-    try {
-      if (this.directory.offline !== null) this.resume();
-      else if (state === undefined) this.work(this.abandon());
-      else if (this.isCorruptionDeleted(state)) this.cancel();
-      else if (this.mustReload) this.work(this.reload());
-      else this.advance(state);
-    } catch (error) {
-      this.failed(error);
-    }
-  }
-
-  /** An only replica cannot be copied, but retention or DeleteRecords may remove what is corrupt. */
-  private isCorruptionDeleted({ replicas }: PartitionRegistration): boolean {
-    if (replicas.length > 1 || !this.isLogBad || this.isLost || this.formerLog !== undefined) return false;
-    const first = this.replica?.log.compaction.segmentsBetween(0, Infinity)[0];
-    return first !== undefined && first.baseOffset > this.lastBadSegment;
-  }
-
-  private cancel(): void {
-    this.host.logger.info(`${this.name}: The corrupt segments have been deleted, so the replica needs no repair`);
-    this.resume();
-    this.ended(false);
-  }
-
-  private async reload(): Promise<void> {
-    this.isReloading = true;
-    try {
-      await this.host.reopen(
-        this,
-        () => this.mustReload,
-        () => this.loadBestLog(),
-      );
-    } finally {
-      this.isReloading = false;
-    }
-  }
-
-  private async loadBestLog(): Promise<void> {
-    const { topic, partition, directory, formerLog } = this;
-    this.resume();
-    this.isLogBad = true;
-    this.isWhole = false;
-    this.lastBadSegment = Infinity;
-    try {
-      if (formerLog !== undefined)
-        await directory.replaced.restore(formerLog, topic, (log) => this.earlierCopies.push({ directory, log }));
-    } catch (error) {
-      if (!directory.salvaged.mayLoad(this.name)) throw error;
-    }
-    await directory.salvaged.load(topic, partition);
-  }
-
-  private advance(state: PartitionRegistration): void {
-    const { nodeId, clock, random } = this.host;
-    const { replica, formerLog } = this;
-    const isMarked = isMarkedLost(state, nodeId);
-    this.sawUncleanElection ||= state.leaderRecoveryState === RECOVERING || state.overruled?.includes(nodeId) === true;
-    this.missedElection ||= replica === undefined && leavesOneCandidate(state, nodeId);
-    if (replica !== undefined && this.isLost && isMarked && mustReturn(state, nodeId, formerLog !== undefined)) {
-      this.leavesAfterMs = clock.ticksMs() + random.below(RETURNED_WAIT_MS);
-      this.resume();
-      this.reportLost(false);
-    }
-    if (formerLog !== undefined && this.isLost && needsFormerLog(state, nodeId)) this.offerCopy(state, formerLog);
-    if (formerLog !== undefined && replica !== undefined) {
-      // A copy becomes a candidate by joining the ISR, or by an unclean election.
-      const hasJoined = !isMarked && !this.isLost && candidatesOf(state).includes(nodeId);
-      if (this.isWhole || hasJoined) {
-        this.work(this.finish(replica, formerLog));
-        return;
-      }
-      if (!this.directory.reserve.hasSpare(AMPLE_BYTES) && !this.isLogBad && !this.sawUncleanElection) {
-        this.directory.replaced.deleteBelow(formerLog, Math.min(replica.log.flushedOffset, replica.highWatermark));
-      }
-    }
-    if (this.isLogBad) this.waitsFor = this.leave(state) ?? this.startCopy(state);
-  }
-
-  /** The partition has no leader, and the former files are not taken back. */
-  private offerCopy({ leaderEpoch }: PartitionRegistration, formerLog: ReplacedLog): void {
-    this.isWhole ||= this.hasCopiedAll(formerLog);
-    if (this.isWhole || this.warnedInEpoch === leaderEpoch) return;
-    this.warnedInEpoch = leaderEpoch;
-    const { path, replaced } = this.directory;
-    this.host.logger.warn(
-      `${this.name}: The unfinished copy and its former files in ${path}/${formerLog.name} cannot lead. The partition ` +
-        "waits for a replica that is known to have their records, or for an unclean election. Their log end offset " +
-        `is ${replaced.endOf(formerLog)?.logEndOffset ?? "unknown"}`,
-    );
-  }
-
-  /** Returns what it waits for; null once the replica has stopped. */
-  private leave(state: PartitionRegistration): string | null {
-    const { host, replica } = this;
-    if (state.replicas.length === 1) return "an operator, because it is the only replica";
-    if (state.leader === NO_LEADER) return "a leader";
-    if (replica === undefined || this.paused === replica) return null;
-    if (!this.canMarkLost && !hasLeft(state, host.nodeId, false)) return "metadata.version 3.7-IV2 or later";
-    if (!this.isLost) {
-      if (!mayLeave(state, host.nodeId, replica.rules.minInsyncReplicas)) return "another replica to join the ISR";
-      // A mark that this broker has withdrawn may be removed at any moment, so it must not be taken for the new one.
-      if (isMarkedLost(state, host.nodeId) || host.clock.ticksMs() < this.leavesAfterMs) return "the controller";
-      // A damaged follower is worth more than none.
-      const obstacle = replica.isLeader ? null : this.obstacle();
-      if (obstacle !== null) return obstacle;
-    }
-    this.resume();
-    this.paused = replica;
-    void host.pause(replica); // a fetch would make the leader add it to the ISR again
-    if (this.canMarkLost) this.reportLost(true);
-    return null;
-  }
-
-  private obstacle(): string | null {
-    if (this.host.clock.ticksMs() < this.copiesAfterMs)
-      return "the end of a backoff, because it was corrupt repeatedly";
-    const segments = this.formerLog === undefined ? this.replica?.log.compaction.segmentsBetween(0, Infinity) : [];
-    const largestBytes = (segments ?? []).reduce((largest, { sizeBytes }) => Math.max(largest, sizeBytes), 0);
-    return this.directory.reserve.hasSpare(largestBytes) ? null : "enough free disk space for one segment";
-  }
-
-  /** Returns what it waits for. */
-  private startCopy(state: PartitionRegistration): string {
-    const { host } = this;
-    const isOut = (now: PartitionRegistration | undefined): boolean =>
-      now !== undefined && hasLeft(now, host.nodeId, this.canMarkLost);
-    const obstacle = isOut(state) ? this.obstacle() : "the controller";
-    if (obstacle !== null) return obstacle;
-    const isWanted = (): boolean => isOut(this.state) && this.state?.leaderEpoch === state.leaderEpoch;
-    const copy = async (replica: Replica | undefined): Promise<void> => {
-      // A successor that has just died is in the ISR until it is fenced. This replica must then be able to return.
-      if (replica !== undefined && !(await host.isLeaderServing(replica))) return;
-      await host.reopen(this, isWanted, () => this.emptyLog());
+  private facts(queue?: CopyQueue): RepairFacts {
+    const { host, files, replica } = this;
+    const rules = replica?.rules;
+    const demand = (): CopyDemand => this.demand();
+    return {
+      nodeId: host.nodeId,
+      nowMs: host.clock.ticksMs(),
+      partition: this.registration,
+      canMarkLost: supports.directoryAssignment(host.image().features.metadataVersion ?? 0),
+      log: rules === undefined ? null : { minInsync: rules.minInsyncReplicas, isCompacted: rules.compacted },
+      maySalvage: files.directory.salvaged.mayLoad(files.name),
+      former: files.compare(replica?.log, rules !== undefined && rules.mirror !== null),
+      isDiskTight: this.growth.lacksRoom,
+      get returnedWaitMs() {
+        return host.random.below(RETURNED_WAIT_MS);
+      },
+      get queueWaitsFor() {
+        assert(queue !== undefined, "only a round of steps admits a copy");
+        return queue.waitsFor(demand);
+      },
     };
-    this.work(copy(this.replica));
-    return "its leader to respond";
   }
 
-  private async emptyLog(): Promise<void> {
-    const { topic, topicId, partition, name, host } = this;
-    this.resume();
-    // The log may have moved since. After an interrupted move there may be two.
-    const holders = host.directories.filter(
-      (each) => each.offline === null && (each.logs.has(name) || each.corruptLogs.has(name)),
-    );
-    if (this.formerLog === undefined) this.directory = holders[0] ?? this.directory;
-    for (const each of holders) {
-      await (each === this.directory
-        ? each.replaced.replace(topic, partition, topicId)
-        : each.markStray(topic, partition));
-    }
-    await this.directory.create(topic, partition, topicId);
-    this.isLogBad = false;
-    const kept = `${this.directory.path}/${this.formerLog?.name}`;
-    host.logger.info(`${name}: Copying the replica from its leader. Its former files stay in ${kept} until then`);
+  /** Synchronous up to the first effect that waits for the disk. */
+  private perform([effect, ...rest]: readonly RepairEffect[], endOffset: number): Promise<void> | undefined {
+    if (effect === undefined) return undefined;
+    const { manifest } = this.state;
+    const work = this.performOne(effect, endOffset);
+    if (work === undefined) return this.perform(rest, endOffset);
+    // An election during the wait may have changed the manifest. The next observation then decides again.
+    return work.then(() => (this.state.manifest === manifest ? this.perform(rest, endOffset) : undefined));
   }
 
-  private async finish(replica: Replica, formerLog: ReplacedLog): Promise<void> {
-    const { replaced } = this.directory;
-    await replica.log.sync();
-    const lacksTail = this.missedElection && !replaced.isContainedIn(formerLog, replica.log);
-    const lacksRecords = replica.rules.mirror === null && (lacksTail || replaced.isAheadOf(formerLog, replica.log));
-    if (lacksRecords || this.sawUncleanElection) {
-      const path = await replaced.setAside(formerLog, this.topic);
-      this.host.logger.error(
-        `${this.name}: The leader may lack committed records, so the former files are kept in ${path}`,
-      );
-    } else {
-      await replaced.delete(formerLog);
-      await this.deleteEarlierCopies();
-    }
-    if (this.isLogBad) return;
-    this.host.logger.info(`${this.name}: The replica is repaired, with log end offset ${replica.logEndOffset}`);
-    this.ended(true);
-    this.reportLost(false);
-  }
-
-  private async deleteEarlierCopies(): Promise<void> {
-    for (const { directory, log } of this.earlierCopies.splice(0)) {
-      if (directory.offline === null) await directory.replaced.delete(log);
+  private performOne(effect: RepairEffect, endOffset: number): Promise<void> | undefined {
+    const { host, files } = this;
+    const { manifest } = this.state;
+    switch (effect) {
+      case "store":
+        return files.store(manifest).then(() => this.handle({ type: "stored", manifest }));
+      case "pause":
+        return void this.pause();
+      case "resume":
+        return void this.resume();
+      case "report":
+        return this.registration === undefined ? undefined : void host.reportDirectory(this.topicId, this.partition);
+      case "replace":
+        return this.replace();
+      case "restore":
+        return this.restore();
+      case "warnCannotLead":
+        return void this.warnCannotLead();
+      case "fsync":
+        return this.replica?.log.sync();
+      case "deletePassed":
+        return this.deletePassed();
+      case "deleteKept":
+        return this.deleteKept(endOffset);
+      case "setAside":
+        return this.setAside();
+      case "end":
+        return void this.end();
     }
   }
 
-  private async abandon(): Promise<void> {
-    const { formerLog } = this;
-    this.resume();
-    this.ended(false);
-    if (formerLog !== undefined) await this.directory.replaced.delete(formerLog);
-    await this.deleteEarlierCopies();
-  }
-
-  private reportLost(isLost: boolean): void {
-    this.isLost = isLost;
-    this.host.reportDirectory(this.topicId, this.partition);
+  /** A fetch would make the leader add the replica to the ISR again. */
+  private pause(): void {
+    this.paused = this.replica ?? null;
+    if (this.paused !== null) void this.host.pause(this.paused);
   }
 
   private resume(): void {
@@ -402,18 +264,104 @@ export class Repair implements RepairedPartition {
     this.paused = null;
   }
 
-  private work(work: Promise<void>): void {
-    this.working = work
-      .catch((error: unknown) => this.failed(error))
-      .finally(() => {
-        this.working = null;
-      });
+  private async replace(): Promise<void> {
+    const { host, files, replica } = this;
+    const leaderEpoch = this.registration?.leaderEpoch;
+    const isWanted = (): boolean => {
+      const { partition, canMarkLost } = this.facts();
+      if (partition === undefined || this.state.phase !== "leaving" || this.state.mustStore) return false;
+      return partition.leaderEpoch === leaderEpoch && hasLeft(partition, host.nodeId, canMarkLost);
+    };
+    // A successor that has just died is in the ISR until it is fenced. This replica must then be able to return.
+    if (replica !== undefined && !(await host.isLeaderServing(replica))) return;
+    await host.reopen(this, isWanted, async () => {
+      await files.replace();
+      this.handle({ type: "replaced" });
+      const kept = `${files.directory.path}/${files.former?.name}`;
+      host.logger.info(
+        `${files.name}: Copying the replica from its leader. Its former files stay in ${kept} until then`,
+      );
+    });
   }
 
-  /** The next step tries again. */
+  private async restore(): Promise<void> {
+    const change = (): Promise<void> => {
+      this.handle({ type: "restoring" });
+      return this.files.restore(this.state.manifest);
+    };
+    this.isRestoring = true;
+    try {
+      await this.host.reopen(this, () => this.mustRestore, change);
+    } finally {
+      this.isRestoring = false;
+    }
+  }
+
+  private warnCannotLead(): void {
+    const { name, directory, former } = this.files;
+    this.host.logger.warn(
+      `${name}: The unfinished copy and its former files in ${directory.path}/${former?.name} cannot lead. The partition ` +
+        "waits for a replica that is known to have their records, or for an unclean election. Their log end offset " +
+        `is ${this.files.formerEnd()?.endOffset ?? "unknown"}`,
+    );
+  }
+
+  private async deletePassed(): Promise<void> {
+    const { directory, former } = this.files;
+    const log = this.replica?.log;
+    if (former === undefined || log === undefined) return;
+    const endOffset = Math.min(log.flushedOffset, log.highWatermark);
+    await directory.kept.delete(former.name, { why: "passed", repair: this.state.manifest, log, endOffset });
+  }
+
+  private async deleteKept(endOffset: number): Promise<void> {
+    const { manifest: repair } = this.state;
+    const log = this.replica?.log;
+    if (this.registration === undefined && !repair.missedElection)
+      await this.files.deleteKept({ why: "unassigned", repair });
+    // A truncation or a move may have come between. The next observation then compares the logs again.
+    else if (log === undefined || log.flushedOffset < endOffset) return;
+    else await this.files.deleteKept({ why: "copied", repair, log, endOffset });
+    this.handle({ type: "released" });
+  }
+
+  private async setAside(): Promise<void> {
+    const path = await this.files.setAside();
+    if (path !== null) {
+      this.host.logger.error(
+        `${this.files.name}: The leader may lack committed records, so the former files are kept in ${path}`,
+      );
+    }
+    this.handle({ type: "released" });
+  }
+
+  private end(): void {
+    const { files, replica } = this;
+    const isRepaired = this.state.isAdmitted;
+    this.options.ended(isRepaired);
+    if (replica !== undefined) {
+      const outcome = isRepaired
+        ? `is repaired, with log end offset ${replica.logEndOffset}`
+        : "no longer needs a copy";
+      this.host.logger.info(`${files.name}: The replica ${outcome}`);
+    }
+    this.guard(() => files.removeManifest());
+  }
+
+  /** Null after a fault of the disk. */
+  private guard<Result>(use: () => Result): Result | null {
+    try {
+      return use();
+    } catch (error) {
+      this.failed(error);
+      return null;
+    }
+  }
+
+  /** The next observation tries again. */
   private failed(error: unknown): void {
     if (!(error instanceof DiskError || error instanceof KafkaError)) throw error;
-    if (error instanceof DiskError && !isDiskFull(error)) this.directory.fail(error);
-    this.host.logger.debug(`${this.name}: A step of the repair has failed: ${messageOf(error)}`);
+    if (error instanceof DiskError && !isDiskFull(error)) this.files.directory.fail(error);
+    this.host.logger.debug(`${this.files.name}: A step of the repair has failed: ${messageOf(error)}`);
   }
 }

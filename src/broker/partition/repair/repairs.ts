@@ -1,4 +1,4 @@
-/** The replicas of this broker that are being copied again, or wait for it. `Repair` has the steps. */
+/** The replicas of this broker that are being copied again, or wait for it. repair-machine.ts has the steps. */
 import { type Cancel, DiskError } from "../../../../base/ports.ts";
 import { baseOffset } from "../../../../protocol/records/batch.ts";
 import { isDiskFull } from "../../../../storage/files/disk-full.ts";
@@ -8,8 +8,11 @@ import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { RepairCause, ReplicaRepair } from "../../../client/network/describe-event-loop.ts";
 import type { LogEnd } from "../../metadata/best-log.ts";
 import type { Replica } from "../replica.ts";
+import { CopyQueue, internalFirst } from "./copy-queue.ts";
 import { RepairHistory } from "./history.ts";
-import { Repair, type RepairedPartition, type RepairHost } from "./repair.ts";
+import { Repair, type RepairHost } from "./repair.ts";
+import type { RepairedPartition } from "./repair-files.ts";
+import { hasBadLog } from "./repair-machine.ts";
 import { isMarkedLost } from "./rules.ts";
 
 const STEP_MS = 500;
@@ -43,7 +46,7 @@ export class Repairs {
     const { topicsById, topicsByName } = this.host.image();
     const directories = this.host.directories.filter(({ offline }) => offline === null);
     for (const directory of directories) {
-      for (const { topicId, partition } of directory.replaced.all) {
+      for (const { topicId, partition } of [...directory.replaced.all, ...directory.manifests.found]) {
         this.repairOf({ topic: topicsById.get(topicId)?.name ?? topicId, topicId, partition }, directory);
       }
     }
@@ -57,7 +60,7 @@ export class Repairs {
           // A corrupt journal is one fault of the disk, however many logs it affects.
           const isOfJournal = reason instanceof MissingJournalEntries;
           const isCounted = isOfJournal && isJournalCounted;
-          this.replaceLog(this.repairOf({ topic, topicId, partition }, directory), "corruption", { isCounted });
+          this.replaceLog(this.repairOf({ topic, topicId, partition }, directory), "corruption", isCounted);
           isJournalCounted ||= isOfJournal;
         }
       }
@@ -73,18 +76,22 @@ export class Repairs {
   }
 
   /** Only notes the request, so a read may call it. */
-  request(replica: Replica, cause: keyof typeof reasons, segmentOffset = Infinity): void {
-    const { topic, topicId, partition, log } = replica;
-    const { directories } = this.host;
-    const directory =
-      directories.find(({ replaced }) => replaced.of(topicId, partition) !== undefined) ??
-      directories.find((each) => each.log(topic, partition) === log);
-    if (directory !== undefined) this.replaceLog(this.repairOf(replica, directory), cause, { segmentOffset });
+  request(replica: Replica, cause: keyof typeof reasons): void {
+    const directory = this.host.directories.find(({ logs }) => logs.get(replica.name) === replica.log);
+    if (directory !== undefined) this.replaceLog(this.repairOf(replica, directory), cause);
+  }
+
+  /** The replica's corruption is gone. A copy that has begun, or that has another cause, goes on. */
+  withdraw({ topicId, partition }: Replica): void {
+    const repair = this.find(topicId, partition);
+    if (repair?.state.manifest.cause !== "corruption" || !hasBadLog(repair.state)) return;
+    const hasOwnLog = repair.files.former === undefined && this.host.replicaOf(topicId, partition) !== undefined;
+    if (hasOwnLog) repair.handle({ type: "withdrawn" });
   }
 
   /** Whether the controller must not elect this replica. */
   isLost(topicId: string, partition: number): boolean {
-    if (this.stage !== "starting") return this.find(topicId, partition)?.isLost === true;
+    if (this.stage !== "starting") return this.find(topicId, partition)?.state.isLost === true;
     if (!this.host.directories.some(({ replaced }) => replaced.of(topicId, partition) !== undefined)) return false;
     const state = this.host.image().topicsById.get(topicId)?.partitions.get(partition);
     return state !== undefined && isMarkedLost(state, this.host.nodeId);
@@ -108,34 +115,33 @@ export class Repairs {
   }
 
   isCopying({ topicId, partition }: Replica): boolean {
+    return this.find(topicId, partition)?.state.phase === "copying";
+  }
+
+  /** False for a copy whose disk has no room for these bytes. */
+  mayAppend({ topicId, partition }: Replica, bytes: number): boolean {
     const repair = this.find(topicId, partition);
-    return repair !== undefined && !repair.isLogBad && !repair.isWhole;
+    return repair?.state.phase !== "copying" || repair.mayGrow(bytes);
   }
 
   /** The copy has reached its leader's log end offset. */
   copied({ topicId, partition }: Replica): void {
-    const repair = this.find(topicId, partition);
-    if (repair !== undefined) repair.isWhole = true;
-    this.stepAfter(0);
+    this.find(topicId, partition)?.handle({ type: "caughtUp" });
   }
 
-  /** The batch that continues a copy, from the replica's former files; null if they have no valid one. */
-  formerBatch({ topicId, partition, log, rules, role }: Replica): Uint8Array | null {
-    // Joining two compacted logs can revive a deleted key, so the copy waits while another replica can take over.
-    if (rules.compacted && role.isr.length > 1) return null;
+  /**
+   * The batch that continues a copy, from the replica's former files. Null if they have no valid one, or if they may
+   * have removed a tombstone or marker from there on: the copy may have the record that it deleted.
+   */
+  formerBatch({ topicId, partition, log, rules }: Replica): Uint8Array | null {
     const repair = this.find(topicId, partition);
-    if (repair?.formerLog === undefined) return null;
-    const { directory, formerLog } = repair;
+    if (repair?.files.former === undefined) return null;
+    const { directory, former } = repair.files;
     try {
-      const bytes = directory.replaced.nextBatch(formerLog, log);
+      const expiredOffset = directory.replaced.lastExpiredOffset(former) ?? (rules.compacted ? Infinity : -1);
+      const bytes = expiredOffset < log.logEndOffset ? directory.replaced.nextBatch(former, log) : null;
       if (bytes === null || (!rules.compacted && baseOffset(bytes, 0) !== log.logEndOffset)) return null;
-      if (rules.compacted && !repair.hasFormerBatch) {
-        this.host.logger.warn(
-          `${repair.name}: The leader is corrupt at offset ${log.logEndOffset}, so the copy continues from the former ` +
-            "files. If only one of the two logs has let a tombstone expire, its key can return",
-        );
-      }
-      repair.hasFormerBatch = true;
+      repair.handle({ type: "batchSupplied" });
       return bytes;
     } catch (error) {
       if (isDiskFull(error)) return null;
@@ -147,8 +153,12 @@ export class Repairs {
   /** Call after each metadata update. */
   step(): void {
     if (this.stage !== "started" || this.running.size === 0) return;
-    for (const repair of [...this.running.values()]) repair.step();
     this.stepAfter(STEP_MS);
+    for (const [{ reserve }, repairs] of Map.groupBy(this.running.values(), ({ files }) => files.directory)) {
+      const queue = new CopyQueue(() => reserve.measured());
+      for (const repair of repairs) if (repair.state.isAdmitted) queue.add(repair.demand());
+      for (const repair of repairs.sort(internalFirst)) repair.observe(queue);
+    }
   }
 
   private stepAfter(delayMs: number): void {
@@ -156,33 +166,37 @@ export class Repairs {
     if (this.stage === "started") this.cancelTimer = this.host.clock.after(delayMs, () => this.step());
   }
 
-  private replaceLog(
-    repair: Repair,
-    cause: keyof typeof reasons,
-    { segmentOffset = Infinity, isCounted = false },
-  ): void {
-    repair.lastBadSegment = Math.max(repair.lastBadSegment, segmentOffset);
-    if (repair.isLogBad) return;
+  private replaceLog(repair: Repair, cause: keyof typeof reasons, isCounted = false): void {
     const { host } = this;
+    const isNew = !hasBadLog(repair.state);
+    if (!isNew && cause === repair.state.manifest.cause) return;
     const replicas = host.image().topicsById.get(repair.topicId)?.partitions.get(repair.partition)?.replicas ?? [];
-    if (replicas.length > 1) {
+    if (isNew && replicas.length > 1) {
       const level = cause === "corruption" ? "warn" : "info";
-      host.logger[level](`${repair.name}: The replica will be copied again, because ${reasons[cause]}`);
+      host.logger[level](`${repair.files.name}: The replica will be copied again, because ${reasons[cause]}`);
     }
-    repair.replaceLog(cause, cause === "corruption" && !isCounted ? this.history.corruptionFound(repair.status) : 0);
-    this.stepAfter(0);
+    const delayMs = isNew && cause === "corruption" && !isCounted ? this.history.corruptionFound(repair.status) : 0;
+    repair.handle({ type: "requested", cause, copiesAfterMs: host.clock.ticksMs() + delayMs });
   }
 
   private find(topicId: string, partition: number): Repair | undefined {
     return this.running.size === 0 ? undefined : this.running.get(keyOf(topicId, partition));
   }
 
-  private repairOf(partition: RepairedPartition, directory: LogDirectory): Repair {
-    return this.running.getOrInsertComputed(keyOf(partition.topicId, partition.partition), (key) => {
-      const repair: Repair = new Repair(this.host, partition, directory, (isRepaired) => {
+  private repairOf(subject: RepairedPartition, fallback: LogDirectory): Repair {
+    const { topicId, partition } = subject;
+    const { directories } = this.host;
+    return this.running.getOrInsertComputed(keyOf(topicId, partition), (key) => {
+      const directory = directories.find(({ replaced }) => replaced.of(topicId, partition) !== undefined) ?? fallback;
+      const [manifest = "missing"] = [directory, ...directories].flatMap(
+        ({ manifests }) => manifests.take(topicId, partition) ?? [],
+      );
+      const ended = (isRepaired: boolean): void => {
         this.running.delete(key);
         if (isRepaired) this.history.repaired(repair.status);
-      });
+      };
+      const advanced = (): void => this.stepAfter(0);
+      const repair: Repair = new Repair({ host: this.host, subject, directory, manifest, advanced, ended });
       return repair;
     });
   }

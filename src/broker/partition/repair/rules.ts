@@ -32,7 +32,7 @@ export function mustReturn(partition: PartitionRegistration, nodeId: number, isC
 }
 
 /**
- * Whether an unfinished copy gives way to its former files. A candidate's have every committed record, and the last
+ * Whether a clean election depends on the former files. A candidate's have every committed record, and the last
  * leader may never return, or return without some.
  */
 export function needsFormerLog(partition: PartitionRegistration, nodeId: number): boolean {

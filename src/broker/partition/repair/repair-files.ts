@@ -1,0 +1,136 @@
+/** The files of one repair: the current log, the former files, the spare copies and the manifest. It decides nothing. */
+import type { Log } from "../../../../storage/log/log.ts";
+import type { Deletion } from "../../../../storage/log-dir/kept-logs.ts";
+import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
+import type { RepairManifest } from "../../../../storage/log-dir/repair-manifests.ts";
+import type { ReplacedLog } from "../../../../storage/log-dir/replaced-logs.ts";
+import { isLater, type LogEnd } from "../../metadata/best-log.ts";
+import { logEndOf } from "../log-end.ts";
+import type { FormerFacts } from "./repair-state.ts";
+
+export interface RepairedPartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+}
+
+export class RepairFiles {
+  readonly name: string;
+  private readonly subject: RepairedPartition;
+  private readonly directories: readonly LogDirectory[];
+  private home: LogDirectory;
+
+  constructor(subject: RepairedPartition, directories: readonly LogDirectory[], directory: LogDirectory) {
+    this.name = `${subject.topic}-${subject.partition}`;
+    this.subject = subject;
+    this.directories = directories;
+    this.home = directory;
+  }
+
+  /** That of the former files. Until there are any, it follows the log, which may be moved. */
+  get directory(): LogDirectory {
+    if (this.former === undefined) this.home = this.holders[0] ?? this.home;
+    return this.home;
+  }
+
+  get former(): ReplacedLog | undefined {
+    return this.home.replaced.of(this.subject.topicId, this.subject.partition);
+  }
+
+  private get online(): LogDirectory[] {
+    return this.directories.filter(({ offline }) => offline === null);
+  }
+
+  /** After an interrupted move there may be two. */
+  private get holders(): LogDirectory[] {
+    return this.online.filter(({ logs, corruptLogs }) => logs.has(this.name) || corruptLogs.has(this.name));
+  }
+
+  hasSpare(manifest: RepairManifest): boolean {
+    return this.online.some(({ replaced }) => replaced.sparesOf(manifest).length > 0);
+  }
+
+  /** Each fact reads the disk when it is used. A mirror may truncate committed records, so its copy lacks none. */
+  compare(copy: Log | undefined, isMirror: boolean): FormerFacts | null {
+    const { former } = this;
+    if (former === undefined) return null;
+    const { replaced } = this.home;
+    return {
+      get canLead() {
+        return replaced.canRestore(former);
+      },
+      get isReached() {
+        const end = former.fsynced === null ? null : replaced.endOf(former);
+        if (copy === undefined || end === null || copy.logEndOffset < former.highWatermark) return false;
+        return !isLater(logEndOf(end), logEndOf(copy));
+      },
+      get isAhead() {
+        return copy === undefined || (!isMirror && replaced.isAheadOf(former, copy));
+      },
+      get isContained() {
+        return copy !== undefined && (isMirror || replaced.isContainedIn(former, copy));
+      },
+    };
+  }
+
+  /** Null if corruption hides it. */
+  formerEnd(): LogEnd | null {
+    const end = this.former === undefined ? null : this.home.replaced.endOf(this.former);
+    return end === null ? null : logEndOf(end);
+  }
+
+  async store(manifest: RepairManifest): Promise<void> {
+    const { topicId, partition } = this.subject;
+    const { directory } = this;
+    await directory.manifests.store(topicId, partition, manifest);
+    for (const each of this.online) if (each !== directory) each.manifests.remove(topicId, partition);
+  }
+
+  removeManifest(): void {
+    for (const { manifests } of this.online) manifests.remove(this.subject.topicId, this.subject.partition);
+  }
+
+  /** Leaves an empty log in place of the current one. */
+  async replace(): Promise<void> {
+    const { topic, topicId, partition } = this.subject;
+    const { directory } = this;
+    for (const each of this.holders) {
+      await (each === directory ? each.replaced.replace(topic, partition, topicId) : each.markStray(topic, partition));
+    }
+    await directory.create(topic, partition, topicId);
+  }
+
+  /**
+   * Makes the former files the current log, with their corrupt batches in place if they do not load otherwise. The
+   * unfinished copy becomes a spare, because it may have newer records, or the only valid copy of a batch.
+   */
+  async restore(manifest: RepairManifest): Promise<void> {
+    const { topic, partition } = this.subject;
+    const { directory, former, holders, name } = this;
+    try {
+      if (former !== undefined) {
+        const copy = holders[0]?.log(topic, partition) ?? undefined;
+        const mayHaveMore = manifest.cause !== "compaction" || this.compare(copy, false)?.isReached === true;
+        for (const { replaced } of holders) {
+          if (mayHaveMore && copy?.sizeBytes !== 0) await replaced.keepSpare(topic, partition, manifest);
+          else await replaced.discardCopy(topic, partition);
+        }
+        await directory.replaced.restore(former, topic, copy?.logStartOffset ?? 0);
+      }
+    } catch (error) {
+      if (!directory.salvaged.mayLoad(name)) throw error;
+    }
+    await directory.salvaged.load(topic, partition);
+  }
+
+  /** The spares go first: without the former files, a startup would take them for the sign of an unfinished repair. */
+  async deleteKept(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
+    for (const { replaced } of this.online) await replaced.deleteSpares(deletion);
+    if (this.former !== undefined) await this.home.replaced.delete(this.former, deletion);
+  }
+
+  /** Leaves the kept files to the operator. Returns the path of the former files, if there were any. */
+  async setAside(): Promise<string | null> {
+    return this.former === undefined ? null : await this.home.replaced.setAside(this.former, this.subject.topic);
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * The records that a log directory keeps outside its logs (ADR 78). Each *kept log* is a directory
+ * `TOPIC-N.KIND_ID-stray`. Apache Kafka opens every such directory as a log, and deletes its segments below the
+ * partition's log start offset. So the files of a kept log are *hidden*: their names end in `.kept`.
+ */
+import { assert } from "../../base/assert.ts";
+import type { Disk } from "../../base/ports.ts";
+import { Slices } from "../../base/slices.ts";
+import { replaceFile } from "../files/checkpoint.ts";
+import { type SpaceWait, withDiskSpace } from "../files/disk-full.ts";
+import {
+  DELETE_DIRECTORY_SUFFIX,
+  LOG_SUFFIX,
+  logName,
+  markedDirectoryName,
+  offsetOf,
+  STRAY_DIRECTORY_SUFFIX,
+} from "../files/names.ts";
+import { removeFile, removeTree } from "../files/remove-tree.ts";
+import { fileNames } from "../log/interrupted-work.ts";
+import type { Log } from "../log/log.ts";
+import type { SetAsideKind } from "../log/log-options.ts";
+import type { LogDirectoryOptions } from "./log-dir-options.ts";
+import type { RepairManifest } from "./repair-manifests.ts";
+
+/** "replaced": the former files of a replica that is being copied again. "dropped": bytes that no replica could read. */
+export type KeptKind = SetAsideKind | "replaced" | "dropped";
+
+/** Why a kept log may be deleted. */
+export type Deletion =
+  | { readonly why: "unconfirmed" }
+  /** Its records were being set aside for a truncation that has not taken place. */
+  | { readonly why: "unfinished" }
+  /** The repair's log has its records below that offset. "passed" deletes only the segments that end there or earlier. */
+  | {
+      readonly why: "copied" | "passed";
+      readonly repair: RepairManifest;
+      readonly log: Log;
+      readonly endOffset: number;
+    }
+  /** The partition was deleted, or has moved to other brokers. */
+  | { readonly why: "unassigned"; readonly repair: RepairManifest };
+
+export const KEPT_SUFFIX = ".kept";
+/** Exists once all files are hidden. Any file without the suffix is then one that Apache Kafka has created. */
+const HIDDEN_MARK = `odradek${KEPT_SUFFIX}`;
+const NAME = /\.(committed|unconfirmed|replaced|dropped)_\w+-stray$/;
+
+export const keptKindOf = (name: string): KeptKind | undefined => NAME.exec(name)?.[1] as KeptKind | undefined;
+
+/** The id must have no hyphen, because Apache's parser of these names splits at the last ones. */
+export const keptName = (topic: string, partition: number, kind: KeptKind, id: string): string =>
+  markedDirectoryName(topic, partition, `${kind}_${id}`, STRAY_DIRECTORY_SUFFIX);
+
+/** An unfinished copy that has given way to the former files is kept under its repair's id. */
+export const isSpareOf = (name: string, { id }: RepairManifest): boolean => name.includes(`.committed_${id}_`);
+
+/** The paths of the segments, ascending. In a stopped node's directory of release 0.8 they are not hidden yet. */
+export function keptSegments(disk: Disk, path: string): string[] {
+  const names = fileNames(disk, path);
+  const suffixes = [LOG_SUFFIX + KEPT_SUFFIX, ...(names.includes(HIDDEN_MARK) ? [] : [LOG_SUFFIX])];
+  return names.flatMap((name) => (suffixes.some((each) => name.endsWith(each)) ? `${path}/${name}` : [])).sort();
+}
+
+export class KeptLogs {
+  private readonly options: LogDirectoryOptions;
+  private readonly deleteSoon: (name: string) => void;
+
+  constructor(options: LogDirectoryOptions, deleteSoon: (name: string) => void) {
+    this.options = options;
+    this.deleteSoon = deleteSoon;
+  }
+
+  /** At startup: hides the files that release 0.8 or a crash has left in the open. */
+  async found(strays: readonly string[], wait: SpaceWait): Promise<void> {
+    for (const name of strays) if (keptKindOf(name) !== undefined) await this.hide(name, wait);
+  }
+
+  /** Returns the path of a new, empty kept log. The caller fsyncs it and the log directory. */
+  create(name: string): string {
+    const { disk } = this.options;
+    const path = this.pathOf(name);
+    disk.makeDirectory(path);
+    disk.makePrivate?.(path); // some topics hold passwords
+    disk.close(disk.open(`${path}/${HIDDEN_MARK}`));
+    return path;
+  }
+
+  /** Keeps bytes that are about to be dropped from the log, until an operator deletes them. Returns their path. */
+  async keepBytes(log: Log, fromOffset: number, toOffset: number, bytes: Uint8Array): Promise<string> {
+    const { disk, path } = this.options;
+    const name = keptName(log.topic, log.partition, "dropped", `${fromOffset}_${toOffset}_${this.randomId()}`);
+    const file = `${this.create(name)}/${logName(fromOffset)}${KEPT_SUFFIX}`;
+    await replaceFile(disk, file, bytes);
+    await disk.syncDirectory(path);
+    return file;
+  }
+
+  /** For a log's directory that has just got the name of a kept log. */
+  async hide(name: string, wait: SpaceWait = this.options): Promise<void> {
+    const { disk } = this.options;
+    const path = this.pathOf(name);
+    if (disk.info(`${path}/${HIDDEN_MARK}`) !== null) return;
+    await withDiskSpace(wait, async () => {
+      const isOwn = (file: string): boolean => !isHidden(file) && disk.info(file + KEPT_SUFFIX) === null;
+      await this.eachFile(path, isOwn, (file) => disk.rename(file, file + KEPT_SUFFIX));
+      disk.close(disk.open(`${path}/${HIDDEN_MARK}`));
+      await disk.syncDirectory(path);
+    });
+  }
+
+  /** For a kept log that is about to become its partition's log again. After a crash, startup hides it again. */
+  async reveal(name: string): Promise<void> {
+    const { disk } = this.options;
+    const path = this.pathOf(name);
+    await withDiskSpace(this.options, async () => {
+      if (disk.info(`${path}/${HIDDEN_MARK}`) !== null) {
+        await this.eachFile(
+          path,
+          (file) => !isHidden(file),
+          (file) => removeFile(disk, file),
+        );
+        removeFile(disk, `${path}/${HIDDEN_MARK}`);
+      }
+      await disk.syncDirectory(path);
+      await this.eachFile(path, isHidden, (file) => disk.rename(file, file.slice(0, -KEPT_SUFFIX.length)));
+    });
+  }
+
+  /** False if an operator has deleted the directory. */
+  async rename(name: string, to: string): Promise<boolean> {
+    const { disk, path } = this.options;
+    const exists = disk.info(this.pathOf(name)) !== null;
+    if (exists) disk.rename(this.pathOf(name), this.pathOf(to));
+    await withDiskSpace(this.options, () => disk.syncDirectory(path));
+    return exists;
+  }
+
+  /** The only function that deletes kept records. */
+  async delete(name: string, deletion: Deletion): Promise<void> {
+    assertMayDelete(name, deletion);
+    const { disk } = this.options;
+    const path = this.pathOf(name);
+    if (deletion.why === "passed") {
+      const isReached = (file: string): boolean => (offsetOf(file.slice(path.length + 1)) ?? 0) <= deletion.endOffset;
+      const reached = disk.info(path) === null ? [] : keptSegments(disk, path).filter(isReached);
+      for (const file of reached.slice(0, -1)) removeFile(disk, file);
+    } else if ("repair" in deletion) {
+      // After a crash, no part of it may be taken for a whole log.
+      const deleted = this.deletedName();
+      if (await this.rename(name, deleted)) this.deleteSoon(deleted);
+    } else removeTree(disk, path);
+  }
+
+  deletedName(): string {
+    return markedDirectoryName("replaced", 0, this.randomId(), DELETE_DIRECTORY_SUFFIX);
+  }
+
+  randomId(): string {
+    return Buffer.from(this.options.random.bytes(8)).toString("hex");
+  }
+
+  private pathOf(name: string): string {
+    return `${this.options.path}/${name}`;
+  }
+
+  /** The changes are durable when it resolves. */
+  private async eachFile(
+    path: string,
+    isChosen: (file: string) => boolean,
+    change: (file: string) => void,
+  ): Promise<void> {
+    const { disk, clock } = this.options;
+    const slices = new Slices(clock, "setting records aside");
+    for (const name of fileNames(disk, path)) {
+      if (slices.isOver()) await slices.next();
+      if (isChosen(`${path}/${name}`)) change(`${path}/${name}`);
+    }
+    await disk.syncDirectory(path);
+  }
+}
+
+const isHidden = (file: string): boolean => file.endsWith(KEPT_SUFFIX);
+
+function assertMayDelete(name: string, deletion: Deletion): void {
+  const kind = keptKindOf(name);
+  assert(kind !== undefined && kind !== "dropped", "only an operator deletes dropped bytes and other stray logs");
+  if (deletion.why === "unconfirmed") assert(kind === "unconfirmed", "committed records do not expire");
+  else if (deletion.why === "unfinished") assert(kind !== "replaced", "former files are not set aside by a truncation");
+  else {
+    const { repair } = deletion;
+    assert(kind === "replaced" || isSpareOf(name, repair), "a repair deletes only its own files");
+    assert(!repair.keepsFiles, "files with records that the leader may lack are kept");
+    assert(deletion.why === "copied" || !repair.missedElection, "files that no election has compared are kept");
+    if (deletion.why === "unassigned") return;
+    assert(deletion.log.flushedOffset >= deletion.endOffset, "the copy is fsynced before the former files are deleted");
+    assert(deletion.why === "copied" || !repair.suppliedBatch, "files with a batch that the leader lacks stay whole");
+  }
+}
