@@ -35,6 +35,7 @@ export const STORAGE_ORDER: readonly (readonly string[])[] = [
   ["log"],
   ["log-dir"],
   ["compaction", "verify"],
+  ["repair"],
   ["index.ts"],
 ].map((row) => row.map((folder) => `storage/${folder}`));
 

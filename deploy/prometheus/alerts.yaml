@@ -163,7 +163,7 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "A replica on {{ $labels.instance }} cannot be copied again; odradek doctor says why."
+          summary: "A replica on {{ $labels.instance }} cannot be repaired; odradek doctor says why."
       - alert: OdradekDiskCorrupts
         expr: odradek_log_directory_suspect > 0
         labels: { severity: critical }

@@ -239,6 +239,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./odradek-commands/reread.ts"),
   },
+  salvage: {
+    summary: "Show the corrupt batches that no copy can replace, and drop just those.",
+    own: true,
+    load: () => import("./odradek-commands/salvage/command.ts"),
+  },
   schemas: {
     summary: "List, show, compare, check and register schemas.",
     own: true,

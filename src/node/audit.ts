@@ -45,6 +45,10 @@ export const allChanges: ReadonlyMap<string, ChangesOf> = new Map([
   ["ExportScramKeys", (_, response) => [outcome("user", "*", response, "export")]],
   ["CopyReplica", (request, response) => [outcome("topic", request.topic, response, "copy")]],
   [
+    "SalvageReplica",
+    (request, response) => (request.execute ? [outcome("topic", request.topic, response, "salvage")] : []),
+  ],
+  [
     "RestoreTopics",
     (request, response) => {
       // A command that is not valid JSON has failed.

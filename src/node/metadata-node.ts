@@ -12,6 +12,8 @@ import { ExpireDelegationToken } from "../../protocol/generated/expire-delegatio
 import { IncrementalAlterConfigs } from "../../protocol/generated/incremental-alter-configs.ts";
 import { RenewDelegationToken } from "../../protocol/generated/renew-delegation-token.ts";
 import { RECOVERY_POINTS_FILE, readOffsets } from "../../storage/files/checkpoint.ts";
+import { isUnreadable } from "../../storage/files/unreadable.ts";
+import { LogDamaged } from "../../storage/log/recover.ts";
 import { LOCK_FILE } from "../../storage/log-dir/log-dir.ts";
 import { apiByKey } from "../broker/apis/registry.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
@@ -184,7 +186,7 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
     network: peers.network,
     bootstrapServers: config.static.quorumBootstrapServers,
     onFatal,
-  });
+  }).catch((failure: unknown) => adviseSalvage(failure, [directory, ...config.static.logDirs]));
   try {
     refuseUnknownQuorum(raft.describe().voters, config, identity);
   } catch (failure) {
@@ -192,6 +194,17 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
     throw failure;
   }
   return raft;
+}
+
+/** A node with peers has set a corrupt log aside by now, so this one is the only controller. */
+function adviseSalvage(failure: unknown, directories: readonly string[]): never {
+  if (!(failure instanceof Error) || !(isUnreadable(failure) || failure.message.includes("corrupt"))) throw failure;
+  const cause =
+    failure instanceof LogDamaged
+      ? `${failure.path} is corrupt at byte ${failure.position}`
+      : failure.message.replace(/\.$/, "");
+  failure.message = `${cause}. To see what can be saved of the metadata, run: odradek salvage --metadata ${[...new Set(directories)].join(",")}`;
+  throw failure;
 }
 
 type QuorumParts = Pick<MetadataNode, "raft" | "peers" | "controller" | "publisher">;

@@ -18,6 +18,7 @@ import { isTurnedOff } from "../common/config/fail-closed.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
 import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
 import { writeSchemas } from "../services/registry/write-api.ts";
+import { readRange, salvageReplica } from "./salvage-apis.ts";
 
 const describeEventLoop = api({
   message: DescribeEventLoop,
@@ -82,6 +83,8 @@ export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<numb
     [DescribeEventLoop.key, describeEventLoop],
     [DescribeMaskedTopic.key, describeMaskedTopic],
     [CopyReplica.key, copyReplica],
+    [readRange.message.key, readRange],
+    [salvageReplica.message.key, salvageReplica],
     [writeSchemas.message.key, writeSchemas],
     [restoreTopics.message.key, restoreTopics],
     [exportScramKeys.message.key, exportScramKeys],

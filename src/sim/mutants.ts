@@ -69,7 +69,7 @@ export const mutants: readonly Mutant[] = [
     // Loading a log after an unclean shutdown fsyncs it, which would hide the first patch.
     also: {
       file: "storage/log/log.ts",
-      find: "if (options.cleanShutdown === false || loaded.unsyncedSegments.length > 0) await log.sync();",
+      find: "if (isRecovered || loaded.unsyncedSegments.length > 0) await log.sync();",
       replace: "",
     },
   },

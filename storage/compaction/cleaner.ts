@@ -11,6 +11,7 @@ import { sleep } from "../../base/sleep.ts";
 import { Slices } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { isDiskFull } from "../files/disk-full.ts";
+import { isUnreadable } from "../files/unreadable.ts";
 import { CompactionStopped } from "../log/compactable-log.ts";
 import type { Log } from "../log/log.ts";
 import type { LogDirectory } from "../log-dir/log-dir.ts";
@@ -135,7 +136,8 @@ export class LogCleaner {
       if (this.stopping || !isInUse(directory, log)) return; // it was deleted meanwhile
       if (!log.compaction.settings.cleanupCompact || !cleaner.isFree(name)) return;
       if (directory.reserve.hasRoomToCompact) this.replayed.rollIfGrown(log);
-      const cleanable = cleanableOf(log, cleaner.cleanedTo(name), nowMs);
+      const cleanable = cleanablePart(directory, log, nowMs);
+      if (cleanable === null) return;
       if (cleanable.checkpointInvalid) await cleaner.cleaned(name, cleanable.firstDirtyOffset);
       if (isDue(cleanable)) due.push(cleanable);
     });
@@ -148,8 +150,8 @@ export class LogCleaner {
     const { cleaner } = directory;
     // Since it was selected, the log may have been deleted, moved or truncated.
     if (!isInUse(directory, log) || !cleaner.isFree(log.name) || !directory.reserve.hasRoomToCompact) return false;
-    const cleanable = cleanableOf(log, cleaner.cleanedTo(log.name), nowMs);
-    if (!isDue(cleanable)) return false;
+    const cleanable = cleanablePart(directory, log, nowMs);
+    if (cleanable === null || !isDue(cleanable)) return false;
     try {
       await cleaner.run(log.name, async (stopped) => {
         const began = this.options.clock.ticksMs();
@@ -164,11 +166,14 @@ export class LogCleaner {
       const reason = messageOf(error);
       const disk = error instanceof KafkaError ? error.cause : error;
       if (isDiskFull(error)) logger.warn(`Postponing the compaction of ${log.name}: ${reason}`);
+      else if (isUnreadable(disk)) log.local.health.readFailed(disk);
       else if (disk instanceof DiskError) directory.fail(disk);
       else {
         logger.error(`Marking ${log.directory} as uncleanable until the next restart or repair: ${reason}`);
         cleaner.refuse(log.name);
-        if (error instanceof CorruptSegment || error instanceof CorruptLog) log.compaction.foundCorrupt(reason);
+        if (error instanceof CorruptSegment || error instanceof CorruptLog) {
+          log.local.health.failed(new CorruptLog(reason, error.segmentOffset));
+        }
       }
       return false;
     }
@@ -202,6 +207,17 @@ export class LogCleaner {
 
   private online(): LogDirectory[] {
     return this.options.directories.filter((directory) => directory.offline === null);
+  }
+}
+
+/** Null for a damaged log. Its repair relies on the tombstones and markers that it has now. */
+function cleanablePart({ cleaner }: LogDirectory, log: Log, nowMs: number): Cleanable | null {
+  try {
+    return log.damage.exists ? null : cleanableOf(log, cleaner.cleanedTo(log.name), nowMs);
+  } catch (error) {
+    if (!(error instanceof CorruptLog || isUnreadable(error))) throw error;
+    log.local.health.readFailed(error);
+    return null;
   }
 }
 

@@ -239,7 +239,7 @@ function optionsOf(bytes: Uint8Array, at: number): BatchOptions {
 }
 
 /** The header alone, which keeps offsets, producer and sequence. */
-function emptyBatch(bytes: Uint8Array, at: number): Uint8Array {
+export function emptyBatch(bytes: Uint8Array, at: number): Uint8Array {
   const empty = new Uint8Array(batch.HEADER_SIZE);
   batch.writeHeader(empty, 0, {
     baseOffset: batch.baseOffset(bytes, at),

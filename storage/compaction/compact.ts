@@ -27,6 +27,8 @@ export interface Pace {
 /** A batch is corrupt. The log is left unchanged. */
 export class CorruptSegment extends Error {
   override readonly name = "CompactionRefused"; // released under this name
+  /** @internal The base offset of its segment. */
+  segmentOffset: number = Infinity;
 }
 
 export interface CompactionTask {
@@ -219,7 +221,7 @@ async function compactGroup(task: CompactionTask, group: Group, result: Compacti
 }
 
 /** Buffers batches into larger writes. */
-class SegmentWriter {
+export class SegmentWriter {
   private readonly output: Segment;
   private readonly buffer: Uint8Array;
   private used = 0;
@@ -274,7 +276,8 @@ async function eachBatch(
       }
       // The CRC does not cover the base offset, which decides the last record of a key.
       if (!walk.next() || !isIntact(walk.bytes, walk.at) || !isWithin(walk, nextOffset, endOffset)) {
-        throw new CorruptSegment(`${file.path} has no valid batch at byte ${next}`);
+        const error = new CorruptSegment(`${file.path} has no valid batch at byte ${next}`);
+        throw Object.assign(error, { segmentOffset: segment.baseOffset });
       }
       nextOffset = lastOffsetOf(walk.bytes, walk.at) + 1;
       if (!visit(walk.bytes, walk.at)) return false;

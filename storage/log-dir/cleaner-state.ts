@@ -83,6 +83,11 @@ export class CleanerState {
     this.uncleanable.add(name);
   }
 
+  /** @internal The log has been repaired. */
+  admit(name: string): void {
+    this.uncleanable.delete(name);
+  }
+
   get refusedCount(): number {
     return this.uncleanable.size;
   }

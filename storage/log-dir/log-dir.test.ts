@@ -341,7 +341,7 @@ describe("a log directory", () => {
     const directory = await open();
     append(await directory.create("orders", 0, topicId));
     await directory.close(1);
-    disk.fault = (operation, path) => (operation === "read" && path.endsWith(".timeindex") ? "EIO" : null);
+    disk.fault = (operation, path) => (operation === "open" && path.endsWith(".timeindex") ? "EIO" : null);
     const failures: string[] = [];
     const failed = await open({ onOffline: ({ path }, error) => failures.push(`${path} ${error.code}`) });
     expect(failures).toEqual(["/data EIO"]);

@@ -38,6 +38,7 @@ import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
+import { ReadErrors } from "./read-errors.ts";
 import { RepairManifests } from "./repair-manifests.ts";
 import { ReplacedLogs } from "./replaced-logs.ts";
 import { SalvagedLogs } from "./salvaged-logs.ts";
@@ -76,6 +77,7 @@ export class LogDirectory {
   readonly salvaged: SalvagedLogs;
   private readonly options: LogDirectoryOptions;
   private readonly files: FilePool;
+  private readonly readErrors: ReadErrors;
   private lock: { release(): void } | null = null;
   private lastShutdown: LastStop = { clean: false, brokerEpoch: -1 };
   private readonly open = new OpenLogs();
@@ -123,6 +125,7 @@ export class LogDirectory {
     this.options = options;
     this.path = options.path;
     this.files = new FilePool(options.disk, options.openFilesMax);
+    this.readErrors = new ReadErrors(options);
     this.removals = new Removals(options.clock);
     this.checkpoints = new LogCheckpoints({
       ...options,
@@ -478,7 +481,7 @@ export class LogDirectory {
         if (this.failure !== null) return log.takeOffline(this.failure); // another log had a disk error meanwhile
         this.open.set(name, log);
       } catch (error) {
-        if (error instanceof DiskError) throw error;
+        if (error instanceof DiskError && !this.readErrors.isBadRange(error)) throw error;
         const reason = error instanceof Error ? error : new Error(String(error));
         logger.error(`Failed to load log ${path}/${name}; the partition is offline: ${reason.message}`);
         if (this.options.corruptionIsFailure?.()) throw this.corruption(name, reason);
@@ -528,6 +531,7 @@ export class LogDirectory {
       rounds: this.rounds,
       admit: this.reserve.admit,
       onDiskError: (error) => this.fail(error),
+      isBadRange: this.readErrors.isBadRange,
       onSealedDurable: (bytes) => this.checkpoints.sealedDurable(bytes),
       onCorruption: (error) => {
         this.found.corruptBatches++;

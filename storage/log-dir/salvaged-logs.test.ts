@@ -63,7 +63,7 @@ test.each([2, 4])("recovery does not take the corrupt epoch of fsynced batch %i 
   expect(readEach((await restart()).log("orders", 0))).toEqual(batches.with(offset, "CORRUPT_MESSAGE"));
 });
 
-test("a salvaged log has no stable records, rejects producers, and is corrupt after a clean shutdown too", async () => {
+test("a salvaged log rejects producers, and is corrupt after a clean shutdown too", async () => {
   const { run, open, restart, flip } = await begin();
   flip(1, 70);
   let directory = await restart();
@@ -71,8 +71,8 @@ test("a salvaged log has no stable records, rejects producers, and is corrupt af
     expect([...directory.corruptLogs.keys()]).toEqual(["orders-0"]);
     await run(directory.salvaged.load("orders", 0));
     const log = directory.log("orders", 0);
-    expect([log.lastStableOffset, log.highWatermark]).toEqual([0, 5]);
-    expect(() => append(log)).toThrow("waits for another replica");
+    expect([log.lastStableOffset, log.highWatermark]).toEqual([5, 5]);
+    expect(() => append(log)).toThrow("waits for its repair");
     await run(directory.close(1));
     directory = await open();
   }

@@ -1,13 +1,11 @@
-/**
- * Loads a log that has failed to load, with its corrupt batches in place (ADR 78). A file marks it first, because its
- * producer snapshots and transaction indexes are then incomplete, and no later startup may take it for a valid log.
- */
+/** Loads a log that has failed to load again, with its bad ranges in place (ADR 80). */
 import { messageOf } from "../../base/message-of.ts";
 import { DiskError } from "../../base/ports.ts";
-import { replaceFile } from "../files/checkpoint.ts";
-import { logDirectoryName, SALVAGE_MARK_FILE } from "../files/names.ts";
-import { removeFile } from "../files/remove-tree.ts";
+import { logDirectoryName } from "../files/names.ts";
+import { isUnreadable } from "../files/unreadable.ts";
 import type { LogOptions } from "../log/log-options.ts";
+import { LogDamaged, LogSalvaged } from "../log/recover.ts";
+import { CorruptLog } from "../segment/corrupt-log.ts";
 import type { StrayLogsHost } from "./stray-logs.ts";
 
 export class SalvagedLogs {
@@ -28,28 +26,33 @@ export class SalvagedLogs {
     return reason !== undefined && this.failedLoads.has(reason);
   }
 
+  /** Whether the log's batches have made it fail, and not a checkpoint that contradicts them. */
+  hasBadBatches(name: string): boolean {
+    const reason = this.host.corrupt.get(name);
+    return (
+      [LogDamaged, LogSalvaged, CorruptLog, DiskError].some((type) => reason instanceof type) && this.mayLoad(name)
+    );
+  }
+
   /** A log that lacks fsynced bytes stays offline, because readers would take the loss for a compaction gap. */
-  async load(topic: string, partition: number): Promise<void> {
+  async load(topic: string, partition: number, salvages: "knownEnd" | "anyEnd" = "anyEnd"): Promise<void> {
     const { host } = this;
-    const { disk, logger, path } = host.options;
+    const { logger, path } = host.options;
     const name = logDirectoryName(topic, partition);
     const reason = host.corrupt.get(name);
     if (reason === undefined || !this.failedLoads.has(reason)) return;
-    const loading = { ...this.failedLoads.get(reason), cleanShutdown: false, salvages: true };
-    const mark = `${path}/${name}/${SALVAGE_MARK_FILE}`;
-    const wasMarked = disk.info(mark) !== null;
-    await replaceFile(disk, mark, "");
+    const loading = { ...this.failedLoads.get(reason), salvages };
     try {
       const log = await host.openLog(name, topic, partition, loading);
       log.updateHighWatermark(host.checkpoints.heldHighWatermark(name));
       host.checkpoints.dropCorrupt(name);
       host.corrupt.delete(name);
       host.logs.set(name, log);
-      logger.warn(`${name}: Loaded the log with its corrupt batches, so that the other replicas can copy the rest`);
+      logger.warn(`${name}: Loaded the log around its corrupt batches; the partition is online again`);
     } catch (error) {
-      if (error instanceof DiskError) throw error;
+      if (error instanceof DiskError && !isUnreadable(error)) throw error;
+      if (salvages === "knownEnd") return;
       this.failedLoads.delete(reason);
-      if (!wasMarked) removeFile(disk, mark);
       logger.error(`Failed to load log ${path}/${name}; the partition is offline: ${messageOf(error)}`);
     }
   }

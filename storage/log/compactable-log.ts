@@ -6,7 +6,6 @@ import { inSlices, type Steps } from "../../base/slices.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "../files/names.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import type { ProducerState } from "../producer-state/producer-state.ts";
-import { CorruptLog } from "../segment/corrupt-log.ts";
 import type { AbortedTransaction } from "../segment/log-read.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
@@ -58,11 +57,6 @@ export class CompactableLog {
   /** @internal See `LogOwner`. */
   get keepsTombstonesFrom(): number {
     return this.log.keepsTombstonesFrom();
-  }
-
-  /** @internal Reports corruption as a read does. */
-  foundCorrupt(message: string): void {
-    this.log.failed(new CorruptLog(message));
   }
 
   /** From the segment that holds `from` on, those that begin below `to`. */

@@ -56,12 +56,14 @@ test.each(["EIO", "ENOSPC"])("each operation fails once with %s", async (code) =
     const made = fixture({ segmentBytes: 500, retentionBytes: 900, retentionMs: -1 });
     const outcome: Outcome = { acknowledged: 0, errors: [] };
     let count = 0;
+    let isRead = false;
     failed = false;
     made.disk.fault = (operation) => {
       if (code === "ENOSPC" && !/^(write|sync|makeDirectory)/.test(operation)) return null;
       count++;
       if (count !== n) return null;
       failed = true;
+      isRead = operation === "read"; // a shorter read is tried next, which succeeds
       return code;
     };
     await finish(made.clock, work(made, outcome)).catch((error) => outcome.errors.push(String(error)));
@@ -70,7 +72,7 @@ test.each(["EIO", "ENOSPC"])("each operation fails once with %s", async (code) =
     made.disk.fault = () => null;
     made.clock.dropTimers();
     made.disk.crash();
-    if (code === "EIO") expect(outcome.errors.length).toBeGreaterThan(0);
+    if (code === "EIO" && !isRead) expect(outcome.errors.length).toBeGreaterThan(0);
     else expect(outcome.errors).not.toContain("offline ENOSPC");
     const directory = await open(made, () => {});
     expect([...directory.corruptLogs.values()]).toEqual([]);

@@ -86,6 +86,7 @@ function completeSwaps(disk: Disk, path: string, swaps: ReadonlySet<string>): vo
   }
   for (const name of fileNames(disk, path)) {
     const offset = swaps.has(name) ? null : offsetOf(name);
+    if (offset === from && name.endsWith(SNAPSHOT_SUFFIX)) continue; // it has the state before these segments
     if (offset !== null && offset >= from && offset < to) disk.unlink(`${path}/${name}`);
   }
   for (const name of swaps) disk.rename(`${path}/${name}`, `${path}/${name.slice(0, -SWAP_SUFFIX.length)}`);

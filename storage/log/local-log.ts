@@ -13,6 +13,7 @@ import { SegmentStore } from "../segment/segment-store.ts";
 import { FlushRules } from "./flush-rules.ts";
 import { GroupCommit } from "./group-commit.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
+import { LogDamage } from "./log-damage.ts";
 import { LogHealth } from "./log-health.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { LoadedLog } from "./recover.ts";
@@ -23,6 +24,7 @@ export class LocalLog {
   readonly name: string;
   readonly options: LogOptions;
   readonly health: LogHealth;
+  readonly damage: LogDamage;
   readonly files: FilePool;
   readonly segments: SegmentList;
   readonly store: SegmentStore;
@@ -40,7 +42,8 @@ export class LocalLog {
   startWatcher: { notify(): void } | null = null;
 
   constructor(options: LogOptions, pool: FilePool, loaded: LoadedLog) {
-    const health = new LogHealth(options);
+    this.damage = new LogDamage(loaded.segments, loaded.salvageMark);
+    const health = new LogHealth(options, this.damage);
     this.name = `${options.topic}-${options.partition}`;
     this.options = options;
     this.health = health;

@@ -40,8 +40,13 @@ export interface LogOptions extends LogPlace {
   readonly highWatermark?: number;
   /** After an unclean shutdown, recover every segment regardless of the recovery point. */
   readonly recoverAll?: boolean;
-  /** @internal Recovery keeps corrupt batches in place, and rebuilds no producer state. See `Log.isSalvaged`. */
-  readonly salvages?: boolean;
+  /**
+   * @internal Recovery keeps bad ranges in place. If the last bytes are bad, only "anyEnd" takes the log end offset from
+   * the checkpoints of a crashed node, although later records may have been acknowledged.
+   */
+  readonly salvages?: "knownEnd" | "anyEnd";
+  /** @internal Whether the log stays in service after this error of a read. */
+  readonly isBadRange?: (error: DiskError) => boolean;
   /** Whether a gap between two segments above the recovery point means lost records (default true). */
   readonly gapsAreLosses?: boolean;
   /** The cleaner checkpoint. Compaction may have left gaps between segments below this offset. */

@@ -25,6 +25,7 @@ import { ExpiryMarks } from "./expiry-marks.ts";
 import type { GroupCommit } from "./group-commit.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
 import { LocalLog } from "./local-log.ts";
+import type { LogDamage } from "./log-damage.ts";
 import type { LogHealth } from "./log-health.ts";
 import type { LogOptions, LogOwner, SetAsideRequest } from "./log-options.ts";
 import { LogTail } from "./log-tail.ts";
@@ -44,8 +45,11 @@ export class Log {
   readonly producers: ProducerState;
   readonly compaction: CompactableLog;
   readonly tiered: TieredLog;
+  /** @internal */
+  readonly damage: LogDamage;
+  /** @internal For `storage/repair/`. */
+  readonly local: LocalLog;
   private readonly options: LogOptions;
-  private readonly local: LocalLog;
   private readonly health: LogHealth;
   private readonly segments: SegmentList;
   private readonly commit: GroupCommit;
@@ -64,7 +68,8 @@ export class Log {
     if (created) log.commit.noteDirectory(options.path.slice(0, options.path.lastIndexOf("/")) || "/");
     if (loaded.wasIdle) return log;
     // Data that the last process left in the page cache is durable only after this fsync.
-    if (options.cleanShutdown === false || loaded.unsyncedSegments.length > 0) await log.sync();
+    const isRecovered = options.cleanShutdown === false || options.salvages !== undefined;
+    if (isRecovered || loaded.unsyncedSegments.length > 0) await log.sync();
     return log;
   }
 
@@ -75,6 +80,7 @@ export class Log {
     this.partition = options.partition;
     this.options = options;
     this.local = local;
+    this.damage = local.damage;
     this.health = health;
     this.segments = local.segments;
     this.commit = local.commit;
@@ -83,7 +89,7 @@ export class Log {
     this.rounds = options.rounds;
     this.cleanEndOffset = options.cleanShutdown === true ? local.logEndOffset : -1;
     this.tail = new LogTail(local);
-    this.reads = new Reads(options, loaded, local, health.guard.bind(health));
+    this.reads = new Reads(options, loaded, local, health.guardRead.bind(health));
     this.tiered = new TieredLog(local, this.reads);
     this.id = readPartitionMetadata(options.disk, options.path, loaded.fileNames.includes(PARTITION_METADATA_FILE));
     const failed = (error: unknown): void => health.failed(error);
@@ -145,20 +151,11 @@ export class Log {
     return this.local.highWatermark;
   }
 
-  /**
-   * @internal It was loaded with corrupt batches, any of which may have been a transaction marker or a producer's last
-   * batch. So it accepts only replicated batches, and has no stable records to read, compact or upload.
-   */
-  get isSalvaged(): boolean {
-    return this.options.salvages === true;
-  }
-
   /** The first offset of an open transaction, or the high watermark if lower. */
   get lastStableOffset(): number {
-    const unstable = this.isSalvaged ? 0 : this.producers.firstUnstableOffset;
-    return unstable === null
-      ? this.local.highWatermark
-      : Math.min(Math.max(unstable, this.local.logStartOffset), this.local.highWatermark);
+    const { highWatermark, logStartOffset } = this.local;
+    const unstable = Math.min(this.producers.firstUnstableOffset ?? highWatermark, this.damage.undecidedFrom);
+    return Math.min(Math.max(unstable, logStartOffset), highWatermark);
   }
 
   /** @internal Whether it was loaded after a clean shutdown, and has not grown since. */
@@ -232,8 +229,8 @@ export class Log {
   ): AppendResult {
     this.health.ensureUsable();
     assert(!this.local.truncating, "nothing is appended while the log is being truncated");
-    if (this.isSalvaged && origin !== "replication") {
-      throw new KafkaError("KAFKA_STORAGE_ERROR", `${this.name} is corrupt, and waits for another replica to lead`);
+    if (this.damage.rejectsWrites && origin !== "replication") {
+      throw new KafkaError("KAFKA_STORAGE_ERROR", `${this.name} is corrupt, and waits for its repair`);
     }
     const { firstOffset, lastOffset, maxTimestamp, segmentBase } = measureAppend(bytes, this.local.logEndOffset);
     // A follower accepts whatever its leader accepted, even if `segment.bytes` was lowered since.
@@ -265,7 +262,7 @@ export class Log {
     this.producers.advanceTo(this.local.logEndOffset);
     this.commit.note();
     this.local.flushes.appended(this.local.logEndOffset - this.flushedOffset);
-    if (!this.isSalvaged) this.tail.open(this.segments.active);
+    if (!this.damage.rejectsWrites) this.tail.open(this.segments.active);
     return { duplicate: false, firstOffset, lastOffset, timestamp: NO_TIMESTAMP };
   }
 
@@ -275,7 +272,7 @@ export class Log {
     } catch (error) {
       if (origin !== "client" || !(error instanceof KafkaError)) throw error;
       const epochStartOffset = this.epochs.latest?.startOffset ?? 0;
-      const retried = this.health.guard(() => this.producers.findRetried(bytes, this.segments, epochStartOffset));
+      const retried = this.health.guardRead(() => this.producers.findRetried(bytes, this.segments, epochStartOffset));
       if (retried === null) throw error;
       return retried;
     }
@@ -323,36 +320,36 @@ export class Log {
    */
   read(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): LogRead {
     const request = this.readRequest(offset, maxBytes, upToOffset, minOneBatch);
-    return this.health.guard(() => this.reads.view(request));
+    return this.health.guardRead(() => this.reads.view(request));
   }
 
   /** The same range as a copy that JavaScript may read: for coordinators, raft and tools. */
   readCopy(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): Uint8Array {
     const request = this.readRequest(offset, maxBytes, upToOffset, minOneBatch);
-    return this.health.guard(() => this.reads.copy(request));
+    return this.health.guardRead(() => this.reads.copy(request));
   }
 
   /** Bytes of the batches in [offset, upToOffset): what a fetch at `offset` could get. */
   bytesBetween(offset: number, upToOffset: number): number {
-    return this.health.guard(() => this.reads.bytesBetween(offset, Math.min(upToOffset, this.local.logEndOffset)));
+    return this.health.guardRead(() => this.reads.bytesBetween(offset, Math.min(upToOffset, this.local.logEndOffset)));
   }
 
   /** Transactions that were aborted among the records in [offset, upToOffset). */
   abortedTransactions(offset: number, upToOffset: number): AbortedTransaction[] {
-    return this.health.guard(() => this.reads.aborted(offset, upToOffset));
+    return this.health.guardRead(() => this.reads.aborted(offset, upToOffset));
   }
 
   /** The first record at or after the timestamp, null where there is none. */
   offsetForTimestamp(timestamp: number): TimestampedOffset | null {
     const segments = this.segments.from(this.local.logStartOffset);
-    return this.health.guard(() =>
+    return this.health.guardRead(() =>
       offsetForTimestamp(segments, timestamp, this.local.logStartOffset, this.reads.checkRange),
     );
   }
 
   /** The first record with the largest timestamp (ListOffsets -3), null in an empty log. */
   offsetOfMaxTimestamp(): TimestampedOffset | null {
-    return this.health.guard(() =>
+    return this.health.guardRead(() =>
       offsetOfMaxTimestamp(this.segments.from(this.local.logStartOffset), this.reads.checkRange),
     );
   }
@@ -362,7 +359,7 @@ export class Log {
    * a lookup by timestamp; pass Infinity before `offsetOfMaxTimestamp`.
    */
   prepareTimestampLookup(timestamp: number): (() => Promise<void>) | null {
-    return this.health.guard(() => this.reads.prepareTimestampLookup(timestamp, this.local.logStartOffset));
+    return this.health.guardRead(() => this.reads.prepareTimestampLookup(timestamp, this.local.logStartOffset));
   }
 
   /** @deprecated Use `prepareTimestampLookup`. */

@@ -6,6 +6,7 @@
 
 import * as batch from "../../protocol/records/batch.ts";
 import { haveValidCrcs } from "../../protocol/records/crc-chain.ts";
+import { readAtLeast } from "../files/unreadable.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import { CorruptLog } from "../segment/corrupt-log.ts";
@@ -93,7 +94,7 @@ class RangeCheck {
   private read(buffer: Uint8Array, length: number): Uint8Array {
     const { file, sizeBytes } = this.segment;
     const into = buffer.subarray(0, Math.min(length, sizeBytes - this.position));
-    return buffer.subarray(0, file.disk.readInto(file.get(), this.position, into));
+    return buffer.subarray(0, readAtLeast(file.disk, file.get(), this.position, into, batch.HEADER_UP_TO_MAGIC));
   }
 
   /** Full validation, which names the fault. */
@@ -140,6 +141,8 @@ class RangeCheck {
   }
 
   private corruptionError(position: number, why: string): CorruptLog {
+    const isKnown = this.segment.badRanges.some(({ fromPosition }) => fromPosition === position);
+    this.segment.isSurveyed &&= isKnown;
     this.segment.checked.foundCorrupt(position);
     return new CorruptLog(`${this.segment.file.path} is corrupt at byte ${position}: ${why}`, this.segment.baseOffset);
   }

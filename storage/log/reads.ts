@@ -5,9 +5,10 @@ import { DiskError, type FileView } from "../../base/ports.ts";
 import { DATA } from "../../base/scheduler.ts";
 import { atOnce, inSlices, nextSlice, type Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
+import { ignoreUnreadable, isUnreadable } from "../files/unreadable.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import { MissingAborts } from "../producer-state/missing-aborts.ts";
-import { CorruptLog } from "../segment/corrupt-log.ts";
+import { CorruptLog, KnownCorruption } from "../segment/corrupt-log.ts";
 import { LatestSearch } from "../segment/latest-search.ts";
 import { type AbortedTransaction, emptyRead, type LogRead, type ViewHolder } from "../segment/log-read.ts";
 import type { BatchPlace, Segment } from "../segment/segment.ts";
@@ -66,7 +67,7 @@ export class Reads {
   private readonly segments: SegmentList;
   private readonly epochs: LeaderEpochs;
   private readonly log: ReadLog;
-  /** Takes the log directory offline on a disk error. */
+  /** Reports a bad range, and takes the log directory offline on any other disk error. */
   private readonly guard: <T>(use: () => T) => T;
   private readAhead: ReadAhead | null = null;
   private readonly indexedFrom: number;
@@ -280,7 +281,7 @@ export class Reads {
     const { segment, searchedFrom, position, length } = range;
     segment.file.pin();
     try {
-      await loading;
+      await loading?.catch(ignoreUnreadable);
       for (let at = searchedFrom; ; await nextSlice(this.deps.clock, "validating a segment", DATA)) {
         const end = Math.min(position + length, segment.sizeBytes); // it may have been truncated meanwhile
         at = segment.checked.endFrom(at);
@@ -295,7 +296,13 @@ export class Reads {
   /** Returns the end of the last batch that was checked. */
   checkBetween(segment: Segment, from: number, to: number): number {
     const endOffset = this.after(segment)?.baseOffset ?? this.log.logEndOffset;
-    return this.reporting(() => checkBatches(segment, from, to, { epochs: this.epochs, endOffset }));
+    try {
+      return checkBatches(segment, from, to, { epochs: this.epochs, endOffset });
+    } catch (error) {
+      if (!(error instanceof CorruptLog || isUnreadable(error))) throw error;
+      if (this.segments.all.includes(segment)) throw this.log.health.readFailed(error);
+      throw new KafkaError("KAFKA_STORAGE_ERROR", `${segment.file.path} was corrupt, and has been replaced or deleted`);
+    }
   }
 
   /** Reports corruption. Unlike `guard`, it also works on a log that was closed meanwhile. */
@@ -303,8 +310,7 @@ export class Reads {
     try {
       return use();
     } catch (error) {
-      if (error instanceof CorruptLog) this.log.health.failed(error);
-      throw error;
+      throw error instanceof CorruptLog || isUnreadable(error) ? this.log.health.readFailed(error) : error;
     }
   }
 
@@ -359,6 +365,8 @@ export class Reads {
       const segment = this.segments.at(n);
       if (segment === undefined || segment.baseOffset >= upToOffset) return null;
       segment.distrustIfModified();
+      const bad = segment.badRangeAt(Math.max(offset, segment.baseOffset));
+      if (bad !== undefined) throw new KnownCorruption(segment, bad);
       const place = this.reporting(() => segment.locate(offset));
       if (place === null) {
         this.checkUpTo(segment, offset, segment.sizeBytes);

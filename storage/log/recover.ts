@@ -32,12 +32,13 @@ import { indexFault } from "../segment/index-check.ts";
 import type { Segment } from "../segment/segment.ts";
 import { SegmentList } from "../segment/segment-list.ts";
 import { SegmentStore } from "../segment/segment-store.ts";
+import type { BadRange } from "../segment/survey.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
 import { deletedByHand, fileNames, finishInterruptedWork } from "./interrupted-work.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { checkBatches } from "./read-check.ts";
-import { salvageSegment } from "./salvage.ts";
+import { readSalvageMark, type SalvageMark, salvageSegment, widenSalvageMark } from "./salvage.ts";
 
 /** Records below the recovery point are corrupt or missing: the partition must not be served from this directory. */
 export class LogDamaged extends Error {
@@ -67,7 +68,17 @@ class SegmentMissing extends Error {
   }
 }
 
+/** The log has a salvage mark, so only a broker, which can repair it, may load it. */
+export class LogSalvaged extends Error {
+  constructor(directory: string) {
+    super(
+      `${directory} was loaded with corrupt batches before, and its repair has not finished (${SALVAGE_MARK_FILE})`,
+    );
+  }
+}
+
 export interface LoadedLog {
+  readonly salvageMark: SalvageMark | null;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
@@ -90,12 +101,7 @@ export interface LoadedLog {
 export async function loadLog(options: LogOptions, pool: FilePool, isNew: boolean): Promise<LoadedLog> {
   if (isNew) options.disk.makeDirectory(options.path);
   const found = fileNames(options.disk, options.path);
-  if (found.includes(SALVAGE_MARK_FILE) && options.salvages !== true) {
-    throw new Error(
-      `${options.path} has corrupt batches, and must be copied from another replica (to truncate it instead at the ` +
-        `offset that odradek verify names, also delete its file ${SALVAGE_MARK_FILE})`,
-    );
-  }
+  if (found.includes(SALVAGE_MARK_FILE) && options.salvages === undefined) throw new LogSalvaged(options.path);
   return new Loader(options, pool, found).load();
 }
 
@@ -123,6 +129,7 @@ class Loader {
   private readonly logStart: number;
   /** Everything below this offset was fsynced: records that are missing there were lost to corruption. */
   private readonly fsyncedOffset: number;
+  private salvageMark: SalvageMark | null;
   private recovered = 0;
   private toRecover = 0;
 
@@ -131,7 +138,8 @@ class Loader {
     this.pool = pool;
     this.found = found;
     this.store = new SegmentStore(options, pool, () => {});
-    this.clean = options.cleanShutdown ?? true;
+    this.clean = (options.cleanShutdown ?? true) && options.salvages === undefined;
+    this.salvageMark = found.includes(SALVAGE_MARK_FILE) ? readSalvageMark(options.disk, options.path) : null;
     this.recoveryPoint = options.recoveryPoint ?? 0;
     this.logStart = options.logStartOffset ?? 0;
     // A checkpointed offset that is not above the log start offset may just have been raised along with it. It does not
@@ -143,7 +151,7 @@ class Loader {
   }
 
   async load(): Promise<LoadedLog> {
-    const { disk, path, salvages = false } = this.options;
+    const { disk, path } = this.options;
     const { found } = this;
     // `LogDirectory` replays the journal before it loads a log. For a log that is opened alone, check that no replay is
     // pending: loading deletes the token that the replay needs.
@@ -171,11 +179,10 @@ class Loader {
     const producers = idleProducers ?? this.newProducers(this.reindexed.size === 0 ? names : undefined);
     producers.snapshots.deleteStrays(this.segments.baseOffsets());
     const rebuilt = { segments: this.segments, logStartOffset, upTo: logEndOffset };
-    // A corrupt batch may be the newest of its segment, and retention must not delete it by the age of the others.
-    if (salvages) for (const segment of this.segments.all) segment.timesDisagree = true;
-    if (salvages) producers.advanceTo(logEndOffset);
-    else if (idleProducers === null)
-      this.unsynced.push(...(await rebuildProducers(producers, rebuilt, this.options.clock)));
+    // The bad ranges of an earlier startup are not known yet. Retention must not delete them by the age of the rest.
+    if (this.salvageMark !== null)
+      for (const each of this.segments.from(this.salvageMark.staleFrom)) each.timesDisagree = true;
+    if (idleProducers === null) this.unsynced.push(...(await rebuildProducers(producers, rebuilt, this.options.clock)));
     // The last process may have renamed files of sealed segments without an fsync of the directory.
     const isSynced = this.segments.count === 1 && this.epochs.isSaved && this.unsynced.length === 0;
     const wasIdle = idleProducers !== null && isSynced;
@@ -185,6 +192,7 @@ class Loader {
     // After an unclean shutdown the existing snapshots may be in the page cache only, too.
     const unsyncedPaths = [...new Set([...this.unsynced, ...(this.clean ? [] : producers.snapshots.paths())])];
     return {
+      salvageMark: this.salvageMark,
       segments,
       epochs,
       producers,
@@ -260,7 +268,7 @@ class Loader {
   private async recoverIdle(names: readonly string[]): Promise<ProducerState | null> {
     const { segments, options } = this;
     if (segments.count === 0 || this.reindexed.size > 0 || options.recoverAll === true) return null;
-    if (options.salvages === true) return null;
+    if (options.salvages !== undefined) return null;
     const { active } = segments;
     if (segments.from(this.recoveryPoint).length > 1 || !this.endsAtFsyncedOffset(active)) return null;
     // Replaying a segment deletes the snapshots above its base offset. Hide the one at the fsynced end from the replay,
@@ -314,8 +322,7 @@ class Loader {
       }
       if (invalidBytes === 0 && !gap) {
         // Its last bytes may be corrupt, so an empty segment records the log end offset.
-        if (isLast && this.options.salvages === true && end > segment.baseOffset)
-          this.segments.add(this.store.open(end));
+        if (isLast && segment.badRanges.length > 0) this.segments.add(this.store.open(end));
         continue;
       }
       const { logger } = this.options;
@@ -351,8 +358,8 @@ class Loader {
   /** Rebuilds the segment's indexes from its batches, up to the first invalid one. */
   private async recoverSegment(segment: Segment, nextBaseOffset: number | null): Promise<Recovered> {
     const producers = this.newProducers();
-    const recovered = await (this.options.salvages === true
-      ? this.salvage(segment, nextBaseOffset)
+    const recovered = await (this.options.salvages !== undefined
+      ? this.salvage(segment, producers, nextBaseOffset)
       : this.replaySegment(segment, producers));
     segment.addLastTimestamp();
     segment.offsets.entries.seal();
@@ -362,31 +369,52 @@ class Loader {
     return recovered;
   }
 
-  private async salvage(segment: Segment, nextBaseOffset: number | null): Promise<Recovered> {
-    const { fsyncedOffset, options } = this;
-    const { highWatermark = 0 } = options;
-    const { indexIntervalBytes } = options.settings;
-    const { sizeBytes } = segment;
+  private async salvage(segment: Segment, producers: ProducerState, nextBase: number | null): Promise<Recovered> {
+    const { fsyncedOffset, options, segments } = this;
+    const { sizeBytes, baseOffset } = segment;
+    const before = { segments, logStartOffset: this.logStart, upTo: baseOffset };
+    this.unsynced.push(...(await rebuildProducers(producers, before, options.clock)));
     let epoch = -1;
-    const onBatch = (bytes: Uint8Array, at: number): void => {
-      epoch = this.epochRecovery.recover(bytes, at, epoch);
-    };
     this.reindexed.add(segment);
     segment.file.pin();
     try {
       const steps = salvageSegment({
         segment,
+        producers,
         fsyncedOffset,
-        highWatermark,
-        nextBaseOffset,
-        indexIntervalBytes,
-        onBatch,
+        endOffset: nextBase ?? Infinity,
+        indexIntervalBytes: options.settings.indexIntervalBytes,
+        endOfBadTail: (range) => this.endOfBadTail(segment, range),
+        onBatch: (bytes) => {
+          epoch = this.epochRecovery.recover(bytes, 0, epoch);
+        },
       });
-      const end = await inSlices(options.clock, "log recovery", steps);
+      const { end, undecidedFrom } = await inSlices(options.clock, "log recovery", steps);
+      if (segment.badRanges.length > 0) {
+        this.salvageMark = await widenSalvageMark(options, this.salvageMark, {
+          staleFrom: baseOffset,
+          undecidedFrom,
+          salvagedFrom: baseOffset,
+        });
+      }
       return { invalidBytes: sizeBytes - segment.sizeBytes, end };
     } finally {
       segment.file.unpin();
     }
+  }
+
+  /** A high watermark is the end of a batch, but after a crash a recovery point may be one below that. */
+  private endOfBadTail(segment: Segment, { fromPosition, firstOffset, isUnreadable }: BadRange): number {
+    const { fsyncedOffset, options } = this;
+    if (options.cleanShutdown !== false && this.recoveryPoint > firstOffset) return this.recoveryPoint;
+    // An I/O error may pass, and the bytes may then turn out to have later records.
+    if (options.salvages === "anyEnd" && !isUnreadable) {
+      if (options.highWatermark === fsyncedOffset) return fsyncedOffset;
+      const header = segment.headersFrom(fromPosition);
+      const end = header.next() ? header.lastOffset + 1 : null;
+      if (end === fsyncedOffset || end === fsyncedOffset + 1) return end;
+    }
+    throw new LogDamaged(segment.file.path, fromPosition, firstOffset);
   }
 
   /**
@@ -483,7 +511,7 @@ class Loader {
    * gaps, it may end in one.
    */
   private mayEndInGap(): boolean {
-    if (this.options.gapsAreLosses !== false || this.options.salvages === true) return false;
+    if (this.options.gapsAreLosses !== false || this.options.salvages !== undefined) return false;
     let next = Number.POSITIVE_INFINITY;
     for (const segment of this.segments.all) {
       const walk = segment.headersFrom(0);

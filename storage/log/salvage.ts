@@ -1,97 +1,102 @@
 /**
- * Recovers a segment around its corrupt batches, for a log that is loaded only so that other replicas can copy it
- * (ADR 78). The corrupt bytes stay in the file, where a read fails on them as it does in a running log.
+ * Recovers a segment around its bad ranges (ADR 80). Their bytes stay in the file, where a read fails on them as it
+ * does in a running log. The producer state and the transaction indexes are built from the other batches.
  */
-import type { Steps } from "../../base/slices.ts";
-import * as batch from "../../protocol/records/batch.ts";
-import { isIntact, lastOffsetOf, maxTimestampOf } from "../segment/batch-facts.ts";
-import { WholeWalk } from "../segment/batch-walk.ts";
-import type { Segment } from "../segment/segment.ts";
 
-const SEARCH_BYTES = 256 << 10;
+import type { Disk } from "../../base/ports.ts";
+import type { Steps } from "../../base/slices.ts";
+import { NO_LEADER_EPOCH } from "../../protocol/records/batch.ts";
+import { readText, replaceFile } from "../files/checkpoint.ts";
+import { SALVAGE_MARK_FILE } from "../files/names.ts";
+import type { ProducerState } from "../producer-state/producer-state.ts";
+import { lastOffsetOf, maxTimestampOf } from "../segment/batch-facts.ts";
+import { PROBABLE_BYTES_MAX, probableBatch } from "../segment/mend.ts";
+import { PageReader } from "../segment/page-reader.ts";
+import type { Segment } from "../segment/segment.ts";
+import { type BadRange, Survey } from "../segment/survey.ts";
+
+/** The content of `odradek.salvaged`, which exists while the state that is derived from the batches may be wrong. */
+export interface SalvageMark {
+  /** The producer snapshots above this offset, and the transaction indexes from it on, must be rebuilt. */
+  readonly staleFrom: number;
+  /** The first offset of a transaction whose outcome is unknown until then; Infinity if there is none. */
+  readonly undecidedFrom: number;
+  /** From this offset on, recovery has built them around bad ranges. Infinity if only a patch has outdated them. */
+  readonly salvagedFrom: number;
+}
+
+/** Release 0.8 left the file empty, and derived nothing. */
+export function readSalvageMark(disk: Disk, directory: string): SalvageMark {
+  const text = readText(disk, `${directory}/${SALVAGE_MARK_FILE}`) ?? "";
+  const [, stale = 0, undecided = 0, salvaged = 0] = /^(\d+) (\d+|Infinity) (\d+|Infinity)\n$/.exec(text) ?? [];
+  return { staleFrom: Number(stale), undecidedFrom: Number(undecided), salvagedFrom: Number(salvaged) };
+}
+
+/** Stores and returns a mark that covers both. */
+export async function widenSalvageMark(
+  { disk, path }: { readonly disk: Disk; readonly path: string },
+  stored: SalvageMark | null,
+  added: SalvageMark,
+): Promise<SalvageMark> {
+  const staleFrom = Math.min(stored?.staleFrom ?? Infinity, added.staleFrom);
+  const undecidedFrom = Math.min(stored?.undecidedFrom ?? Infinity, added.undecidedFrom);
+  const salvagedFrom = Math.min(stored?.salvagedFrom ?? Infinity, added.salvagedFrom);
+  await replaceFile(disk, `${path}/${SALVAGE_MARK_FILE}`, `${staleFrom} ${undecidedFrom} ${salvagedFrom}\n`);
+  return { staleFrom, undecidedFrom, salvagedFrom };
+}
 
 export interface SegmentSalvage {
   readonly segment: Segment;
+  /** As of the segment's base offset. */
+  readonly producers: ProducerState;
   /** Invalid bytes below this offset are corruption. From it on they are a torn write. */
   readonly fsyncedOffset: number;
-  readonly highWatermark: number;
-  /** Null for the last segment. */
-  readonly nextBaseOffset: number | null;
+  /** Infinity for the last segment. */
+  readonly endOffset: number;
   readonly indexIntervalBytes: number;
-  onBatch(bytes: Uint8Array, at: number): void;
+  /** The log end offset, if the last bytes of the log are bad. @throws if it is unknown */
+  endOfBadTail(range: BadRange): number;
+  onBatch(bytes: Uint8Array): void;
 }
 
-/** Rebuilds the offset and time indexes, and leaves a torn write out of `sizeBytes`. Returns the end offset. */
-export function* salvageSegment(salvage: SegmentSalvage): Steps<number> {
-  const { segment, fsyncedOffset, nextBaseOffset, indexIntervalBytes } = salvage;
-  const { file, sizeBytes } = segment;
-  segment.resetIndexes();
-  let next = segment.baseOffset;
-  for (let position = 0; ; ) {
-    const walk = new WholeWalk(file.disk, file.get(), position, sizeBytes);
-    while (walk.next() && continuesLog(salvage, walk, next)) {
-      next = lastOffsetOf(walk.bytes, walk.at) + 1;
-      segment.note(next - 1, maxTimestampOf(walk.bytes, walk.at), position, indexIntervalBytes);
-      segment.countBytes(walk.sizeBytes);
-      salvage.onBatch(walk.bytes, walk.at);
-      position += walk.sizeBytes;
-      yield;
-    }
-    if (position === sizeBytes || next >= fsyncedOffset) {
-      segment.sizeBytes = position;
-      return next;
-    }
-    const corrupt = position;
-    position = yield* findBatchAfter(salvage, corrupt, next + 1);
-    if (position === sizeBytes) return nextBaseOffset ?? endOfCorruptTail(salvage, corrupt) ?? next;
-    next = batch.baseOffset(file.disk.read(file.get(), position, batch.LOG_OVERHEAD), 0);
-    segment.countBytes(indexIntervalBytes + 1); // only an index entry leads a search past a corrupt header
-  }
-}
-
-/** Null if it is unknown. A high watermark is the end of a batch, but a recovery point may be one below that. */
-function endOfCorruptTail({ segment, fsyncedOffset, highWatermark }: SegmentSalvage, corrupt: number): number | null {
-  if (highWatermark === fsyncedOffset) return highWatermark;
-  const header = segment.headersFrom(corrupt);
-  const end = header.next() ? header.lastOffset + 1 : null;
-  return end === fsyncedOffset || end === fsyncedOffset + 1 ? end : null;
-}
-
-/** No checksum covers a base offset, so a batch after a gap must also end before whatever follows it. */
-function continuesLog(salvage: SegmentSalvage, walk: WholeWalk, next: number): boolean {
-  const { segment, fsyncedOffset, nextBaseOffset } = salvage;
-  const { bytes, at } = walk;
-  const [first, last] = [batch.baseOffset(bytes, at), lastOffsetOf(bytes, at)];
-  if (first < next || !segment.holds(last) || !isIntact(bytes, at)) return false;
-  if (first === next) return true;
-  const following = segment.headersFrom(walk.position + walk.sizeBytes);
-  if (following.next()) return last < batch.baseOffset(following.bytes, following.at);
-  const isAcrossFsync = next < fsyncedOffset && last >= fsyncedOffset;
-  return last < (nextBaseOffset ?? Infinity) && !isAcrossFsync;
-}
-
-/** Where the first valid batch after the corrupt one begins; the segment's size if there is none. */
-function* findBatchAfter(salvage: SegmentSalvage, corrupt: number, next: number): Steps<number> {
-  const { segment } = salvage;
-  const { file, sizeBytes } = segment;
-  const isBatch = (position: number): boolean => {
-    const walk = new WholeWalk(file.disk, file.get(), position, sizeBytes, batch.HEADER_SIZE);
-    if (!walk.next()) return false;
-    const first = batch.baseOffset(walk.bytes, walk.at);
-    return first >= next && continuesLog(salvage, walk, first);
+/** Rebuilds the indexes, notes the bad ranges in the segment, and leaves a torn write out of its `sizeBytes`. */
+export function* salvageSegment(salvage: SegmentSalvage): Steps<{ end: number; undecidedFrom: number }> {
+  const { segment, producers, fsyncedOffset, endOffset, indexIntervalBytes } = salvage;
+  const { file, baseOffset } = segment;
+  const reader = new PageReader(file.disk, file.get(), segment.sizeBytes);
+  const ranges: BadRange[] = [];
+  let [end, endPosition, undecidedFrom] = [baseOffset, 0, Infinity];
+  const replay = (bytes: Uint8Array | null): void => {
+    const ended = bytes && producers.replay(bytes, 0);
+    if (ended?.aborted) segment.aborted.append(ended);
   };
-  // The length field comes first, because a record's value may itself be a batch.
-  const header = segment.headersFrom(corrupt);
-  const end = header.next() ? corrupt + header.sizeBytes : null;
-  if (end !== null && (end === sizeBytes || isBatch(end))) return end;
-  for (let from = corrupt + 1; from < sizeBytes; from += SEARCH_BYTES) {
-    const bytes = file.disk.read(file.get(), from, Math.min(SEARCH_BYTES + batch.HEADER_SIZE, sizeBytes - from));
-    for (let at = 0; at + batch.HEADER_SIZE <= bytes.length; at++) {
-      if (batch.magic(bytes, at) !== 2) continue;
-      const first = batch.baseOffset(bytes, at);
-      if (first >= next && segment.holds(first) && isBatch(from + at)) return from + at;
+  segment.resetIndexes();
+  for (const step of new Survey(reader, { baseOffset, endOffset, fsyncedOffset }).steps()) {
+    if (step.found === "batch") {
+      const { bytes, position } = step;
+      [end, endPosition] = [lastOffsetOf(bytes, 0) + 1, position + bytes.length];
+      segment.note(end - 1, maxTimestampOf(bytes, 0), position, indexIntervalBytes);
+      segment.countBytes(bytes.length);
+      salvage.onBatch(bytes);
+      replay(bytes);
+    } else if (step.found === "range") {
+      const { range } = step;
+      [end, endPosition] = [
+        range.endOffset < Infinity ? range.endOffset : salvage.endOfBadTail(range),
+        range.toPosition,
+      ];
+      ranges.push({ ...range, endOffset: end });
+      segment.countBytes(indexIntervalBytes + 1); // after a restart, only an index entry leads past a corrupt header
+      producers.highWatermarkMoved(end); // only the open transactions remain unstable
+      if (range.mayHoldMarker) undecidedFrom = Math.min(undecidedFrom, producers.firstUnstableOffset ?? Infinity);
+      // If this was a producer's last batch, its next one would otherwise be out of order.
+      const damaged = reader.bytesAt(step.position, Math.min(PROBABLE_BYTES_MAX + 1, endPosition - step.position));
+      replay(damaged && probableBatch({ ...range, endOffset: end }, damaged, NO_LEADER_EPOCH));
     }
+    producers.advanceTo(end);
     yield;
   }
-  return sizeBytes;
+  segment.sizeBytes = endPosition;
+  segment.noteBadRanges(ranges);
+  return { end, undecidedFrom };
 }

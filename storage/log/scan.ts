@@ -2,9 +2,11 @@
  * Validates a log's batches in small steps, to find corruption before a reader does. Pages that are not in memory are
  * read off the event loop and evicted again, so that the scan does not push the clients' pages out of the cache.
  */
+
 import { DiskError } from "../../base/ports.ts";
 import { nextSlice } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { LocalLog } from "./local-log.ts";
 import type { Reads } from "./reads.ts";
@@ -48,7 +50,7 @@ async function* scanSegment(log: LocalLog, reads: Reads, segment: Segment): Asyn
     if (!disk.cached(file, from, length) || wasCached.includes(false, from / STEP_BYTES)) {
       // Evicted pages may have been corrupted on disk, and readers are about to find them in the cache.
       segment.checked.forget(nextBatch, Number.POSITIVE_INFINITY);
-      await disk.load(file, from, length);
+      await disk.load(file, from, length).catch(ignoreUnreadable);
     }
     await nextSlice(clock, "scanning for corruption");
     if (!isUnchanged()) return;

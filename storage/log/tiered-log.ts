@@ -67,7 +67,7 @@ export class TieredLog {
   read(segment: ClosedSegment, offset: number, maxBytes: number): LogRead {
     this.find(segment);
     const request = { offset, maxBytes, upToOffset: segment.nextOffset, minOneBatch: true };
-    return this.local.health.guard(() => this.reads.view(request));
+    return this.local.health.guardRead(() => this.reads.view(request));
   }
 
   /** Rebuilds the segment's transaction index if entries are missing. Call it before `hasAborted` is recorded. */
@@ -79,7 +79,7 @@ export class TieredLog {
   /** Empty without aborted transactions. @throws CORRUPT_MESSAGE if it contradicts the batches */
   transactionIndexOf(closed: ClosedSegment): Uint8Array {
     const segment = this.find(closed);
-    return this.local.health.guard(() => {
+    return this.local.health.guardRead(() => {
       if (!segment.aborted.checked) this.reads.checkAborted(segment);
       return segment.aborted.content();
     });

@@ -24,7 +24,7 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
     return true;
   }
   const last = segments.at(segments.floorIndex(offset)) as Segment;
-  const end = health.guard(() => last.readNextOffset(offset));
+  const end = health.guardRead(() => last.readNextOffset(offset));
   const below = end < log.highWatermark ? `, below the high watermark ${log.highWatermark}` : "";
   log.options.logger.info(`${log.name}: Truncating to offset ${end} from log end offset ${log.logEndOffset}${below}`);
   await truncate(log, end, async () => {

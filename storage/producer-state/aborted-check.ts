@@ -11,6 +11,7 @@
 import type { KafkaError } from "../../protocol/errors.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { snapshotName } from "../files/names.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import type { HeaderWalk } from "../segment/batch-walk.ts";
 import { CorruptLog } from "../segment/corrupt-log.ts";
 import type { AbortedTransaction } from "../segment/log-read.ts";
@@ -179,6 +180,7 @@ export class AbortedCheck {
       if (walk.lastOffset < offset) continue;
       const { bytes, at } = walk;
       if (batch.baseOffset(bytes, at) > offset) return true; // compaction has removed what was there
+      if (batch.count(bytes, at) === 0 && !batch.isTransactional(bytes, at)) return true; // a bad range was dropped
       if (complete || offset >= segment.baseOffset || batch.baseOffset(bytes, at) < offset) return false;
       const isData = batch.isTransactional(bytes, at) && !batch.isControl(bytes, at);
       return isData && (producerId === null || batch.producerId(bytes, at) === producerId);
@@ -210,6 +212,9 @@ export function openBefore({ baseOffset, file }: Segment): Map<number, number> |
     if (typeof producers === "string") return null;
     const open = producers.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0);
     return new Map(open.map(({ producerId, currentTxnFirstOffset }) => [producerId, currentTxnFirstOffset]));
+  } catch (error) {
+    ignoreUnreadable(error);
+    return null;
   } finally {
     disk.close(snapshot);
   }

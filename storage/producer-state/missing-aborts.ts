@@ -150,28 +150,33 @@ function replay(segment: Segment, position: number, open: Map<number, number>, i
     if (!walk.next() || !isIntact(walk.bytes, walk.at)) {
       throw new CorruptLog(`${segment.file.path} is corrupt at byte ${end}`, segment.baseOffset);
     }
-    const { bytes, at } = walk;
     end += walk.sizeBytes;
-    if (batch.magic(bytes, at) < 2 || !batch.isTransactional(bytes, at)) continue;
-    const producerId = batch.producerId(bytes, at);
-    const offset = batch.baseOffset(bytes, at);
-    if (!batch.isControl(bytes, at)) {
-      getOrInsert(open, producerId, () => offset);
-      continue;
-    }
-    const firstOffset = open.get(producerId);
-    open.delete(producerId);
-    if (firstOffset === undefined || !isAbort(bytes, at)) continue;
-    const lastStableOffset = [...open.values()].reduce((lowest, first) => Math.min(lowest, first), offset + 1);
-    into.push({ producerId, firstOffset, lastOffset: offset, lastStableOffset });
+    const aborted = trackTransaction(open, walk.bytes, walk.at);
+    if (aborted !== null) into.push(aborted);
   }
   return end;
+}
+
+/** `open` has the first offset of each producer's open transaction. Returns the index entry for an abort marker. */
+export function trackTransaction(open: Map<number, number>, bytes: Uint8Array, at: number): AbortedTransaction | null {
+  if (batch.magic(bytes, at) < 2 || !batch.isTransactional(bytes, at)) return null;
+  const producerId = batch.producerId(bytes, at);
+  const offset = batch.baseOffset(bytes, at);
+  if (!batch.isControl(bytes, at)) {
+    getOrInsert(open, producerId, () => offset);
+    return null;
+  }
+  const firstOffset = open.get(producerId);
+  open.delete(producerId);
+  if (firstOffset === undefined || !isAbort(bytes, at)) return null;
+  const lastStableOffset = [...open.values()].reduce((lowest, first) => Math.min(lowest, first), offset + 1);
+  return { producerId, firstOffset, lastOffset: offset, lastStableOffset };
 }
 
 const cursor = new RecordCursor();
 
 /** False for a marker that compaction has emptied. */
-function isAbort(bytes: Uint8Array, at: number): boolean {
+export function isAbort(bytes: Uint8Array, at: number): boolean {
   cursor.open(bytes, at);
   return cursor.next() && cursor.keyLength >= 4 && batch.int16(cursor.bytes, cursor.keyAt + 2) === controlTypes.ABORT;
 }

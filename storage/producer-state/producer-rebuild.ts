@@ -5,6 +5,7 @@ import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { readBytes } from "../files/checkpoint.ts";
 import { snapshotName } from "../files/names.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import { hasProducer } from "../segment/batch-facts.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
@@ -73,7 +74,12 @@ export async function producerSnapshotAt(
   });
   const candidates = segments.all.filter(({ baseOffset }) => baseOffset <= offset);
   for (const { baseOffset } of candidates.toReversed()) {
-    const bytes = readBytes(disk, `${directory}/${snapshotName(baseOffset)}`);
+    let bytes: Uint8Array | null = null;
+    try {
+      bytes = readBytes(disk, `${directory}/${snapshotName(baseOffset)}`);
+    } catch (error) {
+      ignoreUnreadable(error);
+    }
     const entries = bytes === null ? "missing" : decodeProducerSnapshot(bytes);
     if (typeof entries === "string") continue;
     producers.restore(entries, baseOffset);
@@ -94,6 +100,7 @@ async function replaySegment(
   buffer: Uint8Array,
   clock: Clock,
 ): Promise<void> {
+  segment.wasReplayed = true;
   const place = segment.locate(start);
   if (place === null) return;
   const walk = segment.headersFrom(place.position, buffer);

@@ -13,6 +13,7 @@ import * as batch from "../../protocol/records/batch.ts";
 import { controlTypes } from "../../protocol/records/builder.ts";
 import { RecordCursor } from "../../protocol/records/cursor.ts";
 import { isDiskFull, unlessDiskFull } from "../files/disk-full.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import { hasProducer } from "../segment/batch-facts.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
 import type { AppendOrigin } from "./append-origin.ts";
@@ -379,6 +380,15 @@ export class ProducerState {
     this.mapEnd = offset;
   }
 
+  /** @internal Takes over a state that was rebuilt up to the same offset, and must not be used afterwards. */
+  replaceWith(rebuilt: ProducerState): void {
+    this.clear();
+    for (const [producerId, entry] of rebuilt.entries) this.entries.set(producerId, entry);
+    this.ongoing = rebuilt.ongoing;
+    this.unreplicated = rebuilt.unreplicated;
+    this.snapshotEnd = this.snapshots.latestOffset ?? 0;
+  }
+
   /** The state in the format of a snapshot file. */
   encode(): Uint8Array {
     return encodeProducerSnapshot(this.entries.values());
@@ -550,7 +560,7 @@ export class ProducerState {
     for (;;) {
       const offset = this.snapshots.latestOffset;
       if (offset === null) break;
-      const entries = decodeProducerSnapshot(this.snapshots.read(offset));
+      const entries = this.readSnapshot(offset);
       if (typeof entries === "string") {
         logger.warn(`Failed to load producer snapshot ${this.snapshots.pathOf(offset)}, deleting it: ${entries}`);
         this.snapshots.delete(offset);
@@ -567,6 +577,16 @@ export class ProducerState {
     }
     this.snapshotEnd = logStartOffset;
     this.mapEnd = logStartOffset;
+  }
+
+  /** A string says why the snapshot is useless. */
+  private readSnapshot(offset: number): ReturnType<typeof decodeProducerSnapshot> {
+    try {
+      return decodeProducerSnapshot(this.snapshots.read(offset));
+    } catch (error) {
+      ignoreUnreadable(error);
+      return "the disk cannot read it";
+    }
   }
 
   private load(entry: ProducerEntry): void {

@@ -1,7 +1,10 @@
 /** Walks the batches of a log file by plain reads: headers only (`HeaderWalk`), or whole batches (`WholeWalk`). */
+
 import type { Disk, FileId } from "../../base/ports.ts";
 import * as batch from "../../protocol/records/batch.ts";
+import { readAtLeast } from "../files/unreadable.ts";
 import { lastOffsetOf, SMALLEST_BATCH_BYTES, smallestBytes } from "./batch-facts.ts";
+import type { BadRange } from "./survey.ts";
 
 /** Iterates over batch headers with small reads. `bytes` and `at` are valid until the next step. */
 export class HeaderWalk {
@@ -11,6 +14,8 @@ export class HeaderWalk {
   /** The batch's position in the file. */
   position = 0;
   sizeBytes = 0;
+  /** Ascending. The walk steps over them. */
+  badRanges: readonly BadRange[] | null = null;
   private readonly disk: Disk;
   private readonly file: FileId;
   private readonly end: number;
@@ -27,13 +32,14 @@ export class HeaderWalk {
 
   /** Moves to the next complete batch. Returns false at the end, or at an invalid header. */
   next(): boolean {
+    if (this.badRanges !== null) this.skip(this.badRanges);
     const position = this.position + this.sizeBytes;
     if (position + batch.HEADER_SIZE > this.bufferPosition + this.buffered || position < this.bufferPosition) {
       if (position >= this.end) return false;
       this.bufferPosition = position;
       const left = this.end - position; // a longer read would take a second system call to find the end of the file
       const into = left < this.bytes.length ? this.bytes.subarray(0, left) : this.bytes;
-      this.buffered = this.disk.readInto(this.file, position, into);
+      this.buffered = readAtLeast(this.disk, this.file, position, into, batch.HEADER_SIZE);
     }
     const at = position - this.bufferPosition;
     const available = Math.min(this.bufferPosition + this.buffered, this.end) - position;
@@ -44,6 +50,13 @@ export class HeaderWalk {
     this.position = position;
     this.sizeBytes = sizeBytes;
     return true;
+  }
+
+  private skip(ranges: readonly BadRange[]): void {
+    for (const { fromPosition, toPosition } of ranges) {
+      const position = this.position + this.sizeBytes;
+      if (position >= fromPosition && position < toPosition) [this.position, this.sizeBytes] = [toPosition, 0];
+    }
   }
 
   /** Makes `next` return this batch again. */
@@ -101,7 +114,7 @@ export class WholeWalk {
     const wanted = Math.max(length, Math.min(this.blockBytes, this.end - position));
     if (this.bytes.length < wanted) this.bytes = new Uint8Array(wanted);
     this.bufferPosition = position;
-    this.buffered = this.disk.readInto(this.file, position, this.bytes.subarray(0, wanted));
+    this.buffered = readAtLeast(this.disk, this.file, position, this.bytes.subarray(0, wanted), length);
     return this.buffered >= length;
   }
 }

@@ -42,6 +42,12 @@ export class CheckedRanges {
     if (this.corrupt.size < RANGES_MAX) this.corrupt.add(position);
   }
 
+  /** @internal A survey has found where all bad ranges begin. */
+  resetCorrupt(positions: readonly number[]): void {
+    this.forget(0, Number.POSITIVE_INFINITY);
+    this.corrupt = positions.length === 0 ? null : new Set(positions.slice(0, RANGES_MAX));
+  }
+
   /** Where the first corrupt batch at or after `position` begins; Infinity if none is known. */
   corruptFrom(position: number): number {
     return this.corrupt === null ? Infinity : Math.min(...[...this.corrupt].filter((each) => each >= position));

@@ -1,9 +1,20 @@
 /** The quick sanity check of a segment's indexes at startup. It reads no batch of a sealed segment. */
+
 import { DiskError } from "../../base/ports.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import type { Segment } from "./segment.ts";
 
 /** Why the indexes must be rebuilt, or null if they are plausible. `nextBase` is null for the last segment. */
 export function indexFault(segment: Segment, nextBase: number | null): string | null {
+  try {
+    return implausibleEntry(segment, nextBase);
+  } catch (error) {
+    ignoreUnreadable(error);
+    return (error as DiskError).message;
+  }
+}
+
+function implausibleEntry(segment: Segment, nextBase: number | null): string | null {
   const { offsets, times, aborted, baseOffset, sizeBytes } = segment;
   const position = offsets.entries.count === 0 ? 0 : offsets.last.position;
   if (position > 0 && position >= sizeBytes) return "the offset index points past the end of the segment";

@@ -6,6 +6,7 @@ import * as batch from "../../protocol/records/batch.ts";
 import { diskFullError, isDiskFull, unlessDiskFull } from "../files/disk-full.ts";
 import { DELETED_SUFFIX, indexName, logName, timeIndexName, txnIndexName } from "../files/names.ts";
 import { removeFile } from "../files/remove-tree.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
 import type { LogSettings } from "../settings.ts";
 import { isIntact, lastOffsetOf, maxTimestampOf } from "./batch-facts.ts";
 import { HeaderWalk, WholeWalk } from "./batch-walk.ts";
@@ -17,6 +18,7 @@ import { LatestSearch } from "./latest-search.ts";
 import type { LogRead } from "./log-read.ts";
 import { OffsetIndex, RELATIVE_OFFSET_MAX } from "./offset-index.ts";
 import { RecentBatches } from "./recent-batches.ts";
+import type { BadRange } from "./survey.ts";
 import { TimeIndex, type TimestampOffset } from "./time-index.ts";
 import { TxnIndex } from "./txn-index.ts";
 
@@ -54,6 +56,8 @@ const VIEW_RELEASE_TIMEOUT_MS = 1_000;
 /** How often reads of a closed segment check its modification time. */
 const MODIFICATION_CHECK_MS = 250;
 
+const NO_RANGES: readonly BadRange[] = [];
+
 export class Segment {
   readonly baseOffset: number;
   readonly file: PooledFile;
@@ -66,6 +70,12 @@ export class Segment {
   timesDisagree = false;
   /** The byte ranges that are known to be valid. */
   readonly checked = new CheckedRanges();
+  /** @internal What the last survey has found, ascending. Searches step over these ranges. */
+  badRanges: readonly BadRange[] = NO_RANGES;
+  /** @internal False if the segment may have other bad ranges than those. */
+  isSurveyed = false;
+  /** @internal Producer state was built from its headers, without a check of their CRCs. */
+  wasReplayed = false;
   /** Reads whose views are held, and where those end in the file. */
   private readonly viewEnds = new Map<LogRead, number>();
   private readonly recent = new RecentBatches();
@@ -167,7 +177,27 @@ export class Segment {
     this.modificationCheckedMs = this.clock.ticksMs();
     const modifiedMs = this.modifiedMs();
     if (modifiedMs !== this.trustedModifiedMs) this.checked.forget(0, Number.POSITIVE_INFINITY);
+    this.isSurveyed &&= modifiedMs === this.trustedModifiedMs;
     this.trustedModifiedMs = modifiedMs;
+  }
+
+  /** @internal */
+  noteBadRanges(ranges: readonly BadRange[]): void {
+    this.badRanges = ranges;
+    this.trustedModifiedMs = this.modifiedMs();
+    this.checked.resetCorrupt(ranges.map(({ fromPosition }) => fromPosition));
+    if (ranges.length === 0) return;
+    // A bad batch may be the newest of the segment, and retention must not delete it by the age of the others.
+    this.timesDisagree = true;
+    // The transaction index knows of batches that can no longer be compared with it.
+    this.aborted.checked = true;
+    this.aborted.corruption = null;
+  }
+
+  /** @internal */
+  badRangeAt(offset: number): BadRange | undefined {
+    if (this.badRanges.length === 0) return undefined;
+    return this.badRanges.find(({ firstOffset, endOffset }) => firstOffset <= offset && offset < endOffset);
   }
 
   /** Apache expects a time index to end with the segment's largest timestamp. */
@@ -338,7 +368,11 @@ export class Segment {
   /** Verifies every batch's checksum. */
   private hasValidChecksums(): boolean {
     const walk = new WholeWalk(this.pool.disk, this.file.get(), 0, this.sizeBytes);
-    while (walk.next()) if (!isIntact(walk.bytes, walk.at)) return false;
+    try {
+      while (walk.next()) if (!isIntact(walk.bytes, walk.at)) return false;
+    } catch (error) {
+      ignoreUnreadable(error);
+    }
     return walk.position + walk.sizeBytes >= this.sizeBytes;
   }
 
@@ -349,6 +383,11 @@ export class Segment {
   locate(offset: number): BatchPlace | null {
     const recent = this.recent.find(offset, this.sizeBytes);
     if (recent !== null) return recent;
+    const bad = this.badRangeAt(offset);
+    if (bad !== undefined) {
+      const position = bad.fromPosition;
+      return { searchedFrom: position, position, sizeBytes: bad.toPosition - position, baseOffset: bad.firstOffset };
+    }
     const walk = this.searchFor(offset);
     const searchedFrom = walk.position;
     while (walk.next()) {
@@ -371,9 +410,12 @@ export class Segment {
    * Followers before Kafka 4 indexed the first batch of an append under the last offset of the whole append.
    */
   searchFor(offset: number, buffer?: Uint8Array): HeaderWalk {
+    let lowest = 0;
+    for (const { endOffset, toPosition } of this.badRanges) if (endOffset <= offset) lowest = toPosition;
     for (let n = this.offsets.floor(offset); n >= 0; n--) {
       const entry = this.offsets.entry(n);
       if (entry.offset > offset) continue; // entries that do not ascend mislead the search
+      if (lowest > 0 && entry.position < lowest) break;
       const walk = this.headersFrom(Math.max(0, entry.position), buffer);
       const isBatch = entry.position > 0 && entry.position < this.sizeBytes && walk.next();
       walk.again();
@@ -381,7 +423,7 @@ export class Segment {
       if (isBatch && walk.lastOffset < entry.offset && entry.offset < offset && this.isBatch(entry.position))
         return walk;
     }
-    return this.headersFrom(0, buffer);
+    return this.headersFrom(lowest, buffer);
   }
 
   /** Verifies the checksum, because arbitrary bytes may look like a header. */
@@ -393,16 +435,18 @@ export class Segment {
   /** Iterates over headers from a batch's position. With the shared buffer it must finish before any `await`. */
   headersFrom(position: number, buffer: Uint8Array = this.pool.headerBuffer): HeaderWalk {
     const end = this.gathered.isBlocked ? this.writtenBytes : this.sizeBytes;
-    return new HeaderWalk(this.pool.disk, this.fileUpTo(end), position, end, buffer);
+    const walk = new HeaderWalk(this.pool.disk, this.fileUpTo(end), position, end, buffer);
+    if (this.badRanges.length > 0) walk.badRanges = this.badRanges;
+    return walk;
   }
 
   /** One past the last offset in the segment, or in its batches that end below `upTo`: its base where it has none. */
   readNextOffset(upTo = Number.POSITIVE_INFINITY): number {
     const walk = this.searchFor(upTo - 1);
-    let next = this.baseOffset;
+    let next = this.badRanges.findLast(({ endOffset }) => endOffset <= upTo)?.endOffset ?? this.baseOffset;
     while (walk.next()) {
       if (walk.lastOffset >= upTo) return next;
-      next = walk.lastOffset + 1;
+      next = Math.max(next, walk.lastOffset + 1);
     }
     this.ensureEnd(walk);
     return next;
@@ -417,6 +461,9 @@ export class Segment {
     this.aborted.truncateTo(offset);
     if (place !== null) {
       this.sizeBytes = place.position;
+      this.isSurveyed = false;
+      if (this.badRanges.length > 0)
+        this.noteBadRanges(this.badRanges.filter((each) => each.toPosition <= place.position));
       this.recent.clear();
       this.checked.forget(place.position, Number.POSITIVE_INFINITY);
       await this.releaseOfViewsBeyond(place.position);
@@ -528,7 +575,12 @@ export class Segment {
   firstBatchTimestamp(): number {
     if (this.firstTimestamp === null && this.sizeBytes > 0) {
       const walk = this.headersFrom(0);
-      if (walk.next()) this.firstTimestamp = maxTimestampOf(walk.bytes, walk.at);
+      try {
+        if (walk.next()) this.firstTimestamp = maxTimestampOf(walk.bytes, walk.at);
+      } catch (error) {
+        ignoreUnreadable(error); // an append must not fail for an old batch
+        this.firstTimestamp = batch.NO_TIMESTAMP;
+      }
     }
     return this.firstTimestamp ?? batch.NO_TIMESTAMP;
   }
@@ -542,9 +594,16 @@ export class Segment {
   }
 
   private readLargestTimestamp(): TimestampOffset {
-    const search = new LatestSearch(this);
-    search.step(Number.POSITIVE_INFINITY);
-    this.timesDisagree ||= search.disagrees;
-    return search.found;
+    try {
+      const search = new LatestSearch(this);
+      search.step(Number.POSITIVE_INFINITY);
+      this.timesDisagree ||= search.disagrees;
+      return search.found;
+    } catch (error) {
+      // Appends and retention go on. A lookup by timestamp validates the whole segment, and so reports the error.
+      ignoreUnreadable(error);
+      this.timesDisagree = true;
+      return this.times.last;
+    }
   }
 }

@@ -69,6 +69,7 @@ function standIn(): Services {
     routing: { faults: () => ({ blocked: [{ listener: "l", target: 1 }], nameless: [] }) },
     replicas: counters({
       all: () => [replica],
+      ranges: { unfinished: [], recent: [], counts: { repaired: 0, dropped: 0 } },
       repairs: { unfinished: [], history: { completed: { corruption: 0 }, recentRepairs: [], isSuspect: () => false } },
       directories: [
         { ...directory, cleaner: {}, corruptLogs: {}, found: {}, reserve: {}, setAside: { all: [], waiting: [] } },

@@ -68,6 +68,8 @@ export interface RemoteTier {
   readonly cachedBytes: number;
   /** Reads below the local log start offset, from memory. It never waits: missing bytes load in the background. */
   read(replica: Replica, request: ReadRequest, withAborted: boolean): RemoteRecords | RemoteWait;
+  /** As `read`, for a copy of batches that are local too. Null if the offset has not been uploaded. */
+  readUploaded(replica: Replica, request: ReadRequest): Uint8Array | RemoteWait | null;
   /** A leader on this broker appended a batch. Remote reads slow down while that happens often. */
   appended(): void;
   /** The first record of either tier with at least this timestamp. Rejects with a KafkaError. */

@@ -171,7 +171,7 @@ test("a log that failed to load is offline, and is deleted with its topic", asyn
   before.replicas.online("orders", 0).append(batchAt(0), 1, "client");
   await before.run();
   for (const directory of before.replicas.directories) await finish(before.clock, directory.close(1));
-  before.disk.plant(`/a/orders-0/${logName(0)}`, batchAt(0).fill(0, -5));
+  before.disk.plant(`/a/orders-0/${logName(0)}`, new Uint8Array(0));
   const broker = await TwoDirectories.open(before.disk);
   await broker.setTopic([{}]);
   const { replicas } = broker;

@@ -27,6 +27,7 @@ import { Fetchers } from "./follower/fetchers.ts";
 import { DeletedSequences } from "./leader/first-sequences.ts";
 import { logEndOf } from "./log-end.ts";
 import { PeriodicTasks } from "./periodic-tasks.ts";
+import { RangeRepairs } from "./ranges/range-repairs.ts";
 import type { RemoteTier } from "./remote-tier.ts";
 import type { RepairedPartition } from "./repair/repair-files.ts";
 import { Repairs } from "./repair/repairs.ts";
@@ -90,6 +91,7 @@ export class ReplicaManager {
   /** Moves between log directories. */
   readonly moves: LogMoves;
   readonly repairs: Repairs;
+  readonly ranges: RangeRepairs;
   readonly scanner: CorruptionScanner;
   private readonly shared: ReplicaShared;
   private readonly cleaner: LogCleaner;
@@ -133,6 +135,7 @@ export class ReplicaManager {
       logs: () => this.directories.flatMap(({ logList }) => logList),
     });
     this.repairs = this.createRepairs(options);
+    this.ranges = this.createRangeRepairs(options);
     this.placement = new LogPlacement(options, this.moves);
     this.tasks = new PeriodicTasks(options.clock);
     this.directoryTasks = new DirectoryTasks({
@@ -152,6 +155,7 @@ export class ReplicaManager {
       clock: options.clock,
       logger: options.logger,
       repairs: this.repairs,
+      ranges: this.ranges,
       deletedSequences: this.deletedSequences,
       validator: this.validator,
       pressure: this.pressure,
@@ -187,6 +191,16 @@ export class ReplicaManager {
       isLeaderServing: (replica) => this.fetchers.isLeaderServing(replica, this.image),
       reportDirectory: (topicId, partition) => void options.assignDirectory?.(topicId, partition),
       reopen: (partition, isWanted, change) => this.reopen(partition, isWanted, change),
+    });
+  }
+
+  private createRangeRepairs(options: ReplicaManagerOptions): RangeRepairs {
+    return new RangeRepairs({
+      ...options,
+      fetching: options.replication.fetching,
+      repairs: this.repairs,
+      image: () => this.image,
+      onRepaired: ({ topic, partition }) => this.catchUp(topic, partition),
     });
   }
 
@@ -314,6 +328,7 @@ export class ReplicaManager {
     this.directoryTasks.startAll();
     this.cleaner.start();
     this.repairs.start();
+    this.ranges.start(this.all());
     this.scanner.start();
   }
 
@@ -346,6 +361,7 @@ export class ReplicaManager {
       this.cleaner.stop(),
       this.moves.stop(),
       this.repairs.stop(),
+      this.ranges.stop(),
       this.scanner.stop(),
     ]);
     await this.diskWork.idle();
@@ -512,12 +528,15 @@ export class ReplicaManager {
     if (!this.image.topicsById.has(topic.id)) return; // it was deleted while the disk was blocked
     const hosted = this.hostedTopic(topic);
     try {
+      const salvaging = this.ranges.load(topic, partition);
+      if (salvaging !== null) await salvaging;
       const log = await this.placement.open(topic, partition, this.started);
       this.options.logOpened?.(log);
       const replica = new Replica(log, topic.id, this.options.nodeId, hosted.rules, this.shared);
       if (!this.image.topicsById.has(topic.id)) return await this.deleteLog({ topic, partition, replica });
       hosted.partitions.set(partition, replica);
       hosted.broken.delete(partition);
+      this.ranges.check(replica);
       const role = this.roleOf(topic.id, partition);
       if (role?.replicas.includes(this.options.nodeId)) await this.applyRole(replica, role);
     } catch (cause) {

@@ -173,8 +173,9 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   }
 
   corruptionFound(error: CorruptLog): void {
-    error.isReplicated = this.role.replicas.length > 1;
-    if (this.failure === null) this.repairs?.request(this, "corruption");
+    error.isReplicated =
+      this.role.replicas.length > 1 || error.segmentOffset <= (this.tier?.lastCopiedOffset(this) ?? -1);
+    if (this.failure === null) this.shared.ranges?.check(this);
   }
 
   keepsTombstonesFrom(): number {
@@ -489,10 +490,11 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
 
   /**
    * @throws OFFSET_NOT_AVAILABLE while the high watermark has not reached the start of this leader's epoch: until
-   * then an older leader's records may be missing from it. Also for a salvaged log, which has no stable offset.
+   * then an older leader's records may be missing from it. Also while corruption hides the last stable offset.
    */
   checkHighWatermarkKnown(): void {
-    if (this.log.isSalvaged) throw new KafkaError("OFFSET_NOT_AVAILABLE", `${this.name} is corrupt`);
+    if (this.log.damage.undecidedFrom < Infinity)
+      throw new KafkaError("OFFSET_NOT_AVAILABLE", `${this.name} is corrupt`);
     if (this.leading && this.epochStartOffset > this.highWatermark) {
       throw new KafkaError("OFFSET_NOT_AVAILABLE", `The high watermark is below ${this.epochStartOffset}`);
     }

@@ -9,6 +9,7 @@ import type { Cancel } from "../../../base/ports.ts";
 import { METADATA_TOPIC_ID } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { unlessDiskFull } from "../../../storage/files/disk-full.ts";
+import { isUnreadable } from "../../../storage/files/unreadable.ts";
 import { Log } from "../../../storage/log/log.ts";
 import { CorruptLog } from "../../../storage/segment/corrupt-log.ts";
 import { restore, step } from "./core.ts";
@@ -147,6 +148,7 @@ export class RaftDriver {
       recoveryPoint: options.recoveryPoint ?? 0,
       cleanShutdown: false,
       onDiskError: onFatal,
+      isBadRange: isUnreadable,
     });
     await reconcile(log, snapshots);
     if (log.topicId === null) log.assignTopicId(METADATA_TOPIC_ID);

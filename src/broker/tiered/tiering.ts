@@ -115,6 +115,15 @@ export class Tiering implements RemoteTier {
     }
   }
 
+  readUploaded(replica: Replica, request: ReadRequest): Uint8Array | RemoteWait | null {
+    try {
+      return this.reader.readUploaded(this.tasksOf(replica).remote, request);
+    } catch (cause) {
+      if (cause instanceof NotLoaded) return cause;
+      throw cause;
+    }
+  }
+
   appended(): void {
     this.reader.pacer.appended();
   }

@@ -47,7 +47,10 @@ export const command = tool({
     const findings: Finding[] = [];
     context.progress("Checking...");
     const ldap = { user: options["ldap-user"] ?? null, timeoutMs };
-    for await (const finding of examine(probes, options["max-transaction-timeout"] * 60_000, ldap, findings)) {
+    const flags = (["command-config", "profile"] as const).flatMap((flag) =>
+      options[flag] === undefined ? [] : `--${flag} ${options[flag]}`,
+    );
+    for await (const finding of examine(probes, options["max-transaction-timeout"] * 60_000, ldap, findings, flags)) {
       findings.push(finding);
       if (options.json) continue;
       context.print(`${labels[finding.status].padEnd(LABEL_WIDTH)}${printable(finding.message)}`);

@@ -4,6 +4,7 @@ import type { EventLoopReport } from "../../../base/event-loop.ts";
 import type { Message } from "../../../protocol/message.ts";
 import type { AuditStatus } from "../../common/audit/status.ts";
 import { OWN_KEYS_FROM } from "./api-versions.ts";
+import type { DamagedReplica } from "./salvage.ts";
 
 /** What goes wrong on the listeners that route by TLS server name. */
 export interface RoutingFaults {
@@ -110,6 +111,8 @@ export interface DescribeEventLoopResponse {
   /** Empty unless the caller may describe the broker's settings. */
   readonly overridden?: readonly OverriddenSetting[];
   readonly producerIds?: ProducerIdCount;
+  /** Missing up to release 0.8. */
+  readonly damaged?: readonly DamagedReplica[];
 }
 
 export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {

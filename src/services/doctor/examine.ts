@@ -14,6 +14,7 @@ import { checkListener, type Probes } from "./listener.ts";
 import { checkMasking } from "./masking.ts";
 import { checkPartitions } from "./partitions.ts";
 import { checkOneQuorum, checkQuorum, clockFindings } from "./quorum.ts";
+import { rangeFindings } from "./ranges.ts";
 import { expiryFinding, peerCertificate } from "./tls.ts";
 import { checkTopicPolicies } from "./topic-policies.ts";
 import { checkTransactions } from "./transactions.ts";
@@ -25,6 +26,7 @@ export async function* examine(
   transactionAgeMinMs: number,
   ldap: CheckDirectoryRequest,
   earlier: readonly Finding[],
+  clientFlags: readonly string[] = [],
 ): AsyncGenerator<Finding> {
   const { client } = probes;
   let cluster: MetadataResponse | null = null;
@@ -66,6 +68,8 @@ export async function* examine(
       : [skipped(code, `broker ${Math.min(...silent)} cannot be reached.`)];
   const faults = await askForFaults(client, ids);
   yield* faultFindings(faults).filter(({ code }) => code !== "disk-full"); // the check of clients reports those
+  const connection = ["--bootstrap-server", own.map(formatAddress).join(","), ...clientFlags].join(" ");
+  for (const { broker, damaged = [] } of faults) yield* rangeFindings(broker, damaged, connection);
   const controllerClock: ClockReading[] = [];
   yield* await orSkipped("quorum", earlier, () => checkQuorum(client, controllerClock));
   yield* clockFindings(controllerClock, faults);

@@ -84,7 +84,6 @@ function findingsOf({ topics }: MetadataResponse, { moves, minIsrOf, faults }: F
     ({ name, leaderId, isrNodes, replicaNodes, isWritable }) =>
       leaderId >= 0 && (isrNodes.length < replicaNodes.length - (moves.get(name) ?? 0) || !isWritable),
   );
-  const brokers = (ids: number[]): string => [...new Set(ids)].sort((a, b) => a - b).join(", ");
   const cannotReach = (id: number, leaderId: number): boolean =>
     faults.some((each) => each.broker === id && each.faults?.unreachable.includes(leaderId));
   const outOfSync = ({ replicaNodes, isrNodes, leaderId }: MetadataResponsePartition): number[] =>
@@ -107,7 +106,7 @@ function findingsOf({ topics }: MetadataResponse, { moves, minIsrOf, faults }: F
       problem(
         "offline-partitions",
         `${counted(offline.length, "partition")} without a leader, which can be neither read nor written: ${names(offline)}.`,
-        `Start the brokers with their replicas (${brokers(awaited)}), or repair their log directories. If these are lost, \`odradek leader-election --election-type unclean\` elects another replica and may lose records.`,
+        `${reviveAdvice(awaited, faults)} repair their log directories. If these are lost, \`odradek leader-election --election-type unclean\` elects another replica and may lose records.`,
       ),
     );
     for (const [name, { replicas, election }] of explained.entries().take(EXPLAINED_MAX)) {
@@ -137,4 +136,15 @@ function findingsOf({ topics }: MetadataResponse, { moves, minIsrOf, faults }: F
     findings.push({ status: "note", code: "reassignment", message });
   }
   return findings;
+}
+
+function brokers(ids: readonly number[]): string {
+  return [...new Set(ids)].sort((a, b) => a - b).join(", ");
+}
+
+/** `running` are the brokers that have responded. */
+function reviveAdvice(awaited: readonly number[], running: readonly { readonly broker: number }[]): string {
+  return awaited.every((id) => running.some(({ broker }) => broker === id))
+    ? `The brokers with their replicas (${brokers(awaited)}) run: see the other findings and their logs, and`
+    : `Start the brokers with their replicas (${brokers(awaited)}), or`;
 }

@@ -4,14 +4,19 @@ import { type Family, sample } from "../../common/http/exposition.ts";
 
 export function repairMetrics({ replicas, raftReplica }: Services): Family[] {
   const { unfinished, history } = replicas.repairs;
-  const recent = history.recentRepairs.filter(({ cause }) => cause === "corruption").length;
+  const recent =
+    history.recentRepairs.filter(({ cause }) => cause === "corruption").length + replicas.ranges.recent.length;
+  const stuck = replicas.ranges.unfinished.filter(({ state }) => state !== "repairing");
+  const states = new Map<string, string>();
+  for (const { topic, partition } of stuck) states.set(`${topic}-${partition}`, "waiting");
+  for (const { topic, partition, state } of unfinished) states.set(`${topic}-${partition}`, state);
   return [
     {
       name: "odradek_replica_repairs",
       type: "gauge",
-      help: "Replicas that are being copied again from their leaders, or wait for that.",
+      help: "Replicas that are being copied again from their leaders, or whose repair waits.",
       samples: ["waiting", "copying"].map((state) =>
-        sample(unfinished.filter((each) => each.state === state).length, { state }),
+        sample([...states.values()].filter((each) => each === state).length, { state }),
       ),
     },
     {
@@ -21,9 +26,15 @@ export function repairMetrics({ replicas, raftReplica }: Services): Family[] {
       samples: Object.entries(history.completed).map(([cause, count]) => sample(count, { cause })),
     },
     {
+      name: "odradek_log_segments_repaired_total",
+      type: "counter",
+      help: "Corrupt segments that were repaired since startup, or from which an operator has dropped batches.",
+      samples: Object.entries(replicas.ranges.counts).map(([result, count]) => sample(count, { result })),
+    },
+    {
       name: "odradek_log_recent_corruption_repairs",
       type: "gauge",
-      help: "Corrupt logs that were replaced within a day, the metadata log too. It shows a repair that ended before the first scrape.",
+      help: "Corrupt logs and segments that were replaced within a day, the metadata log too. It shows a repair that ended before the first scrape.",
       samples: [sample(recent + Number(raftReplica.repair?.wasCorruptToday === true), {})],
     },
     {

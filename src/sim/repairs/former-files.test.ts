@@ -13,6 +13,7 @@ const ACKNOWLEDGED = 40;
 const LOST_FROM = 35;
 /** A follower's high watermark lags, so it does not show what was acknowledged. */
 const KNOWN_COMMITTED = 10;
+const smallSegments = { "internal.segment.bytes": "1024" };
 
 async function write(pair) {
   const writer = await new Writer(pair.client).init();
@@ -28,7 +29,8 @@ async function startCopy(pair, formerFiles) {
     follower.node.end("power");
     await pair.setCheckpoint(follower, RECOVERY_POINTS_FILE, 0);
     await pair.setCheckpoint(follower, HIGH_WATERMARKS_FILE, KNOWN_COMMITTED);
-    pair.corrupt(follower, 2);
+    if (formerFiles.includes("bad bit")) pair.corrupt(follower, 2);
+    else follower.node.disk.erase("/data/t-0/00000000000000000000.log");
     if (formerFiles.endsWith("no readable end")) pair.corrupt(follower, ACKNOWLEDGED - 1);
     if (formerFiles.endsWith("in a blackout")) return;
     follower.start();
@@ -53,7 +55,7 @@ async function startCopy(pair, formerFiles) {
 function crashLeader(formerFiles, losesRecords, check) {
   const pair = new ReplicaPair();
   const [leader, follower] = pair.machines;
-  pair.run(formerFiles === "were partly deleted" ? { "internal.segment.bytes": "1024" } : {}, async () => {
+  pair.run(/partly deleted|failed to load/.test(formerFiles) ? smallSegments : {}, async () => {
     await write(pair);
     await startCopy(pair, formerFiles);
     leader.node.end("power");
@@ -76,6 +78,8 @@ test.each([
   ["have a bad copy, and were copied to their end", true],
   ["failed to load", false],
   ["failed to load in a blackout", false],
+  ["failed to load for a bad bit in a blackout", false],
+  ["failed to load for a bad bit in a blackout", true],
   ["were partly deleted", false],
 ])(
   "both replicas end with every record if the former files %s (the leader loses records: %p)",
@@ -116,7 +120,7 @@ test(
   () => {
     const pair = new ReplicaPair();
     const [leader, follower] = pair.machines;
-    pair.run({}, async () => {
+    pair.run(smallSegments, async () => {
       await write(pair);
       await startCopy(pair, "failed to load, and have no readable end");
       await leader.stop();
@@ -135,7 +139,7 @@ test(
   () =>
     crashLeader("failed to load in a blackout", true, (pair, leader, follower) => {
       for (const each of [leader, follower]) expect(committedIn(pair.replica(each)).length).toBe(LOST_FROM);
-      expect(filesOf(follower, /\.committed\w+-stray\/\d+\.log\.kept$/).length).toBe(1);
+      expect(filesOf(follower, /\.committed\w+-stray\/\d+\.log\.kept$/).length).toBe(7);
       expect(pair.lines.some((line) => line.includes("The leader may lack committed records"))).toBe(true);
     }),
   NO_TEST_TIMEOUT,

@@ -32,7 +32,10 @@ export function generate(dice: Dice): History<Setup, Step> {
   const setup: Setup = { size: 3, isDynamic: dice.chance(0.5), directories: dice.pick([1, 2] as const) };
   const steps = Array.from({ length: 4 }, (): Step => {
     const victim = dice.below(3);
-    const powerLoss = dice.chance(0.5) ? { afterMs: dice.below(120), strikes: dice.below(3) } : undefined;
+    // Short delays are the likelier ones, because the repair of a range takes only a few milliseconds.
+    const powerLoss = dice.chance(0.5)
+      ? { afterMs: Math.floor(dice.below(120) ** 2 / 120), strikes: dice.below(3) }
+      : undefined;
     const file = dice.pick(["segment", "journal", "metadata", "logStarts", "quorumState"] as const);
     return dice.pick<Step>([
       { victim, powerLoss, kind: "absence", commits: dice.chance(0.5) },

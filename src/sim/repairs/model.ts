@@ -164,7 +164,7 @@ class RepairRun {
   async #failLastLeader(loses: "power" | "records"): Promise<void> {
     await this.#checkpoint();
     for (const [n, machine] of this.#machines.entries()) this.#flipInSegment(machine, "orders", n);
-    for (const { log } of this.#replicas("orders")) void Array.fromAsync(log.scan());
+    for (const replica of this.#replicas("orders")) replica.repairs?.request(replica, "corruption");
     const notCopying = (): Machine[] =>
       this.#machines.filter(({ services }) => services?.replicas.repairs.unfinished[0]?.state !== "copying");
     const endMs = this.#world.nowMs + 20_000;
@@ -240,7 +240,9 @@ class RepairRun {
   async #cutPower(index: number, afterMs: number): Promise<void> {
     const endMs = this.#world.nowMs + 5_000;
     const isRepairing = (): boolean =>
-      this.#machines.some(({ services }) => services?.replicas.repairs.unfinished.length);
+      this.#machines.some(
+        ({ services }) => services?.replicas.repairs.unfinished.length || services?.replicas.ranges.unfinished.length,
+      );
     while (this.#world.nowMs < endMs && !isRepairing()) await this.#world.sleep(5);
     await this.#world.sleep(afterMs);
     if (isRepairing()) this.#context.count("power loss during a repair");
@@ -262,6 +264,7 @@ class RepairRun {
     if (services === undefined || !node.isUp) return `node ${id} is not up`;
     const { replicas, raftReplica } = services;
     if (replicas.repairs.unfinished.length > 0) return `node ${id} ${JSON.stringify(replicas.repairs.unfinished)}`;
+    if (replicas.ranges.unfinished.length > 0) return `node ${id} ${JSON.stringify(replicas.ranges.unfinished)}`;
     if (raftReplica.currentState.restart !== undefined) return `node ${id} does not vote freely`;
     for (const { name, topic, role, logEndOffset } of replicas.all()) {
       const stable = this.#replicas(topic).filter(({ lastStableOffset }) => lastStableOffset === logEndOffset);

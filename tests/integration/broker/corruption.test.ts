@@ -35,7 +35,7 @@ interface Filled {
 }
 
 /** In a sealed segment after a clean stop, which the next start does not read, or in the only one after a kill. */
-async function withDamage(stopsCleanly: boolean): Promise<Filled> {
+async function withDamage(stopsCleanly: boolean, losesEnd = false): Promise<Filled> {
   const node = await start("partition");
   const topics = ["t0", "t1", "t2", "t3"];
   for (const topic of topics) {
@@ -51,7 +51,7 @@ async function withDamage(stopsCleanly: boolean): Promise<Filled> {
   const [apart] = topics.filter(isIn("a")) as [string];
   const path = logOf("b", damaged);
   const whole = node.disk.contentOf(path).slice();
-  node.disk.plant(path, whole.slice().fill(7, 100, 110));
+  node.disk.plant(path, losesEnd ? whole.slice(0, sizeBytes(whole, 0)) : whole.slice().fill(7, 100, 110));
   return { disk: node.disk, damaged, whole, beside, apart };
 }
 
@@ -85,7 +85,7 @@ test("odradek.on.corruption=directory: its directory goes offline with it, the o
 });
 
 test.each(["partition", "directory"])("odradek.on.corruption=%s: damage found by recovery", async (onCorruption) => {
-  const { disk, damaged, beside, apart } = await withDamage(false);
+  const { disk, damaged, beside, apart } = await withDamage(false, true);
   const node = await start(onCorruption, disk);
   const unavailable = ["KAFKA_STORAGE_ERROR", "NOT_LEADER_OR_FOLLOWER"];
   expect(isOffline(node)).toBe(onCorruption === "directory");
@@ -96,7 +96,7 @@ test.each(["partition", "directory"])("odradek.on.corruption=%s: damage found by
 });
 
 test("a log that is not opened leads nothing, and does so again once it is whole", async () => {
-  const { disk, damaged, whole } = await withDamage(false);
+  const { disk, damaged, whole } = await withDamage(false, true);
   const node = await start("partition", disk);
   await node.clock.run(1000, 5);
   expect(await leaderOf(node, damaged)).toBe(-1);
@@ -109,7 +109,7 @@ test("a log that is not opened leads nothing, and does so again once it is whole
 });
 
 test("a topic whose log is damaged can be deleted, and its name used again", async () => {
-  const { disk, damaged } = await withDamage(false);
+  const { disk, damaged } = await withDamage(false, true);
   const node = await start("partition", disk);
   const reply = await node.call(DeleteTopics, 5, { topics: [], topicNames: [damaged], timeoutMs: 1000 });
   expect(reply.responses[0]?.errorCode).toBe(0);
@@ -122,7 +122,7 @@ test("a topic whose log is damaged can be deleted, and its name used again", asy
 });
 
 test("a damaged log is not made anew elsewhere once its directory has failed, too", async () => {
-  const { disk, damaged, beside } = await withDamage(false);
+  const { disk, damaged, beside } = await withDamage(false, true);
   const node = await start("partition", disk);
   await node.clock.run(1000, 5);
   disk.fault = (_, path) => (path.startsWith("/b/") ? "EIO" : null);

@@ -152,12 +152,12 @@ test("a damaged batch is counted when it is read, once however often", async () 
   expect([await read(node, "t0"), corrupt()]).toEqual(["CORRUPT_MESSAGE", 1]);
 });
 
-test("a start after a kill: what is damaged below the synced end is fenced, a torn tail is cut, both are counted", async () => {
+test("a start after a kill: what is missing below the synced end is fenced, a torn tail is cut, both are counted", async () => {
   const before = await filled(2);
   await before.clock.run(120_000, 1000); // until the checkpoints say that all of it is on the device
   const [fenced, torn] = [logPath(before, "t0"), logPath(before, "t1")];
   before.disk.kill();
-  before.disk.plant(fenced, before.disk.contentOf(fenced).fill(7, 100, 110));
+  before.disk.plant(fenced, before.disk.contentOf(fenced).slice(0, 0));
   before.disk.plant(torn, new Uint8Array([...before.disk.contentOf(torn), ...new Array(77).fill(1)]));
   const node = await start(before.disk);
   const metrics = shown(node);

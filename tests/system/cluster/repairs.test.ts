@@ -118,7 +118,7 @@ test.skipIf(!apacheAvailable() || FAKETIME === undefined)(
     // Java's consumer is the first to find this one, on the leader.
     flipAny(segmentsOf(sick, "orders-0")[0]);
     await readsAll();
-    await until(() => count(sick, "orders-0: The replica is repaired") === 1);
+    await until(() => count(sick, "orders-0: Repaired offsets") === 1);
     writeFileSync(clock, "+0d");
 
     await missTombstone(sick, well, "deleted");
@@ -133,7 +133,7 @@ test.skipIf(!apacheAvailable() || FAKETIME === undefined)(
       await sick.start();
       flipAny(dice.pick(segmentsOf(sick, "orders-1").slice(0, -1)));
       await readsAll();
-      await until(() => count(sick, "The replica is repaired") === 2 + 2 * round);
+      await until(() => count(sick, "The replica is repaired") + count(sick, "Repaired offsets") === 2 + 2 * round);
       await until(() => count(sick, "The metadata log is repaired") === round);
     }
 
@@ -142,9 +142,7 @@ test.skipIf(!apacheAvailable() || FAKETIME === undefined)(
     await allInSync(cluster);
     await readsAll();
     expect(await command("replicas", well, "compare", "--topic", "table")).toMatchObject({ exitCode: 0 });
-    expect((await command("doctor", well)).stdout).toMatch(
-      /Broker 1 has copied orders-\d, orders-\d .* because of corruption/,
-    );
+    expect((await command("doctor", well)).stdout).toMatch(/Broker 1 has repaired corrupt segments of .*orders-1/);
     for (const log of ["orders-0", "orders-1"]) {
       const hashes = cluster.nodes.map((node) =>
         Bun.hash(Buffer.concat(segmentsOf(node, log).map((file) => readFileSync(file)))),

@@ -1,4 +1,5 @@
 /** Reads the metadata log of a stopped node without changing it, and sets it aside or copies it before a repair. */
+
 import type { Disk, Ports } from "../../../../base/ports.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import {
@@ -26,6 +27,7 @@ import { compareSnapshots, decodeSnapshot, parseSnapshotName, snapshotFileName }
 import { METADATA_TOPIC } from "../../raft/driver.ts";
 import type { OffsetAndEpoch, VoterSet } from "../../raft/state.ts";
 import { METADATA_LOG } from "../format.ts";
+import { readAllPages } from "./damaged-files.ts";
 
 export type RepairPorts = Pick<Ports, "disk" | "clock" | "random">;
 
@@ -79,8 +81,7 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
     // The records of the snapshot at offset 0 were never committed: the first leader copies them into the log.
     if (end.offset > 0) loader.loadSnapshot(snapshot.records.map(readKnownRecord), provenance);
   }
-  const points = readOffsets(disk, `${directory}/${RECOVERY_POINTS_FILE}`);
-  const committedOffset = typeof points === "string" ? 0 : (points?.get(METADATA_LOG) ?? 0);
+  const committedOffset = committedOffsetIn(disk, directory);
   let committedImage = loader.image;
   const snapshotOffset = end.offset;
   let provenOffset = snapshotOffset;
@@ -103,6 +104,11 @@ export function readStoredMetadata(disk: Disk, directory: string): StoredMetadat
   const highestEpoch = Math.max(end.epoch, readElection(disk, `${path}/quorum-state`)?.epoch ?? 0);
   const history = { provenOffset, snapshotOffset, batchTimesMs };
   return { image: loader.image, committedImage, end, highestEpoch, committedOffset, voters, ...history };
+}
+
+export function committedOffsetIn(disk: Disk, directory: string): number {
+  const points = readOffsets(disk, `${directory}/${RECOVERY_POINTS_FILE}`);
+  return typeof points === "string" ? 0 : (points?.get(METADATA_LOG) ?? 0);
 }
 
 function* validBatches(disk: Disk, path: string): Generator<DecodedBatch> {
@@ -132,7 +138,7 @@ export async function copyMetadataLog(ports: RepairPorts, directory: string): Pr
   disk.makeDirectory(partial);
   disk.makePrivate?.(partial); // the log holds passwords and SCRAM keys
   for (const { name, directory: isDirectory } of disk.list(from)) {
-    if (!isDirectory) await replaceFile(disk, `${partial}/${name}`, readBytes(disk, `${from}/${name}`) as Uint8Array);
+    if (!isDirectory) await replaceFile(disk, `${partial}/${name}`, readAllPages(disk, `${from}/${name}`));
   }
   const copy = strayPath(ports, directory);
   disk.rename(partial, copy);

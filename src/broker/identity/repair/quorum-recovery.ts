@@ -83,8 +83,8 @@ function staticVoters({ quorumVoters, controllerListenerNames: [name = ""] }: St
   });
 }
 
-function recoveredImage(
-  { image, committedImage }: StoredMetadata,
+export function recoveredImage(
+  { image, committedImage }: Pick<StoredMetadata, "image" | "committedImage">,
   lost: readonly number[],
 ): Pick<RecoveryPlan, "recovered" | "endangered"> {
   const target = targetOf(image);
@@ -141,9 +141,19 @@ function withCommittedIsr(
 }
 
 /** The caller holds the directory's lock. Returns the path of the copy of the log as it was. */
-export async function executeRecovery(ports: RepairPorts, plan: RecoveryPlan): Promise<string> {
+export function executeRecovery(ports: RepairPorts, plan: RecoveryPlan): Promise<string> {
+  return replaceWithSnapshot(ports, { ...plan, voters: [plan.survivor] });
+}
+
+export interface Replacement extends Pick<RecoveryPlan, "directory" | "recovered"> {
+  readonly stored: Pick<StoredMetadata, "end" | "highestEpoch">;
+  /** Null keeps a static quorum. */
+  readonly voters: VoterSet | null;
+}
+
+export async function replaceWithSnapshot(ports: RepairPorts, replacement: Replacement): Promise<string> {
   const { disk, clock } = ports;
-  const { directory, stored, survivor, recovered } = plan;
+  const { directory, stored, voters, recovered } = replacement;
   const path = `${directory}/${METADATA_LOG}`;
   const copy = await copyMetadataLog(ports, directory);
   // The snapshot stands for one more record, of a new epoch. A node that has committed another record at that offset
@@ -152,8 +162,8 @@ export async function executeRecovery(ports: RepairPorts, plan: RecoveryPlan): P
   const content = {
     epoch: id.epoch,
     lastContainedLogTimeMs: recovered.provenance.timestampMs,
-    kraftVersion: 1,
-    voters: [survivor],
+    kraftVersion: voters === null ? 0 : 1,
+    voters: voters ?? [],
     records: snapshotRecords(recovered).map(writeRecord),
     nowMs: clock.nowMs(),
   };

@@ -2,10 +2,10 @@
 import type { DescribeEventLoopResponse } from "../../../client/network/describe-event-loop.ts";
 import type { ReplicaManager } from "../../partition/replica-manager.ts";
 
-export type RepairReport = Pick<DescribeEventLoopResponse, "repairs" | "suspectDisks" | "metadataRepair">;
+export type RepairReport = Pick<DescribeEventLoopResponse, "repairs" | "damaged" | "suspectDisks" | "metadataRepair">;
 
 interface RepairingNode {
-  readonly replicas: Pick<ReplicaManager, "repairs" | "directories">;
+  readonly replicas: Pick<ReplicaManager, "repairs" | "ranges" | "directories">;
   readonly raftReplica: { readonly repair?: { readonly findings: number; readonly isUnfinished: boolean } };
 }
 
@@ -17,6 +17,7 @@ export function repairReport(
   const { findings = 0, isUnfinished = false } = raftReplica.repair ?? {};
   return {
     repairs: [...unfinished, ...history.recentRepairs].filter(({ topic }) => isVisible(topic)),
+    damaged: [...replicas.ranges.unfinished, ...replicas.ranges.recent].filter(({ topic }) => isVisible(topic)),
     suspectDisks: replicas.directories.map(({ path }) => path).filter((path) => history.isSuspect(path)),
     ...(findings > 0 && { metadataRepair: isUnfinished ? "unfinished" : "finished" }),
   };

@@ -10,9 +10,13 @@ const VERSION = 14;
  * the priority of replication, and is exempt from quotas.
  */
 export function sendProbe(channel: LeaderChannel, nodeId: number): Promise<unknown> {
-  const request: FetchRequest = {
+  return channel.send(Fetch, emptyFetch(nodeId), VERSION);
+}
+
+export function emptyFetch(replicaId: number): FetchRequest {
+  return {
     clusterId: null,
-    replicaId: nodeId,
+    replicaId,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
     maxWaitMs: 0,
     minBytes: 0,
@@ -24,5 +28,4 @@ export function sendProbe(channel: LeaderChannel, nodeId: number): Promise<unkno
     forgottenTopicsData: [],
     rackId: "",
   };
-  return channel.send(Fetch, request, VERSION);
 }

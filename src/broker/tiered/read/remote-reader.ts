@@ -94,6 +94,19 @@ export class RemoteReader {
     return { records, aborted: withAborted ? log.abortedTransactions(offset, end) : [] };
   }
 
+  /** See `RemoteTier`. @throws NotLoaded */
+  readUploaded(remote: RemoteLog, request: ReadRequest): Uint8Array | null {
+    this.ensureMetadata(remote);
+    for (let { offset } = request; offset < request.upToOffset; ) {
+      const segment = remote.segments[remote.indexFor(offset)];
+      if (segment === undefined || offset < segment.startOffset || offset > segment.endOffset) return null;
+      const { bytes, isPastEnd } = this.readerOf(segment).batches({ ...request, offset });
+      if (!isPastEnd) return new Uint8Array(bytes);
+      offset = segment.endOffset + 1;
+    }
+    return new Uint8Array(0);
+  }
+
   /** Falls back to the local log in the same turn, so that local retention cannot remove the record in between. */
   async offsetForTimestamp(remote: RemoteLog, timestamp: number, timeoutMs: number): Promise<TimestampedOffset | null> {
     const { clock } = this.context;

@@ -22,23 +22,31 @@ export function readNodeSettings({ io }: ToolContext, file: string): StaticConfi
 }
 
 /** Runs `work` while no node can use the directories. Those that do not exist yet are left out. */
-export async function whileLocked<Result>(
+export function whileLocked<Result>(
   context: ToolContext,
   config: StaticConfig,
   work: () => Promise<Result>,
 ): Promise<Result> {
+  return whileDirectoriesLocked(context, allDirectories(config), `node ${config.nodeId}`, work);
+}
+
+export async function whileDirectoriesLocked<Result>(
+  context: ToolContext,
+  directories: readonly string[],
+  node: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
   // The disk of other commands has no system calls, and so takes no locks between processes.
   const system = loadSystemCalls();
-  if (system === null)
-    context.warn(`Cannot lock files on this platform. Make sure that node ${config.nodeId} is stopped.`);
+  if (system === null) context.warn(`Cannot lock files on this platform. Make sure that ${node} is stopped.`);
   const disk = new BunDisk(system);
   const locks: { release(): void }[] = [];
   try {
-    for (const path of new Set(allDirectories(config))) {
+    for (const path of new Set(directories)) {
       // A node creates the file before it uses the directory. Creating it here could give it the wrong owner.
       if (disk.info(`${path}/${LOCK_FILE}`) === null) continue;
       const lock = disk.lock(`${path}/${LOCK_FILE}`);
-      if (lock === null) throw new CommandFailed(`${path} is in use: stop node ${config.nodeId} first.`);
+      if (lock === null) throw new CommandFailed(`${path} is in use: stop ${node} first.`);
       locks.push(lock);
     }
     return await work();

@@ -1,0 +1,49 @@
+/** Serves ReadRange to other brokers, and SalvageReplica to `odradek salvage`. */
+import { code, KafkaError } from "../../protocol/errors.ts";
+import { serveRange } from "../../storage/repair/serve-range.ts";
+import { type AnyApi, api } from "../broker/apis/handler/api.ts";
+import { allows, onCluster } from "../broker/apis/security/access.ts";
+import {
+  ReadRange,
+  type ReadRangeResponse,
+  SalvageReplica,
+  type SalvageReplicaResponse,
+} from "../client/network/salvage.ts";
+
+const noRecords = { errorCode: 0, isDamaged: false, lacksUpTo: -1, lastExpiredOffset: -1, records: new Uint8Array(0) };
+
+export const readRange: AnyApi = api({
+  message: ReadRange,
+  versions: [0, 0],
+  listeners: ["broker"],
+  advertised: false,
+  access: [onCluster("CLUSTER_ACTION")],
+  errorResponse: (_, errorCode): ReadRangeResponse => ({ ...noRecords, errorCode }),
+  async handle({ replicas }, { topicId, partition, offset, endOffset }): Promise<ReadRangeResponse> {
+    const replica = replicas.getById(topicId, partition);
+    if (replica === undefined) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+    replica.check(-1, false);
+    const reply = await serveRange(replica.log, offset, endOffset);
+    const response = { ...noRecords, isDamaged: replica.log.damage.exists };
+    if (reply.has === "unknown") return { ...response, errorCode: code("KAFKA_STORAGE_ERROR") };
+    if (reply.has === "nothing") return { ...response, lacksUpTo: reply.upToOffset };
+    replicas.traffic.replicationBytesOut += reply.bytes.length;
+    return { ...response, records: reply.bytes, lastExpiredOffset: reply.lastExpiredOffset };
+  },
+});
+
+export const salvageReplica: AnyApi = api({
+  message: SalvageReplica,
+  versions: [0, 0],
+  listeners: ["broker"],
+  advertised: false,
+  access: [onCluster("ALTER")],
+  errorResponse: (_, errorCode): SalvageReplicaResponse => ({ errorCode }),
+  async handle(services, { topic, partition, execute }, context): Promise<SalvageReplicaResponse> {
+    if (!allows(services, context, "DESCRIBE", "TOPIC", topic)) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
+    const replica = services.replicas.online(topic, partition);
+    replica.check(-1, false);
+    const segments = await services.replicas.ranges.salvage(replica, execute);
+    return { errorCode: 0, isCompacted: replica.rules.compacted, segments };
+  },
+});

@@ -1,0 +1,189 @@
+/**
+ * The steps that repair a segment of a running log (ADR 80): `survey`, `collect`, `plan` and `apply`, and `refresh` when
+ * no damaged segment is left. Only the last two change a record or a derived file. The swap is that of the cleaner, so
+ * a crash leaves either the damaged segment, which is found again, or the repaired one.
+ *
+ * A step throws CompactionStopped if the log is truncated or closed meanwhile.
+ */
+
+import { assert } from "../../base/assert.ts";
+import * as batch from "../../protocol/records/batch.ts";
+import { emptyBatch } from "../compaction/compact-batch.ts";
+import { CompactionStopped } from "../log/compactable-log.ts";
+import type { Log } from "../log/log.ts";
+import { widenSalvageMark } from "../log/salvage.ts";
+import type { LogDirectory } from "../log-dir/log-dir.ts";
+import { probableBatch, withHeader } from "../segment/mend.ts";
+import { PageReader } from "../segment/page-reader.ts";
+import type { Segment } from "../segment/segment.ts";
+import type { BadRange } from "../segment/survey.ts";
+import { findLostMarkers } from "./lost-markers.ts";
+import { collectPatch, type Hole, isHole, type Patch, type RangeSource } from "./patch.ts";
+import { refreshProducers } from "./refresh.ts";
+import { rewriteSegment, type SegmentPlan } from "./rewrite.ts";
+import { SegmentPass } from "./segment-pass.ts";
+
+export class LogRepair {
+  private readonly directory: LogDirectory;
+  private readonly log: Log;
+  private readonly isStopped: () => boolean;
+  private readonly truncationCount: number;
+
+  constructor(directory: LogDirectory, log: Log, isStopped: () => boolean = () => false) {
+    this.directory = directory;
+    this.log = log;
+    this.isStopped = isStopped;
+    this.truncationCount = log.local.truncationCount;
+  }
+
+  /** Finds the segment's bad ranges. From then on its other batches are served. */
+  survey(segment: Segment): Promise<void> {
+    return this.alone(segment, async (pass) => {
+      // The roll saves the producer state. The checkpoint keeps recovery from taking the damage for a torn write.
+      if (segment === this.log.compaction.active && !this.log.roll()) return this.log.damage.acquit(segment);
+      await this.log.sync();
+      await this.directory.checkpoint();
+      const ranges: BadRange[] = [];
+      await pass.survey(segment, (step) => {
+        if (step.found === "range") ranges.push(step.range);
+      });
+      segment.noteBadRanges(ranges);
+      segment.isSurveyed = true;
+    });
+  }
+
+  async collect(segment: Segment, sources: readonly RangeSource[]): Promise<Patch[]> {
+    this.pass().ensureCurrent(segment);
+    const { file, sizeBytes, badRanges } = segment;
+    const reader = new PageReader(file.disk, file.get(), sizeBytes);
+    const damaged = badRanges.map((range) =>
+      damagedBytes.getOrInsertComputed(range, () => reader.copy(range.fromPosition, range.toPosition)),
+    );
+    const patches: Patch[] = [];
+    for (const [n, range] of badRanges.entries()) {
+      patches.push(await collectPatch(this.log, range, damaged[n] as Uint8Array, sources));
+    }
+    return patches;
+  }
+
+  /** The holes with records that have not been deleted. */
+  lossesOf({ pieces }: Patch): Hole[] {
+    return pieces.filter(isHole).filter(({ endOffset }) => endOffset > this.log.logStartOffset);
+  }
+
+  /** Whether the patch may be applied without an operator. */
+  isHarmless(patch: Patch): boolean {
+    return !patch.mayRevive && this.lossesOf(patch).length === 0;
+  }
+
+  plan(segment: Segment, collected: readonly Patch[]): Promise<SegmentPlan> {
+    return this.alone(segment, async (pass) => {
+      const patches = collected.map((patch) => (this.isHarmless(patch) ? patch : this.mended(patch)));
+      return { segment, patches, markers: await findLostMarkers(pass, segment, patches) };
+    });
+  }
+
+  /** Swaps the segment. Resolves to where the damaged bytes of the patches that are not harmless are kept. */
+  apply(plan: SegmentPlan): Promise<string[]> {
+    const { log, directory } = this;
+    const { segment, patches } = plan;
+    return this.alone(segment, async (pass) => {
+      const output = log.compaction.openCleaned(segment.baseOffset);
+      const kept: string[] = [];
+      try {
+        await rewriteSegment(pass, plan, output);
+        for (const { range, damaged } of patches.filter((each) => !this.isHarmless(each))) {
+          kept.push(await directory.kept.keepBytes(log, range.firstOffset, range.endOffset, damaged));
+        }
+        await this.prepareSwap(plan);
+        pass.ensureCurrent(segment);
+        await log.compaction.replace([segment], output);
+      } catch (error) {
+        log.compaction.discard(output);
+        throw error;
+      }
+      directory.cleaner.admit(log.name);
+      if (log.damage.suspects.length === 0) log.local.health.repaired();
+      return kept;
+    });
+  }
+
+  async refresh(): Promise<void> {
+    const { damage, compaction } = this.log;
+    const { mark } = damage;
+    if (mark === null || damage.suspects.length > 0) return;
+    await this.alone(compaction.active, (pass) => refreshProducers(pass, mark.staleFrom, compaction.lastExpiredOffset));
+  }
+
+  /** Makes durable what the new segment relies on. All of it is harmless if the swap does not follow. */
+  private async prepareSwap({ segment, patches, markers }: SegmentPlan): Promise<void> {
+    const { log } = this;
+    const { damage } = log;
+    const hasHoles = patches.some(({ pieces }) => pieces.some(isHole));
+    if (hasHoles) await log.persistLogStart();
+    if (patches.some(({ isExact }) => !isExact)) await this.markDirty(segment);
+    // A transaction that the derived state has never seen may be aborted in a later segment.
+    const isStale = segment.baseOffset >= (damage.mark?.staleFrom ?? Infinity) || (segment.wasReplayed && !hasHoles);
+    const unseen = patches.find(({ isExact, pieces }) => (isStale || !isExact) && pieces.some(isTransactional));
+    if (!isStale && unseen === undefined && !markers.some(({ outcome }) => outcome === "unknown")) return;
+    const added = {
+      staleFrom: segment.baseOffset,
+      undecidedFrom: unseen?.range.firstOffset ?? Infinity,
+      salvagedFrom: Infinity,
+    };
+    damage.mark = await widenSalvageMark(log.local.options, damage.mark, added);
+  }
+
+  /** A patch may have an old value of a key. The cleaner must remove that before it lets the key's tombstone expire. */
+  private async markDirty({ baseOffset }: Segment): Promise<void> {
+    const { cleaner } = this.directory;
+    const { name, compaction } = this.log;
+    // This also stores the marks that startup has only inferred from the cleaner's checkpoint.
+    if (compaction.lastExpiredOffset >= 0 || compaction.marks.current.source !== null)
+      await compaction.marks.store({ source: null });
+    await cleaner.truncated(name, baseOffset);
+  }
+
+  /** A batch is not lost if only the fields outside its CRC are wrong, or if it is a marker with one wrong bit. */
+  private mended(patch: Patch): Patch {
+    const { range, damaged } = patch;
+    const epoch = this.log.epochs.epochFor(range.endOffset - 1) ?? batch.NO_LEADER_EPOCH;
+    const bytes = probableBatch(range, damaged, epoch);
+    if (bytes === null) return patch;
+    if (batch.isControl(bytes, 0) || batch.isValid(withHeader(damaged, range.firstOffset, epoch) ?? damaged, 0)) {
+      return { ...patch, pieces: [bytes], takenFrom: ["its own bytes"], silent: [], isExact: true, mayRevive: false };
+    }
+    const emptied = batch.isTransactional(bytes, 0) || patch.pieces.length > 1 ? {} : { emptied: emptyBatch(bytes, 0) };
+    const pieces = patch.pieces.map((piece) => (isHole(piece) ? { ...piece, ...emptied } : piece));
+    return { ...patch, pieces, range: { ...range, mayHoldMarker: false } };
+  }
+
+  private pass(isAborted: () => boolean = () => false): SegmentPass {
+    const { log, directory } = this;
+    const hasChanged = (): boolean =>
+      log.local.truncationCount !== this.truncationCount || directory.logs.get(log.name) !== log;
+    return new SegmentPass(log.local, () => isAborted() || this.isStopped() || hasChanged());
+  }
+
+  /** Takes the cleaner's place, so that a truncation or a deletion of the log stops the work and waits for its end. */
+  private async alone<Result>(segment: Segment, work: (pass: SegmentPass) => Promise<Result>): Promise<Result> {
+    const { cleaner } = this.directory;
+    const { name } = this.log;
+    const results: Result[] = [];
+    const run = async (isAborted: () => boolean): Promise<void> => {
+      const pass = this.pass(isAborted);
+      pass.ensureCurrent(segment);
+      results.push(await work(pass));
+    };
+    if (this.directory.logs.get(name) !== this.log) throw new CompactionStopped("the log was removed");
+    await cleaner.without(name, () => cleaner.run(name, run));
+    assert(results.length === 1, "the work has run");
+    return results[0] as Result;
+  }
+}
+
+/** A repair that waits must not read a bad sector at each attempt. */
+const damagedBytes = new WeakMap<BadRange, Uint8Array>();
+
+const isTransactional = (piece: Uint8Array | Hole): boolean =>
+  !isHole(piece) && batch.magic(piece, 0) >= 2 && batch.isTransactional(piece, 0);
