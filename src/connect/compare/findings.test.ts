@@ -43,6 +43,11 @@ test("a table is compared after the interval, and one that differs also after a 
   expect([isDue(differs, "", 1, 10), isDue(differs, "x", 1, 10)]).toEqual([false, true]);
 });
 
+test("a time that a wrong clock has stored far in the future does not put the next comparison off", () => {
+  const finding = nextFinding(undefined, found("equal", 1_000), "manual");
+  expect([isDue(finding, "", 0, 10), isDue(finding, "", 995, 10)]).toEqual([true, false]);
+});
+
 test("only the remedy auto requests a repair, after which the table is compared without waiting", () => {
   const findings = (["auto", "keyless"] as const).map((remedy) =>
     nextFinding(undefined, found("differs", 100), remedy),
