@@ -2,10 +2,12 @@
 import type { ConnectRecord, Header } from "../api/records.ts";
 
 export const READING_HEADER = "__odradek.reading";
+/** Only the first record of a reading has it. Its value is the reading's id. */
+export const FIRST_RECORD_HEADER = "__odradek.reading.first";
 
 /** For a record that goes to a topic with those of other tables: a sink must not rebuild its copy from one of them. */
 export const withoutReading = (headers: readonly Header[]): Header[] =>
-  headers.filter(({ key }) => key !== READING_HEADER);
+  headers.filter(({ key }) => key !== READING_HEADER && key !== FIRST_RECORD_HEADER);
 
 const hasPhase = ({ headers }: ConnectRecord, phase: string): boolean =>
   headers?.some(({ key, value }) => key === READING_HEADER && typeof value === "string" && value.startsWith(phase)) ===

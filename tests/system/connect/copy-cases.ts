@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { LogicalType } from "../../../src/connect/api/schema.ts";
 import sink from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
-import { readingHeader } from "../../../src/connect/connectors/sink-support/readings.ts";
+import { firstRecordHeader, readingHeader } from "../../../src/connect/connectors/sink-support/readings.ts";
 import { sinkContext, structOf, typed } from "../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { parseSettings } from "../../../src/connect/settings/parse-settings.ts";
 import { until } from "../../harness/wait.ts";
@@ -270,9 +270,30 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     const next = await run();
     await next.put();
     expect(next.seen.warning).toMatch(/in t-0, records were deleted.*odradek reread t$/);
-    await next.put(change("t", id(2), {}, `last ${Date.now() + 1}`));
+    await next.put(change("t", id(2), {}, "last 6"));
     expect([await rows("t"), next.seen.warning]).toEqual([["2"], null]);
   });
+
+  test.each([-30, 30])(
+    "missed records spoil a reading, and the next repairs it, with the source's clock at %i days",
+    async (days) => {
+      const { put, rows, seen, task } = await start();
+      const sourceMs = Date.now() + days * 86_400_000;
+      const first = (n, phase, reading) => {
+        const record = change("t", id(n), {}, `${phase} ${reading}`);
+        return { ...record, headers: [firstRecordHeader(reading), ...record.headers] };
+      };
+      const miss = () => task.missedRecords([{ topic: "t", partition: 0 }], "records were deleted");
+      await put(...[1, 2, 3].map((n) => change("t", id(n), {})), first(1, "open", sourceMs));
+      miss();
+      await put(change("t", id(3), {}, `last ${sourceMs}`));
+      expect([await rows("t"), seen.warning]).toEqual([["1", "2", "3"], expect.stringContaining("were deleted")]);
+      miss();
+      await put();
+      await put(first(2, "last", sourceMs + 1));
+      expect([await rows("t"), seen.warning]).toEqual([["2"], null]);
+    },
+  );
 
   test("a rebuild keeps the owner, policies, column grants and revocations, or waits", async () => {
     const { db, put, rows, seen } = await start();

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { parseSettings } from "../../settings/parse-settings.ts";
+import { beginsReading, readingHeader, readingOf } from "../sink-support/readings.ts";
 import { CAPTURE_SETTINGS } from "./capture-settings.ts";
 import { agreesWith } from "./reading-state.ts";
 import { RECORD_SETTINGS } from "./record-settings.ts";
@@ -39,6 +40,17 @@ test("the states in an offset of 0.6 continue", () => {
   expect(reported).toEqual(["s.a incomplete", "s.b snapshotting"]);
   expect(JSON.parse(next.odradek_readings)).toMatchObject(JSON.parse(offset.odradek_readings));
   expect(open(offset, "auto").stamp().reported).toEqual(["s.a snapshotting", "s.b snapshotting"]);
+});
+
+test("only a snapshot's first record is marked as that, and none after a restart", () => {
+  const { states, stamp } = open();
+  states.begin(table("a"), "it was requested");
+  const [{ id }, topic, restarted] = [states.get(table("a")), "p.s.a", open(stamp().offset).states];
+  const records = [id - 1, id, id].map((id) => ({ topic, headers: [readingHeader({ phase: "open", id, topic })] }));
+  const marked = (by) =>
+    by.stamped({ records, offset: {} }).records.map((each) => beginsReading(each, readingOf(each)));
+  expect(marked(states)).toEqual([false, true, false]);
+  expect([...marked(states), ...marked(restarted)]).not.toContain(true);
 });
 
 test("the states of 10,000 tables fit into an offset", () => {

@@ -8,6 +8,7 @@ import type { TableState } from "../../api/table-state.ts";
 import { STRING } from "../../values/schemas.ts";
 import {
   FORMER_TOPIC_HEADER,
+  firstRecordHeader,
   foldedTopic,
   REREAD_MODE,
   readingHeader,
@@ -64,6 +65,11 @@ export class TableStates {
   readonly #tables: Map<string, TableReading>;
   /** By topic: the readings that have had no record yet. */
   readonly #unannounced = new Map<string, TableReading>();
+  /**
+   * By topic: the id of a reading whose first record is still to be marked. It is not stored, because after a restart
+   * the task cannot know whether records of that id have reached Kafka.
+   */
+  readonly #unmarkedIds = new Map<string, number>();
   readonly #dropped = new Set<TableReading>();
   /** Why a reading makes no progress. */
   readonly #delays = new WeakMap<TableReading, string>();
@@ -204,6 +210,7 @@ export class TableStates {
     if (entry.cause !== cause) this.#parts.context.log("info", `Reading ${qualifiedName(table)} again: ${cause}`);
     reset(entry, "blindSpot", "openKeySchema");
     this.#delays.delete(entry);
+    if (this.marksRecords) this.#unmarkedIds.set(topic, id);
     this.update(entry, { id, work: "rows", tally: newTally(), cause, formerTopic });
   }
 
@@ -270,10 +277,18 @@ export class TableStates {
     }
     const ends = this.#text === null ? this.#abandonReadings(offset) : [];
     this.#text ??= this.#publish();
+    const marked = this.#unmarkedIds.size === 0 ? records : records.map((record) => this.#markIfFirst(record));
     return {
-      records: ends.length === 0 ? records : [...records, ...ends],
+      records: ends.length === 0 ? marked : [...marked, ...ends],
       offset: offset[READINGS] === this.#text ? offset : { ...offset, [READINGS]: this.#text },
     };
+  }
+
+  #markIfFirst(record: SourceRecord): SourceRecord {
+    const id = this.#unmarkedIds.get(record.topic);
+    if (id === undefined || readingOf(record)?.id !== id) return record;
+    this.#unmarkedIds.delete(record.topic);
+    return { ...record, headers: [firstRecordHeader(id), ...(record.headers ?? [])] };
   }
 
   #abandonReadings(sourceOffset: SourceMap): SourceRecord[] {
@@ -287,6 +302,7 @@ export class TableStates {
         const tombstone = { topic, keySchema, key: emptyValue(keySchema), valueSchema: null, value: null, headers };
         records.push({ ...tombstone, sourcePartition, sourceOffset, awaitsEarlier: true });
       }
+      if (this.#unmarkedIds.get(topic) === entry.id) this.#unmarkedIds.delete(topic);
       reset(entry, "isDropped", "blindSpot");
       if (this.#unannounced.get(topic) === entry) this.#unannounced.delete(topic);
       if (this.#dropped.size > DROPPED_TABLES_MAX || this.mode === "ignore")

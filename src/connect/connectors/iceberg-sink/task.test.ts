@@ -60,6 +60,21 @@ test("the creation of a table and its first commit are logged, and each commit o
   ]);
 });
 
+test("a worker whose clock is days ahead leaves another task an hour to commit its file", async () => {
+  const lake = lakeWith();
+  const { write } = await lake.start();
+  await write(rows(0));
+  const startMs = Date.now();
+  const name = `${(await lake.table()).filePrefix}${startMs}-${"0".repeat(16)}-data.parquet`;
+  await Bun.write(`${lake.directory}/db/t/data/${name}`, "");
+  const isKeptAt = async (hours: number): Promise<boolean> => {
+    using _clock = spyOn(Date, "now").mockReturnValue(startMs + hours * 3_600_000);
+    await write(rows(hours));
+    return lake.filesIn("data").includes(name);
+  };
+  expect([await isKeptAt(48), await isKeptAt(49)]).toEqual([true, false]);
+});
+
 test("a failed step of the upkeep is a warning until it succeeds", async () => {
   const { write, seen } = await lakeWith().start();
   await write([]);

@@ -23,6 +23,7 @@ import {
   type TablePresence,
 } from "../sink-support/copy-machine.ts";
 import {
+  beginsReading,
   FORMER_TOPIC_HEADER,
   foldedTopic,
   hasCommitted,
@@ -121,11 +122,13 @@ export class Copies {
     if (!state?.isShared && (await this.#hasOtherFeed(destination, state))) state = await this.#share(destination);
     if (mark === null) return state;
     if (newsIn(state, mark) === "snapshot") state = await this.#begin(destination, mark);
+    if (state?.snapshot && state.id === mark.id && !state.first && beginsReading(record, mark))
+      state = await this.#apply(destination, { type: "firstRecord", id: mark.id, position: record.origin });
     const news = state && newsIn(state, mark);
     if (news === null) return state;
     const offsets = news === "end" ? await readingEnds(this.#context, record.origin.topic) : null;
     const end = offsets && { offsets, timestamp: record.timestamp ?? null };
-    return this.#apply(destination, { type: "progressed", mark, end });
+    return this.#apply(destination, { type: "progressed", mark, end, position: record.origin });
   }
 
   /** Call it before a change is written whose table is not cached. A table that is created now may lack older rows. */
@@ -241,16 +244,19 @@ export class Copies {
    * Notes missed records in the state of the topic's copy. Otherwise the rest of a snapshot would pass for the whole
    * table, and remove the other rows. `record` is one of that topic. False if the copy is not known yet.
    */
-  async missed({ topic, reason, atMs }: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
-    const event: CopyEvent = { type: "gap", text: reason, atMs };
+  async missed(gap: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
+    const { topic, reason, atMs } = gap;
     const destination = record && destinationOf(record, this.#options);
+    if (destination && (!destination.isCaptured || this.checkName(destination) !== null)) return true;
+    const ends = gap.ends ?? (await readingEnds(this.#context, topic));
+    const event: CopyEvent = { type: "gap", text: reason, atMs, ends, precedesState: gap.ends !== undefined };
     if (destination) {
-      if (!destination.isCaptured || this.checkName(destination) !== null) return true;
       if ((await this.#apply(destination, event)) === null) this.#noteUnstored(destination, reason);
       return true;
     }
     const fed = [...(await this.#states.readAll())].filter(([, state]) => state.topic === topic);
     for (const [copy, state] of fed) await this.#transition(copy, state, event);
+    if (fed.length === 0) gap.ends = ends;
     return fed.length > 0;
   }
 

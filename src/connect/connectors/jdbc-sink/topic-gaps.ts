@@ -10,8 +10,10 @@ import { rereadRemedy } from "../sink-support/table-states.ts";
 
 export interface TopicGap extends TopicPartition {
   readonly reason: string;
-  /** When it was noticed. The id of a reading is the time of its start, so one with a greater id is whole. */
+  /** When it was noticed. */
   readonly atMs: number;
+  /** The topic's high watermarks at the first attempt to store the gap, if that found no state for the topic. */
+  ends?: readonly number[];
 }
 
 export class TopicGaps {

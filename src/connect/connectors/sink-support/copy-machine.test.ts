@@ -69,7 +69,16 @@ const DROPPED = { type: "sourceDropped", mark: markOf("done", 6), end, deletes: 
 const RENAMED = { type: "renamed", formerTopic: "T", topics } as const;
 const [FRESH, REBUILD] = ["fresh", "rebuild"].map((mode) => ({ ...MERGE, mode }));
 const UPSERTS = { ...BEGAN, supersedes: false };
-const gapAt = (atMs: number) => ({ type: "gap", text: "", atMs });
+/** When the sink noticed the gap, the topic ended at `offset`. */
+const gapAt = (offset: number, precedesState = false) => ({
+  type: "gap",
+  text: "",
+  atMs: 0,
+  ends: [offset],
+  precedesState,
+});
+const at = (offset: number) => ({ partition: 0, offset });
+const firstAt = (offset: number) => ({ type: "firstRecord", id: 5, position: at(offset) });
 const rejected = (...keys: string[]) => ({ type: "rejected", keys, reason: "" });
 
 test.each([
@@ -89,7 +98,8 @@ test.each([
   ["the tasks' progress before the end", [BEGAN, OPEN], { ...WRITTEN, hasTables: false }],
   ["the tasks' progress while a row is rejected", [BEGAN, LAST, rejected("a"), { type: "publishing" }], WRITTEN],
   ["a snapshot of a shared table", [SHARED], BEGAN],
-  ["a gap before the snapshot", [BEGAN], gapAt(4)],
+  ["a gap before the snapshot", [BEGAN, firstAt(4)], gapAt(4, true)],
+  ["the first record of an earlier snapshot", [BEGAN], { ...firstAt(4), id: 4 }],
   ["a drop before the snapshot", [BEGAN], { ...DROPPED, mark: markOf("done", 5) }],
   ["the drop of another table", [], { ...DROPPED, mark: { ...DROPPED.mark, topic: "other" } }],
   ["a missing table that is yet to be created", [{ ...BEGAN, table: "new" }], MISSING],
@@ -110,7 +120,14 @@ test.each([
   ["a rename does not share a table", [RENAMED], { isShared: false, supersedes: false }],
   ["a drop supersedes earlier records", [SKIPPED, DROPPED], { id: 6, supersedes: true, fault: null }],
   ["a drop of a routed table supersedes nothing", [UPSERTS, DROPPED], { supersedes: false, snapshot: null }],
-  ["a snapshot from before a gap is spoiled", [gapAt(5), BEGAN], { snapshot: { isSpoiled: true } }],
+  [
+    "a snapshot from before a gap is spoiled",
+    [gapAt(5), BEGAN, { ...OPEN, position: at(4) }],
+    { snapshot: { isSpoiled: true } },
+  ],
+  ["a topic that is created again spoils a snapshot", [BEGAN, firstAt(4), gapAt(0)], { snapshot: { isSpoiled: true } }],
+  ["a gap that is stored late keeps a later one's offsets", [gapAt(5), gapAt(4, true)], { gapEnds: [5] }],
+  ["a gap's offsets do not outlast their topic", [gapAt(99), BEGAN, LAST, WRITTEN], { gapEnds: [10] }],
   ["a gap voids an open snapshot's end", [BEGAN, LAST, gapAt(5)], { end: null, snapshot: { isSpoiled: true } }],
   ["a gap keeps a finished snapshot's end", [BEGAN, LAST, WRITTEN, gapAt(6)], { end, fault: { code: "gap" } }],
   [
@@ -141,6 +158,10 @@ test.each([
   ["a new sink of a compacted topic", [BEGAN, FRESH, DONE], {}, "discard", undefined],
   ["a table that was gone", [{ ...BEGAN, table: "gone" }, FRESH, LAST], {}, "discard", undefined],
   ["a sink that never deletes", [UPSERTS, LAST], { deletes: false }, "discard", undefined],
+  ["a table after a gap", [gapAt(4), BEGAN, MERGE, LAST, firstAt(4)], {}, "prune", undefined],
+  ["a table after a gap that is stored late", [BEGAN, MERGE, gapAt(4, true), firstAt(4), LAST], {}, "prune", undefined],
+  ["a table before a gap", [gapAt(5), BEGAN, MERGE, LAST, firstAt(4)], {}, "discard", "gap"],
+  ["a table whose first record may be in a gap", [gapAt(4), BEGAN, MERGE, LAST], {}, "discard", "gap"],
   ["a lost work table", [BEGAN, MERGE, LAST], { hasTables: false }, "discard", "workDropped"],
   [
     "a task that died after the swap",
@@ -154,9 +175,14 @@ test.each([
   expect([step.effect, step.state.fault?.code, step.state.snapshot]).toEqual([effect, fault, null]);
 });
 
+test("a gap that release 0.8 has stored, without offsets, still spoils an earlier snapshot", () => {
+  const isSpoiled = (gapMs) => stepCopy({ ...newCopy(topics), gapMs }, BEGAN).state.snapshot.isSpoiled;
+  expect([4, 5].map(isSpoiled)).toEqual([false, true]);
+});
+
 type Rows = Map<number, number>;
 /** A null value deletes the row. */
-type Change = { key: number; value: number | null; mark: ReadingMark | null; timestamp: number };
+type Change = { key: number; value: number | null; mark: ReadingMark | null; timestamp: number; isFirst: boolean };
 
 /** A table, and its topic of two partitions. */
 class ModelSource {
@@ -164,6 +190,9 @@ class ModelSource {
   readonly log: Change[][] = [[], []];
   nowMs = 1;
   #id = 0;
+  /** A source of release 0.8 does not mark a snapshot's first record. */
+  marksFirst = true;
+  #isFirst = false;
   /** The keys that the open snapshot has yet to read. */
   #unread: number[] | null = null;
 
@@ -175,12 +204,15 @@ class ModelSource {
       value,
       mark: this.#id === 0 ? null : markOf(phase, this.#id),
       timestamp: ++this.nowMs,
+      isFirst: this.#isFirst,
     });
+    this.#isFirst = false;
   }
 
   /** Removes a row without a record, and begins a snapshot. */
   migrate(key: number): void {
     this.rows.delete(key);
+    this.#isFirst = this.marksFirst;
     [this.#id, this.#unread] = [++this.nowMs, [...this.rows.keys()]];
   }
 
@@ -200,6 +232,8 @@ class ModelSink {
   table: Rows | null = new Map();
   work: Rows | null = null;
   readonly positions = [0, 0];
+  /** How far its clock is ahead of the source's. */
+  skewMs = 0;
   readonly #source: ModelSource;
   readonly #mode: "merge" | "rebuild";
   readonly #count: (event: string) => void;
@@ -231,12 +265,14 @@ class ModelSink {
     if (change === undefined) return;
     const { key, mark, timestamp } = change;
     const origin = { topic: "t", partition, offset: this.positions[partition]++ };
-    if (fate === "expire") this.apply({ type: "gap", text: "", atMs: this.#source.nowMs });
+    const offsets = this.#source.log.map(({ length }) => length);
+    if (fate === "expire") this.apply({ ...gapAt(0), ends: offsets, atMs: this.#source.nowMs + this.skewMs });
     if (fate === "expire") return;
     if (mark !== null) {
       this.apply({ ...BEGAN, id: mark.id, table: this.table === null ? "gone" : "present" });
-      const offsets = this.#source.log.map(({ length }) => length);
-      this.apply({ type: "progressed", mark, end: newsIn(this.state, mark) === "end" ? { offsets, timestamp } : null });
+      if (change.isFirst) this.apply({ type: "firstRecord", id: mark.id, position: origin });
+      const end = newsIn(this.state, mark) === "end" ? { offsets, timestamp } : null;
+      this.apply({ type: "progressed", mark, end, position: origin });
     }
     if (isSuperseded(this.state, { origin, timestamp }, mark)) return;
     if (fate === "skip") this.apply({ type: "skipped", text: "" });
@@ -294,7 +330,11 @@ modelTest(
   "a copy is equal to its source or says why not, and an undisturbed snapshot repairs it",
   {
     generate: (dice) => ({
-      setup: dice.pick(["merge", "rebuild"] as const),
+      setup: {
+        mode: dice.pick(["merge", "rebuild"] as const),
+        skewMs: dice.pick([-1000, -10, 0, 10, 1000]),
+        marksFirst: dice.chance(0.8),
+      },
       steps: Array.from({ length: 100 }, () => ({
         kind: dice.weighted(Object.entries(WEIGHTS).map(([kind, weight]) => [weight, kind])),
         key: dice.below(5),
@@ -302,7 +342,8 @@ modelTest(
     }),
     run({ setup, steps }, { count }) {
       const source = new ModelSource();
-      const sink = new ModelSink(source, setup, count);
+      const sink = new ModelSink(source, setup.mode, count);
+      [source.marksFirst, sink.skewMs] = [setup.marksFirst, setup.skewMs];
       const isComplete = (): boolean => !sink.state.snapshot && !sink.state.fault && !sink.state.rejected;
       for (const { kind, key } of steps) {
         if (kind === "write" || kind === "delete") source.write(key, kind === "write" ? source.nowMs : null);
@@ -317,6 +358,11 @@ modelTest(
       }
       source.migrate(0);
       sink.drain();
+      // Without the mark, only the end of one snapshot shows that the next begins after a gap.
+      if (!setup.marksFirst && steps.some(({ kind }) => kind === "expire")) {
+        source.migrate(0);
+        sink.drain();
+      }
       expect([isComplete(), sink.table ?? new Map()]).toEqual([true, source.rows]);
     },
   },

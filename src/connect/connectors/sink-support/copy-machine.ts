@@ -3,7 +3,7 @@
  * whether a snapshot may remove rows. The JDBC and the Iceberg sink store the state, and perform the effects.
  */
 import { assert } from "../../../../base/assert.ts";
-import type { SinkRecord } from "../../api/records.ts";
+import type { RecordPosition, SinkRecord } from "../../api/records.ts";
 import type { ReadingMark } from "./readings.ts";
 
 /** With more rows that it could not take, a copy needs a new snapshot. */
@@ -52,11 +52,16 @@ export interface CopySnapshot {
   readonly lacksEarlierRecords?: boolean | undefined;
 }
 
+/** Of a record in the copy's topic. */
+type CopyPosition = Pick<RecordPosition, "partition" | "offset">;
+
 export interface SnapshotEnd {
   /** The high watermark of each partition, taken after the source had finished. All its rows are below them. */
   readonly offsets: readonly number[];
   /** Of the record that showed that the source had finished. Null if it had none. */
   readonly timestamp: number | null;
+  /** That record was written after the last gap, so the next snapshot begins after the gap too. */
+  readonly followsGap?: boolean | undefined;
 }
 
 /** The rows whose latest change the table lacks: a digest of each key, and the last cause. */
@@ -85,7 +90,14 @@ export interface CopyState extends CopyTopics {
   readonly isShared: boolean;
   readonly fault: CopyFault | null;
   readonly rejected?: RejectedRows | undefined;
-  /** When the sink last found records missing from the topic. A snapshot that began earlier may lack rows. */
+  /** The first record of the latest snapshot, once a task has read it. */
+  readonly first?: CopyPosition | undefined;
+  /**
+   * The topic's high watermarks after the sink last found records missing from it. A snapshot may lack rows unless its
+   * first record is at or above them. Offsets give that order, because the source and the sink have different clocks.
+   */
+  readonly gapEnds?: readonly number[] | undefined;
+  /** The sink's time at that gap. Releases up to 0.8 store and read only this, so it counts only without `gapEnds`. */
   readonly gapMs?: number | undefined;
   /** The topic that fed the table before its source table was renamed, such as from "Users" to users. */
   readonly formerTopic?: string | undefined;
@@ -101,7 +113,8 @@ export type TablePresence = "present" | "new" | "gone" | "moved";
 
 export type CopyEvent = Readonly<
   | { type: "began"; id: number; topics: CopyTopics; supersedes: boolean; table: TablePresence }
-  | { type: "progressed"; mark: ReadingMark; end: SnapshotEnd | null }
+  | { type: "progressed"; mark: ReadingMark; end: SnapshotEnd | null; position?: CopyPosition }
+  | { type: "firstRecord"; id: number; position: CopyPosition }
   | { type: "decided"; mode: CopySnapshot["mode"]; obsolete: readonly string[] }
   | { type: "columnsDropped"; names: readonly string[] }
   // All tasks have written their partitions up to the snapshot's end.
@@ -111,7 +124,8 @@ export type CopyEvent = Readonly<
   | { type: "renamed"; formerTopic: string; topics: CopyTopics }
   | { type: "shared"; isSimilar: boolean }
   | { type: "skipped"; text: string }
-  | { type: "gap"; text: string; atMs: number }
+  // `precedesState`: the copy had no state yet when the task took `ends`, and the task has kept the gap since.
+  | { type: "gap"; text: string; atMs: number; ends: readonly number[]; precedesState: boolean }
   | ({ type: "rejected" } & RejectedRows)
   | { type: "repaired"; key: string }
 >;
@@ -174,6 +188,9 @@ const withSnapshot = (state: CopyState, changes: Partial<CopySnapshot>): CopySta
 const spoiled = (state: CopyState, fault: CopyFault): CopyState =>
   withSnapshot({ ...state, fault }, { isSpoiled: true });
 
+const isAtOrAbove = (position: CopyPosition | undefined, ends: readonly number[]): boolean =>
+  position !== undefined && position.offset >= (ends[position.partition] ?? 0);
+
 export function stepCopy(state: CopyState, event: CopyEvent): CopyStep {
   const step = transition(state, event);
   assert(step.state.id >= state.id, "a copy never returns to an earlier snapshot");
@@ -185,11 +202,11 @@ function transition(state: CopyState, event: CopyEvent): CopyStep {
   switch (event.type) {
     case "began":
       return began(state, event);
-    case "progressed": {
-      if (!["end", "progress"].includes(newsIn(state, event.mark) ?? "")) return { state };
-      if (state.isShared) return { state: { ...state, fault: faultOf("shared") } };
-      const hasRows = state.snapshot?.hasRows || event.mark.phase !== "done";
-      return { state: withSnapshot({ ...state, end: state.end ?? event.end }, { hasRows }) };
+    case "progressed":
+      return { state: progressed(state, event) };
+    case "firstRecord": {
+      const { partition, offset } = event.position;
+      return { state: event.id === state.id && !state.first ? { ...state, first: { partition, offset } } : state };
     }
     case "decided":
       assert(state.snapshot?.mode === "undecided", "a snapshot's mode is chosen once");
@@ -230,12 +247,8 @@ function transition(state: CopyState, event: CopyEvent): CopyStep {
     }
     case "skipped":
       return { state: spoiled(state, faultOf("skipped", event.text)) };
-    case "gap": {
-      if (state.id > event.atMs) return { state };
-      // The end offsets may be those of a deleted topic. The next record brings new ones.
-      const end = state.snapshot === null ? state.end : null;
-      return { state: spoiled({ ...state, end, gapMs: event.atMs }, faultOf("gap", event.text)) };
-    }
+    case "gap":
+      return { state: withGap(state, event) };
     case "rejected": {
       const keys = [...new Set([...(state.rejected?.keys ?? []), ...event.keys])];
       if (keys.length <= REJECTED_ROWS_MAX) return { state: { ...state, rejected: { keys, reason: event.reason } } };
@@ -265,13 +278,49 @@ function began(state: CopyState, { id, topics, supersedes, table }: CopyEvent & 
     snapshot,
     supersedes,
     end: null,
+    first: undefined,
     rejected: undefined,
     slot,
     awaitsTable,
   };
   if (table === "moved") next = spoiled(next, faultOf("createdLate"));
-  if (id <= (state.gapMs ?? 0)) next = spoiled(next, state.fault ?? faultOf("gap"));
+  if (state.gapEnds === undefined && id <= (state.gapMs ?? 0)) next = spoiled(next, state.fault ?? faultOf("gap"));
   return { state: next, effect: "discard" };
+}
+
+function progressed(state: CopyState, { mark, end, position }: CopyEvent & { type: "progressed" }): CopyState {
+  if (!["end", "progress"].includes(newsIn(state, mark) ?? "")) return state;
+  if (state.isShared) return { ...state, fault: faultOf("shared") };
+  const hasRows = state.snapshot?.hasRows || mark.phase !== "done";
+  const next = withSnapshot({ ...state, end: state.end ?? end }, { hasRows });
+  if (state.gapEnds === undefined || position === undefined) return next;
+  if (!isAtOrAbove(position, state.gapEnds)) return spoiled(next, state.fault ?? faultOf("gap"));
+  return { ...next, end: next.end && { ...next.end, followsGap: true } };
+}
+
+function withGap(state: CopyState, { text, atMs, ends, precedesState }: CopyEvent & { type: "gap" }): CopyState {
+  const fault = faultOf("gap", text);
+  if (!precedesState) {
+    // The stored offsets may be those of a deleted topic. The next record brings a new end.
+    const end = state.snapshot === null ? state.end : null;
+    return spoiled({ ...state, end, first: undefined, gapEnds: ends, gapMs: atMs }, fault);
+  }
+  // Meanwhile another task may have begun the snapshot that repairs the copy, or stored a later gap.
+  if (isAtOrAbove(state.first, ends)) return state;
+  const length = Math.max(ends.length, state.gapEnds?.length ?? 0);
+  const gapEnds = Array.from({ length }, (_, at) => Math.max(ends[at] ?? 0, state.gapEnds?.[at] ?? 0));
+  return { ...state, end: state.end && { ...state.end, followsGap: undefined }, gapEnds, gapMs: atMs, fault };
+}
+
+const mayOverlapGap = ({ first, gapEnds }: CopyState): boolean => gapEnds !== undefined && !isAtOrAbove(first, gapEnds);
+
+/** At the end of a snapshot: forgets the last gap if all later snapshots are known to begin after it. */
+function withoutPassedGap(state: CopyState): CopyState {
+  const { gapEnds, end } = state;
+  if (gapEnds === undefined || end === null) return state;
+  if (end.followsGap || !mayOverlapGap(state)) return { ...state, gapEnds: undefined, gapMs: undefined };
+  // A topic that was created again while the sink was stopped might never reach the former one's offsets.
+  return { ...state, gapEnds: gapEnds.map((offset, at) => Math.min(offset, end.offsets[at] ?? 0)) };
 }
 
 function written(state: CopyState, { id, deletes, hasTables }: CopyEvent & { type: "written" }): CopyStep {
@@ -279,9 +328,9 @@ function written(state: CopyState, { id, deletes, hasTables }: CopyEvent & { typ
   const { mode, hasRows, isSpoiled, isPublishing, lacksEarlierRecords } = state.snapshot;
   // A task has died while it published. If the new version is in place, the snapshot must end whatever came since.
   if (!awaitsTasks(state) && !(isPublishing && !hasTables)) return { state };
-  const ended: CopyState = { ...state, snapshot: null, fault: null };
+  const ended: CopyState = { ...withoutPassedGap(state), snapshot: null, fault: null };
   const failed = (fault: CopyFault): CopyStep => ({ state: { ...ended, fault }, effect: "discard" });
-  if (isSpoiled) return failed(state.fault ?? faultOf("gap"));
+  if (isSpoiled || mayOverlapGap(state)) return failed(state.fault ?? faultOf("gap"));
   if (!hasRows && lacksEarlierRecords) return failed(faultOf("createdLate"));
   // A new sink has read the whole topic, in which compaction may have replaced every record of the snapshot.
   if (mode === "fresh") return { state: ended, effect: "discard" };

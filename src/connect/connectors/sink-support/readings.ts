@@ -7,7 +7,7 @@ import type { SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { ConnectRecord, Header } from "../../api/records.ts";
 import { REREAD_REQUEST } from "../../settings/reread-requests.ts";
-import { READING_HEADER } from "../../values/reading-header.ts";
+import { FIRST_RECORD_HEADER, READING_HEADER } from "../../values/reading-header.ts";
 import { bufferOf, STRING } from "../../values/schemas.ts";
 
 export { READING_HEADER, REREAD_REQUEST };
@@ -57,6 +57,11 @@ export function readingOf({ headers }: Pick<ConnectRecord, "headers">): ReadingM
   const [, phase, id, topic = ""] = /^(open|last|done|dropped) (\d{1,15}) ([\w.-]+)$/.exec(text) ?? [];
   return phase === undefined ? null : { phase: phase as ReadingPhase, id: Number(id), topic };
 }
+
+export const firstRecordHeader = (id: number): Header => ({ key: FIRST_RECORD_HEADER, schema: STRING, value: `${id}` });
+
+export const beginsReading = ({ headers }: Pick<ConnectRecord, "headers">, { id }: ReadingMark): boolean =>
+  headerText(headers, FIRST_RECORD_HEADER) === `${id}`;
 
 /** The command that makes a source read the table of a topic again. */
 export const rereadCommand = (topic: string): string => `odradek reread ${topic}`;

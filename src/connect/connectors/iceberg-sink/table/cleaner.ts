@@ -97,8 +97,11 @@ export class Cleaner {
     }
   }
 
-  /** Only files that the sink itself has named are considered: others may share the directories. */
-  async removeOrphans(nowMs: number): Promise<void> {
+  /**
+   * Only files that the sink itself has named are considered: others may share the directories. `confirm` gets the
+   * old files that the table does not need, and returns those to delete.
+   */
+  async removeOrphans(nowMs: number, confirm?: (orphans: string[]) => string[]): Promise<void> {
     const table = this.#table;
     if (!this.#isEnabled || isMaintainedByCatalog(table.metadata)) return;
     const own = new RegExp(
@@ -114,10 +117,13 @@ export class Cleaner {
     }
     if (candidates.length === 0) return;
     await table.refresh();
-    await this.#deleteUnreferenced(candidates);
+    await this.#deleteUnreferenced(candidates, confirm);
   }
 
-  async #deleteUnreferenced(candidates: Iterable<string>): Promise<void> {
+  async #deleteUnreferenced(
+    candidates: Iterable<string>,
+    confirm = (paths: string[]): string[] => paths,
+  ): Promise<void> {
     const referenced = await this.#filesOf(this.#table.metadata.snapshots ?? []);
     // The snapshot that wrote the current hidden list may have expired, after commits of another engine.
     const { hiddenList } = this.#table;
@@ -126,10 +132,11 @@ export class Cleaner {
     // By name, because writers spell one location differently, such as s3:// and s3a://.
     const names = new Set(referenced.values().map(nameOf));
     const isNeeded = neededKeyLogFiles(this.#table.metadata);
-    for (const path of candidates) {
+    const unreferenced = [...candidates].filter((path) => {
       const name = nameOf(path);
-      if (!(isKeyLogFile(name) ? isNeeded(name) : names.has(name))) await this.#table.files.delete(path);
-    }
+      return !(isKeyLogFile(name) ? isNeeded(name) : names.has(name));
+    });
+    for (const path of confirm(unreferenced)) await this.#table.files.delete(path);
   }
 
   /** Includes the hidden files that the snapshots had during a rebuild. */

@@ -13,6 +13,11 @@ export class Upkeep {
   readonly #deletes: Deletes;
   readonly #cleaner: Cleaner;
   #orphansAtMs = 0;
+  /**
+   * The orphans of the previous search. A file's age comes from another worker's clock, so a file that seems old may
+   * be about to be committed. It is removed only if it is still an orphan an hour later.
+   */
+  #suspects: ReadonlySet<string> = new Set();
   /** What the last run could not do. */
   warning: string | null = null;
   /** Files of version 0.4 may need a rewrite, which does not wait for a commit. */
@@ -45,7 +50,12 @@ export class Upkeep {
       "remove old schemas": () => this.#cleaner.removeSchemas(),
       "remove orphan files": async () => {
         if (Date.now() < this.#orphansAtMs) return;
-        await this.#cleaner.removeOrphans(Date.now());
+        let found: string[] = [];
+        await this.#cleaner.removeOrphans(Date.now(), (orphans) => {
+          found = orphans;
+          return orphans.filter((path) => this.#suspects.has(path));
+        });
+        this.#suspects = new Set(found);
         this.#orphansAtMs = Date.now() + ORPHANS_INTERVAL_MS;
       },
     };
