@@ -299,6 +299,7 @@ function openController(
     random,
     logger,
     log: raft,
+    isVoter: (nodeId) => raft.describe().voters.some(({ id }) => id === nodeId),
     kraftVersion: () => raft.describe().kraftVersion,
     kraftUpgradeError: (level) => raft.validateUpgrade(level),
     upgradeKraftVersion: (epoch, level) => raft.upgradeKraftVersion(epoch, level),

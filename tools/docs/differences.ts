@@ -45,6 +45,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "With either broker, the 4.3.1 Java producer can end a transaction before it has sent its records: after an abort they join the next transaction, and a commit fails with INVALID_TXN_STATE. Call `flush()` first.",
   ],
   "Consumer groups": [
+    "Classic members of a consumer group rejoin when their topics change, even if no member uses the consumer protocol. Apache does so only after 4.4.",
     "A static member that joins again under its own member id, after a lost response or FENCED_MEMBER_EPOCH, gets its assignment back, also in a streams group. Apache responds with UNRELEASED_INSTANCE_ID, which is fatal.",
     "A regex subscription is limited to 1,000 characters and 1,000 compiled instructions, its matching topic names to 900,000 characters in total, and a group to 100 patterns.",
     "A downgrade to the classic protocol records only the partitions that each member already owns. With Apache, two members can get the same partition if the group changes again immediately.",
@@ -54,6 +55,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A group that moves from an Apache 4.0 coordinator is assigned once more, because 4.0 stores no topic hash.",
   ],
   "Share groups": [
+    "A reset of offsets bumps the group epoch, and a repeated initialization with the same epoch and start offset changes nothing. Apache does both only after 4.4.",
     "A partition's start offset is stored at the group's first fetch. Apache stores it with the first acknowledgement, so a restart before that skips records.",
     "With by_duration, a partition without so recent a record starts at its end. Apache returns OFFSET_NOT_AVAILABLE.",
     "The acknowledge type 100, which odradek/client sends, releases a record without counting its delivery. Apache returns INVALID_REQUEST.",
@@ -87,6 +89,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A replica that is reassigned away also leaves the eligible leader replicas (KIP-966). Apache keeps it, which can leave the partition leaderless.",
     "After all replicas have crashed, and in an unclean election, the best log is elected. Apache elects the last leader or the first running replica.",
     "A follower sets aside the records that its leader lacks, and a voter with an empty disk does not vote for a log that may be behind.",
+    "UnregisterController rejects a voter with INVALID_REQUEST. Apache rejects it only after 4.4.",
     "A new transaction coordinator recognizes a repeated InitProducerId. Apache does so only after 4.4.",
     "A partition that never had a record rejects a first sequence other than 0, outside a transaction, with the retriable NOT_ENOUGH_REPLICAS, until it has the producer's first batch or 3 s have passed. A topic that the leader has seen deleted and created again also accepts a producer's next sequence from the deleted log at once, or any sequence if the leader had no replica of that log. Apache accepts any up to 4.4; later it returns OUT_OF_ORDER_SEQUENCE_NUMBER, which stops librdkafka after a topic was created again.",
     "A node whose clock is more than a minute off applies retention and expiry by the other nodes' clocks.",

@@ -96,17 +96,20 @@ describe.skipIf(!have)("a share group", () => {
       );
       expect(differencesOf(theirs, ours)).toEqual([]);
     };
-    const compareRecords = async (last: RegExp) => {
+    const compareRecords = async (last: RegExp, resetEpoch?: number) => {
       await Promise.all(brokers.map((broker) => broker.stop()));
-      const [theirs = [], ours] = await Promise.all(brokers.map((broker, n) => dumped(broker, owns[n] as Own)));
-      expect(theirs.at(-1)).toMatch(last);
-      expect(ours).toEqual(theirs);
+      const [first = [], second] = await Promise.all(brokers.map((broker, n) => dumped(broker, owns[n] as Own)));
+      expect(first.at(-1)).toMatch(last);
+      // At a reset of offsets, Odradek bumps the group and assignment epochs. Apache Kafka 4.4 does not.
+      const ofReset = first.filter((record) => new RegExp(`"(epoch|assignmentEpoch)":${resetEpoch}[,}]`).test(record));
+      expect(ofReset).toHaveLength(resetEpoch === undefined ? 0 : 2);
+      expect(second).toEqual(first.filter((record) => !ofReset.includes(record)));
     };
     await run(before);
     await compareRecords(/"groupId":"orders".*"epoch":7/);
     const [apache, odradek] = brokers as [Broker, Broker];
     brokers = await Promise.all([apache.succeededBy("odradek"), odradek.succeededBy("apache")]);
     await run(after);
-    await compareRecords(/"groupId":"orders".*<DELETE>$/);
+    await compareRecords(/"groupId":"orders".*<DELETE>$/, 11);
   }, 600_000);
 });

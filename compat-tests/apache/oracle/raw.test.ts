@@ -37,6 +37,16 @@ const STORED_START = {
   otherwise: ["24 ShareFetch v2 | ShareFetch responses[0].partitions[0].errorCode: Apache 78, Odradek 0"],
 };
 
+/** A reset of a share group's offsets bumps its epoch. Apache does that only after 4.4 (KAFKA-20910). */
+const RESET_EPOCH = {
+  title: "Where a share group is on its partitions",
+  otherwise: [
+    "13 ShareGroupDescribe v1 | ShareGroupDescribe groups[0].assignmentEpoch: Apache 1, Odradek 2",
+    "13 ShareGroupDescribe v1 | ShareGroupDescribe groups[0].groupEpoch: Apache 1, Odradek 2",
+    "17 ShareGroupHeartbeat v1 | ShareGroupHeartbeat memberEpoch: Apache 2, Odradek 3",
+  ],
+};
+
 const recording = new RecordedResponses("raw");
 
 /** The keys of the APIs that a listener serves, in the shape of a case's responses. */
@@ -69,7 +79,7 @@ describe.skipIf(!have)("raw requests", () => {
   for (const one of cases) {
     test(one.title, async () => {
       const isKnown = reasons.has(one.title);
-      const { otherwise } = one.title === STORED_START.title ? STORED_START : one;
+      const { otherwise } = [STORED_START, RESET_EPOCH].find(({ title }) => title === one.title) ?? one;
       const answers: Answered[] = [];
       // Our node shows what it has acknowledged: only Apache is asked again, or waited for where it is to differ.
       const hasRejoin = one.title === OWN_REJOIN.title;

@@ -115,6 +115,8 @@ class Run {
     const isUnknown = random.below(3) === 0 && (kind === "write" || begunAt < 0);
     const startOffset = isUnknown ? -1 : first + random.below(kind === "write" && begunAt >= 0 ? 6 : 30);
     if (kind === "initialize") {
+      // Apache Kafka 4.4 also lets a repeated initialization overwrite the state.
+      if (startOffset === begunAt && stateEpoch === shard.state.partitions.get(shareKey(key))?.stateEpochMax) return;
       this.asked(initializeState, kind, key, { partition, stateEpoch, startOffset }, (asked) =>
         shard.initialize(key, asked, nowMs),
       );

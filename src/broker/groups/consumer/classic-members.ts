@@ -147,6 +147,9 @@ function hasToRejoin(
   { memberId, epoch, state, assigned }: ConsumerMember,
 ): boolean {
   if (epoch < group.assignmentEpoch || isAssignmentDue(context, group) || state === memberStates.unrevoked) return true;
+  // A classic group's leader watches the topics. Here no member is the leader, and the JoinGroup bumps the epoch.
+  if (context.topics.haveChangedFor(group) && isAssignmentDue(context, { ...group, epoch: group.epoch + 1 }))
+    return true;
   if (state !== memberStates.unreleased) return false;
   for (const [topicId, partitions] of group.targets.get(memberId) ?? []) {
     for (const partition of partitions) {

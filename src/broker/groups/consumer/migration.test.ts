@@ -56,6 +56,26 @@ describe("a classic group", () => {
     expect(await responded(world.heartbeat(memberId, 3))).toBe("NONE");
   });
 
+  test("that stays upgraded with only classic members assigns a topic's new partitions", async () => {
+    world.settings.migrationPolicy = { upgrades: true, downgrades: false };
+    const [memberId, member] = await mixed();
+    await member.leave();
+    await world.pass(1_000);
+    const rejoin = async () => {
+      const { generationId } = await responded(world.join({ memberId }));
+      return { generationId, ...(await responded(world.sync({ memberId, generationId }))) };
+    };
+    const { generationId } = await rejoin();
+    await world.pass(1_000); // the assignment interval
+    world.putTopic("unrelated", 1);
+    expect(await responded(world.heartbeat(memberId, generationId))).toBe("NONE");
+    world.putTopic("t", 5);
+    expect(await responded(world.heartbeat(memberId, generationId))).toBe("REBALANCE_IN_PROGRESS");
+    const next = await rejoin();
+    expect(next.assignment).toEqual(bytes("t", [0, 1, 2, 3, 4]));
+    expect(await responded(world.heartbeat(memberId, next.generationId))).toBe("NONE");
+  });
+
   /** Two classic members; one waits for the other's assignment in generation 3. */
   async function waiting() {
     const [leader, follower] = (await world.stable(2)) as [string, string];

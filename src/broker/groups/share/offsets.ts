@@ -62,9 +62,13 @@ export function alterOffsets(
       }),
     };
   });
-  markInitializing(new ShareChange(context, group), initializing);
+  const change = new ShareChange(context, group);
+  // The new epoch fences a partition leader that still has the former state, and tells a reset from a repeated request.
+  change.bumpEpoch();
+  change.endAssignment(0); // an empty group's assignment epoch is its group epoch
+  markInitializing(change, initializing);
   const listed = inOrder(offsets).map(([topicId, partitions]) => [topicId, [...partitions]] as const);
-  return { topics, toInitialize: initializeRequest(group, listed) };
+  return { topics, toInitialize: initializeRequest(change.group, listed) };
 }
 
 const offsetsOf = (partitions: AlterShareGroupOffsetsRequestTopic["partitions"]): Map<number, number> =>

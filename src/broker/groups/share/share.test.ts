@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from "bun:test";
+import { beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { code, errorName } from "../../../../protocol/errors.ts";
 import { ShareClient } from "../testing/share-client.ts";
 import { type GroupWorld, groupWorld, topicIdOf } from "../testing/world.ts";
@@ -221,6 +221,18 @@ describe("the offsets of a share group", () => {
     expect(await alter(7, 1)).toBe("NONE");
     expect(await offsets()).toEqual([[1, 7, 100 - 7 - 3]]);
     expect(described().groupState).toBe("Empty");
+  });
+
+  test("are altered in a new epoch each time, which fences the writes from before", async () => {
+    const member = await joined();
+    await member.leave();
+    const before = described().groupEpoch;
+    using initialize = spyOn(world.sharePorts.persister, "initialize");
+    expect([await alter(7), await alter(7)]).toEqual(["NONE", "NONE"]);
+    const epochs = initialize.mock.calls.map(([{ topics }]) => topics[0].partitions[0].stateEpoch);
+    expect(epochs).toEqual([before + 1, before + 2]);
+    await world.restart();
+    expect(described()).toMatchObject({ groupState: "Empty", groupEpoch: before + 2 });
   });
 
   test("are not requested for unknown partitions", async () => {

@@ -141,6 +141,9 @@ test("a retired controller blocks feature upgrades until it is unregistered", ()
   const upgrade = (on: typeof state) =>
     updateFeatures(on, { featureUpdates, timeoutMs: 0, validateOnly: false }, call(2));
   expect(upgrade(blocked).reply.errorMessage).toContain("Controller 7 does not support this feature");
+  expect(() => unregisterController({ ...blocked, isVoter: (id) => id === 7 }, { controllerId: 7 })).toThrow(
+    "Controller ID 7 is a voter",
+  );
   const next = after(blocked, unregisterController(blocked, { controllerId: 7 }));
   expect(upgrade(next).reply.errorCode).toBe(0);
   expect(() => unregisterController(next, { controllerId: 7 })).toThrow("Controller ID 7 is not currently registered");

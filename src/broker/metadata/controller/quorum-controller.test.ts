@@ -89,6 +89,7 @@ function node(maxIdleIntervalMs = 0, periodic: readonly PeriodicTask[] = []) {
     log,
     kraftVersion: () => 1,
     kraftUpgradeError: () => null,
+    isVoter: () => false,
     upgradeKraftVersion: (epoch, level) => void upgrades.push([epoch, level]),
     settings,
     topicConfigs,

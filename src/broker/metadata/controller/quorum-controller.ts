@@ -83,6 +83,7 @@ export interface ControllerOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly log: MetadataLog;
+  readonly isVoter: (nodeId: number) => boolean;
   readonly kraftVersion: () => number;
   readonly kraftUpgradeError: (level: number) => string | null;
   /** Appends Raft's control records for a level that `kraftUpgradeError` accepted. */
@@ -329,9 +330,9 @@ export class QuorumController implements MetadataLogListener {
   }
 
   private state({ image, heartbeats }: Active): ControllerState {
-    const { clusterId, nodeId, log, kraftUpgradeError, settings, topicConfigs } = this.options;
+    const { clusterId, nodeId, log, kraftUpgradeError, isVoter, settings, topicConfigs } = this.options;
     const [nextOffset, kraftVersion] = [log.endOffset, this.options.kraftVersion()];
-    const quorum = { clusterId, nodeId, kraftVersion, kraftUpgradeError };
+    const quorum = { clusterId, nodeId, kraftVersion, kraftUpgradeError, isVoter };
     return { image, nextOffset, heartbeats, ...quorum, settings, topicConfigs };
   }
 

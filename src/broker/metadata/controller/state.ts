@@ -25,6 +25,8 @@ export interface ControllerState {
   readonly kraftVersion: number;
   /** The reason why Raft cannot finalize this kraft.version now, or null if it can. */
   readonly kraftUpgradeError: (level: number) => string | null;
+  /** By the latest voter set. If that is not committed yet, it will be before any record that is written now. */
+  readonly isVoter: (nodeId: number) => boolean;
   readonly settings: ControllerSettings;
   readonly topicConfigs: TopicConfigRules;
 }

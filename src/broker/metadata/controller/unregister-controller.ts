@@ -10,7 +10,7 @@ import { atomicResult, type ControllerResult } from "./result.ts";
 import type { ControllerState } from "./state.ts";
 
 export function unregisterController(
-  { image, nodeId }: ControllerState,
+  { image, nodeId, isVoter }: ControllerState,
   { controllerId }: UnregisterControllerRequest,
 ): ControllerResult<UnregisterControllerResponse> {
   if (controllerId === nodeId) {
@@ -19,6 +19,11 @@ export function unregisterController(
   if (!supports.controllerUnregistration(image.features.metadataVersion ?? 0)) {
     const message = "The current MetadataVersion is too old to support controller unregistration.";
     throw new KafkaError("UNSUPPORTED_VERSION", message);
+  }
+  // Without its registration, features could be raised beyond what the voter supports.
+  if (isVoter(controllerId)) {
+    const message = `Controller ID ${controllerId} is a voter. Remove it from the quorum before you unregister it.`;
+    throw new KafkaError("INVALID_REQUEST", message);
   }
   if (!image.controllers.has(controllerId)) {
     throw new KafkaError("CONTROLLER_ID_NOT_REGISTERED", `Controller ID ${controllerId} is not currently registered.`);

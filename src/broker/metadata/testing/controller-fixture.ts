@@ -68,6 +68,7 @@ export function controllerState(image: MetadataImage, settings: Partial<Controll
     nodeId: 1,
     kraftVersion: 1,
     kraftUpgradeError: () => null,
+    isVoter: () => false,
     settings: {
       defaultPartitions: 1,
       defaultReplicationFactor: 1,

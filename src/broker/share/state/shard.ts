@@ -80,6 +80,9 @@ export class ShareStateShard implements Shard<ShareState, ShareStateEvent> {
     if (!this.exists(key)) return rejected(initializeState, key, MISSING);
     // A delayed duplicate must not reset a partition that the group has started to read.
     if (startOffset === NO_START_OFFSET && hasBegun(before)) return replyOnly(done(key.partition));
+    // The epoch alone does not show a duplicate: Apache Kafka 4.4 and Odradek 0.8 reset offsets without a new one.
+    if (before?.stateEpochMax === stateEpoch && before.startOffset === startOffset)
+      return replyOnly(done(key.partition));
     const value = {
       snapshotEpoch: before === undefined ? 0 : before.snapshotEpoch + 1,
       stateEpoch,

@@ -47,6 +47,21 @@ describe("a share partition", () => {
     expect(await errorOf(world.write({ stateEpoch: 1 }))).toBe("FENCED_STATE_EPOCH");
   });
 
+  test("keeps its deliveries if its initialization is repeated, but not at a reset to the same offset", async () => {
+    await world.initialize(1, 5);
+    await world.write({ stateEpoch: 1, startOffset: 5, stateBatches: [batch(6, 9)] });
+    expect(await errorOf(world.initialize(1, 5))).toBe("NONE");
+    expect(await world.read()).toMatchObject({ startOffset: 5, stateBatches: [batch(6, 9)] });
+    await world.initialize(2, 5);
+    expect(await world.read()).toMatchObject({ startOffset: 5, stateBatches: [] });
+  });
+
+  test("is reset within its epoch, as the group coordinator of Apache Kafka 4.4 requests it", async () => {
+    await world.initialize(1, 5);
+    await world.initialize(1, 3);
+    expect(await world.read()).toMatchObject({ startOffset: 3 });
+  });
+
   test("is not reset by a delayed request", async () => {
     await world.initialize(1, -1);
     await world.write({ startOffset: 5, stateBatches: [batch(6, 9)] });
@@ -118,8 +133,8 @@ describe("the log", () => {
 
   test("is left alone in a cluster without share groups", async () => {
     world.settings.hasShareGroups = false;
-    await world.initialize();
-    await world.initialize();
+    await world.initialize(1);
+    await world.initialize(2);
     await world.pass(300_000);
     expect(typesOf()).toHaveLength(2);
     expect(world.deletions).toEqual([]);
