@@ -14,9 +14,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # The setup installs Debian's packages as root. Some tests mount small disks and create network namespaces.
+    # Their loop devices appear only in the host's /dev, and XFS is a module of the host's kernel. Apache's own tests
+    # keep their logs in /dev/shm, which has 64 MB by default.
     container:
       image: node:22-bookworm
-      options: --init --privileged
+      options: --init --privileged --shm-size 4g --volume /dev:/dev --volume /lib/modules:/lib/modules:ro
     steps:
       - uses: actions/checkout@v5
         with:

@@ -17,10 +17,10 @@ jobs:
         shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # As in ci.yml. Loop devices that a test creates appear only in the host's /dev.
+    # As in ci.yml.
     container:
       image: node:22-bookworm
-      options: --init --privileged --volume /dev:/dev
+      options: --init --privileged --shm-size 4g --volume /dev:/dev --volume /lib/modules:/lib/modules:ro
     steps:
       - uses: actions/checkout@v5
         with:

@@ -21,6 +21,16 @@ test("every command of a workflow is `npm test` or one executable script of .ci/
   }
 });
 
+test("the containers have what the tests would skip without, because a skip fails the long tier", () => {
+  const containers = jobs.flatMap(([, job]) => job.container ?? []);
+  expect(containers).toHaveLength(2);
+  for (const needed of ["--privileged", "--shm-size", "/dev:/dev", "/lib/modules:/lib/modules"]) {
+    for (const { options } of containers) expect(options).toContain(needed);
+  }
+  const words = readFileSync(join(root, ".ci/prepare-debian"), "utf8").split(/\s+/);
+  expect(words).toEqual(expect.arrayContaining(["kmod", "strace", "systemd"]));
+});
+
 test("only the two jobs that publish with GitHub's token may write", () => {
   for (const workflow of workflows) expect(workflow.permissions).toEqual({ contents: "read" });
   expect(jobs.filter(([, job]) => job.permissions).map(([name, job]) => [name, job.permissions])).toEqual([
