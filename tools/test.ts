@@ -4,8 +4,11 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { join } from "node:path";
 import { build } from "./bundle.ts";
 import { type Arguments, parseArguments, USAGE } from "./test-runner/arguments.ts";
+import { changedFiles, testsOfChanges } from "./test-runner/changed.ts";
 import { addReport, type Coverage, coverageByFolder, isProductSource, linesNotRun } from "./test-runner/coverage.ts";
-import { chooseFiles, findTestFiles, isChosen, needsIdleMachine, planJobs } from "./test-runner/jobs.ts";
+import { isGitCheckout } from "./test-runner/git.ts";
+import { type JobTimes, readTimes, timesOf, updateTimes, wallSeconds, writeTimes } from "./test-runner/job-times.ts";
+import { chooseFiles, findTestFiles, isChosen, jobNameOf, needsIdleMachine, planJobs } from "./test-runner/jobs.ts";
 import { commitUnderTest, LongRecord } from "./test-runner/long-record.ts";
 import longSeconds from "./test-runner/long-seconds.json";
 import { counts, failuresOf, skippedTests, summary, times } from "./test-runner/report.ts";
@@ -13,7 +16,7 @@ import { type Result, type RunOptions, runCheck, runJob } from "./test-runner/ru
 import { machineCapacity, schedule } from "./test-runner/schedule.ts";
 import shortSeconds from "./test-runner/seconds.json";
 import { filesOfShard, machineSeconds } from "./test-runner/shards.ts";
-import { hasLongForm, isQuick } from "./test-runner/tiers.ts";
+import { hasLongForm, tierOf } from "./test-runner/tiers.ts";
 
 const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   "format and lint": ["node_modules/.bin/biome", "ci", "."],
@@ -42,17 +45,33 @@ const root = join(import.meta.dir, "..");
 const args = readArguments();
 if (args.help) exitWith(USAGE, 0);
 const { words, long, after } = args;
-const isQuickRun = words.length === 0 && !args.all && !long;
-const isInLongTier = (file: string): boolean => hasLongForm(file, (path) => readFileSync(join(root, path), "utf8"));
+const isQuickRun = words.length === 0 && !(args.all || args.ci || args.changed || long);
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const allFiles = findTestFiles(root);
+
+if (args["record-from"] !== undefined) {
+  try {
+    recordTimes(readTimes(args["record-from"]));
+  } catch (error) {
+    exitWith(`Cannot record the times: ${(error as Error).message}`, 2);
+  }
+  exitWith("Updated tools/test-runner/seconds.json", 0);
+}
+if (args.changed && !isGitCheckout(root)) exitWith("--changed needs git, and a checkout with its history", 2);
+const changed = args.changed ? changedFiles(root) : null;
+if (changed?.length === 0) exitWith("No file has changed since the last commit, so no test has run", 0);
 
 /** Words and paths choose among the files of all tiers. */
 function isInTier(file: string): boolean {
-  if (after !== undefined) return !isQuick(file);
-  return isQuickRun ? isQuick(file) : !long || words.length > 0 || isInLongTier(file);
+  const tier = tierOf(file);
+  if (args.ci && tier === "long") return false;
+  if (after !== undefined) return tier !== "quick";
+  if (long && words.length === 0) return tier === "long" || hasLongForm(file, read);
+  return !isQuickRun || tier === "quick";
 }
 
-const allFiles = findTestFiles(root);
-const matched = chooseFiles(allFiles.filter(isInTier), words, long);
+const candidates = changed === null ? allFiles.filter(isInTier) : testsOfChanges(changed, allFiles, read);
+const matched = chooseFiles(candidates, words, long);
 const hasChecks = after === undefined && (words.length > 0 || !(long || args.coverage));
 const checks = Object.entries(STATIC_CHECKS).filter(([name]) => hasChecks && isChosen(words, name));
 const unmatched = words.filter(
@@ -71,13 +90,13 @@ const record = new LongRecord(
 );
 const files = chosen.filter((file) => args.again || !record.hasPassed(file));
 if (long && (args.status || files.length + checks.length === 0)) {
-  if (args.record) recordSeconds([]);
+  if (args.record) recordLongSeconds();
   exitWith(record.status(chosen), files.length === 0 ? 0 : 1);
 }
 if (files.length < chosen.length) {
   console.log(`${chosen.length - files.length} files have passed on this commit already; --again repeats them`);
 }
-const jobs = planJobs(files, long ? longSeconds : shortSeconds, long);
+const jobs = planJobs(files, long ? longSeconds : wallSeconds(shortSeconds), long);
 
 if (!existsSync(join(root, "compat-tests/node_modules"))) {
   const npm = ["npm", "ci", "--ignore-scripts", "--silent"];
@@ -100,15 +119,18 @@ async function bundleForTests(): Promise<string> {
 }
 
 /** The long tier's times are those of each file's last pass, so they can come from several runs. */
-function recordSeconds(results: readonly Result[]): void {
-  const measured: [string, number][] = long
-    ? chosen.flatMap((file) => record.lastPass(file) ?? []).map((run) => [run.name, machineSeconds(run)])
-    : results.map(({ name, seconds }) => [name, Math.ceil(seconds)]);
-  const entries = [...Object.entries(long ? longSeconds : shortSeconds), ...measured]
+function recordLongSeconds(): void {
+  const passes = chosen.flatMap((file) => record.lastPass(file) ?? []);
+  const entries = [...Object.entries(longSeconds), ...passes.map((run) => [run.name, machineSeconds(run)] as const)]
     .filter(([name]) => existsSync(join(root, name)))
     .sort(([a], [b]) => a.localeCompare(b));
-  const path = join(import.meta.dir, "test-runner", long ? "long-seconds.json" : "seconds.json");
+  const path = join(import.meta.dir, "test-runner/long-seconds.json");
   writeFileSync(path, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`);
+}
+
+function recordTimes(measured: JobTimes): void {
+  const names = [...Object.keys(STATIC_CHECKS), ...allFiles.filter((file) => tierOf(file) !== "long").map(jobNameOf)];
+  updateTimes(join(import.meta.dir, "test-runner/seconds.json"), measured, names);
 }
 
 function reportCoverage(): void {
@@ -153,13 +175,23 @@ await schedule(
 );
 for (const job of alone) finished(await runJob(job, options));
 
-if (args.record) recordSeconds(results);
+if (args.record && long) recordLongSeconds();
 if (args.coverage) reportCoverage();
-const shortForms = long ? 0 : files.filter(isInLongTier).length;
+const shortForms = long ? 0 : files.filter((file) => hasLongForm(file, read)).length;
 const run = { results, seconds: (performance.now() - started) / 1000, shortForms };
 if (args.save !== undefined) writeFileSync(args.save, JSON.stringify(run));
 results.push(...earlier.results);
-if (isQuickRun) console.log("`npm run test:all` adds the sweeps of seeds, the package, and the tests that need Java");
+if (!long) {
+  const name = words.length === 0 && args.ci ? "ci" : isQuickRun ? "quick" : "other";
+  writeTimes(join(root, ".cache/test-times", `${name}.json`), timesOf(results));
+  if (args.record) recordTimes(timesOf(results));
+}
+if (isQuickRun)
+  console.log("`npm run ci` adds all integration tests, more seeds, the package, and tests that need Java");
+if (args.ci) {
+  const { length } = allFiles.filter((file) => tierOf(file) === "long");
+  console.log(`${length} test files are not part of CI. \`npm run test:long\` runs them`);
+}
 const skipped = long || process.env.CI === "true" ? skippedTests(results) : [];
 console.log(summary(results, run.seconds + earlier.seconds, run.shortForms + earlier.shortForms, skipped));
 process.exitCode = results.every(({ failed }) => failed === 0) && results.some(({ passed }) => passed > 0) ? 0 : 1;

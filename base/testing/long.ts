@@ -1,4 +1,4 @@
-/** `npm test` runs one instance of each check; `npm run test:long` repeats them with more seeds and longer loops. */
+/** CI runs one instance of each check; `npm run test:long` repeats them with more seeds and longer loops. */
 export const isLong: boolean = process.env.ODRADEK_TEST_LONG === "true";
 
 /** How many seeds a test runs. `npm run test:long -- --more-seeds FACTOR` multiplies `long`. */

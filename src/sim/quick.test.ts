@@ -12,6 +12,7 @@ const simulator = new SeedProcess("cluster");
 afterAll(() => simulator.stop());
 
 test.each([
+  ["node", 7],
   ["cluster", 1],
   ["balancer", 4],
   ["tiered", 14],

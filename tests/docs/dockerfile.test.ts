@@ -1,10 +1,11 @@
 /**
  * Runs the Dockerfile's instructions in an empty folder, without a container engine. Needs the package registry, so it
- * runs only with CI=true.
+ * runs only in the long tier, or with CI=true.
  */
 import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isLong } from "../../base/testing/long.ts";
 import { mustRun, root, temporary } from "../harness/place.ts";
 import { run } from "../harness/process.ts";
 
@@ -14,7 +15,7 @@ const dockerfile = readFileSync(join(root, "Dockerfile"), "utf8").replaceAll("\\
 const instructions = (kind: string): string[] =>
   dockerfile.split("\n").flatMap((line) => (line.startsWith(`${kind} `) ? [line.slice(kind.length + 1)] : []));
 
-test.skipIf(!mustRun)(
+test.skipIf(!mustRun && !isLong)(
   "the executable alone, without the build stage or Node, becomes ready and stops on SIGTERM",
   async () => {
     const { path, remove } = temporary("dockerfile");

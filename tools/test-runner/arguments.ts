@@ -2,13 +2,24 @@
 import { parseArgs } from "node:util";
 import { parseShard, type Shard } from "./shards.ts";
 
-export const USAGE = `Usage: npm test -- [--all] [--list] [--coverage] [--verbose]
+export const USAGE = `Usage: npm test -- [--changed | --ci | --all] [--list] [--coverage] [--verbose]
          [--jobs N] [--record] [WORD | PATH]...
+       npm test -- --record-from FILE
        npm run test:long -- [--shard I/N] [--status | --again] [--more-seeds FACTOR] [the same options]`;
 
 const flag = { type: "boolean", default: false } as const;
 const text = { type: "string" } as const;
-const FLAGS = { all: flag, long: flag, list: flag, coverage: flag, verbose: flag, record: flag, help: flag };
+const FLAGS = {
+  all: flag,
+  ci: flag,
+  changed: flag,
+  long: flag,
+  list: flag,
+  coverage: flag,
+  verbose: flag,
+  record: flag,
+  help: flag,
+};
 const LONG_FLAGS = { status: flag, again: flag };
 
 export interface Arguments extends Readonly<Record<keyof typeof FLAGS | keyof typeof LONG_FLAGS, boolean>> {
@@ -19,6 +30,8 @@ export interface Arguments extends Readonly<Record<keyof typeof FLAGS | keyof ty
   /** For CI, which runs `npm test` and then the rest: the file in which the first run leaves its results. */
   readonly save?: string;
   readonly after?: string;
+  /** A file in which an earlier run has left its times. */
+  readonly "record-from"?: string;
 }
 
 function positiveInteger(name: string, value: string | undefined): number | undefined {
@@ -30,9 +43,21 @@ function positiveInteger(name: string, value: string | undefined): number | unde
 export function parseArguments(args: string[]): Arguments {
   const { values, positionals } = parseArgs({
     args,
-    options: { ...FLAGS, ...LONG_FLAGS, save: text, after: text, jobs: text, shard: text, "more-seeds": text },
+    options: {
+      ...FLAGS,
+      ...LONG_FLAGS,
+      save: text,
+      after: text,
+      "record-from": text,
+      jobs: text,
+      shard: text,
+      "more-seeds": text,
+    },
     allowPositionals: true,
   });
+  const choice = (["changed", "ci", "record-from"] as const).find((name) => values[name]);
+  const rival = (["ci", "record-from", "all", "long"] as const).find((name) => values[name] && name !== choice);
+  if (choice !== undefined && rival !== undefined) throw new Error(`--${choice} cannot be combined with --${rival}`);
   const ofLongTier = (["shard", "status", "again", "more-seeds"] as const).find((name) => values[name]);
   if (ofLongTier !== undefined && !values.long) throw new Error(`--${ofLongTier} is an option of npm run test:long`);
   if (values.record && values["more-seeds"]) throw new Error("--record needs the usual seeds: drop --more-seeds");

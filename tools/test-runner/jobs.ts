@@ -31,9 +31,11 @@ function laneOf(file: string): string {
  * Tests that run the product inside their own process share one for each folder, so that its code is loaded and
  * compiled once. So do the package's tests, which all write dist/. Files that start other programs have their own.
  */
-function jobNameOf(file: string): string {
+export function jobNameOf(file: string): string {
   if (/^(compat-tests\/|tests\/(?!integration\/|system\/package\/))/.test(file)) return file;
-  if (file.startsWith("src/sim/cluster/")) return "src/sim/cluster/"; // as long as the rest of the simulator's
+  // All simulations in one process would come close to a job's time limit.
+  const simulation = /^src\/sim\/(backup|client|cluster|mirror|repairs)\//.exec(file);
+  if (simulation !== null) return simulation[0];
   const folders = file.split("/").slice(0, -1);
   const depth = /^(tests|src\/(broker|common|services))\//.test(file) ? 3 : /^(src|storage)\//.test(file) ? 2 : 1;
   return `${folders.slice(0, depth).join("/")}/`;

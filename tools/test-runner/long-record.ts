@@ -1,6 +1,7 @@
 /** Which files of the long tier have passed on which commit, so that a run can be stopped and continued. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { git, isGitCheckout, untrackedFiles } from "./git.ts";
 import type { Result } from "./run.ts";
 
 export interface RecordedRun extends Pick<Result, "name" | "passed" | "failed" | "skipped" | "seconds" | "cpuSeconds"> {
@@ -9,19 +10,10 @@ export interface RecordedRun extends Pick<Result, "name" | "passed" | "failed" |
 
 /** HEAD, followed by a hash of the uncommitted changes if there are any. Null outside a git checkout. */
 export function commitUnderTest(root: string): string | null {
-  if (!existsSync(join(root, ".git")) || Bun.which("git") === null) return null;
-  const git = (...args: string[]): string => {
-    const { exitCode, stdout, stderr } = Bun.spawnSync(["git", ...args], { cwd: root });
-    if (exitCode !== 0) throw new Error(`git ${args[0]} failed: ${stderr}`);
-    return stdout.toString();
-  };
-  const head = git("rev-parse", "HEAD").slice(0, 8);
-  // A name that ends in a slash is another repository.
-  const untracked = git("ls-files", "-z", "--others", "--exclude-standard")
-    .split("\0")
-    .filter((file) => file !== "" && !file.endsWith("/"));
-  const versions = untracked.map((file) => `${file} ${Bun.file(join(root, file)).lastModified}`);
-  const changes = git("diff", "HEAD", "--binary") + versions.join("\n");
+  if (!isGitCheckout(root)) return null;
+  const head = git(root, "rev-parse", "HEAD").slice(0, 8);
+  const versions = untrackedFiles(root).map((file) => `${file} ${Bun.file(join(root, file)).lastModified}`);
+  const changes = git(root, "diff", "HEAD", "--binary") + versions.join("\n");
   return changes === "" ? head : `${head}+${Bun.hash(changes).toString(16).slice(0, 8)}`;
 }
 

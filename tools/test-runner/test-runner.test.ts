@@ -8,7 +8,7 @@ import { chooseFiles, findTestFiles, planJobs } from "./jobs.ts";
 import { skippedTests, summary } from "./report.ts";
 import { runJob } from "./run.ts";
 import { schedule } from "./schedule.ts";
-import { isQuick } from "./tiers.ts";
+import { tierOf } from "./tiers.ts";
 
 describe("jobs", () => {
   const files = [
@@ -196,9 +196,9 @@ describe("a run", () => {
 });
 
 test("a plain npm test has unit tests, whole nodes, the models and kafkajs, and nothing that needs Java", () => {
-  const quick = findTestFiles(join(import.meta.dir, "../..")).filter(isQuick);
+  const quick = findTestFiles(join(import.meta.dir, "../..")).filter((file) => tierOf(file) === "quick");
   const lanes = new Set(planJobs(quick, {}).map(({ lane }) => lane));
   expect([...lanes]).toEqual(expect.arrayContaining(["unit", "integration broker", "simulator"]));
   expect([...lanes].filter((lane) => !/^(unit|simulator|integration)/.test(lane))).toEqual(["clients kafkajs"]);
-  expect(quick).toEqual(expect.arrayContaining(["src/sim/client/application.test.ts", "src/sim/quick.test.ts"]));
+  expect(quick).toEqual(expect.arrayContaining(["storage/log/model.test.ts", "src/sim/quick.test.ts"]));
 });

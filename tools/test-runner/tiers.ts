@@ -1,43 +1,13 @@
-/** Which files a plain `npm test` runs, and which `npm run test:long`. CI runs every file, in its short form. */
+/** Which files `npm test` runs, which CI adds, and which are left to `npm run test:long`. */
 import { dirname, join } from "node:path";
+import { PATHS_BY_TIER, type Tier } from "./tier-paths.ts";
 
-const SLOW = [
-  "compat-tests/",
-  "tests/docs/",
-  "tests/harness/",
-  "tests/system/",
-  // Sweeps of seeds and faults, and floods.
-  "src/sim/",
-  "tests/integration/faults/",
-  "tools/fuzz/",
-  "tests/integration/http/limits.test.ts",
-  "tests/integration/http/memory.test.ts",
-];
+const longestFirst = Object.entries(PATHS_BY_TIER)
+  .flatMap(([tier, paths]) => paths.map((path) => ({ tier: tier as Tier, path })))
+  .sort((a, b) => b.path.length - a.path.length);
 
-const EXCEPTIONS = [
-  "compat-tests/clients/kafkajs/kafkajs.test.ts",
-  // Each part's model in its quick form. quick.test.ts has the parts whose own files take too long.
-  "src/sim/backup/backup.test.ts",
-  "src/sim/client/",
-  "src/sim/mirror/scenarios.test.ts",
-  "src/sim/mutants.test.ts",
-  "src/sim/quick.test.ts",
-  "src/sim/raft/",
-  "src/sim/sim.test.ts",
-  // The unit tests of the simulator and its checkers.
-  "src/sim/file-image.test.ts",
-  "src/sim/log-events.test.ts",
-  "src/sim/network.test.ts",
-  "src/sim/process-disk.test.ts",
-  "src/sim/share/",
-  "src/sim/streams/",
-];
-
-/** `npm test` is for a person who waits, and needs nothing but Node. */
-export function isQuick(file: string): boolean {
-  const has = (path: string): boolean => file.startsWith(path);
-  return !SLOW.some(has) || EXCEPTIONS.some(has);
-}
+/** The first tier that runs the file. CI also runs the quick files, and the long tier all that have a long form. */
+export const tierOf = (file: string): Tier => longestFirst.find(({ path }) => file.startsWith(path))?.tier ?? "quick";
 
 /** The code imports base/testing/long.ts or a recording, which the long tier checks, or it is a model's test. */
 const DIFFERS_WHEN_LONG = /\/(testing\/long|recording)\.ts"|\blongSeeds\b/;

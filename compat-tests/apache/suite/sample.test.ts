@@ -1,4 +1,4 @@
-/** The part of Apache's tests that runs in CI: a few of each kind, chosen because they do not depend on timing. */
+/** A short check with Apache's tests: a few of each kind, chosen because they do not depend on timing. */
 
 import { expect, test } from "bun:test";
 import { expectVerdicts, suiteAvailable } from "./lane.ts";
