@@ -13,6 +13,10 @@ export type Cancel = () => void;
 export interface Clock {
   /** Wall clock, ms since the epoch: only for record timestamps and retention; may jump. */
   nowMs(): number;
+  /** @internal Of a clock that compares several, whose `nowMs` is then the latest of them. See `expiryTimeMs`. */
+  earliestMs?(): number;
+  /** @internal Of such a clock: whether the operating system gives files a modification time that is much too old. */
+  isAheadOfSystem?(): boolean;
   /** Monotonic ms, with fractions: for every timeout. */
   ticksMs(): number;
   /** Fires once, no earlier than delayMs; returns its cancel. */
@@ -40,6 +44,8 @@ export interface Net {
   listen(address: SocketAddress, accept: (link: Link) => LinkEvents, tls?: () => TlsServer): Promise<Listener>;
   /** `closed` is called if the connection cannot be made. With `tls`, `opened` comes once the server is trusted. */
   connect(address: SocketAddress, events: (link: Link) => ConnectEvents, tls?: TlsClient): Link;
+  /** Looks the host up now, so that a later connection can do without the name server. */
+  expect?(host: string): void;
   /** @throws if the library cannot use these keys, certificates and ciphers: every connection would fail */
   checkTls?(tls: TlsServer | TlsClient): void;
   /** Sends one HTTP request. Rejects with HttpStatusError for every status but 200. The simulated net has no HTTP. */

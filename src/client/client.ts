@@ -163,6 +163,10 @@ export class Client<Via extends Transport = Transport> {
     const response = await this.sendToAny(Metadata, request, { isLookup: true, purpose });
     check(response);
     if (response.brokers.length === 0) throw new KafkaError("REPLICA_NOT_AVAILABLE", "No broker is available yet.");
+    // A failover leads to brokers that this client has never needed.
+    for (const { nodeId, host } of response.brokers) {
+      if (response.brokers.length > 1 && this.#brokers.get(nodeId)?.host !== host) this.transport.expect?.(host);
+    }
     this.#brokers = new Map(response.brokers.map((broker) => [broker.nodeId, broker]));
     this.clusterId = response.clusterId;
     return response;

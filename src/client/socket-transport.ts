@@ -68,6 +68,10 @@ export class SocketTransport implements Transport {
     return this.#lastResponder === null;
   }
 
+  expect(host: string): void {
+    this.ports.net.expect?.(host);
+  }
+
   /** The connection to an address. Its `send` rejects with ChannelError. */
   channel(address: Address, purpose = ""): Channel {
     if (this.#client.isClosed) throw new ClientError("The client is closed.");

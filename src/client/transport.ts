@@ -37,6 +37,8 @@ export interface Transport {
   ): Promise<Response>;
   /** Where leaders are known without a Metadata request: the leader's id, or why there is none. */
   leaderOf?(partition: TopicPartition): number | KafkaError;
+  /** As `Net.expect`. */
+  expect?(host: string): void;
   /** Fails the requests that wait for this connection, as their timeout would. */
   abandon?(to: Address, purpose: string, reason: string): void;
   /** Makes the next `sendToAny` try this broker last: it may be silent, or cut off with outdated metadata. */

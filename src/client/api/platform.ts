@@ -4,6 +4,7 @@ import { connect, isIP } from "node:net";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
 import { BunRandom } from "../../common/runtime/bun-random.ts";
 import { FileDisk } from "../../common/runtime/disk/file-disk.ts";
+import { withKnownAddresses } from "../../common/runtime/net/known-addresses.ts";
 import { nodeNetOver } from "../../common/runtime/net/node-net.ts";
 import type { ClientPorts } from "../client.ts";
 import { logLevel } from "./constants.ts";
@@ -11,12 +12,13 @@ import type { ISocketFactory, ISocketFactoryArgs, KafkaConfig } from "./types/co
 
 const KEEP_ALIVE_MS = 60_000;
 
-const defaultSocketFactory: ISocketFactory = ({ host, port, ssl, onConnect }) => {
-  if (ssl === null) return connect({ host, port }, onConnect).setKeepAlive(true, KEEP_ALIVE_MS);
-  const tls: typeof import("node:tls") = require("node:tls");
-  const options = { host, port, ...(isIP(host) === 0 && { servername: host }), ...ssl };
-  return tls.connect(options, onConnect).setKeepAlive(true, KEEP_ALIVE_MS);
-};
+const defaultSocketFactory: ISocketFactory = ({ host, port, ssl, onConnect }) =>
+  withKnownAddresses(host, (lookup) => {
+    if (ssl === null) return connect({ host, port, ...lookup }, onConnect).setKeepAlive(true, KEEP_ALIVE_MS);
+    const tls: typeof import("node:tls") = require("node:tls");
+    const options = { host, port, ...lookup, ...(isIP(host) === 0 && { servername: host }), ...ssl };
+    return tls.connect(options, onConnect).setKeepAlive(true, KEEP_ALIVE_MS);
+  });
 
 export function platformPorts(config: KafkaConfig): ClientPorts {
   const ssl = config.ssl === true ? {} : config.ssl || null;
@@ -26,6 +28,8 @@ export function platformPorts(config: KafkaConfig): ClientPorts {
   const net = nodeNetOver(({ host, port }, onConnect) =>
     open({ host, port, ssl: ssl as ISocketFactoryArgs["ssl"], onConnect }),
   );
+  // The user's sockets may go through a proxy, to names that mean nothing here.
+  if (open !== defaultSocketFactory) delete net.expect;
   return { clock: new BunClock(), random: new BunRandom(), net, disk: new FileDisk() };
 }
 

@@ -16,9 +16,11 @@ import type {
 import { ListenError } from "../../../../base/ports.ts";
 import { BunLink, handlers, type Socket } from "./bun-link.ts";
 import { clientOptions, contextOf, HANDSHAKE_MS, rawHandlers, TlsLink, tlsHandlers } from "./bun-tls.ts";
+import { tryAddresses } from "./first-connection.ts";
 import { closeSoon } from "./half-closed.ts";
 import { canonicalName } from "./host-name.ts";
 import { askHttp } from "./http-request.ts";
+import { knownAddresses, needsNoLookup } from "./known-addresses.ts";
 
 /** How often a free port on 127.0.0.1 may turn out to be taken on ::1. */
 const PORT_TRIES = 20;
@@ -65,25 +67,43 @@ export class BunNet implements Net {
     const link = tls === undefined ? new BunLink() : TlsLink.toServer(tls, () => told.opened());
     const told = events(link);
     link.events = told;
-    Bun.connect<BunLink | undefined>({
-      hostname: address.host,
-      port: address.port,
-      ...(tls === undefined ? {} : { tls: clientOptions(tls, address) }),
-      socket: {
-        ...(tls === undefined ? handlers : tlsHandlers),
-        open(socket) {
-          tune(socket, address);
-          if (!link.opened(socket)) return;
-          if (tls === undefined) told.opened();
-          else told.handshakeStarted?.();
-        },
-        connectError: (_, failure) => {
-          if (!link.isClosed && codeOf(failure) === "ECONNREFUSED") told.refused?.();
-          link.ended();
-        },
-      },
-    }).catch(() => link.ended());
+    const tlsOptions = tls === undefined ? {} : { tls: clientOptions(tls, address) };
+    let hasOpened = false;
+    const open = (socket: Socket): void => {
+      if (hasOpened) {
+        socket.terminate();
+        return;
+      }
+      hasOpened = true;
+      tune(socket, address);
+      if (!link.opened(socket)) return;
+      if (tls === undefined) told.opened();
+      else told.handshakeStarted?.();
+    };
+    const socket = { ...(tls === undefined ? handlers : tlsHandlers), open };
+    const attempt = async (hostname: string): Promise<unknown> =>
+      Bun.connect<BunLink | undefined>({ hostname, port: address.port, ...tlsOptions, socket });
+    const fail = (failures: readonly unknown[]): void => {
+      if (!link.isClosed && failures.some((each) => codeOf(each) === "ECONNREFUSED")) told.refused?.();
+      link.ended();
+    };
+    const connectTo = (hosts: readonly string[]): void =>
+      tryAddresses(hosts, attempt, () => hasOpened || link.isClosed, fail);
+    if (needsNoLookup(address.host)) connectTo([address.host]);
+    else {
+      // If the address turns out to have changed, the caller connects again.
+      knownAddresses
+        .resolve(address.host, () => hasOpened || link.ended())
+        .then(
+          (found) => connectTo(found.map((each) => each.address)),
+          () => link.ended(),
+        );
+    }
     return link;
+  }
+
+  expect(host: string): void {
+    knownAddresses.expect(host);
   }
 }
 

@@ -4,10 +4,12 @@ import { hostname } from "node:os";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import type { Address, ConnectEvents, Link, Net, TlsClient } from "../../../../base/ports.ts";
 import { askHttp } from "./http-request.ts";
+import { knownAddresses, withKnownAddresses } from "./known-addresses.ts";
 
 export const nodeNet: Net = {
   listen: () => Promise.reject(new Error("A client does not listen.")),
   connect: (address, events, tls) => new NodeLink(address, events, tls),
+  expect: (host) => knownAddresses.expect(host),
   ask: askHttp,
   hostName: async () => hostname(),
 };
@@ -48,9 +50,9 @@ class NodeLink implements Link {
     const socket =
       typeof how === "function"
         ? how(this.remote, () => void Promise.resolve().then(() => opened()))
-        : tls === undefined
-          ? connect({ host, port })
-          : connectTls(this.remote, tls);
+        : withKnownAddresses(host, (lookup) =>
+            tls === undefined ? connect({ host, port, ...lookup }) : connectTls({ host, port, ...lookup }, tls),
+          );
     this.#socket = socket;
     const events = eventsOf(this);
     let state: "connecting" | "handshake" | "open" = "connecting";
@@ -112,11 +114,10 @@ class NodeLink implements Link {
 }
 
 /** The certificate is judged by `whyUntrusted`, before anything is sent. */
-function connectTls({ host, port }: Address, { identity, trusted, versions, ciphers }: TlsClient): TLSSocket {
+function connectTls(to: Address, { identity, trusted, versions, ciphers }: TlsClient): TLSSocket {
   return tlsModule().connect({
-    host,
-    port,
-    ...(isIP(host) === 0 ? { servername: host } : {}),
+    ...to,
+    ...(isIP(to.host) === 0 ? { servername: to.host } : {}),
     ...(identity === null ? {} : { key: identity.key, cert: identity.certificates }),
     // As in Java, every certificate in a trust store is an anchor, self-signed or not.
     ...(trusted === null ? {} : { ca: trusted, allowPartialTrustChain: true }),
