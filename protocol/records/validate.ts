@@ -42,6 +42,8 @@ export interface Placement {
   readonly baseOffset: number;
   readonly leaderEpoch: number;
   readonly nowMs: number;
+  /** For `message.timestamp.before.max.ms`. It is before `nowMs` while the clocks of a cluster disagree. */
+  readonly earliestMs?: number;
   /** Coordinators may write control records, and number their own batches. */
   readonly origin: "client" | "coordinator";
 }
@@ -175,7 +177,7 @@ export class RecordValidator {
     const logAppendTime = batch.isLogAppendTime(bytes, 0);
     const { compacted } = rules; // settings are looked up each time they are read: not once a record
     const checkRange = rules.timestampType === "CreateTime";
-    const oldest = place.nowMs - rules.timestampBeforeMaxMs;
+    const oldest = (place.earliestMs ?? place.nowMs) - rules.timestampBeforeMaxMs;
     const newest = place.nowMs + rules.timestampAfterMaxMs;
     let errors: FoundErrors | null = null;
     let maxTimestamp = batch.NO_TIMESTAMP;
@@ -253,7 +255,8 @@ function acceptedWalk(scan: RecordScan | null, bytes: Uint8Array, rules: RecordR
   if (scan === null || batch.isLogAppendTime(bytes, 0) || (scan.hasNullKey && rules.compacted)) return null;
   const { timestampMin, timestampMax, recordsBytes } = scan;
   const isInRange =
-    timestampMin >= place.nowMs - rules.timestampBeforeMaxMs && timestampMax <= place.nowMs + rules.timestampAfterMaxMs;
+    timestampMin >= (place.earliestMs ?? place.nowMs) - rules.timestampBeforeMaxMs &&
+    timestampMax <= place.nowMs + rules.timestampAfterMaxMs;
   if (rules.timestampType === "CreateTime" && !isInRange) return null;
   return {
     maxTimestamp: Math.max(batch.NO_TIMESTAMP, timestampMax),

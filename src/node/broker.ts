@@ -206,6 +206,7 @@ function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, 
       // The only broker has no leadership to move, and its controller is often stopped at the same time.
       const isOnly =
         config.static.zooKeeper !== null && !config.static.isController && services.image().brokers.size === 1;
+      await services.health.pins.handOver();
       await lifecycle.controlledShutdown(isOnly ? ONLY_BROKER_SHUTDOWN_MS : config.get("controller.socket.timeout.ms"));
     }
     stopWatching?.();

@@ -52,7 +52,9 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
   const peerPorts = { ...ports, net: certificates.toward(interBrokerListenerName, ports.net) };
 
   const identity = await openCluster(await clusterOptions(config.static, ports, options.clusterId));
-  const directories = await lockDirectories(config, loggingAs("storage", ports), identity, cleanup);
+  const clusterClock = new ClusterClock(ports.clock, loggingAs("lifecycle", ports).logger);
+  const storagePorts = loggingAs("storage", { ...ports, clock: clusterClock });
+  const directories = await lockDirectories(config, storagePorts, identity, cleanup);
 
   for (const { path } of identity.directories) ports.disk.makePrivate?.(`${path}/${BOOTSTRAP_FILE}`);
 
@@ -87,7 +89,7 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
     ports,
     onFatal,
     peerPorts,
-    clusterClock: new ClusterClock(ports.clock, loggingAs("lifecycle", ports).logger),
+    clusterClock,
     certificates,
     audit,
     identity,

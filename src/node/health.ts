@@ -11,7 +11,7 @@ import type { Foundation } from "./foundation.ts";
 import { hasLongTimeouts } from "./settings.ts";
 
 export function createHealth(
-  { ports, config, identity, directories, metadata: { raft, publisher } }: Foundation,
+  { ports, config, identity, directories, clusterClock, metadata: { raft, publisher } }: Foundation,
   replicas: ReplicaManager,
   { fetching }: ReplicationOptions,
   onReportChanged: () => void,
@@ -19,6 +19,9 @@ export function createHealth(
   const { clock, logger } = loggingAs("lifecycle", ports);
   const metadataWatch = directories.watches.get(identity.metadataDirectory.path);
   const stepsAside = (): boolean => config.get("odradek.step.aside.enable");
+  const sessionMs = config.get("broker.session.timeout.ms");
+  // A quorum's leader takes up to one and a half fetch timeouts to notice that it is alone.
+  const unnoticedMs = config.get("broker.heartbeat.interval.ms") + 2 * config.get("controller.quorum.fetch.timeout.ms");
   const health: NodeHealth = new NodeHealth({
     nodeId: identity.nodeId,
     clock,
@@ -32,7 +35,10 @@ export function createHealth(
     })),
     image: () => publisher.image,
     stepsAside,
-    longTimeoutMs: () => (hasLongTimeouts(config) ? config.get("broker.session.timeout.ms") : null),
+    longTimeoutMs: () => (hasLongTimeouts(config) ? sessionMs : null),
+    sessionMs,
+    sessionLeftMs: Math.max(0, sessionMs - unnoticedMs),
+    replicasOf: (topic) => replicas.hosted(topic)?.partitions.values() ?? [],
     hasController: () => raft.hasLiveLeader,
     scramLogins: config.static.isBroker ? scramLoginsOf(config.static) : [],
     pollFetches: () => replicas.pollFetches(),
@@ -47,7 +53,7 @@ export function createHealth(
       raft.setDiskWaiting(fault !== null || raft.hasLateWrite);
       // An fsync that hung on the event loop would stop the reports too.
       ports.disk.keepSyncsOffLoop?.(health.mayStepAside);
-      if (hasReportChanged) onReportChanged();
+      if (hasReportChanged || clusterClock.hasJumped) onReportChanged();
     },
   });
   return health;

@@ -27,9 +27,17 @@ export function createLifecycle(
   health: NodeHealth,
   logs: LogReporter,
 ): Lifecycle {
-  const { ports, config, identity, directories, listeners, metadata, onFatal } = parts;
+  const { ports, config, identity, directories, listeners, metadata, clusterClock, onFatal } = parts;
   const { clock, random, logger } = loggingAs("lifecycle", ports);
   const ids = new Map(identity.directories.map(({ path, id }) => [path, id]));
+  let seemsAnotherToRun = false;
+  // This listener comes before the one that loads the logs, which expires producer ids.
+  metadata.publisher.subscribe(({ after }) => {
+    const others = [...after.brokers.values()].filter(({ id }) => id !== identity.nodeId);
+    const hasOtherVoter = metadata.raft.describe().voters.some(({ id }) => id !== identity.nodeId);
+    seemsAnotherToRun = hasOtherVoter || others.some(({ fenced }) => !fenced);
+    if (hasOtherVoter || others.length > 0) clusterClock.expectOtherClocks();
+  });
   const lifecycle = new Lifecycle({
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
@@ -56,8 +64,10 @@ export function createLifecycle(
       return directories.all.flatMap(({ path }) => (isCordoned(config, path) ? (ids.get(path) ?? []) : []));
     },
     health: () => health.report,
+    pins: health.pins,
     logs,
-    onClusterTime: (clusterTime) => parts.clusterClock.received(clusterTime),
+    onClusterTime: (time) => clusterClock.received(time, metadata.raft.leader.leaderId !== identity.nodeId),
+    awaitsClusterTime: () => clusterClock.isAwaited && seemsAnotherToRun,
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
     registrationTimeoutMs: config.get("initial.broker.registration.timeout.ms"),

@@ -279,6 +279,10 @@ function openController(
   const { clock, random, logger } = loggingAs("controller", ports);
   const rules = configRules(config);
   const tokens = tokenRules(config);
+  const inClusterTime = (state: ControllerState, call: ControllerCall): ControllerCall => ({
+    ...call,
+    nowMs: timeAt(state, clock).latestMs,
+  });
   const operations: Operations = new Map([
     ...metadataOperations(),
     [AlterMirrorMetadata.key, alterMirrorMetadata],
@@ -288,9 +292,18 @@ function openController(
       (state, request, call) => incrementalAlterConfigs(settingsView(state, call), request, rules, call.access),
     ],
     [AlterUserScramCredentials.key, (state, request) => alterScramCredentials(state, request, scramKeys)],
-    [CreateDelegationToken.key, (state, request, call) => createToken(state, request, tokens, call)],
-    [RenewDelegationToken.key, (state, request, call) => renewToken(state, request, tokens, call)],
-    [ExpireDelegationToken.key, (state, request, call) => expireToken(state, request, tokens, call)],
+    [
+      CreateDelegationToken.key,
+      (state, request, call) => createToken(state, request, tokens, inClusterTime(state, call)),
+    ],
+    [
+      RenewDelegationToken.key,
+      (state, request, call) => renewToken(state, request, tokens, inClusterTime(state, call)),
+    ],
+    [
+      ExpireDelegationToken.key,
+      (state, request, call) => expireToken(state, request, tokens, inClusterTime(state, call)),
+    ],
   ]);
   return new QuorumController({
     nodeId: identity.nodeId,
@@ -325,11 +338,18 @@ function tokenRules(config: LiveConfig): TokenRules {
   };
 }
 
+function timeAt({ heartbeats }: ControllerState, clock: Clock): { earliestMs: number; latestMs: number } {
+  const ownMs = clock.nowMs();
+  return clock.isShared === true
+    ? { earliestMs: ownMs, latestMs: ownMs }
+    : heartbeats.clocks.timeFor(ownMs, clock.ticksMs());
+}
+
 /** Tokens that this node knows nothing of are kept as they are. */
 function tokenExpiry(config: LiveConfig, { secrets }: TokenRules, clock: Clock): PeriodicTask[] {
   if (secrets === null) return [];
   const intervalMs = config.get("delegation.token.expiry.check.interval.ms");
-  return [{ intervalMs, decide: (state) => removeExpiredTokens(state, clock.nowMs()) }];
+  return [{ intervalMs, decide: (state) => removeExpiredTokens(state, timeAt(state, clock).earliestMs) }];
 }
 
 /** This node's own broker forwards requests too, without an Envelope. */

@@ -20,14 +20,17 @@ export function withMirrorApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<n
 
 /** Subscribes to the metadata. Call the result when the broker has joined its cluster. */
 export function prepareMirroring(
-  { ports, metadata }: Foundation,
+  { ports, metadata, clusterClock }: Foundation,
   { services, peers }: Node,
 ): (cleanup: CleanupStack) => void {
   let service: MirrorService | null = null;
   let isServing = false;
   const started = (): MirrorService => {
     if (!isServing) throw new KafkaError("BROKER_NOT_AVAILABLE", "The broker is starting or shutting down.");
-    service ??= new (load().MirrorService)(services, { ports: loggingAs("mirror", ports), peers });
+    service ??= new (load().MirrorService)(services, {
+      ports: loggingAs("mirror", { ...ports, clock: clusterClock }),
+      peers,
+    });
     return service;
   };
   const startIfUsed = (): void => {

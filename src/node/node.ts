@@ -35,6 +35,7 @@ import type { Foundation } from "./foundation.ts";
 import { createGroups } from "./groups.ts";
 import { createHealth } from "./health.ts";
 import { createAssignments, createLifecycle, createProducerIds, createRegistrar } from "./membership.ts";
+import { expectPeers } from "./peer-names.ts";
 import { quotaParts } from "./quotas.ts";
 import { replicationOptions } from "./replication.ts";
 import { LazyRegistry } from "./schema-registry.ts";
@@ -92,6 +93,7 @@ export function assembleNode(foundation: Foundation, cleanup: CleanupStack): Nod
   };
   followMetadata(foundation, node);
   followDirectoryFailures(foundation, node);
+  expectPeers(foundation);
   return node;
 }
 
@@ -116,10 +118,9 @@ function createPartitions(
   const replicas: ReplicaManager = new ReplicaManager({
     nodeId,
     isRegistered: (image) => image.brokers.get(nodeId)?.incarnationId === lifecycle.incarnationId,
-    clock,
+    clock: foundation.clusterClock,
     random,
     logger,
-    expiryClock: foundation.clusterClock,
     onProducerExpired: () => ports.work.released?.(PRODUCER_BYTES),
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
@@ -136,7 +137,7 @@ function createPartitions(
     },
     hasDiskFault: (path) => health.directories.some((each) => each.path === path && isDiskFault(each.state)),
     isDiskBlocked: () => health.hasBlockedDirectory,
-    isCutOffFrom: (others) => health.isCutOffFrom(others),
+    isCutOffFrom: (others, forWholeSession) => health.isCutOffFrom(others, forWholeSession),
     mayBeReplaced: () => health.mayBeReplaced,
     onLateReplica,
     replication,
@@ -213,6 +214,7 @@ function createServices(
   const image = (): MetadataImage => publisher.image;
   return {
     clock,
+    clusterClock: foundation.clusterClock,
     random,
     logger,
     nodeId: identity.nodeId,

@@ -4,6 +4,7 @@
  * slices, so that requests never wait long.
  */
 
+import { expiryTimeMs } from "../../base/expiry-time.ts";
 import { messageOf } from "../../base/message-of.ts";
 import { inParallelSlices } from "../../base/parallel.ts";
 import { type Clock, DiskError, type Logger, type Random } from "../../base/ports.ts";
@@ -75,11 +76,11 @@ export class LogCleaner {
 
   /** Compacts the dirtiest log, then applies retention to compacted logs. Returns false if none was compacted. */
   async round(): Promise<boolean> {
-    const nowMs = this.options.clock.nowMs();
+    const nowMs = expiryTimeMs(this.options.clock);
     this.replayed.clear();
     const found = await this.filthiest(nowMs);
     const cleaned = found !== null && (await this.clean(found.directory, found.cleanable.log, nowMs));
-    for (const directory of this.online()) await directory.deleteFromCompacted(this.options.clock.nowMs());
+    for (const directory of this.online()) await directory.deleteFromCompacted(expiryTimeMs(this.options.clock));
     return cleaned;
   }
 
@@ -197,6 +198,7 @@ export class LogCleaner {
       firstDirtyOffset,
       upperBoundOffset,
       nowMs,
+      latestMs: this.options.clock.nowMs(),
       mapBytes: settings.mapBytes,
       mapLoadFactor: settings.mapLoadFactor,
       ioBytes: Math.max(IO_BYTES_MIN, settings.ioBytes),

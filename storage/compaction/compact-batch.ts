@@ -15,6 +15,8 @@ import type { OffsetMap } from "./offset-map.ts";
 
 export interface CompactionRules {
   readonly nowMs: number;
+  /** New delete horizons count from this time. It is after `nowMs` while the clocks of a cluster disagree. */
+  readonly latestMs?: number | undefined;
   readonly deleteRetentionMs: number;
   /** One past the last offset of the round. */
   readonly upperBoundOffset: number;
@@ -187,8 +189,13 @@ export class BatchCompactor {
   }
 
   private horizonOf(bytes: Uint8Array, at: number, due: boolean): number | null {
-    if (due) return this.rules.nowMs + this.rules.deleteRetentionMs;
+    if (due) return this.newHorizonMs;
     return batch.hasDeleteHorizon(bytes, at) ? batch.baseTimestamp(bytes, at) : null;
+  }
+
+  private get newHorizonMs(): number {
+    const { nowMs, latestMs = nowMs, deleteRetentionMs } = this.rules;
+    return latestMs + deleteRetentionMs;
   }
 
   /** Converts the retained records of a magic 0 or 1 message set to a magic 2 batch. */
@@ -207,7 +214,6 @@ export class BatchCompactor {
     const first = kept[0];
     if (first === undefined) return emptied === "stays" ? emptyLegacyBatch(bytes, at) : null;
     const tombstones = kept.some(({ value }) => value === null);
-    const { nowMs, deleteRetentionMs } = this.rules;
     const attributes = bytes[at + 17] as number;
     const logAppendTime = batch.magic(bytes, at) === 1 && (attributes & 0x08) !== 0;
     const builder = new RecordBatchBuilder({
@@ -215,7 +221,7 @@ export class BatchCompactor {
       codec: codecOf(attributes & 0x07) ?? "none",
       timestampType: logAppendTime ? "LogAppendTime" : "CreateTime",
       logAppendTimeMs: maxTimestampOf(bytes, at),
-      ...(tombstones ? { deleteHorizonMs: nowMs + deleteRetentionMs } : {}),
+      ...(tombstones ? { deleteHorizonMs: this.newHorizonMs } : {}),
     });
     for (const { offset, timestamp, key, value } of kept)
       builder.appendAt(offset - first.offset, timestamp, key, value);

@@ -38,6 +38,8 @@ export interface CompactionTask {
   /** A segment's base offset. Nothing from there on is changed. */
   readonly upperBoundOffset: number;
   readonly nowMs: number;
+  /** New delete horizons count from this time. It is after `nowMs` while the clocks of a cluster disagree. */
+  readonly latestMs?: number | undefined;
   /** `log.cleaner.dedupe.buffer.size`, for this compaction. */
   readonly mapBytes: number;
   /** `log.cleaner.io.buffer.load.factor` */
@@ -188,6 +190,7 @@ async function compactGroup(task: CompactionTask, group: Group, result: Compacti
   const producers = { get: (producerId: number) => log.lastOfProducer(producerId) };
   const compactor = new BatchCompactor({
     nowMs,
+    latestMs: task.latestMs,
     deleteRetentionMs,
     upperBoundOffset,
     keepsTombstonesFrom: log.keepsTombstonesFrom,

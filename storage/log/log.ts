@@ -245,8 +245,11 @@ export class Log {
     try {
       const { active } = this.segments;
       if (active.mustRollFor(bytes.length, maxTimestamp, lastOffset)) this.local.rollAt(segmentBase);
-      const gathered = mayWait ? (this.rounds?.gather(this.commit, bytes, lease) ?? null) : null;
+      // Retention judges records without timestamps by their file's modification time.
+      const needsStamp = maxTimestamp < 0 && this.options.clock.isAheadOfSystem?.() === true;
+      const gathered = mayWait && !needsStamp ? (this.rounds?.gather(this.commit, bytes, lease) ?? null) : null;
       this.segments.active.append(gathered ?? bytes, lastOffset, gathered !== null);
+      if (needsStamp) this.segments.active.touch();
       noteEpochs(bytes, this.epochs);
       this.producers.apply(changes);
       for (const completed of changes.completed) {

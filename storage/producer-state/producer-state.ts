@@ -5,6 +5,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { BoundedMap } from "../../base/bounded-map.ts";
+import { expiryTimeMs } from "../../base/expiry-time.ts";
 import type { Clock, Disk, Logger } from "../../base/ports.ts";
 import { DATA } from "../../base/scheduler.ts";
 import { atOnce, inSlices, type SliceClock, type Steps } from "../../base/slices.ts";
@@ -62,7 +63,7 @@ const noChanges: ProducerChanges = { updates: new Map(), completed: none, duplic
 
 export interface ProducerStateOptions {
   readonly disk: Disk;
-  readonly clock: Pick<Clock, "nowMs">;
+  readonly clock: Pick<Clock, "nowMs" | "earliestMs">;
   readonly logger: Logger;
   /** For messages: "orders-0". */
   readonly partition: string;
@@ -556,7 +557,7 @@ export class ProducerState {
 
   private loadFromSnapshot(logStartOffset: number): void {
     const { logger, clock } = this.options;
-    const nowMs = clock.nowMs();
+    const [nowMs, expiryMs] = [clock.nowMs(), expiryTimeMs(clock)];
     for (;;) {
       const offset = this.snapshots.latestOffset;
       if (offset === null) break;
@@ -569,7 +570,7 @@ export class ProducerState {
       for (const entry of entries) {
         // The producer may have written just before the shutdown.
         if (entry.last !== null && entry.last.lastOffset >= this.historyEnd) entry.writtenMs = nowMs;
-        if (!this.isExpired(entry, nowMs)) this.load(entry);
+        if (!this.isExpired(entry, expiryMs)) this.load(entry);
       }
       this.snapshotEnd = offset;
       this.mapEnd = offset;

@@ -540,6 +540,11 @@ export class Segment {
     return this.pool.disk.info(this.file.path)?.modifiedMs ?? this.createdMs;
   }
 
+  /** Gives the log file the time of this segment's clock, instead of the operating system's. */
+  touch(): void {
+    this.pool.disk.setModified(this.file.path, this.clock.nowMs());
+  }
+
   setModified(modifiedMs: number): void {
     const { file, offsets, times, pool } = this;
     for (const { path } of [file, offsets.entries.file, times.entries.file]) pool.disk.setModified(path, modifiedMs);

@@ -12,6 +12,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "../../../protocol/generated/offset-commit.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { CommitResponseBuilder, knownTopics } from "./groups/committed-topics.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
@@ -22,6 +23,7 @@ export const offsetCommit = api({
   message: OffsetCommit,
   versions: [2, 10],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onGroup("READ"), inHandler("TOPIC", "READ")],
   errorResponse: (request, errorCode) => ({
     throttleTimeMs: 0,

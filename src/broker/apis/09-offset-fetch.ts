@@ -20,6 +20,7 @@ import {
 } from "../../../protocol/generated/offset-fetch.ts";
 import { notFound } from "../groups/offsets/fetch.ts";
 import type { MetadataImage } from "../metadata/image.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -35,6 +36,7 @@ export const offsetFetch = api({
   } as typeof OffsetFetch,
   versions: [1, 10],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: (request, errorCode, _, version) =>
     responseFrom(

@@ -10,6 +10,7 @@
 import { errorName, KafkaError } from "../../../protocol/errors.ts";
 import { JoinGroup, type JoinGroupResponse } from "../../../protocol/generated/join-group.ts";
 import { joinError } from "../groups/classic/responses.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { onGroup } from "./security/access.ts";
 
@@ -20,6 +21,7 @@ export const joinGroup = api({
   message: JoinGroup,
   versions: [0, 9],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onGroup("READ")],
   errorResponse: (_, errorCode, _message, version) => forVersion(joinError(errorName(errorCode), ""), version),
   handle({ groups }, request, context) {

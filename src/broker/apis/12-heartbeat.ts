@@ -4,6 +4,7 @@
  * INVALID_GROUP_ID, NOT_COORDINATOR, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS.
  */
 import { Heartbeat } from "../../../protocol/generated/heartbeat.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { onGroup } from "./security/access.ts";
 
@@ -11,6 +12,7 @@ export const heartbeat = api({
   message: Heartbeat,
   versions: [0, 4],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onGroup("READ")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode }),
   handle: ({ groups }, request, context) => groups.heartbeat(request, context),

@@ -9,6 +9,7 @@ import {
   type LeaveGroupRequest,
   type LeaveGroupResponse,
 } from "../../../protocol/generated/leave-group.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { onGroup } from "./security/access.ts";
 
@@ -16,6 +17,7 @@ export const leaveGroup = api({
   message: LeaveGroup,
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onGroup("READ")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, members: [] }),
   handle({ groups }, request, context) {

@@ -9,6 +9,7 @@
 import { errorName } from "../../../protocol/errors.ts";
 import { SyncGroup } from "../../../protocol/generated/sync-group.ts";
 import { syncError } from "../groups/classic/responses.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { allows, inHandler } from "./security/access.ts";
 
@@ -16,6 +17,7 @@ export const syncGroup = api({
   message: SyncGroup,
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "READ")],
   errorResponse: (_, errorCode) => syncError(errorName(errorCode)),
   handle(services, request, context) {

@@ -12,6 +12,7 @@ import {
   type DescribeGroupsResponse,
 } from "../../../protocol/generated/describe-groups.ts";
 import { describeError } from "../groups/describe.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
@@ -25,6 +26,7 @@ export const describeGroups = api({
   message: DescribeGroups,
   versions: [0, 6],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE")],
   errorResponse: (request, errorCode) => ({
     throttleTimeMs: 0,

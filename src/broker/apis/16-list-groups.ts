@@ -12,6 +12,7 @@ import {
   type ListGroupsResponse,
   writeListedGroup,
 } from "../../../protocol/generated/list-groups.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -23,6 +24,7 @@ export const listGroups = api({
   message: withEncodedArray(ListGroups, "groups"),
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("CLUSTER", "DESCRIBE"), inHandler("GROUP", "DESCRIBE")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, groups: [] }),
   handle: (services, request, context) =>

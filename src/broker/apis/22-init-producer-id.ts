@@ -9,6 +9,7 @@
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
 import { code, type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import { InitProducerId, type InitProducerIdResponse } from "../../../protocol/generated/init-producer-id.ts";
+import { TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import type { ProducerResult } from "../txn/transaction-coordinator.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
@@ -18,6 +19,7 @@ export const initProducerId = api({
   message: InitProducerId,
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: ({ transactionalId }) => (transactionalId === null ? null : TRANSACTION_STATE),
   access: [
     inHandler("TRANSACTIONAL_ID", "WRITE"),
     inHandler("CLUSTER", "IDEMPOTENT_WRITE"),

@@ -18,7 +18,7 @@ import {
   type AddPartitionsToTxnTopicResult,
   type AddPartitionsToTxnTransaction,
 } from "../../../protocol/generated/add-partitions-to-txn.ts";
-import { isInternalTopic } from "../metadata/topic-names.ts";
+import { isInternalTopic, TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import type { Partitions } from "../txn/transaction.ts";
 import { supportedError } from "./22-init-producer-id.ts";
 import { api, type RequestContext } from "./handler/api.ts";
@@ -38,6 +38,7 @@ export const addPartitionsToTxn = api({
   message: AddPartitionsToTxn,
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: () => TRANSACTION_STATE,
   isFromNode: (_, version) => version >= 4,
   access: [inHandler("CLUSTER", "CLUSTER_ACTION"), inHandler("TRANSACTIONAL_ID", "WRITE"), inHandler("TOPIC", "WRITE")],
   errorResponse(request, errorCode, _, version) {

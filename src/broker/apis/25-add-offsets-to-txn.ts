@@ -12,7 +12,7 @@ import {
   type AddOffsetsToTxnRequest,
   type AddOffsetsToTxnResponse,
 } from "../../../protocol/generated/add-offsets-to-txn.ts";
-import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
+import { CONSUMER_OFFSETS, TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import type { MaybePromise } from "../txn/transaction-coordinator.ts";
 import { supportedError } from "./22-init-producer-id.ts";
 import { api } from "./handler/api.ts";
@@ -27,6 +27,7 @@ export const addOffsetsToTxn = api({
   message: AddOffsetsToTxn,
   versions: [0, 4],
   listeners: ["broker"],
+  coordinator: () => TRANSACTION_STATE,
   access: [onTransaction("WRITE"), onGroup("READ")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode }),
   handle(services, request, { apiVersion }) {

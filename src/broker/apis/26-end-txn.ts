@@ -7,6 +7,7 @@
  */
 import { code } from "../../../protocol/errors.ts";
 import { EndTxn, type EndTxnResponse } from "../../../protocol/generated/end-txn.ts";
+import { TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import type { ProducerResult } from "../txn/transaction-coordinator.ts";
 import { supportedError } from "./22-init-producer-id.ts";
 import { api } from "./handler/api.ts";
@@ -16,6 +17,7 @@ export const endTxn = api({
   message: EndTxn,
   versions: [0, 5],
   listeners: ["broker"],
+  coordinator: () => TRANSACTION_STATE,
   access: [onTransaction("WRITE")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, producerId: -1, producerEpoch: -1 }),
   handle({ transactions }, request, { apiVersion }) {

@@ -77,7 +77,7 @@ function markerResult(
 async function writeToAll(services: Services, marker: WritableTxnMarker): Promise<Codes> {
   const codes = new NameMap<number | Promise<number>>();
   // One time for all partitions: a restore finds the markers of one transaction by their times (ADR 47).
-  const nowMs = services.clock.nowMs();
+  const nowMs = services.clusterClock.nowMs();
   for (const { name, partitionIndexes } of marker.topics) {
     for (const partition of partitionIndexes) {
       const key = keyOf(name, partition);

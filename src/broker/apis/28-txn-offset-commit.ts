@@ -34,6 +34,7 @@ export const txnOffsetCommit = api({
   message: TxnOffsetCommit,
   versions: [0, 6],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onTransaction("WRITE"), onGroup("READ"), inHandler("TOPIC", "READ")],
   errorResponse: ({ topics }, errorCode) => ({
     throttleTimeMs: 0,

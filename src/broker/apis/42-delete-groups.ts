@@ -13,6 +13,7 @@ import {
   type DeleteGroupsRequest,
   type DeleteGroupsResponse,
 } from "../../../protocol/generated/delete-groups.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -23,6 +24,7 @@ export const deleteGroups = api({
   message: DeleteGroups,
   versions: [0, 3],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DELETE")],
   errorResponse: (request, errorCode) => ({
     throttleTimeMs: 0,

@@ -13,6 +13,7 @@ import {
   type OffsetDeleteResponseTopic,
 } from "../../../protocol/generated/offset-delete.ts";
 import type { MetadataImage } from "../metadata/image.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { forbidden, inHandler, onGroup } from "./security/access.ts";
 
@@ -20,6 +21,7 @@ export const offsetDelete = api({
   message: OffsetDelete,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [onGroup("DELETE"), inHandler("TOPIC", "READ")],
   errorResponse: (_, errorCode) => ({ errorCode, throttleTimeMs: 0, topics: [] }),
   handle(services, request, context) {

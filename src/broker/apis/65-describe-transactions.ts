@@ -12,6 +12,7 @@ import {
   type TopicData,
   type TransactionState,
 } from "../../../protocol/generated/describe-transactions.ts";
+import { TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import { undescribed } from "../txn/describe.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
@@ -21,6 +22,7 @@ export const describeTransactions = api({
   message: DescribeTransactions,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => TRANSACTION_STATE,
   access: [inHandler("TRANSACTIONAL_ID", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: ({ transactionalIds }, errorCode) => ({
     throttleTimeMs: 0,

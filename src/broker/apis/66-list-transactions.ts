@@ -11,6 +11,7 @@ import {
   type ListTransactionsResponse,
   writeTransactionState,
 } from "../../../protocol/generated/list-transactions.ts";
+import { TRANSACTION_STATE } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -22,6 +23,7 @@ export const listTransactions = api({
   message: withEncodedArray(ListTransactions, "transactionStates"),
   versions: [0, 2],
   listeners: ["broker"],
+  coordinator: () => TRANSACTION_STATE,
   access: [inHandler("TRANSACTIONAL_ID", "DESCRIBE")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] }),
   handle: (services, request, context) =>

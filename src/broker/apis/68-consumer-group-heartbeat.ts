@@ -11,6 +11,7 @@ import {
   ConsumerGroupHeartbeat,
   type ConsumerGroupHeartbeatResponse,
 } from "../../../protocol/generated/consumer-group-heartbeat.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { servesConsumerGroups } from "./groups/consumer-groups.ts";
 import { api } from "./handler/api.ts";
 import { allows, inHandler } from "./security/access.ts";
@@ -19,6 +20,7 @@ export const consumerGroupHeartbeat = api({
   message: ConsumerGroupHeartbeat,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "READ"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: (_, errorCode) => errorResponseOf(errorCode),
   handle(services, request, context) {

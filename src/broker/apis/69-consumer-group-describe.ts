@@ -14,6 +14,7 @@ import {
   type DescribedGroup,
 } from "../../../protocol/generated/consumer-group-describe.ts";
 import { describeConsumerError } from "../groups/consumer/describe.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { servesConsumerGroups } from "./groups/consumer-groups.ts";
 import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
@@ -27,6 +28,7 @@ export const consumerGroupDescribe = api({
   message: ConsumerGroupDescribe,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: (request, errorCode) => errorResponseOf(request, errorName(errorCode)),
   handle(services, request, context) {

@@ -7,6 +7,7 @@
  */
 import { KafkaError } from "../../../protocol/errors.ts";
 import { ShareGroupHeartbeat } from "../../../protocol/generated/share-group-heartbeat.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { allows, inHandler } from "./security/access.ts";
 import { requireShareGroups } from "./share/share-groups.ts";
@@ -18,6 +19,7 @@ export const shareGroupHeartbeat = api({
   message: ShareGroupHeartbeat,
   versions: [1, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "READ"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: (_, errorCode) => ({
     throttleTimeMs: 0,

@@ -13,6 +13,7 @@ import {
   type ShareGroupDescribeResponse,
 } from "../../../protocol/generated/share-group-describe.ts";
 import { describeShareError } from "../groups/share/describe.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
@@ -26,6 +27,7 @@ export const shareGroupDescribe = api({
   message: ShareGroupDescribe,
   versions: [1, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: ({ groupIds }, errorCode) => ({
     throttleTimeMs: 0,

@@ -7,6 +7,7 @@
  */
 import { errorName } from "../../../protocol/errors.ts";
 import { ReadShareGroupState } from "../../../protocol/generated/read-share-group-state.ts";
+import { SHARE_GROUP_STATE } from "../metadata/topic-names.ts";
 import { failures, readState } from "../share/state/apis.ts";
 import { api } from "./handler/api.ts";
 import { onCluster, withoutDetail } from "./security/access.ts";
@@ -16,6 +17,7 @@ export const readShareGroupState = api({
   isFromNode: () => true,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => SHARE_GROUP_STATE,
   access: [withoutDetail(onCluster("CLUSTER_ACTION"))],
   errorResponse: (request, errorCode) => failures(readState, request, errorName(errorCode)),
   handle: ({ shareState }, request) => shareState.read(request),

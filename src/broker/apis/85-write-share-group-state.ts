@@ -7,6 +7,7 @@
  */
 import { errorName } from "../../../protocol/errors.ts";
 import { WriteShareGroupState } from "../../../protocol/generated/write-share-group-state.ts";
+import { SHARE_GROUP_STATE } from "../metadata/topic-names.ts";
 import { failures, writeState } from "../share/state/apis.ts";
 import { api } from "./handler/api.ts";
 import { onCluster, withoutDetail } from "./security/access.ts";
@@ -16,6 +17,7 @@ export const writeShareGroupState = api({
   isFromNode: () => true,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => SHARE_GROUP_STATE,
   access: [withoutDetail(onCluster("CLUSTER_ACTION"))],
   errorResponse: (request, errorCode) => failures(writeState, request, errorName(errorCode)),
   handle: ({ shareState }, request) => shareState.write(request),

@@ -6,6 +6,7 @@
  */
 import { errorName } from "../../../protocol/errors.ts";
 import { DeleteShareGroupState } from "../../../protocol/generated/delete-share-group-state.ts";
+import { SHARE_GROUP_STATE } from "../metadata/topic-names.ts";
 import { deleteState, failures } from "../share/state/apis.ts";
 import { api } from "./handler/api.ts";
 import { onCluster, withoutDetail } from "./security/access.ts";
@@ -15,6 +16,7 @@ export const deleteShareGroupState = api({
   isFromNode: () => true,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => SHARE_GROUP_STATE,
   access: [withoutDetail(onCluster("CLUSTER_ACTION"))],
   errorResponse: (request, errorCode) => failures(deleteState, request, errorName(errorCode)),
   handle: ({ shareState }, request) => shareState.delete(request),

@@ -6,6 +6,7 @@
  */
 import { errorName } from "../../../protocol/errors.ts";
 import { ReadShareGroupStateSummary } from "../../../protocol/generated/read-share-group-state-summary.ts";
+import { SHARE_GROUP_STATE } from "../metadata/topic-names.ts";
 import { failures, readSummary } from "../share/state/apis.ts";
 import { api } from "./handler/api.ts";
 import { onCluster, withoutDetail } from "./security/access.ts";
@@ -15,6 +16,7 @@ export const readShareGroupStateSummary = api({
   isFromNode: () => true,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => SHARE_GROUP_STATE,
   access: [withoutDetail(onCluster("CLUSTER_ACTION"))],
   errorResponse: (request, errorCode) => failures(readSummary, request, errorName(errorCode)),
   handle: ({ shareState }, request) => shareState.readSummary(request),

@@ -17,7 +17,7 @@ import {
 } from "../../../protocol/generated/streams-group-heartbeat.ts";
 import { defaultHeartbeatResponse, type HeartbeatResult, heartbeatError } from "../groups/streams/responses.ts";
 import { status, statusCodes } from "../groups/streams/status.ts";
-import { isInternalTopic, topicNameProblem } from "../metadata/topic-names.ts";
+import { CONSUMER_OFFSETS, isInternalTopic, topicNameProblem } from "../metadata/topic-names.ts";
 import { servesStreamsGroups, topicsOf } from "./groups/streams-groups.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
@@ -27,6 +27,7 @@ export const streamsGroupHeartbeat = api({
   message: StreamsGroupHeartbeat,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [
     inHandler("GROUP", "READ"),
     inHandler("TOPIC", "DESCRIBE"),

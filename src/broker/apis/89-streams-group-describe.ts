@@ -13,6 +13,7 @@ import {
   type StreamsGroupDescribeResponse,
 } from "../../../protocol/generated/streams-group-describe.ts";
 import { describeStreamsError } from "../groups/streams/describe.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { describeInSlices } from "./groups/describe-in-slices.ts";
 import { limitRepeats } from "./groups/repeated-groups.ts";
 import { servesStreamsGroups, topicsOf } from "./groups/streams-groups.ts";
@@ -26,6 +27,7 @@ export const streamsGroupDescribe = api({
   message: StreamsGroupDescribe,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: (request, errorCode) => errorResponseOf(request, errorName(errorCode)),
   handle(services, request, context) {

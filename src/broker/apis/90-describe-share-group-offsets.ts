@@ -14,6 +14,7 @@ import {
   type DescribeShareGroupOffsetsResponseGroup,
   type DescribeShareGroupOffsetsResponseTopic,
 } from "../../../protocol/generated/describe-share-group-offsets.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -27,6 +28,7 @@ export const describeShareGroupOffsets = api({
   message: DescribeShareGroupOffsets,
   versions: [0, 1],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DESCRIBE"), inHandler("TOPIC", "DESCRIBE")],
   errorResponse: ({ groups }, errorCode, message) => ({
     throttleTimeMs: 0,

@@ -15,6 +15,7 @@ import {
   type AlterShareGroupOffsetsResponse,
   type AlterShareGroupOffsetsResponseTopic,
 } from "../../../protocol/generated/alter-share-group-offsets.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -25,6 +26,7 @@ export const alterShareGroupOffsets = api({
   message: AlterShareGroupOffsets,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "READ"), inHandler("TOPIC", "READ")],
   errorResponse: (_, errorCode, message) => ({ throttleTimeMs: 0, ...errorFields(errorCode, message), responses: [] }),
   handle(services, request, context) {

@@ -10,6 +10,7 @@ import {
   DeleteShareGroupOffsets,
   type DeleteShareGroupOffsetsRequestTopic,
 } from "../../../protocol/generated/delete-share-group-offsets.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { api } from "./handler/api.ts";
 import { allows, forbidden, inHandler, only, without } from "./security/access.ts";
 import { errorFields, requireShareGroups } from "./share/share-groups.ts";
@@ -18,6 +19,7 @@ export const deleteShareGroupOffsets = api({
   message: DeleteShareGroupOffsets,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "DELETE"), inHandler("TOPIC", "READ")],
   errorResponse: (_, errorCode, message) => ({ throttleTimeMs: 0, ...errorFields(errorCode, message), responses: [] }),
   async handle(services, { groupId, topics }, context) {

@@ -10,6 +10,7 @@ import {
   StreamsGroupTopologyDescriptionUpdate,
   type StreamsGroupTopologyDescriptionUpdateResponse,
 } from "../../../protocol/generated/streams-group-topology-description-update.ts";
+import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { servesStreamsGroups } from "./groups/streams-groups.ts";
 import { api } from "./handler/api.ts";
 import { allows, inHandler } from "./security/access.ts";
@@ -18,6 +19,7 @@ export const streamsGroupTopologyDescriptionUpdate = api({
   message: StreamsGroupTopologyDescriptionUpdate,
   versions: [0, 0],
   listeners: ["broker"],
+  coordinator: () => CONSUMER_OFFSETS,
   access: [inHandler("GROUP", "READ")],
   errorResponse: (_, errorCode) => ({ throttleTimeMs: 0, errorCode, errorMessage: null }),
   handle(services, { groupId }, context) {

@@ -57,7 +57,10 @@ export function invoke<AnyCall extends Call, Result>(
       if (call.quotaStartMs !== null) meter.usage = usageOf(services, api, request, call, call.quotaStartMs);
     }
     authorize(services, api.access, request, call, call.listenerKind);
-    result = api.handle(services, request, call);
+    const topic = api.coordinator?.(request) ?? null;
+    const confirmed = topic === null ? null : services.health.coordinators.whenConfirmed(topic);
+    result =
+      confirmed === null ? api.handle(services, request, call) : handleAfter(confirmed, services, api, request, call);
   } catch (failure) {
     return fail(services, api, request, call, transport, failure);
   }
@@ -88,6 +91,17 @@ export function logUnexpected(logger: Logger, { message: { name } }: AnyApi, cal
   if (failure instanceof KafkaError) return;
   if (failure instanceof DiskError) logger.error(`${name} failed: ${failure.message}.`);
   else logger.error(`${name} v${call.apiVersion} of client "${call.clientId}" failed: ${stackOf(failure)}`);
+}
+
+async function handleAfter(
+  confirmed: Promise<void>,
+  services: Services,
+  api: AnyApi,
+  request: unknown,
+  call: Call,
+): Promise<HandlerResult<unknown>> {
+  await confirmed;
+  return api.handle(services, request, call);
 }
 
 /** A function of its own, so that a synchronous request allocates no closure scope. */

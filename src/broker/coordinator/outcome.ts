@@ -83,8 +83,8 @@ export interface Shard<State, Event> {
   loaded(nowMs: number): Outcome<void, Event>;
   /** This broker has stopped coordinating the partition. Returns the final responses to parked requests. */
   unloaded(): readonly TicketResponse[];
-  /** Called when a timer expires. */
-  fire(event: Event, nowMs: number): Outcome<void, Event>;
+  /** Called when a timer expires. Records are stamped with `nowMs`, and what is stored expires by `expiryMs`. */
+  fire(event: Event, nowMs: number, expiryMs: number): Outcome<void, Event>;
   /** Called when the records of an outcome with `after` have committed (`error` is null) or failed. */
   settled(event: Event, error: ErrorName | null, nowMs: number): Outcome<void, Event>;
 }

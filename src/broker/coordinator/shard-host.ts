@@ -5,6 +5,7 @@
  */
 
 import { assert } from "../../../base/assert.ts";
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import type { Cancel } from "../../../base/ports.ts";
 import { AWAITED, schedulerOf } from "../../../base/scheduler.ts";
 import { Slices } from "../../../base/slices.ts";
@@ -296,7 +297,7 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
   private fire(event: Event, key: string): void {
     if (this.status !== "active") return;
     this.runInternal(
-      () => this.shard.fire(event, this.options.clock.nowMs()),
+      () => this.shard.fire(event, this.options.clock.nowMs(), expiryTimeMs(this.options.clock)),
       (error) => {
         // A write that timed out may still commit, so it is not repeated.
         if (this.status !== "active" || errorNameOf(error) === "REQUEST_TIMED_OUT") return;

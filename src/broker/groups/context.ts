@@ -8,6 +8,8 @@ import type { GroupTopics } from "./topics.ts";
 
 export interface OperationContext {
   readonly nowMs: number;
+  /** The time by which offsets expire. Only a timer expires them, so it is 0 in other operations. */
+  readonly expiryMs: number;
   readonly settings: GroupSettings;
   readonly log: Logger;
   readonly topics: GroupTopics;

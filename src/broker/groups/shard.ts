@@ -226,8 +226,8 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
     return responses;
   }
 
-  fire(event: TimerEvent, nowMs: number): GroupOutcome<void> {
-    const context = this.context(nowMs);
+  fire(event: TimerEvent, nowMs: number, expiryMs: number): GroupOutcome<void> {
+    const context = this.context(nowMs, expiryMs);
     if (event.type === "deleteOffsets") this.deletedTopics.deleteSome(context, this.state);
     else fireTimer(context, this.state, event);
     return context.draft.outcome(undefined);
@@ -249,10 +249,10 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
     return context.draft.outcome(undefined);
   }
 
-  private context(nowMs: number): OperationContext {
+  private context(nowMs: number, expiryMs = 0): OperationContext {
     this.nowMs = nowMs;
     const { settings, log, topics, activity, delayedGroups } = this;
-    return { nowMs, settings, log, topics, activity, delayedGroups, draft: new Draft<GroupEvent>() };
+    return { nowMs, expiryMs, settings, log, topics, activity, delayedGroups, draft: new Draft<GroupEvent>() };
   }
 
   private requireGroup(groupId: string, error: ErrorName): ClassicGroup {

@@ -42,7 +42,8 @@ export interface NodeClientOptions {
 
 export function nodeClient(options: NodeClientOptions): Client {
   const { services, properties = new ClientProperties() } = options;
-  return new Client({ ports: services, properties }, () => new NodeTransport(options));
+  const ports = { clock: services.clusterClock, random: services.random };
+  return new Client({ ports, properties }, () => new NodeTransport(options));
 }
 
 /** The node itself as a caller: ACLs, quotas and request metrics do not apply at this node. */

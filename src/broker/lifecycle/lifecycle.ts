@@ -16,6 +16,7 @@ import { HeartbeatWithHealth } from "../metadata/controller/heartbeat-message.ts
 import type { ClusterTime } from "../metadata/controller/node-clocks.ts";
 import { supports } from "../metadata/features.ts";
 import type { Endpoint, MetadataImage, VersionRange } from "../metadata/image.ts";
+import type { PinKeeper } from "./health/pin-keeper.ts";
 import type { LogReporter } from "./log-reporter.ts";
 
 export type BrokerCondition = "starting" | "recovery" | "running" | "pendingControlledShutdown" | "shuttingDown";
@@ -50,9 +51,12 @@ export interface LifecycleOptions {
   readonly cordonedDirectories: () => readonly string[] | null;
   /** The faults of this broker's disks and links; null if there are none to report. */
   readonly health?: () => HealthReport | null;
+  readonly pins?: Pick<PinKeeper, "unrecorded" | "responded">;
   readonly logs?: Pick<LogReporter, "next" | "isInPass">;
   /** Gets the time of each heartbeat response. Without it, heartbeats do not have this node's time. */
   readonly onClusterTime?: (clusterTime: ClusterTime | undefined) => void;
+  /** Whether this node's clock has not been compared with another yet, although another node seems to run. */
+  readonly awaitsClusterTime?: () => boolean;
   /** From `.kafka_cleanshutdown`; -1 after an unclean shutdown. */
   readonly previousBrokerEpoch: number;
   /** `broker.heartbeat.interval.ms` */
@@ -69,6 +73,11 @@ export interface LifecycleOptions {
 
 /** The heartbeat interval while a state change is expected at any moment. */
 const FAST_HEARTBEAT_MS = 10;
+/**
+ * A broker that is also the active controller stays fenced until a second clock is known, or it would stamp and check
+ * records by a clock that may be wrong. It waits for a little more than another broker's heartbeat interval.
+ */
+const TIME_WAIT = { intervalMs: 50, heartbeats: 50 };
 /** The longest interval while there is a health report, which the controller acts on only once it is repeated. */
 const REPORTING_HEARTBEAT_MS = 500;
 /**
@@ -85,7 +94,7 @@ export class Lifecycle {
   private epoch = -1;
   private ready = false;
   private registered = false;
-  private hasSeenOtherBroker = false;
+  private heartbeatsWithoutTime = 0;
   private inFlight = false;
   private sendsAgainAtOnce = false;
   private healthRecords: ReadonlyMap<number, unknown> | null = null;
@@ -215,11 +224,6 @@ export class Lifecycle {
    */
   changed({ after }: Pick<ImageChanges, "after">): void {
     const { nodeId, directories } = this.options;
-    if (!this.hasSeenOtherBroker && after.brokers.size > 1) {
-      // The controller's next response may be the first with the cluster's time. A jump until then must not count.
-      this.hasSeenOtherBroker = true;
-      this.options.onClusterTime?.({ ms: this.options.clock.nowMs(), hasMajority: false });
-    }
     // A broker with a fault hands over only to those that have sent a heartbeat since.
     const records = healthRecordsIn(after);
     if (records !== this.healthRecords && records.size > 0) this.healthChanged();
@@ -328,6 +332,7 @@ export class Lifecycle {
     const caughtUp = metadata.appliedOffset >= this.epoch;
     const cordoned = caughtUp ? cordonedDirectories() : null;
     const health = this.options.health?.() ?? null;
+    const pins = this.options.pins?.unrecorded ?? null;
     const logs = this.current === "running" ? (this.options.logs?.next() ?? []) : [];
     const request = {
       brokerId: nodeId,
@@ -340,6 +345,7 @@ export class Lifecycle {
       // A broker does not know its dynamic settings until it has caught up.
       cordonedLogDirs: cordoned === null ? null : [...cordoned],
       ...(health === null ? {} : { health }),
+      ...(pins === null ? {} : { pins }),
       ...(logs.length === 0 ? {} : { logs }),
       ...(this.options.onClusterTime === undefined ? {} : { nowMs: this.options.clock.nowMs() }),
     };
@@ -347,6 +353,7 @@ export class Lifecycle {
     const response = await channel.send(HeartbeatWithHealth, request, ownContext(version));
     throwIfError(response.errorCode);
     this.options.onClusterTime?.(response.clusterTime);
+    if (pins !== null) this.options.pins?.responded(response.knowsPins === true);
     for (const id of request.offlineLogDirs) this.offlineDirectories.get(id)?.();
     const delayMs = this.handleHeartbeatResponse(response);
     if (logs.length > 0 && this.options.logs?.isInPass === true) return 0;
@@ -363,6 +370,9 @@ export class Lifecycle {
     }
     if (this.current === "starting") {
       if (!isCaughtUp) return this.ready ? FAST_HEARTBEAT_MS : heartbeatIntervalMs; // ready triggers a heartbeat
+      if (this.options.awaitsClusterTime?.() === true && ++this.heartbeatsWithoutTime < TIME_WAIT.heartbeats) {
+        return TIME_WAIT.intervalMs;
+      }
       this.current = "recovery";
       logger.info(`Broker ${nodeId} has caught up. Transitioning from STARTING to RECOVERY.`);
       return this.ready ? 0 : heartbeatIntervalMs;

@@ -3,7 +3,7 @@
  * A record is a cluster-wide setting, which Apache Kafka stores and ignores. It counts only for the broker epoch in it.
  */
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
-import { BROKER_HEALTH_PREFIX } from "../config/rows/own.ts";
+import { BROKER_HEALTH_PREFIX, LEADER_PINS_PREFIX } from "../config/rows/own.ts";
 import {
   type BrokerRegistration,
   configOf,
@@ -90,6 +90,9 @@ function statesIn<State>(value: unknown, key: RegExp, known: readonly State[]): 
   return Object.fromEntries(entries.filter(([name, state]) => key.test(name) && known.includes(state)));
 }
 
+export const isHealthSetting = (name: string): boolean =>
+  name.startsWith(BROKER_HEALTH_PREFIX) && !name.startsWith(LEADER_PINS_PREFIX);
+
 const noRecords: ReadonlyMap<number, RecordedHealth> = new Map();
 const parsed = new WeakMap<ReadonlyMap<string, string>, ReadonlyMap<number, RecordedHealth>>();
 
@@ -99,7 +102,7 @@ export function healthRecordsIn(image: MetadataImage): ReadonlyMap<number, Recor
   let records = parsed.get(settings);
   if (records === undefined) {
     const entries = [...settings]
-      .filter(([name]) => name.startsWith(BROKER_HEALTH_PREFIX))
+      .filter(([name]) => isHealthSetting(name))
       .map(([name, text]) => [Number(name.slice(BROKER_HEALTH_PREFIX.length)), parseHealth(text)] as const);
     records = entries.length === 0 ? noRecords : new Map(entries);
     parsed.set(settings, records);

@@ -43,7 +43,7 @@ export class LocalPartitions {
       );
     }
     try {
-      // The coordinator has stamped it with the cluster's time, from which this node's clock may be far off.
+      // The coordinator has stamped it with the cluster's time, which may have jumped since.
       const { firstOffset, lastOffset } = replica.append(
         batch,
         -1,

@@ -14,8 +14,6 @@ export interface ReplicaManagerOptions {
   /** Whether the registration in the image is that of this process. */
   readonly isRegistered?: (image: MetadataImage) => boolean;
   readonly clock: Clock;
-  /** For retention, compaction and the expiry of producers; `clock` by default. */
-  readonly expiryClock?: Clock;
   readonly random: Random;
   readonly logger: Logger;
   readonly directories: readonly LogDirectory[];
@@ -28,7 +26,7 @@ export interface ReplicaManagerOptions {
   /** Whether work in a log directory may have to wait for a long time. Metadata updates then go on without it. */
   readonly isDiskBlocked?: () => boolean;
   /** As in `NodeHealth`. */
-  readonly isCutOffFrom?: (replicas: readonly number[]) => boolean;
+  readonly isCutOffFrom?: (replicas: readonly number[], forWholeSession: boolean) => boolean;
   readonly mayBeReplaced?: () => boolean;
   /** The replica has got its log or its role only after the metadata update that assigned them. */
   readonly onLateReplica?: (topic: string, partition: number) => void;

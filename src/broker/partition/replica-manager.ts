@@ -120,8 +120,7 @@ export class ReplicaManager {
     this.lingering = new LingerWindow(options.clock);
     this.leaderQuota = options.replication.leaderQuota;
     this.directories = options.directories;
-    const expiring = { ...options, clock: options.expiryClock ?? options.clock };
-    this.cleaner = new LogCleaner({ ...expiring, settings: options.cleaner });
+    this.cleaner = new LogCleaner({ ...options, settings: options.cleaner });
     this.moves = new LogMoves({
       ...options,
       quota: options.replication.moveQuota,
@@ -139,7 +138,7 @@ export class ReplicaManager {
     this.placement = new LogPlacement(options, this.moves);
     this.tasks = new PeriodicTasks(options.clock);
     this.directoryTasks = new DirectoryTasks({
-      options: expiring,
+      options,
       tasks: this.tasks,
       onlineDirectories: () => this.onlineDirectories(),
       retryAfterDiskFull: () => this.retryAfterDiskFull(),

@@ -358,13 +358,13 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     lease?: Lease,
   ): Appended {
     this.checkLeader();
-    if (origin === "client" && this.leadership?.isCutOff === true) {
+    if (origin === "client" && this.leadership?.rejectsAsCutOff(acks) === true) {
       throw new KafkaError("NOT_LEADER_OR_FOLLOWER", "The leader reaches neither its followers nor the controller");
     }
     const endBefore = this.log.logEndOffset;
     let placed: ReturnType<typeof placeBatch>;
     try {
-      placed = placeBatch(this, this.shared.validator, bytes, acks, origin, scan, nowMs);
+      placed = placeBatch(this, this.shared.validator, bytes, acks, origin, scan, nowMs, this.shared.clock);
     } catch (error) {
       if (endBefore === 0) this.firstSequences ??= new FirstSequences();
       this.firstSequences?.failedValidation(bytes, error);

@@ -75,11 +75,12 @@ test("listener-prefixed SASL configs override the general ones", async () => {
 });
 
 test("a delegation token authenticates as its owner if the node has the token secret", async () => {
-  const token = { tokenId: "t", owner: "User:a:b", expirationTimestamp: 77 } as DelegationToken;
+  const token = { tokenId: "t", owner: "User:a:b", expirationTimestamp: 70 } as DelegationToken;
+  const clocks = { clock: { nowMs: () => 17 }, clusterClock: { nowMs: () => 10 } }; // this node is 7 ms ahead
   const outcomes = ["key", ""].map(async (secret) => {
     const changed = { "delegation.token.secret.key": secret };
     const image = () => ({ scramCredentials: new Map(), delegationTokens: new Map([["t", token]]) });
-    const known = { clusterId: "cluster", image, tokenSecrets: tokenSecrets(configWith(changed)) };
+    const known = { clusterId: "cluster", image, ...clocks, tokenSecrets: tokenSecrets(configWith(changed)) };
     const rules = loginRules(configWith(changed), known as unknown as Services, ports)("SASL_PLAINTEXT");
     const password = Buffer.from(new DelegationTokenSecrets("key").of("t")).toString("base64");
     const exchange = rules?.begin("SCRAM-SHA-256") as ServerExchange;

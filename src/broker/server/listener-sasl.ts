@@ -27,7 +27,7 @@ import { kerberosExchanges } from "./listener-kerberos.ts";
 import type { LoginRules } from "./login.ts";
 
 type SaslPorts = Pick<Ports, "clock" | "disk" | "logger" | "net" | "random">;
-type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId" | "directory">;
+type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId" | "directory" | "clock" | "clusterClock">;
 
 /**
  * Undefined for a listener without SASL. As in Apache, a listener keeps the settings that it had at startup. Its rules
@@ -112,7 +112,9 @@ function scram(mechanism: ScramName, services: Credentials, random: Random): Ser
       const token = services.image().delegationTokens.get(tokenId);
       if (tokenSecrets === null || token === undefined) return undefined;
       const keys = await tokenSecrets.keysOf(tokenId, mechanism, clusterId);
-      return { owner: principalOf(token.owner).principalName, keys, expiresAtMs: token.expirationTimestamp };
+      // A session ends by this node's clock, and the token has the cluster's time.
+      const expiresAtMs = token.expirationTimestamp + services.clock.nowMs() - services.clusterClock.nowMs();
+      return { owner: principalOf(token.owner).principalName, keys, expiresAtMs };
     },
     nonce: randomNonce(random),
     secret: services.clusterId,

@@ -3,6 +3,7 @@
  * upload is recorded before it starts and after it ends; only the second record lets replicas delete their copies.
  */
 
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { sleep } from "../../../base/sleep.ts";
 import { randomUuid } from "../../../base/uuid.ts";
 import { crc32c } from "../../../protocol/records/crc32c.ts";
@@ -70,7 +71,7 @@ export class Copier {
     const { topic, log } = this.remote.replica;
     if (next === null || log.tiered.closedSegmentAt(next.nextOffset) === null) return false;
     const { retentionMs, retentionBytes } = localRetentionOf(this.context.config, topic);
-    if (retentionMs >= 0 && this.context.clock.nowMs() - next.maxTimestamp > retentionMs) return true;
+    if (retentionMs >= 0 && expiryTimeMs(this.context.clock) - next.maxTimestamp > retentionMs) return true;
     return retentionBytes >= 0 && log.tiered.closedSizeFrom(next.nextOffset).bytes >= retentionBytes;
   }
 

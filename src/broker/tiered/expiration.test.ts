@@ -43,7 +43,16 @@ function leader(segments: [name: string, startOffset: number, epoch: number, isF
   const follower = { fetchCount: 5 };
   const followers = { hasMinInsync: true, maximalIsr: [1, 2], progressOf: () => follower };
   const log = { epochs, logStartOffset: 10, localLogStartOffset: 10, tiered: { isEnabled: true } };
-  const replica = { ...owner, log, followers, changes, isLeader: true, leaderEpoch: 0, replicaIds: [1, 2] };
+  const replica = {
+    ...owner,
+    log,
+    followers,
+    changes,
+    isLeader: true,
+    leaderEpoch: 0,
+    replicaIds: [1, 2],
+    role: { leader: 1 },
+  };
   const clock = new FakeClock();
   const deleted = new Set<string>();
   const store = { delete: async (key) => void deleted.add(/\d-([a-z]+)A+\./.exec(key)[1]) };

@@ -1,6 +1,8 @@
 /** Retention across both tiers, and the deletion of what a partition no longer needs. It runs on the leader. */
 
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { sleep } from "../../../base/sleep.ts";
+import { watchFetchesOfIsr } from "../partition/leader/confirmation.ts";
 import type { Replica } from "../partition/replica.ts";
 import type { TierContext } from "./context.ts";
 import { deleteSegments } from "./deletion.ts";
@@ -23,7 +25,7 @@ export function applyTotalRetention({ config, clock }: TierContext, remote: Remo
   let expired: { readonly endOffset: number; readonly isTooLarge: boolean } | null = null;
   for (const { sizeBytes, maxTimestamp, endOffset } of segments) {
     const isTooLarge = excessBytes >= sizeBytes;
-    const isTooOld = retentionMs >= 0 && clock.nowMs() - maxTimestamp > retentionMs;
+    const isTooOld = retentionMs >= 0 && expiryTimeMs(clock) - maxTimestamp > retentionMs;
     if ((!isTooLarge && !isTooOld) || endOffset >= log.highWatermark) break;
     excessBytes -= sizeBytes;
     expired = { endOffset, isTooLarge };
@@ -60,18 +62,15 @@ export async function deleteObsolete(context: TierContext, remote: RemoteLog): P
 }
 
 /**
- * Whether this broker was still the leader at the time of the call: every ISR member has since sent a fetch in this
- * epoch, so none of them had taken over. The first fetch to arrive does not count, as it may have been sent earlier.
- * Below `min.insync.replicas` a replica outside the ISR may take over, so nothing is confirmed.
+ * Resolves to true if this broker was still the leader at the time of the call. Below `min.insync.replicas` a replica
+ * outside the ISR may take over, so nothing is confirmed.
  */
-async function confirmLeadership({ clock, nodeId, isStopped }: TierContext, replica: Replica): Promise<boolean> {
+async function confirmLeadership({ clock, isStopped }: TierContext, replica: Replica): Promise<boolean> {
   const { leaderEpoch, followers } = replica;
   if (followers === null) return replica.isLeader;
-  const fetchCount = (id: number): number => followers.progressOf(id)?.fetchCount ?? 0;
-  const before = new Map(replica.replicaIds.map((id) => [id, fetchCount(id)]));
+  const isConfirmed = watchFetchesOfIsr(replica);
   while (replica.isLeader && replica.leaderEpoch === leaderEpoch && followers.hasMinInsync && !isStopped()) {
-    if (followers.maximalIsr.every((id) => id === nodeId || fetchCount(id) >= (before.get(id) ?? 0) + 2)) return true;
-    replica.changes.notify(); // fetches skip an idle partition, and would not be counted
+    if (isConfirmed()) return true;
     await sleep(clock, CONFIRMATION_POLL_MS);
   }
   return false;

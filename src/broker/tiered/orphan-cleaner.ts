@@ -2,6 +2,8 @@
  * Deletes what no partition leader will: the segments of deleted topics, and objects left by deposed leaders. For each
  * partition, the leader of its metadata partition does this.
  */
+
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import type { MetadataImage, TopicImage } from "../metadata/image.ts";
 import type { TierContext } from "./context.ts";
 import { deleteLeftovers, deleteSegments } from "./deletion.ts";
@@ -52,7 +54,9 @@ export class OrphanCleaner {
   private isDeleted(recorded: PartitionSegments): boolean {
     const { topicsById, provenance } = this.image();
     if (topicsById.get(recorded.id.topicId) !== undefined) return false;
-    return this.deleted.has(recorded) || provenance.timestampMs > recorded.lastEventMs + SETTLE_MS;
+    // The image has the time of the controller's own clock, which may be ahead.
+    const imageMs = Math.min(provenance.timestampMs, expiryTimeMs(this.context.clock));
+    return this.deleted.has(recorded) || imageMs > recorded.lastEventMs + SETTLE_MS;
   }
 
   private async sweep(recorded: PartitionSegments, isResponsible: boolean): Promise<void> {

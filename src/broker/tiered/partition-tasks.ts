@@ -1,5 +1,6 @@
 /** The periodic work of one replica of a tiered topic: local retention on every replica, the rest on the leader. */
 
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import type { Limiter } from "../../../base/limiter.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
@@ -129,7 +130,7 @@ export class PartitionTasks {
       if (config.topic(topic).get("remote.log.copy.disable")) return;
       // A segment that reaches beyond the high watermark may not be in this replica's lineage after an election.
       const copiedEndOffset = this.mayBeDeleting() ? 0 : remote.copiedEndOffset(log.highWatermark);
-      log.tiered.applyLocalRetention(localRetentionOf(config, topic), copiedEndOffset, clock.nowMs(), mayRoll);
+      log.tiered.applyLocalRetention(localRetentionOf(config, topic), copiedEndOffset, expiryTimeMs(clock), mayRoll);
     } catch (cause) {
       if (!(cause instanceof DiskError)) throw cause; // the log directory is offline now
     }

@@ -17,8 +17,8 @@ function coordinator(log) {
     run(shard.initProducer({ transactionalId: "t", timeoutMs: 60_000, freshProducerId: 7, expected }, 0));
   const begin = (producer, nowMs) =>
     run(shard.addPartitions({ ...producer, partitions: new Map([["orders", new Set([0])]]), version: 2 }, nowMs));
-  const statusAt = (nowMs) => {
-    run(shard.fire("abortTimedOut", nowMs));
+  const statusAt = (nowMs, expiryMs = nowMs) => {
+    run(shard.fire("abortTimedOut", nowMs, expiryMs));
     return shard.state.transactions.get("t").status;
   };
   return { init, begin, statusAt };
@@ -39,5 +39,13 @@ test("a transaction that began under a clock that was ahead times out", () => {
   const log = [];
   const ahead = coordinator(log);
   ahead.begin(ahead.init(null), 30 * 86_400_000);
-  expect([1_000, 61_000, 61_001].map(coordinator(log).statusAt)).toEqual(["Ongoing", "Ongoing", "PrepareAbort"]);
+  const { statusAt } = coordinator(log);
+  expect([1_000, 61_000, 61_001].map((ms) => statusAt(ms))).toEqual(["Ongoing", "Ongoing", "PrepareAbort"]);
+});
+
+test("while two clocks are a day apart, a transaction times out neither early nor a day late", () => {
+  const { init, begin, statusAt } = coordinator([]);
+  begin({ transactionalId: "t", ...init(null) }, 86_400_000);
+  const statuses = Array.from({ length: 62 }, (_, n) => statusAt(2 * 86_400_000 + 1_000 * n, 1_000 * n));
+  expect(statuses).toEqual([...Array(61).fill("Ongoing"), "PrepareAbort"]);
 });

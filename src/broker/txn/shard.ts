@@ -60,6 +60,11 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
   state: TransactionState = emptyState;
   /** The checks of all transactional ids that are under way. */
   private readonly passes = new Map<TransactionEvent, { readonly ids: Iterator<string>; removed: number }>();
+  /**
+   * For how long the checks have seen each transaction open, at least. While two clocks are a month apart, its start
+   * time would let it block `read_committed` consumers for that month.
+   */
+  private readonly seenOpen = new Map<string, { readonly startedMs: number; readonly openMs: number }>();
   private readonly settings: TransactionSettings;
   private readonly log: Logger;
 
@@ -161,7 +166,7 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
     return [];
   }
 
-  fire(event: TransactionEvent, nowMs: number): TransactionOutcome<void> {
+  fire(event: TransactionEvent, nowMs: number, expiryMs: number = nowMs): TransactionOutcome<void> {
     const draft = new Draft<TransactionEvent>();
     draft.splittable();
     const pass = this.passes.get(event) ?? { ids: this.state.transactions.keys(), removed: 0 };
@@ -175,8 +180,8 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
       }
       const transaction = this.state.transactions.get(next.value); // it may have changed since the pass began
       if (transaction === undefined) continue;
-      if (event === "abortTimedOut") this.abortIfTimedOut(draft, transaction, nowMs);
-      else if (this.removeIfExpired(draft, transaction, nowMs)) pass.removed++;
+      if (event === "abortTimedOut") this.abortIfTimedOut(draft, transaction, nowMs, expiryMs);
+      else if (this.removeIfExpired(draft, transaction, expiryMs)) pass.removed++;
     }
     const { timeoutCheckIntervalMs, expiryCheckIntervalMs } = this.settings;
     const intervalMs = event === "abortTimedOut" ? timeoutCheckIntervalMs : expiryCheckIntervalMs;
@@ -188,21 +193,31 @@ export class TransactionShard implements Shard<TransactionState, TransactionEven
     return new Draft<TransactionEvent>().outcome(undefined);
   }
 
-  private abortIfTimedOut(draft: Draft<TransactionEvent>, transaction: Transaction, nowMs: number): void {
+  private abortIfTimedOut(
+    draft: Draft<TransactionEvent>,
+    transaction: Transaction,
+    nowMs: number,
+    expiryMs: number,
+  ): void {
     const { transactionalId, status, startedMs, timeoutMs } = transaction;
+    const seen = this.seenOpen.get(transactionalId);
+    this.seenOpen.delete(transactionalId);
     if (status !== "Ongoing") return;
+    const openMs = seen?.startedMs === startedMs ? seen.openMs + this.settings.timeoutCheckIntervalMs : 0;
+    this.seenOpen.set(transactionalId, { startedMs, openMs });
     // It began under a clock that was ahead. Its timeout counts from now, instead of from when that time comes.
     if (startedMs > nowMs + timeoutMs) this.put(draft, changed(transaction, nowMs, { startedMs: nowMs }));
-    if (startedMs + timeoutMs >= nowMs) return;
+    if (startedMs + timeoutMs >= expiryMs && openMs <= timeoutMs) return;
     this.log.info(
       `Starting rollback of ongoing transaction for transactionalId ${transactionalId} due to timeout (${timeoutMs} ms)`,
     );
     this.put(draft, abortAndFence(transaction, nowMs, this.settings.transactionVersion, null));
   }
 
-  private removeIfExpired(draft: Draft<TransactionEvent>, transaction: Transaction, nowMs: number): boolean {
-    const untilMs = nowMs - this.settings.idExpirationMs;
+  private removeIfExpired(draft: Draft<TransactionEvent>, transaction: Transaction, expiryMs: number): boolean {
+    const untilMs = expiryMs - this.settings.idExpirationMs;
     if (transaction.status === "Ongoing" || isEnding(transaction) || transaction.updatedMs > untilMs) return false;
+    this.seenOpen.delete(transaction.transactionalId);
     draft.write(transactionTombstone(transaction.transactionalId));
     return true;
   }

@@ -75,7 +75,7 @@ export async function appendEvents(services: Services, events: readonly AuditEve
     throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
   }
   repairTopic(services);
-  const timestamp = services.clock.nowMs();
+  const timestamp = services.clusterClock.nowMs();
   const encoder = new TextEncoder();
   const records = buildBatch(
     events.map((event) => ({

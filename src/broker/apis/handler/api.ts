@@ -93,6 +93,8 @@ export interface Api<Request, Response> {
   readonly advertised?: boolean;
   /** Whether the request comes from another node; quotas are for clients only. */
   readonly isFromNode?: (request: Request, version: number) => boolean;
+  /** The topic of the coordinator from whose memory the response comes. See `CoordinatorCheck`. */
+  readonly coordinator?: (request: Request) => string | null;
   /** The response for a request that failed as a whole, as Kafka's `getErrorResponse`. */
   readonly errorResponse: (
     request: Request,

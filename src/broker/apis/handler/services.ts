@@ -101,7 +101,10 @@ export interface VoterServer {
 }
 
 export interface Services {
+  /** This machine's clock. */
   readonly clock: Clock;
+  /** For every time that is stored, or compared with a stored one. */
+  readonly clusterClock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   /** Undefined on a node without worker threads. */
@@ -171,7 +174,7 @@ export interface Services {
   readonly lifecycle: { readonly condition: BrokerCondition };
   readonly replicas: ReplicaManager;
   /** The state of this node's disks, and of its links to leaders. */
-  readonly health: Pick<NodeHealth, "directories" | "unreachable" | "staleUser">;
+  readonly health: Pick<NodeHealth, "directories" | "unreachable" | "staleUser" | "pins" | "coordinators">;
   /** Set at the startup of a broker that routes connections by TLS server name. */
   routing?: {
     faults(): RoutingFaults;

@@ -24,7 +24,7 @@ import { errorNameOf } from "../../partition/error-codes.ts";
 import type { Appended, Replica } from "../../partition/replica.ts";
 import type { HostedReplicas } from "../../partition/replica-manager.ts";
 import type { Traffic } from "../../partition/traffic.ts";
-import { PendingOffsets } from "../../partition/waiters.ts";
+import { type OffsetQueue, PendingOffsets } from "../../partition/waiters.ts";
 import { closeConnection, type HandlerResult, noReply, type RequestContext } from "../handler/api.ts";
 import type { Services } from "../handler/services.ts";
 import { addEndpoint, currentLeader } from "../responses/leaders.ts";
@@ -44,6 +44,8 @@ const isValidAcks = (acks: number): boolean => acks === ACKS_ALL || acks === 1 |
  * followers: Apache Kafka does not wait for the disk, so there such a request succeeds even with a timeout of zero.
  */
 const LOCAL_FSYNC_TIMEOUT_MS = 1_000;
+/** The same for an `acks=1` write that must wait, for which Apache Kafka ignores the timeout. It outlasts a session. */
+const ACKS_ONE_TIMEOUT_MS = 10_000;
 
 /**
  * The bytes that one request may decompress in one event loop turn. This exceeds a normal request, and takes a few
@@ -67,9 +69,10 @@ interface TargetTopic {
   readonly traffic: Traffic;
 }
 
-/** One append that waits for the high watermark. */
+/** One append that waits for the high watermark, or with `acks=1` perhaps only for its partition's pin. */
 interface Waiting {
   readonly replica: Replica;
+  readonly queue: OffsetQueue;
   /** As it was at the append. */
   readonly leadsSince: number;
   readonly requiredOffset: number;
@@ -163,7 +166,7 @@ export class ProduceRun {
     const reworkedBefore = validator.reworkedBytes;
     let slices: Slices | null = null;
     let partitions = 0;
-    this.nowMs = this.services.clock.nowMs();
+    this.nowMs = this.services.clusterClock.nowMs();
     for (; this.topicAt < this.topics.length; this.topicAt++) {
       const topic = this.topics[this.topicAt] as TopicProduceData;
       const target = this.targetOf(topic);
@@ -278,7 +281,9 @@ export class ProduceRun {
     const { leadsSince } = replica;
     const { acks } = this.request;
     const awaitsCommit = acks === ACKS_ALL || (acks === 1 && replica.followers?.mayBeReplaced === true);
-    if (awaitsCommit) this.waiting.push({ replica, leadsSince, requiredOffset, result });
+    const untilPinned = acks === ACKS_ALL ? null : this.services.health.pins.appended(replica);
+    const queue = awaitsCommit ? replica.produces : untilPinned;
+    if (queue !== null && acks !== 0) this.waiting.push({ replica, queue, leadsSince, requiredOffset, result });
     if (mustFlush(replica)) this.flushes.push(this.flushed(replica, result));
   }
 
@@ -324,7 +329,8 @@ export class ProduceRun {
       return relief === null ? this.finished() : this.finishedAfter(relief);
     }
     const unsettled = this.waiting.filter((each) => !isSettled(each));
-    return unsettled.length === 0 ? this.finished() : this.committed(unsettled, timeoutMs);
+    if (unsettled.length === 0) return this.finished();
+    return this.committed(unsettled, acks === ACKS_ALL ? timeoutMs : Math.max(timeoutMs, ACKS_ONE_TIMEOUT_MS));
   }
 
   private finishedAfter(relief: Promise<void>): Promise<HandlerResult<ProduceResponse>> {
@@ -336,9 +342,9 @@ export class ProduceRun {
       const isAlone = unsettled.every(({ replica }) => replica.role.isr.length === 1);
       const limitMs = isAlone ? Math.max(timeoutMs, LOCAL_FSYNC_TIMEOUT_MS) : timeoutMs;
       const pending = new PendingOffsets(this.services.clock, limitMs, () => resolve(this.finished()));
-      for (const { replica, requiredOffset, result } of unsettled) {
+      for (const { replica, queue, requiredOffset, result } of unsettled) {
         replica.wantCommit();
-        pending.waitInto(replica.produces, requiredOffset, result);
+        pending.waitInto(queue, requiredOffset, result);
       }
       pending.seal();
     });

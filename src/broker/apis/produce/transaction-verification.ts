@@ -95,7 +95,7 @@ export class TransactionCheck {
   private start(): void {
     this.verified.clear();
     this.errors.clear();
-    const { replicas, clock } = this.services;
+    const { replicas, clusterClock } = this.services;
     const { batches, adds } = this.request;
     for (const each of batches) {
       const key = partitionKey(each.topic, each.partition);
@@ -106,7 +106,7 @@ export class TransactionCheck {
       try {
         const replica = replicas.online(each.topic, each.partition);
         replica.checkLeader();
-        const verification = replica.log.producers.startVerification({ ...each, adds }, clock.nowMs());
+        const verification = replica.log.producers.startVerification({ ...each, adds }, clusterClock.nowMs());
         if (verification !== null) this.verified.set(key, verification);
       } catch (cause) {
         this.errors.set(key, errorNameOf(cause));

@@ -53,6 +53,7 @@ import { offsetForLeaderEpoch } from "../23-offset-for-leader-epoch.ts";
 import type { AnyApi } from "../handler/api.ts";
 import type { Services } from "../handler/services.ts";
 import { silent } from "./data-plane.ts";
+import { undoubtedHealth } from "./health.ts";
 
 const apis: readonly AnyApi[] = [produce, fetch, listOffsets, apiVersions, deleteRecords, offsetForLeaderEpoch];
 const TOPIC = "orders";
@@ -212,6 +213,8 @@ export class ClusterNode {
     const { clock, config, net } = this;
     const services = {
       clock,
+      clusterClock: clock,
+      health: undoubtedHealth,
       random,
       logger: silent,
       nodeId: this.id,

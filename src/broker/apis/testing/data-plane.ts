@@ -26,6 +26,7 @@ import { ProducerIds } from "../../txn/producer-ids.ts";
 import { partitionKey, type Verification, type VerificationErrors } from "../../txn/verifier.ts";
 import { type AnyApi, type Api, closeConnection, noReply, type RequestContext } from "../handler/api.ts";
 import type { Services } from "../handler/services.ts";
+import { undoubtedHealth } from "./health.ts";
 
 export const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -124,6 +125,8 @@ export class DataPlane {
     let nextBlock = 1000;
     this.services = {
       clock: this.clock,
+      clusterClock: this.clock,
+      health: undoubtedHealth,
       random,
       logger: silent,
       nodeId: NODE,

@@ -9,6 +9,10 @@ export const TOPIC_POLICY_PREFIX = "odradek.topic.policy.";
 export const MASKING_RULE_PREFIX = "odradek.masking.rule.";
 /** Of the cluster-wide settings in which the controller records the faults of each broker's disks and links. */
 export const BROKER_HEALTH_PREFIX = "odradek.broker.health.";
+/**
+ * Of those in which it records each broker's leader pins. Under the prefix above, so 0.8 does not mirror them either.
+ */
+export const LEADER_PINS_PREFIX = `${BROKER_HEALTH_PREFIX}pins.`;
 export const SESSION_MS_MAX = 604_800_000;
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

@@ -117,6 +117,6 @@ function isExpired(
   committed: CommittedOffset,
   since: (committed: CommittedOffset) => number,
 ): boolean {
-  if (committed.expiresMs !== null) return context.nowMs >= committed.expiresMs;
-  return context.nowMs - since(committed) >= context.settings.offsetsRetentionMs;
+  if (committed.expiresMs !== null) return context.expiryMs >= committed.expiresMs;
+  return context.expiryMs - since(committed) >= context.settings.offsetsRetentionMs;
 }

@@ -10,18 +10,22 @@ import { type DirectoryState, type HealthReport, hasLateDisk, type LinkState } f
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { FetchProgress } from "../../partition/follower/fetcher.ts";
 import type { LeaderChannel } from "../../partition/follower/fetcher-options.ts";
+import { CoordinatorCheck, type CoordinatorCheckOptions } from "./coordinator-check.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { diskFaultCauses, STALE_LOGIN_FIX } from "./faults.ts";
 import { HoldOff } from "./hold-off.ts";
 import { LinkWatch } from "./link-watch.ts";
 import { type ScramLogin, watchLogins } from "./login-watch.ts";
 import { PeerWatch, SILENT_MS } from "./peer-watch.ts";
+import { PinKeeper } from "./pin-keeper.ts";
 import { TICK_MS, ticksIn } from "./ticks.ts";
 
 /** A leader without a controller is cut off once its followers have been silent for this long. */
 const CUT_OFF_MS = 2_000;
 /** After a pause, a node has the metadata that it missed within this time, even if a fetch must time out first. */
 const CATCH_UP_TICKS = ticksIn(5_000);
+/** A broker doubts its metadata before its peers can have found it silent, even if its ticks come just after theirs. */
+const DOUBT_MS = SILENT_MS - 2 * TICK_MS;
 
 export interface WatchedDirectory {
   readonly path: string;
@@ -48,13 +52,18 @@ export interface NodeHealthOptions {
   readonly stepsAside: () => boolean;
   /** `broker.session.timeout.ms` if the operator has raised a timeout for silent brokers, and otherwise null. */
   readonly longTimeoutMs: () => number | null;
+  /** `broker.session.timeout.ms` */
+  readonly sessionMs: number;
   readonly hasController: () => boolean;
+  /** How much of its session a broker has left for certain when it notices that it has lost the controller. */
+  readonly sessionLeftMs: number;
+  readonly replicasOf: CoordinatorCheckOptions["replicasOf"];
   /** The progress of the fetches from each leader since the last call. */
   readonly pollFetches: () => ReadonlyMap<number, FetchProgress>;
   readonly connect: (brokerId: number) => LeaderChannel | null;
   /** Those with which this node authenticates to others. */
   readonly scramLogins: readonly ScramLogin[];
-  /** Called after each tick, with whether `report` has changed. */
+  /** Called after each tick, with whether `report` or the pins have changed. */
   readonly onTick: (hasChanged: boolean) => void;
 }
 
@@ -66,6 +75,8 @@ interface Tracked extends WatchedDirectory {
 export class NodeHealth {
   /** For the next heartbeat. Null if there is nothing to report, or the node may not step aside. */
   report: HealthReport | null = null;
+  readonly pins: PinKeeper;
+  readonly coordinators: CoordinatorCheck;
   readonly #options: NodeHealthOptions;
   readonly #directories: readonly Tracked[];
   readonly #links: LinkWatch;
@@ -75,6 +86,8 @@ export class NodeHealth {
   #loggedStaleUser: string | null = null;
   #tickedMs = Number.POSITIVE_INFINITY;
   #ticksSincePause = Number.POSITIVE_INFINITY;
+  #ticksSinceDoubt = Number.POSITIVE_INFINITY;
+  #ticksWithoutController = 0;
   /** A shorter pause cannot cost this broker its leaderships. */
   #longPauseMs = SILENT_MS;
   #cancelTimer: Cancel = () => {};
@@ -82,6 +95,8 @@ export class NodeHealth {
   constructor(options: NodeHealthOptions) {
     this.#options = options;
     this.#directories = options.directories.map((each) => ({ ...each, holdOff: new HoldOff(), state: "healthy" }));
+    this.pins = new PinKeeper(options);
+    this.coordinators = new CoordinatorCheck({ ...options, isInDoubt: () => this.mayLackMetadata });
     this.#links = new LinkWatch(options.connect);
     this.#peers = new PeerWatch(options.nodeId, options.connect);
     this.#findStaleUser = watchLogins(options.scramLogins);
@@ -122,12 +137,23 @@ export class NodeHealth {
     return wasPaused && this.mayStepAside;
   }
 
+  /**
+   * Whether this broker is or just was paused, out of touch with two peers, or without a controller for most of a
+   * session. Only then can it have lost a leadership without reading that within milliseconds.
+   */
+  get mayLackMetadata(): boolean {
+    const { clock, image } = this.#options;
+    const isInDoubt = this.#ticksSinceDoubt < CATCH_UP_TICKS || clock.ticksMs() - this.#tickedMs >= TICK_MS + DOUBT_MS;
+    return isInDoubt && image().brokers.size > 1;
+  }
+
   /** Whether this broker hears neither from the controller nor from any other of these replicas that is unfenced. */
-  isCutOffFrom(replicas: readonly number[]): boolean {
-    const { hasController, image, nodeId, longTimeoutMs } = this.#options;
+  isCutOffFrom(replicas: readonly number[], forWholeSession: boolean): boolean {
+    const { hasController, image, nodeId, longTimeoutMs, sessionMs } = this.#options;
     if (hasController()) return false;
+    const limitMs = forWholeSession ? sessionMs : (longTimeoutMs() ?? CUT_OFF_MS);
     const others = replicas.filter((id) => id !== nodeId && image().brokers.get(id)?.fenced === false);
-    return others.length > 0 && others.every((id) => this.#peers.waitedMs(id) >= (longTimeoutMs() ?? CUT_OFF_MS));
+    return others.length > 0 && others.every((id) => this.#peers.waitedMs(id) >= limitMs);
   }
 
   start(): void {
@@ -154,7 +180,8 @@ export class NodeHealth {
     this.#noteStaleUser();
     const before = this.report;
     this.report = this.#reportOf(links);
-    onTick(JSON.stringify(this.report) !== JSON.stringify(before));
+    const hasNewPins = this.pins.tick();
+    onTick(hasNewPins || JSON.stringify(this.report) !== JSON.stringify(before));
   }
 
   #watchPeers(): void {
@@ -168,6 +195,16 @@ export class NodeHealth {
       const diskWaitMs = Math.max(0, ...this.#directories.map(({ watch }) => watch.oldestWriteMs));
       this.#peers.tick(image(), Math.max(0, elapsedMs - TICK_MS), diskWaitMs);
     } else this.#peers.close();
+    this.#noteDoubt(elapsedMs - TICK_MS);
+  }
+
+  #noteDoubt(lateMs: number): void {
+    const { image, hasController, sessionLeftMs } = this.#options;
+    this.#ticksWithoutController = hasController() ? 0 : this.#ticksWithoutController + 1;
+    const overdue = [...image().brokers.keys()].filter((id) => this.#peers.waitedMs(id) >= DOUBT_MS);
+    const hasCause =
+      lateMs >= DOUBT_MS || overdue.length >= 2 || this.#ticksWithoutController * TICK_MS > sessionLeftMs;
+    this.#ticksSinceDoubt = hasCause ? 0 : this.#ticksSinceDoubt + 1;
   }
 
   #check(directory: Tracked): void {

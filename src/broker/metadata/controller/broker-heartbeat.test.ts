@@ -50,5 +50,9 @@ test("a fenced broker is not fenced again when its session ends", () => {
 test("a broker that sends its time gets the cluster's, once the controller knows two clocks", () => {
   const state = cluster();
   const times = [send(state, 1, { nowMs: 5 }), send(state, 2, { nowMs: 5 }), send(state, 2)];
-  expect(times.map(({ reply }) => reply.clusterTime)).toEqual([undefined, { ms: 0, hasMajority: true }, undefined]);
+  expect(times.map(({ reply }) => reply.clusterTime)).toEqual([
+    undefined,
+    { earliestMs: 0, latestMs: 5, hasMajority: true },
+    undefined,
+  ]);
 });

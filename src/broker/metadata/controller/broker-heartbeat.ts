@@ -10,6 +10,7 @@ import { applyRecordSteps } from "../apply.ts";
 import { allWell } from "../broker-health.ts";
 import { supports } from "../features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
+import { noPins, pinRecords } from "../leader-pins.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import type { HeartbeatRequest, HeartbeatResponse } from "./heartbeat-message.ts";
 import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny, type PartitionFilter } from "./leader-updates.ts";
@@ -47,7 +48,9 @@ export function* heartbeat(
   // These changes start from the image, so a heartbeat that has changed partitions leaves them to the next one.
   const mayChange = records.length === 0 && !request.wantShutDown;
   const elections = mayChange ? yield* electFromLogs(state, id, request.logs ?? [], call) : null;
-  if (elections !== null) records.push(...elections.records, ...(yield* stepAside(state, broker)));
+  const pins = pinRecords(image, broker, request.wantShutDown ? noPins : request.pins);
+  records.push(...(elections?.records ?? []), ...pins);
+  if (mayChange && pins.length === 0) records.push(...(yield* stepAside(state, broker)));
   heartbeats.touch(id, after === "fenced" || after === "shutdownNow", currentMetadataOffset);
   if (supports.cordonedDirectories(level)) records.push(...directoriesCordoned(broker, request.cordonedLogDirs));
   if (after === "controlledShutdown") heartbeats.beginControlledShutdown(id, state.nextOffset + records.length - 1);
@@ -58,6 +61,7 @@ export function* heartbeat(
     isFenced: after === "fenced" || after === "shutdownNow",
     shouldShutDown: after === "shutdownNow",
     ...compareClocks(state, request, nowMs, ticksMs),
+    ...(request.pins === undefined ? {} : { knowsPins: true }),
   });
   return { ...decided, heartbeatOf: id, warnings: elections?.warnings ?? [] };
 }

@@ -7,7 +7,7 @@ import { eachFew, SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { BROKER_HEALTH_PREFIX } from "../../config/rows/own.ts";
 import { isSecret } from "../../config/table.ts";
-import { healthOf, nodeStateTexts } from "../broker-health.ts";
+import { healthOf, isHealthSetting, nodeStateTexts } from "../broker-health.ts";
 import { comparesLogs } from "../candidates.ts";
 import { hasOnlineDirectory, type MetadataImage, NO_LEADER, type PartitionRegistration, RECOVERING } from "../image.ts";
 import type { MetadataRecord, RecordOf } from "../records/record.ts";
@@ -121,7 +121,7 @@ function ofSettings(records: readonly MetadataRecord[]): LogLine[] {
 /** One line for each broker whose recorded health has changed. */
 function ofHealth(records: readonly MetadataRecord[], after: MetadataImage): LogLine[] {
   return records.flatMap(({ type, value }): LogLine[] => {
-    if (type !== "ConfigRecord" || !value.name.startsWith(BROKER_HEALTH_PREFIX)) return [];
+    if (type !== "ConfigRecord" || !isHealthSetting(value.name)) return [];
     const id = Number(value.name.slice(BROKER_HEALTH_PREFIX.length));
     const { directories, links, node } = healthOf(after, id);
     const states = [

@@ -29,14 +29,17 @@ test.each(["", "null", "[1]", '{"directories":{"x":"full"},"links":{"2":"later"}
   (text) => expect(parseHealth(text)).toEqual({ ...allWell, epoch: -1 }),
 );
 
-test.each([undefined, { ms: 7, hasMajority: true }])("a response keeps the cluster's time %j", (clusterTime) => {
-  const plain = { throttleTimeMs: 0, errorCode: 0, isCaughtUp: true, isFenced: false, shouldShutDown: true };
-  const to = new Writer();
-  HeartbeatWithHealth.writeResponse(to, { ...plain, clusterTime }, 1);
-  const bytes = to.finishBytes();
-  expect(HeartbeatWithHealth.readResponse(new Reader(bytes), 1)).toEqual({ ...plain, clusterTime });
-  expect(BrokerHeartbeat.readResponse(new Reader(bytes), 1)).toEqual(plain);
-});
+test.each([undefined, { earliestMs: 7, latestMs: 9, hasMajority: true }])(
+  "a response keeps the cluster's time %j",
+  (clusterTime) => {
+    const plain = { throttleTimeMs: 0, errorCode: 0, isCaughtUp: true, isFenced: false, shouldShutDown: true };
+    const to = new Writer();
+    HeartbeatWithHealth.writeResponse(to, { ...plain, clusterTime }, 1);
+    const bytes = to.finishBytes();
+    expect(HeartbeatWithHealth.readResponse(new Reader(bytes), 1)).toEqual({ ...plain, clusterTime });
+    expect(BrokerHeartbeat.readResponse(new Reader(bytes), 1)).toEqual(plain);
+  },
+);
 
 test("a request keeps the broker's time and its offline logs", () => {
   const own = { nowMs: 7, logs: [{ topicId: DIRECTORY, partition: 1, leaderEpoch: 2, log: "offline" }] };

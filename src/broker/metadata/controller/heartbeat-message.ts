@@ -1,4 +1,7 @@
-/** BrokerHeartbeat with more tagged fields: the broker's health report as JSON (ADR 46), log ends, and clocks. */
+/**
+ * BrokerHeartbeat with more tagged fields: the broker's health report as JSON (ADR 46), log ends, clocks and leader
+ * pins.
+ */
 
 import { type OwnTag, readOwnTag, writeWithOwnTags } from "../../../../protocol/bytes/own-tags.ts";
 import { Reader } from "../../../../protocol/bytes/reader.ts";
@@ -10,12 +13,14 @@ import {
 } from "../../../../protocol/generated/broker-heartbeat.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { type HealthReport, parseHealth } from "../broker-health.ts";
+import { type PinList, parsePins } from "../leader-pins.ts";
 import { LOG_REPORTS_MAX, type LogReport } from "./log-reports.ts";
 import type { ClusterTime } from "./node-clocks.ts";
 
 const HEALTH_TAG = 20_000;
 const LOGS_TAG = 20_001;
 const TIME_TAG = 20_002;
+const PINS_TAG = 20_003;
 /** The throttle time, the error code and three flags. */
 const UNTAGGED_RESPONSE_BYTES = 9;
 /** The broker id, its epoch, the metadata offset and two flags. The tagged fields follow. */
@@ -30,11 +35,15 @@ export interface HeartbeatRequest extends BrokerHeartbeatRequest {
   logs?: readonly LogReport[];
   /** The broker's wall clock. */
   nowMs?: number;
+  /** Missing if the metadata has the current list. */
+  pins?: PinList;
 }
 
 export interface HeartbeatResponse extends BrokerHeartbeatResponse {
   /** Missing if the controller knows only one clock. */
   clusterTime?: ClusterTime;
+  /** Set if the request had pins. Controllers of Apache Kafka and of earlier releases ignore those. */
+  knowsPins?: boolean;
 }
 
 export const HeartbeatWithHealth: Message<HeartbeatRequest, HeartbeatResponse> = {
@@ -51,14 +60,17 @@ export const HeartbeatWithHealth: Message<HeartbeatRequest, HeartbeatResponse> =
     if (logs !== null) request.logs = readLogReports(new Reader(logs));
     const time = readOwnTag(body, UNTAGGED_BYTES, TIME_TAG);
     if (time !== null) request.nowMs = new Reader(time).int64();
+    const pins = readOwnTag(body, UNTAGGED_BYTES, PINS_TAG);
+    if (pins !== null) request.pins = parsePins(new TextDecoder().decode(pins.subarray(0, REPORT_BYTES_MAX)));
     return request;
   },
   writeRequest(to, request, version) {
-    const { health, logs, nowMs } = request;
+    const { health, logs, nowMs, pins } = request;
     const tags: OwnTag[] = [];
     if (health !== undefined) tags.push([HEALTH_TAG, new TextEncoder().encode(JSON.stringify(health))]);
     if (logs !== undefined) tags.push([LOGS_TAG, encodeLogReports(logs)]);
     if (nowMs !== undefined) tags.push(timeTag(nowMs));
+    if (pins !== undefined) tags.push([PINS_TAG, new TextEncoder().encode(JSON.stringify(pins))]);
     if (tags.length === 0) return BrokerHeartbeat.writeRequest(to, request, version);
     const plain = new Writer();
     BrokerHeartbeat.writeRequest(plain, request, version);
@@ -66,27 +78,42 @@ export const HeartbeatWithHealth: Message<HeartbeatRequest, HeartbeatResponse> =
   },
   readResponse(from, version) {
     const body = from.raw(from.remaining);
-    const response = BrokerHeartbeat.readResponse(new Reader(body), version);
+    const response: HeartbeatResponse = BrokerHeartbeat.readResponse(new Reader(body), version);
+    if (readOwnTag(body, UNTAGGED_RESPONSE_BYTES, PINS_TAG) !== null) response.knowsPins = true;
     const time = readOwnTag(body, UNTAGGED_RESPONSE_BYTES, TIME_TAG);
-    if (time === null) return response;
-    const fields = new Reader(time);
-    return { ...response, clusterTime: { ms: fields.int64(), hasMajority: fields.bool() } };
+    if (time !== null) response.clusterTime = readClusterTime(new Reader(time));
+    return response;
   },
   writeResponse(to, response, version) {
-    if (response.clusterTime === undefined) return BrokerHeartbeat.writeResponse(to, response, version);
+    const { clusterTime, knowsPins } = response;
+    const tags: OwnTag[] = [];
+    if (clusterTime !== undefined) tags.push(clusterTimeTag(clusterTime));
+    if (knowsPins === true) tags.push([PINS_TAG, new Uint8Array(0)]);
+    if (tags.length === 0) return BrokerHeartbeat.writeResponse(to, response, version);
     const plain = new Writer();
     BrokerHeartbeat.writeResponse(plain, response, version);
-    writeWithOwnTags(to, plain.finishBytes(), UNTAGGED_RESPONSE_BYTES, [
-      timeTag(response.clusterTime.ms, response.clusterTime.hasMajority),
-    ]);
+    writeWithOwnTags(to, plain.finishBytes(), UNTAGGED_RESPONSE_BYTES, tags);
   },
 };
 
-function timeTag(ms: number, hasMajority?: boolean): OwnTag {
+function timeTag(ms: number): OwnTag {
   const to = new Writer(16);
   to.int64(Math.floor(ms));
-  if (hasMajority !== undefined) to.bool(hasMajority);
   return [TIME_TAG, to.finishBytes()];
+}
+
+/** Release 0.8 reads and writes only the first two fields. */
+function clusterTimeTag({ earliestMs, hasMajority, latestMs }: ClusterTime): OwnTag {
+  const to = new Writer(32);
+  to.int64(Math.floor(earliestMs));
+  to.bool(hasMajority);
+  to.int64(Math.floor(latestMs));
+  return [TIME_TAG, to.finishBytes()];
+}
+
+function readClusterTime(from: Reader): ClusterTime {
+  const [earliestMs, hasMajority] = [from.int64(), from.bool()];
+  return { earliestMs, hasMajority, latestMs: from.remaining > 0 ? from.int64() : earliestMs };
 }
 
 function encodeLogReports(reports: readonly LogReport[]): Uint8Array {

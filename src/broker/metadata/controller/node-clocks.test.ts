@@ -13,19 +13,20 @@ function clocksAt(times: readonly number[]): NodeClocks {
 test.each([
   [[5], null],
   [[5, Number.NaN], null],
-  [[MINUTE, 0], { ms: 0, hasMajority: true }],
-  [[MINUTE + 1, 0], { ms: 0, hasMajority: false }],
-  [[DAY, 9, 10], { ms: 10, hasMajority: true }],
-  [[DAY, 0, DAY], { ms: DAY, hasMajority: true }],
-  [[2 * DAY, 0, DAY], { ms: DAY, hasMajority: false }],
-  [[DAY, 0, DAY, 0], { ms: 0, hasMajority: false }],
+  [[MINUTE, 0], { earliestMs: 0, latestMs: MINUTE, hasMajority: true }],
+  [[MINUTE + 1, 0], { earliestMs: 0, latestMs: MINUTE + 1, hasMajority: false }],
+  [[DAY, 9, 10], { earliestMs: 10, latestMs: 10, hasMajority: true }],
+  [[DAY, 0, DAY], { earliestMs: DAY, latestMs: DAY, hasMajority: true }],
+  [[DAY, 1, 2, 3], { earliestMs: 2, latestMs: 3, hasMajority: true }],
+  [[2 * DAY, 0, DAY], { earliestMs: 0, latestMs: 2 * DAY, hasMajority: false }],
+  [[DAY, 0, DAY, 0], { earliestMs: 0, latestMs: DAY, hasMajority: false }],
 ])("the time of the clocks %j is %j", (times, expected) => {
   expect(clocksAt(times).clusterTime(100)).toEqual(expected);
 });
 
 test("a reading advances with the ticks until it expires", () => {
   const clocks = clocksAt([7, 7]);
-  expect(clocks.clusterTime(100 + READING_KEPT_MS)?.ms).toBe(7 + READING_KEPT_MS);
+  expect(clocks.clusterTime(100 + READING_KEPT_MS)?.earliestMs).toBe(7 + READING_KEPT_MS);
   expect(clocks.clusterTime(101 + READING_KEPT_MS)).toBeNull();
 });
 
@@ -35,10 +36,10 @@ test.each([
 ])("a jump ahead counts only after a new reading of the clock that agrees with it, which %s", (_, otherMs) => {
   const clocks = clocksAt([DAY, 0, 0]);
   clocks.read(1, DAY + 100, 200);
-  expect(clocks.clusterTime(200)?.ms).toBe(100);
+  expect(clocks.clusterTime(200)?.earliestMs).toBe(100);
   clocks.read(0, otherMs + 100, 200);
   clocks.read(1, DAY + 200, 300);
-  expect(clocks.clusterTime(300)?.ms).toBe(otherMs + 200);
+  expect(clocks.clusterTime(300)?.earliestMs).toBe(otherMs + 200);
 });
 
 test.each([
@@ -48,5 +49,17 @@ test.each([
 ])("of a step by %d ms, %d count at once", (stepMs, countedMs) => {
   const clocks = clocksAt([3 * DAY, 2 * DAY]);
   clocks.read(1, 2 * DAY + 100 + stepMs, 200);
-  expect(clocks.clusterTime(200)?.ms).toBe(2 * DAY + 100 + countedMs);
+  expect(clocks.clusterTime(200)?.earliestMs).toBe(2 * DAY + 100 + countedMs);
 });
+
+test.each([
+  [[DAY], DAY, DAY],
+  [[DAY, DAY + 5], DAY, DAY],
+  [[DAY, 0], 0, DAY],
+  [[DAY, 0, 0], 0, 0],
+])(
+  "the controller with the first of the clocks %j expires by %d, and stamps with %d",
+  (times, earliestMs, latestMs) => {
+    expect(clocksAt(times).timeFor(times[0], 100)).toEqual({ earliestMs, latestMs });
+  },
+);

@@ -3,10 +3,11 @@
 /** NTP keeps clocks within milliseconds. Clocks that differ by more than this disagree. */
 export const DIFFERENCE_MS_MAX = 60_000;
 
+/** With a majority, the ends are the median of the clocks, or the two in the middle. Otherwise they enclose all. */
 export interface ClusterTime {
-  /** The median of the clocks. Of two in the middle it is the earlier, by which less is deleted. */
-  readonly ms: number;
-  /** More than half of the clocks agree with it. */
+  readonly earliestMs: number;
+  readonly latestMs: number;
+  /** More than half of the clocks agree with both ends. */
   readonly hasMajority: boolean;
 }
 
@@ -43,10 +44,21 @@ export class NodeClocks {
       if (ticksMs - reading.ticksMs > READING_KEPT_MS) this.#readings.delete(id);
     const times = Array.from(this.#readings.values(), (reading) => reading.nowMs + ticksMs - reading.ticksMs);
     if (times.length < 2) return null;
-    const ms = times.sort((a, b) => a - b)[(times.length - 1) >> 1] as number;
-    return {
-      ms,
-      hasMajority: times.filter((each) => Math.abs(each - ms) <= DIFFERENCE_MS_MAX).length > times.length / 2,
-    };
+    times.sort((a, b) => a - b);
+    const middle = [times[(times.length - 1) >> 1], times[times.length >> 1]] as number[];
+    const isAgreed = (ms: number): boolean =>
+      times.filter((each) => Math.abs(each - ms) <= DIFFERENCE_MS_MAX).length > times.length / 2;
+    const hasMajority = middle.every(isAgreed);
+    const counted = hasMajority ? middle : times;
+    return { earliestMs: Math.min(...counted), latestMs: Math.max(...counted), hasMajority };
+  }
+
+  /**
+   * For the times that the controller itself stores and compares. Its own clock counts where the others agree with it.
+   */
+  timeFor(ownMs: number, ticksMs: number): Omit<ClusterTime, "hasMajority"> {
+    const { earliestMs = ownMs, latestMs = ownMs } = this.clusterTime(ticksMs) ?? {};
+    const ownIfNear = (ms: number): number => (Math.abs(ms - ownMs) <= DIFFERENCE_MS_MAX ? ownMs : Math.floor(ms));
+    return { earliestMs: ownIfNear(earliestMs), latestMs: ownIfNear(latestMs) };
   }
 }

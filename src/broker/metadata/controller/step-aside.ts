@@ -1,7 +1,8 @@
 /**
  * What the controller does with the health report in a heartbeat (ADR 46). It records confirmed faults, and takes the
  * broker, or a silent or slow peer, out of each partition that is better off without it. Every change is one that
- * fencing could make too, so the rules that keep committed records safe are the same.
+ * fencing could make too, so the rules that keep committed records safe are the same. The leader of a pinned
+ * partition stays, because it may have acknowledged records that are not committed (ADR 81).
  */
 import { SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
@@ -17,6 +18,7 @@ import {
   replicaState,
 } from "../broker-health.ts";
 import { type BrokerRegistration, NO_LEADER } from "../image.ts";
+import { isPinned } from "../leader-pins.ts";
 import type { MetadataRecord } from "../records/record.ts";
 import type { HealthReports, ReportedFault } from "./health-reports.ts";
 import { eachPartition } from "./leader-updates.ts";
@@ -46,7 +48,8 @@ function* forFaultsOfPeers(state: ControllerState, reporterId: number): Steps<Me
   const faulty = verdicts.filter(({ node }) => isNodeFault(node));
   if (faulty.length === 0) return records;
   yield* eachPartition(image, (topic, partitionId, partition) => {
-    const leaving = faulty.filter(({ broker }) => partition.isr.includes(broker.id));
+    const mustStay = (id: number): boolean => id === partition.leader && isPinned(image, id, topic.id, partitionId);
+    const leaving = faulty.filter(({ broker }) => partition.isr.includes(broker.id) && !mustStay(broker.id));
     if (leaving.length === 0 || partition.leader === NO_LEADER) return false;
     const base = baseChange(state, topic, partitionId, partition);
     const isr = partition.isr.filter((id) => leaving.every(({ broker }) => broker.id !== id));
@@ -119,6 +122,9 @@ function canWrite({ image, partition, acceptable }: PartitionChange, reports: He
   return report !== undefined && acceptable(id) && !isDiskFault(replicaState(image, partition, id, report.health));
 }
 
+const hasPinnedLeader = ({ image, partition, topicId, partitionId }: PartitionChange): boolean =>
+  isPinned(image, partition.leader, topicId, partitionId);
+
 const wasHeardAfter = (reports: HealthReports, id: number, sinceMs: number): boolean =>
   (reports.of(id)?.receivedMs ?? sinceMs) > sinceMs;
 
@@ -130,6 +136,7 @@ function withoutDisk(
   { fault, sinceMs }: ReportedFault,
 ): PartitionChange | null {
   const { image, partition } = base;
+  if (brokerId === partition.leader && hasPinnedLeader(base)) return null;
   const minInsync = neededInSync(base);
   const reportedMs = reports.of(brokerId)?.receivedMs ?? sinceMs;
   const lastedMs = reportedMs - sinceMs;
@@ -150,6 +157,7 @@ function withoutDisk(
 
 /** Elects a follower if none of those in sync can reach the leader, and the leader is the more likely cause. */
 function withoutLeader(base: PartitionChange, reports: HealthReports): PartitionChange | null {
+  if (hasPinnedLeader(base)) return null;
   const { image, partition } = base;
   const minInsync = neededInSync(base);
   const { leader, replicas, elr } = partition;

@@ -8,6 +8,7 @@ import type {
 } from "../../../../protocol/generated/unregister-broker.ts";
 import { applyRecordSteps } from "../apply.ts";
 import { allWell, healthRecords } from "../broker-health.ts";
+import { noPins, pinRecords } from "../leader-pins.ts";
 import { record } from "../records/record.ts";
 import { hasInElr, hasInIsr, leaderUpdates } from "./leader-updates.ts";
 import { type ControllerResult, result } from "./result.ts";
@@ -27,6 +28,12 @@ export function* unregisterBroker(
   const fromElrs = yield* leaderUpdates({ ...state, image }, { remove: brokerId }, hasInElr(brokerId));
   const gone = record("UnregisterBrokerRecord", { brokerId, brokerEpoch: broker.epoch });
   state.heartbeats.remove(brokerId);
-  const records = [...fromIsrs, ...fromElrs, ...healthRecords(image, broker, allWell), gone];
+  const records = [
+    ...fromIsrs,
+    ...fromElrs,
+    ...healthRecords(image, broker, allWell),
+    ...pinRecords(image, broker, noPins),
+    gone,
+  ];
   return result(records, { throttleTimeMs: 0, errorCode: code("NONE"), errorMessage: "" });
 }

@@ -1,4 +1,6 @@
 /** Schedules the periodic work of the online log directories: retention, producer expiration and checkpoints. */
+
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
 import { HIGH_WATERMARKS_FILE, LOG_CHECKPOINTS } from "../../../../storage/files/checkpoint.ts";
 import { ignoreDiskFull } from "../../../../storage/files/disk-full.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
@@ -28,12 +30,12 @@ export class DirectoryTasks {
     const { clock, initialTaskDelayMs, retentionCheckMs, producerExpirationCheckMs } = host.options;
     this.appliesRetention = true;
     const applyRetention = (): void => {
-      for (const directory of host.onlineDirectories()) void directory.applyRetention(clock.nowMs());
+      for (const directory of host.onlineDirectories()) void directory.applyRetention(expiryTimeMs(clock));
     };
     host.tasks.every(retentionCheckMs, applyRetention, initialTaskDelayMs);
     host.tasks.every(producerExpirationCheckMs, () => {
       for (const directory of host.onlineDirectories())
-        void directory.expireProducers(clock.nowMs(), host.options.onProducerExpired);
+        void directory.expireProducers(expiryTimeMs(clock), host.options.onProducerExpired);
     });
     this.startCheckpoints();
   }
@@ -50,7 +52,7 @@ export class DirectoryTasks {
           host.logFailure(directory.checkpoint([file]).catch(ignoreDiskFull));
           // Deleted records should not keep it full until the next retention check.
           if (ofReplicas && this.appliesRetention && directory.reserve.isFull)
-            void directory.applyRetention(clock.nowMs());
+            void directory.applyRetention(expiryTimeMs(clock));
         }
       };
       host.tasks.every(checkpointMs[file], write, ofReplicas ? checkpointMs[file] : initialTaskDelayMs);

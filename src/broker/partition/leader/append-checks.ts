@@ -1,6 +1,8 @@
 /** What a leader checks before it appends a batch, and the assignment of the batch's offsets. */
 
 import type { RecordScan } from "../../../../base/batch-scanner.ts";
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
+import type { Clock } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { producerId } from "../../../../protocol/records/batch.ts";
 import type { RecordValidator, ValidatedRecords } from "../../../../protocol/records/validate.ts";
@@ -31,6 +33,7 @@ export function placeBatch(
   origin: "client" | "coordinator",
   scan: RecordScan | null,
   nowMs: number,
+  clock: Clock,
 ): ValidatedRecords | null {
   if (rules.mirror !== null) {
     if (origin === "client") throw new ReadOnlyTopic(topic, rules.mirror);
@@ -44,7 +47,15 @@ export function placeBatch(
     const message = `The size of the current ISR (${role.isr.length}) is insufficient to satisfy the min.isr requirement of ${minInsync} for partition ${name}`;
     throw new KafkaError("NOT_ENOUGH_REPLICAS", message);
   }
-  const place = { topicPartition: name, baseOffset: logEndOffset, leaderEpoch: role.leaderEpoch, nowMs, origin };
+  const earliestMs = rules.timestampBeforeMaxMs === Infinity ? nowMs : Math.min(nowMs, expiryTimeMs(clock));
+  const place = {
+    topicPartition: name,
+    baseOffset: logEndOffset,
+    leaderEpoch: role.leaderEpoch,
+    nowMs,
+    earliestMs,
+    origin,
+  };
   const placed = validator.validate(bytes, rules, place, scan);
   const sizeBytes = placed.bytes.length;
   if (sizeBytes > rules.segmentBytes) {

@@ -60,7 +60,7 @@ export interface LeaderShared {
   /** Whether the follower has stepped aside, and the partition can do without it (ADR 46). */
   readonly isKeptOut?: (role: LedRole, nodeId: number, minInsync: number) => boolean;
   /** As in `NodeHealth`. */
-  readonly isCutOffFrom?: ((replicas: readonly number[]) => boolean) | undefined;
+  readonly isCutOffFrom?: ((replicas: readonly number[], forWholeSession: boolean) => boolean) | undefined;
   readonly mayBeReplaced?: (() => boolean) | undefined;
   readonly proposals: IsrProposals;
   readonly isrChanges?: IsrChanges;
@@ -165,7 +165,15 @@ export class Leadership {
 
   /** Whether this leader hears from no follower and no controller. Its successor would not get what it appends. */
   get isCutOff(): boolean {
-    return this.shared.isCutOffFrom?.(this.led.role.replicas) === true;
+    return this.shared.isCutOffFrom?.(this.led.role.replicas, false) === true;
+  }
+
+  /**
+   * A producer with `acks=0` does not send a rejected batch again. So its batches are taken for as long as the leader of
+   * a pinned partition can still come back.
+   */
+  rejectsAsCutOff(acks: number): boolean {
+    return this.shared.isCutOffFrom?.(this.led.role.replicas, acks === 0) === true;
   }
 
   /** Whether a follower may have been elected during a pause. Even acks=1 then waits for the high watermark. */

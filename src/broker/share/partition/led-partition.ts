@@ -2,6 +2,8 @@
  * One share partition on its leader. It connects the pure state to the log, the lock timer and the share coordinator,
  * and lives as long as this broker leads the partition.
  */
+
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { LogRead } from "../../../../storage/segment/log-read.ts";
@@ -145,7 +147,7 @@ export class LedPartition {
     const { offsetReset } = this.options.rules();
     if (offsetReset === "earliest") return replica.log.logStartOffset;
     if (offsetReset !== "latest") {
-      const timestamp = this.options.clock.nowMs() - offsetReset;
+      const timestamp = Math.max(0, expiryTimeMs(this.options.clock) - offsetReset);
       const found = await (replica.tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
         replica.log.offsetForTimestamp(timestamp));
       // A record above the high watermark may yet be truncated.

@@ -210,7 +210,7 @@ async function sealPartition(services: Services, command: Command<"seal">): Prom
       if (!isStopped(image, topic) || partitionOf(image, topic, partition)?.leaderEpoch !== replica.leaderEpoch) {
         throw notYet(`The restore of ${replica.name} has not been stopped yet.`);
       }
-      endOffset = seal(replica, [[0, ownIdsEnd]], services.clock.nowMs(), "forget")?.endOffset;
+      endOffset = seal(replica, [[0, ownIdsEnd]], services.clusterClock.nowMs(), "forget")?.endOffset;
     });
     if (endOffset !== undefined) return endOffset;
     if (attempt > 1) throw notYet(`Not all in-sync replicas of ${topic}-${partition} have the same log yet.`);

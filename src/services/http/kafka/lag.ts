@@ -62,7 +62,7 @@ export async function measureLag(
       if (timestamp !== null && timestamp !== Infinity) cache.set(key, timestamp);
     }
     if (timestamp === null || timestamp < 0) continue;
-    each.lagSeconds = Math.max(0, Math.round((session.services.clock.nowMs() - timestamp) / 100) / 10);
+    each.lagSeconds = Math.max(0, Math.round((session.services.clusterClock.nowMs() - timestamp) / 100) / 10);
   }
   return measured;
 }

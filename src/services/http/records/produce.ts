@@ -3,6 +3,7 @@
  * When a valid one cannot be written, the later ones of its partition fail too, so that a retry keeps their order.
  */
 
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
 import { free } from "../../../../base/free-buffer.ts";
 import type { Steps } from "../../../../base/slices.ts";
 import { type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
@@ -182,15 +183,16 @@ class Production {
     }
     if (needsKey && key === null) throw new KafkaError("INVALID_RECORD", " has no key, which a compacted topic needs");
     if (timestamp === undefined) return;
-    const aheadMs = timestamp - this.#session.services.clock.nowMs();
-    if (aheadMs <= futureMsMax && -aheadMs <= pastMsMax) return;
+    const { clusterClock } = this.#session.services;
+    const aheadMs = timestamp - clusterClock.nowMs();
+    if (aheadMs <= futureMsMax && expiryTimeMs(clusterClock) - timestamp <= pastMsMax) return;
     const setting = `message.timestamp.${aheadMs > 0 ? "after" : "before"}.max.ms`;
     throw new KafkaError("INVALID_TIMESTAMP", `/timestamp is further from the broker's time than ${setting} allows`);
   }
 
   async #sendFirstBatches(queues: readonly Queue[]): Promise<void> {
     const session = this.#session;
-    const built = await this.#work.slices.run(buildFirstBatches(queues, session.services.clock.nowMs()));
+    const built = await this.#work.slices.run(buildFirstBatches(queues, session.services.clusterClock.nowMs()));
     const outcomes = await sendBatches(session, this.#topic.name, built);
     let waitMs = 0;
     for (const [at, queue] of queues.entries()) {

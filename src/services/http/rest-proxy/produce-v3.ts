@@ -182,8 +182,8 @@ async function produce(objects: readonly Buffer[], context: FormatContext): Prom
   const valid = decoded.filter((each): each is V3Record => !(each instanceof KafkaError));
   if (valid.length === 0) return { reports: (decoded as KafkaError[]).map(errorReport), failed: null };
   const results = await writeRecords(session, work, topic, bodyOf(valid, objects, largestRecordBytes));
-  const { config, clock, clusterId } = session.services;
-  const appendedMs = config.topic(topic).get("message.timestamp.type") === "CreateTime" ? null : clock.nowMs();
+  const { config, clusterClock, clusterId } = session.services;
+  const appendedMs = config.topic(topic).get("message.timestamp.type") === "CreateTime" ? null : clusterClock.nowMs();
   let index = 0;
   const reports = decoded.map((each) => {
     if (each instanceof KafkaError) return errorReport(each);

@@ -41,7 +41,7 @@ export async function decodeV3Record(bytes: Buffer, context: FormatContext): Pro
     value: value?.bytes ?? null,
     headers: await slices.run(headersAt(reader, members.get("headers"))),
     partition: partitionAt(reader, members.get("partition_id")),
-    timestamp: timestampAt(reader, members.get("timestamp")) ?? context.session.services.clock.nowMs(),
+    timestamp: timestampAt(reader, members.get("timestamp")) ?? context.session.services.clusterClock.nowMs(),
   };
   return { record, report: { ...(key && { key: key.report }), ...(value && { value: value.report }) } };
 }

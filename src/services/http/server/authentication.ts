@@ -175,7 +175,13 @@ export class Authenticator {
     const sessions = this.#sessions;
     const session = await sessions?.find(cookie);
     if (!sessions || !session) return null;
-    return { ...session, groupCount: session.packed?.count, hasEnded: () => sessions.hasEnded(session) };
+    // `hasEnded` compares the expiry with the cluster's time, by which it was set.
+    return {
+      ...session,
+      expiresAtMs: Infinity,
+      groupCount: session.packed?.count,
+      hasEnded: () => sessions.hasEnded(session),
+    };
   }
 
   async #ofPasswordSession(

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
@@ -51,11 +52,11 @@ export interface SessionSpan {
 
 /** Whether the session has expired, or the user's sessions were ended since it began. */
 export function isOver(
-  services: Pick<Services, "clock" | "image">,
+  services: Pick<Services, "clusterClock" | "image">,
   { principal, expiresAtMs, after }: SessionSpan,
   sessionMs: number,
 ): boolean {
-  if (services.clock.nowMs() >= expiresAtMs || lastEnding(services.image(), principal) > after) return true;
+  if (services.clusterClock.nowMs() >= expiresAtMs || lastEnding(services.image(), principal) > after) return true;
   return expiresAtMs - sessionMs <= pendingEndingMs(services, principal);
 }
 
@@ -70,7 +71,7 @@ export async function signOut(services: Services, principal: string, signal: Abo
     atMs: 0,
     ended: endWithRetry(services, principal, signal).finally(() => pending.delete(principal)),
   }));
-  ending.atMs = clock.nowMs();
+  ending.atMs = services.clusterClock.nowMs();
   const late = Promise.withResolvers<boolean>();
   const cancel = clock.after(services.reachesController() ? SIGN_OUT_WAIT_MS : 0, () => late.resolve(false));
   return Promise.race([ending.ended.then(() => !signal.aborted), late.promise]).finally(cancel);
@@ -89,11 +90,12 @@ async function endWithRetry(services: Services, principal: string, signal: Abort
 
 /** Resolves when this node has the change. @throws KafkaError */
 export async function endSessions(services: Services, principal: string): Promise<void> {
-  const { image, clock } = services;
+  const { image, clusterClock } = services;
   const name = settingOf(principal);
-  const nowMs = clock.nowMs();
+  const nowMs = clusterClock.nowMs();
+  const keptFromMs = expiryTimeMs(clusterClock) - KEPT_MS;
   const outdated = [...settingsIn(image())]
-    .filter(([each, text]) => each.startsWith(SESSIONS_ENDED_PREFIX) && each !== name && Number(text) < nowMs - KEPT_MS)
+    .filter(([each, text]) => each.startsWith(SESSIONS_ENDED_PREFIX) && each !== name && Number(text) < keptFromMs)
     .slice(0, REMOVED_AT_ONCE_MAX);
   const configs = [
     { name, configOperation: operation.set, value: String(Math.max(nowMs, lastEnding(image(), principal) + 1)) },

@@ -44,7 +44,7 @@ export class PasswordSessions {
 
   /** Returns the Set-Cookie header. `origin` is the page's, which can have TLS through a proxy. @throws HttpError */
   async begin(principal: string, credentials: string, origin: string): Promise<string> {
-    const { clock, image, logger } = this.#services;
+    const { clusterClock, image, logger } = this.#services;
     if (this.#sharedCookie() === null && this.#services.reachesController()) {
       const change = { name: KEY_SETTING, configOperation: operation.set, value: this.#ownKey };
       await alterSettings(this.#services, [change]).catch((failure) =>
@@ -52,7 +52,7 @@ export class PasswordSessions {
       );
     }
     const cookie = this.#sharedCookie() ?? this.#ownCookie;
-    const expiresAtMs = clock.nowMs() + this.#sessionMs;
+    const expiresAtMs = clusterClock.nowMs() + this.#sessionMs;
     const value = await cookie.seal(
       { principal, credentials, expiresAtMs, after: lastEnding(image(), principal) },
       expiresAtMs,
@@ -63,7 +63,7 @@ export class PasswordSessions {
 
   /** The caller must still check its credentials. */
   async find(cookieHeader: string | undefined): Promise<PasswordSession | null> {
-    const nowMs = this.#services.clock.nowMs();
+    const nowMs = this.#services.clusterClock.nowMs();
     const session =
       (await this.#sharedCookie()?.open(cookieHeader, nowMs)) ?? (await this.#ownCookie.open(cookieHeader, nowMs));
     return session === null || this.hasEnded(session) ? null : session;

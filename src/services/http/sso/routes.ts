@@ -66,7 +66,7 @@ class SignInFlow {
     try {
       const { url, attempt } = await this.#ask((provider) => provider.begin(prompt === "login"));
       const content = { ...attempt, next: returnUrl(next, this.#settings.consoleUrl) };
-      const value = await this.#attempt.seal(content, this.#parts.services.clock.nowMs() + ATTEMPT_MS);
+      const value = await this.#attempt.seal(content, this.#parts.services.clusterClock.nowMs() + ATTEMPT_MS);
       return reply.header("set-cookie", this.#attempt.header(value, ATTEMPT_MS)).redirect(url.href);
     } catch (cause) {
       return this.#fail(request, reply, cause);
@@ -78,7 +78,7 @@ class SignInFlow {
     const { cookie } = request.headers;
     try {
       if (!isReady()) throw new SignInError("The node is starting or shutting down.");
-      const attempt = await this.#attempt.open(cookie, services.clock.nowMs());
+      const attempt = await this.#attempt.open(cookie, services.clusterClock.nowMs());
       if (attempt === null || attempt.state !== (request.query as Record<string, unknown>).state) {
         // Another tab has signed in meanwhile.
         if ((await this.#sessions.find(cookie)) !== null) return reply.redirect(this.#settings.consoleUrl.href);

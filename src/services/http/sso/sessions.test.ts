@@ -31,7 +31,7 @@ const settingsOf = (more = {}) =>
 
 function node(more = {}, clusterId = "cluster") {
   const state = { clock: new FakeClock(), image: emptyImage() };
-  const sessions = new Sessions(settingsOf(more), { clock: state.clock, image: () => state.image, clusterId });
+  const sessions = new Sessions(settingsOf(more), { clusterClock: state.clock, image: () => state.image, clusterId });
   return Object.assign(state, {
     sessions,
     signIn: async (claims) => (await sessions.begin(claims)).header.split(";")[0],

@@ -18,7 +18,7 @@ export interface SignedIn extends SessionSpan {
   readonly packed?: PackedGroups;
 }
 
-type SessionServices = Pick<Services, "clock" | "image" | "clusterId" | "logger"> &
+type SessionServices = Pick<Services, "clusterClock" | "image" | "clusterId" | "logger"> &
   Partial<Pick<Services, "authorizer">>;
 
 export class Sessions {
@@ -37,7 +37,7 @@ export class Sessions {
   async begin(claims: Claims): Promise<{ principal: string; header: string }> {
     const { sessionMs, groupsClaim } = this.#settings;
     const principal = principalIn(claims, this.#settings);
-    const expiresAtMs = this.#services.clock.nowMs() + sessionMs;
+    const expiresAtMs = this.#services.clusterClock.nowMs() + sessionMs;
     const tokenGroups = groupsIn(claims, groupsClaim, Infinity);
     const session = { principal, tokenGroups, expiresAtMs, after: lastEnding(this.#services.image(), principal) };
     const obstacle = this.#obstacleTo(session);
@@ -50,7 +50,7 @@ export class Sessions {
   }
 
   async find(cookieHeader: string | undefined): Promise<SignedIn | null> {
-    const stored = await this.cookie.open(cookieHeader, this.#services.clock.nowMs());
+    const stored = await this.cookie.open(cookieHeader, this.#services.clusterClock.nowMs());
     const session = stored?.packed === undefined ? stored : this.#unpacked(stored, stored.packed);
     return session === null || this.hasEnded(session) ? null : session;
   }

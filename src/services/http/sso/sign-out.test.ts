@@ -14,6 +14,7 @@ function node() {
   };
   const services = {
     clock: state.clock,
+    clusterClock: state.clock,
     nodeId: 1,
     image: emptyImage,
     controller: { send },

@@ -47,6 +47,7 @@ export class SignOnNode {
     this.settings = settingsWith(changes);
     this.services = {
       clock: this.clock,
+      clusterClock: this.clock,
       nodeId: 1,
       clusterId: "cluster",
       image: () => this.image,
