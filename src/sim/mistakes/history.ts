@@ -4,8 +4,10 @@ import { type History, stepsOf } from "../../../base/testing/model.ts";
 
 export interface Setup {
   /** The first three nodes are controllers and brokers. A fourth is only a broker. */
-  readonly size: 1 | 3 | 4 | 6;
-  /** The first three nodes are only controllers instead. */
+  readonly size: number;
+  /** Only the first node is a controller, as always with fewer than three nodes. */
+  readonly hasOneController?: boolean;
+  /** The controllers are no brokers. */
   readonly hasDedicatedControllers?: boolean;
   /** The level at which the cluster is formatted. It decides the levels of the other features too. */
   readonly metadataVersion?: number;

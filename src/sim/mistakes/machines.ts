@@ -21,7 +21,8 @@ import type { Setup } from "./history.ts";
 
 const DISK = { capacityBytes: 1 << 30, syncMeanMs: 1 };
 
-export const voterIdsOf = ({ size }: Setup): number[] => (size === 1 ? [1] : [1, 2, 3]);
+export const voterIdsOf = ({ size, hasOneController }: Setup): number[] =>
+  size < 3 || hasOneController === true ? [1] : [1, 2, 3];
 
 export class Machine {
   readonly id: number;
