@@ -302,7 +302,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     name: "a timed-out transaction is not aborted",
     file: "src/broker/txn/shard.ts",
-    find: "if (startedMs + timeoutMs >= nowMs) return;",
+    find: "if (startedMs + timeoutMs >= expiryMs && openMs <= timeoutMs) return;",
     replace: "if (startedMs + 1e6 * timeoutMs >= nowMs) return;",
   },
   {

@@ -27,18 +27,19 @@ function scenario(name, settings, script) {
       const partition = [0, 1, 2].find((each) => servicesOf(node).replicas.get("t", each).isLeader);
       const image = () => servicesOf(site.nodes[controllerId - 1]).image();
       const leads = () => image().topicsByName.get("t").partitions.get(partition).leader === nodeId;
-      const produceWithAcks1 = async (batchOptions = {}) => {
+      const produce = async (acks, batchOptions = {}) => {
         const records = buildBatch([{ timestamp: 1, key: null, value: null }], batchOptions);
-        const [[, result]] = await sendProduce(site.client, nodeId, [{ topic: "t", partition, records }], { acks: 1 });
+        const [[, result]] = await sendProduce(site.client, nodeId, [{ topic: "t", partition, records }], { acks });
         return result.error ?? "acknowledged";
       };
+      const produceWithAcks1 = (batchOptions) => produce(1, batchOptions);
       const cutOff = () => {
         for (const { host } of site.nodes.filter((each) => each !== node)) {
           network.block(host, node.host);
           network.block(node.host, host);
         }
       };
-      expect(await produceWithAcks1()).toBe("acknowledged");
+      expect(await produce(-1)).toBe("acknowledged"); // acks=1 would pin the partition to its leader
       const { life } = node.current;
       const sleep = (ms) => site.client.sleep(ms);
       await script({ world, sites, site, life, partition, image, leads, produceWithAcks1, cutOff, sleep });

@@ -95,7 +95,8 @@ export class NodeHealth {
   constructor(options: NodeHealthOptions) {
     this.#options = options;
     this.#directories = options.directories.map((each) => ({ ...each, holdOff: new HoldOff(), state: "healthy" }));
-    this.pins = new PinKeeper(options);
+    const stepsAside = (): boolean => options.stepsAside() && options.longTimeoutMs() === null;
+    this.pins = new PinKeeper({ ...options, stepsAside });
     this.coordinators = new CoordinatorCheck({ ...options, isInDoubt: () => this.mayLackMetadata });
     this.#links = new LinkWatch(options.connect);
     this.#peers = new PeerWatch(options.nodeId, options.connect);

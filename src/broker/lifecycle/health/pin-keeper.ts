@@ -38,7 +38,7 @@ export interface PinKeeperOptions {
   readonly clock: Clock;
   /** The replicas must have applied it, or a pin could show for a partition that already has another leader. */
   readonly image: () => MetadataImage;
-  /** `odradek.step.aside.enable` */
+  /** False if the settings leave a silent leader its whole session anyway. */
   readonly stepsAside: () => boolean;
 }
 
