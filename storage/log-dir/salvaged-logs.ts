@@ -1,8 +1,10 @@
 /** Loads a log that has failed to load again, with its bad ranges in place (ADR 80). */
+
 import { messageOf } from "../../base/message-of.ts";
 import { DiskError } from "../../base/ports.ts";
 import { logDirectoryName } from "../files/names.ts";
 import { isUnreadable } from "../files/unreadable.ts";
+import { EpochMismatch } from "../log/epoch-recovery.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import { LogDamaged, LogSalvaged } from "../log/recover.ts";
 import { CorruptLog } from "../segment/corrupt-log.ts";
@@ -32,6 +34,11 @@ export class SalvagedLogs {
     return (
       [LogDamaged, LogSalvaged, CorruptLog, DiskError].some((type) => reason instanceof type) && this.mayLoad(name)
     );
+  }
+
+  /** Either may be wrong. A salvage trusts the checkpoint, as the recovery after a crash does. */
+  hasEpochMismatch(name: string): boolean {
+    return this.host.corrupt.get(name) instanceof EpochMismatch && this.mayLoad(name);
   }
 
   /** A log that lacks fsynced bytes stays offline, because readers would take the loss for a compaction gap. */

@@ -10,6 +10,9 @@ import type { SegmentList } from "../segment/segment-list.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE, type LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 
+/** A batch and the checkpoint have different leader epochs for one offset. */
+export class EpochMismatch extends Error {}
+
 export class EpochRecovery {
   private readonly options: LogOptions;
   private readonly segments: SegmentList;
@@ -66,7 +69,7 @@ export class EpochRecovery {
       // The first epoch may start above the log start offset, whose checkpoint can be stale after a crash.
       const isWrong = (n > 0 && this.contradicts(before)) || this.contradicts(from);
       if (!isWrong && startOffset <= logEndOffset) continue;
-      throw new Error(
+      throw new (isWrong ? EpochMismatch : Error)(
         `${path} is corrupt: epoch ${epoch} starts at offset ${startOffset} in ${LEADER_EPOCHS_FILE} but not in the ` +
           "batches (run odradek verify for details; delete the file to rebuild it from the batches)",
       );

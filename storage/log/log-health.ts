@@ -49,7 +49,9 @@ export class LogHealth {
     let error = cause;
     if (cause instanceof DiskError && this.failure === null && this.options.isBadRange?.(cause) === true) {
       const baseOffset = offsetOf(cause.path.slice(cause.path.lastIndexOf("/") + 1)) ?? Infinity;
-      error = new CorruptLog(`${cause.path} is corrupt: a read has failed with ${cause.code}`, baseOffset);
+      const corrupt = new CorruptLog(`${cause.path} is corrupt: a read has failed with ${cause.code}`, baseOffset);
+      corrupt.mayPass = true;
+      error = corrupt;
     }
     this.failed(error);
     return error;

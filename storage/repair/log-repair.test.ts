@@ -138,6 +138,14 @@ test("a producer whose last batch has a bad bit keeps its sequence number, also 
   expect([replica.log.producers.entry(7)?.lastSequence, offsetsIn(replica)]).toEqual([1, [0]]);
 });
 
+test("valid batches are not dropped because the checkpoint has another leader epoch for them", async () => {
+  const replica = await replicaWith([0, 1, 2].map((n) => batchAt(n, { epoch: 3 })));
+  replica.disk.plant("/data/orders-0/leader-epoch-checkpoint", Buffer.from("0\n1\n2 0\n"));
+  await replica.restart("kill");
+  await replace(replica);
+  expect(offsetsIn(replica)).toEqual([0, 1, 2]);
+});
+
 test("a salvaged log has no stable records from a transaction on whose marker may be corrupt, also after a restart", async () => {
   const data = (offset: number) =>
     batchAt(offset, { producerId: 1, producerEpoch: 0, baseSequence: offset >> 1, isTransactional: true });

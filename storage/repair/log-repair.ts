@@ -8,16 +8,15 @@
 
 import { assert } from "../../base/assert.ts";
 import * as batch from "../../protocol/records/batch.ts";
-import { emptyBatch } from "../compaction/compact-batch.ts";
 import { CompactionStopped } from "../log/compactable-log.ts";
 import type { Log } from "../log/log.ts";
 import { widenSalvageMark } from "../log/salvage.ts";
 import type { LogDirectory } from "../log-dir/log-dir.ts";
-import { probableBatch, withHeader } from "../segment/mend.ts";
 import { PageReader } from "../segment/page-reader.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { BadRange } from "../segment/survey.ts";
 import { findLostMarkers } from "./lost-markers.ts";
+import { withOwnBytes } from "./own-bytes.ts";
 import { collectPatch, type Hole, isHole, type Patch, type RangeSource } from "./patch.ts";
 import { refreshProducers } from "./refresh.ts";
 import { rewriteSegment, type SegmentPlan } from "./rewrite.ts";
@@ -78,7 +77,7 @@ export class LogRepair {
 
   plan(segment: Segment, collected: readonly Patch[]): Promise<SegmentPlan> {
     return this.alone(segment, async (pass) => {
-      const patches = collected.map((patch) => (this.isHarmless(patch) ? patch : this.mended(patch)));
+      const patches = collected.map((patch) => (this.isHarmless(patch) ? patch : withOwnBytes(patch, this.log.epochs)));
       return { segment, patches, markers: await findLostMarkers(pass, segment, patches) };
     });
   }
@@ -142,20 +141,6 @@ export class LogRepair {
     if (compaction.lastExpiredOffset >= 0 || compaction.marks.current.source !== null)
       await compaction.marks.store({ source: null });
     await cleaner.truncated(name, baseOffset);
-  }
-
-  /** A batch is not lost if only the fields outside its CRC are wrong, or if it is a marker with one wrong bit. */
-  private mended(patch: Patch): Patch {
-    const { range, damaged } = patch;
-    const epoch = this.log.epochs.epochFor(range.endOffset - 1) ?? batch.NO_LEADER_EPOCH;
-    const bytes = probableBatch(range, damaged, epoch);
-    if (bytes === null) return patch;
-    if (batch.isControl(bytes, 0) || batch.isValid(withHeader(damaged, range.firstOffset, epoch) ?? damaged, 0)) {
-      return { ...patch, pieces: [bytes], takenFrom: ["its own bytes"], silent: [], isExact: true, mayRevive: false };
-    }
-    const emptied = batch.isTransactional(bytes, 0) || patch.pieces.length > 1 ? {} : { emptied: emptyBatch(bytes, 0) };
-    const pieces = patch.pieces.map((piece) => (isHole(piece) ? { ...piece, ...emptied } : piece));
-    return { ...patch, pieces, range: { ...range, mayHoldMarker: false } };
   }
 
   private pass(isAborted: () => boolean = () => false): SegmentPass {

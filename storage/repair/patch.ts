@@ -144,7 +144,7 @@ async function findBesideGap(
 }
 
 /** The valid batches at the start of the bytes. Null if the first one is invalid. */
-function splitBatches(bytes: Uint8Array): Uint8Array[] | null {
+export function splitBatches(bytes: Uint8Array): Uint8Array[] | null {
   const batches: Uint8Array[] = [];
   for (let at = 0; at + SMALLEST_BATCH_BYTES <= bytes.length; ) {
     const end = at + batch.sizeBytes(bytes, at);

@@ -7,6 +7,8 @@ import type { BadRange } from "./survey.ts";
 export class CorruptLog extends KafkaError {
   /** Set by the log's owner if another replica may serve the records, so that a client should try again. */
   isReplicated = false;
+  /** It is an I/O error that no survey has confirmed yet, so a client should try again too. */
+  mayPass = false;
   /** The base offset of the corrupt segment; Infinity if that is unknown. */
   readonly segmentOffset: number;
 

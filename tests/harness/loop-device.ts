@@ -1,6 +1,6 @@
 /**
- * A file system on a device that can hang. It is an ext4 or XFS on a loop device, whose image lies on an ext4. While
- * that one is frozen, the page cache works and no fsync returns. Needs Linux and root.
+ * A file system on a device that can hang. It is an ext4, XFS or btrfs on a loop device, whose image lies on an ext4.
+ * While that one is frozen, the page cache works and no fsync returns. Needs Linux and root.
  */
 import { cpSync, mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,16 +16,23 @@ export const canHangDevices =
   ["losetup", "mkfs.ext4", "fsfreeze"].every((name) => Bun.which(name) !== null) &&
   Bun.spawnSync(["losetup", "--find"], { stderr: "ignore" }).success;
 
-export type FileSystem = "ext4" | "xfs";
+export type FileSystem = "ext4" | "xfs" | "btrfs";
 
-/** The kernel may have XFS as a module that is not loaded yet. */
-export const hasXfs =
+/** The kernel may have it as a module that is not loaded yet. */
+const has = (name: FileSystem): boolean =>
   canHangDevices &&
-  Bun.which("mkfs.xfs") !== null &&
-  Bun.spawnSync(["sh", "-c", "grep -qw xfs /proc/filesystems || modprobe -n xfs"]).success;
+  Bun.which(`mkfs.${name}`) !== null &&
+  Bun.spawnSync(["sh", "-c", `grep -qw ${name} /proc/filesystems || modprobe -n ${name}`]).success;
 
-/** Takes the image's path. Neither keeps blocks for root. */
-export const MKFS = { ext4: ["mkfs.ext4", "-q", "-m", "0"], xfs: ["mkfs.xfs", "-q"] } as const;
+export const hasXfs = has("xfs");
+export const hasBtrfs = has("btrfs");
+
+/** Takes the image's path. None keeps blocks for root. */
+export const MKFS = {
+  ext4: ["mkfs.ext4", "-q", "-m", "0"],
+  xfs: ["mkfs.xfs", "-q"],
+  btrfs: ["mkfs.btrfs", "-q"],
+} as const;
 
 function must(...command: string[]): void {
   const { success, stderr } = Bun.spawnSync(command);
@@ -85,6 +92,15 @@ export class LoopDevice {
     must("cp", "--sparse=always", copy, image);
     // A mount namespace of another process may still hold the original, whose UUID the copy has.
     must("mount", "-o", this.#fileSystem === "xfs" ? "loop,nouuid" : "loop", image, directory);
+    this.#mounts.push(directory);
+  }
+
+  /** After the node has ended: changes the device's image while it is not mounted. */
+  editImage(edit: (path: string) => void): void {
+    const [image, directory] = [join(this.#outer, "inner.img"), this.#mounts.pop() as string];
+    must("umount", directory);
+    edit(image);
+    must("mount", "-o", "loop", image, directory);
     this.#mounts.push(directory);
   }
 

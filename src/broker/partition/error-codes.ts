@@ -8,7 +8,7 @@ import { CorruptLog } from "../../../storage/segment/corrupt-log.ts";
 /** A failed assertion is a bug. It is rethrown, and ends the request or the process. */
 export function errorNameOf(cause: unknown): ErrorName {
   // CORRUPT_MESSAGE ends a Java consumer. After this error it finds the next leader.
-  if (cause instanceof CorruptLog && cause.isReplicated) return "KAFKA_STORAGE_ERROR";
+  if (cause instanceof CorruptLog && (cause.isReplicated || cause.mayPass)) return "KAFKA_STORAGE_ERROR";
   if (cause instanceof KafkaError) return cause.error;
   if (cause instanceof DiskError) return "KAFKA_STORAGE_ERROR";
   if (cause instanceof AssertionError) throw cause;

@@ -1,4 +1,5 @@
 /** Bad bits under real nodes: their repair from a replica or the remote tier, and `odradek salvage` where there is none. */
+
 import { afterEach, expect, test } from "bun:test";
 import { closeSync, openSync, readdirSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { isLong, longOnly } from "../../../base/testing/long.ts";
 import { runCommand } from "../../../src/cli/testing/run.ts";
 import { type ClusterNode, type ClusterOptions, startCluster } from "../../harness/cluster.ts";
+import { hasBtrfs, LoopDevice } from "../../harness/loop-device.ts";
 import { apacheAvailable, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -233,6 +235,28 @@ test.skipIf(!hasKcat)(
       expect(await offsetsIn(node)).toEqual(span(0, n + 2));
       expect((await command("topics", node, "--describe")).stdout).toContain("retention.ms=4711000");
     }
+  },
+  TIMEOUT_MS,
+);
+
+test.skipIf(!hasBtrfs || !hasKcat)(
+  "a single node on btrfs goes on serving after the scan has met an I/O error",
+  async () => {
+    const settings = { "odradek.scan.bytes.per.second": `${1 << 30}`, "odradek.journal.bytes": "0" };
+    const { node, send } = await begin({ nodes: 1, settings }, "segment.bytes=1048576");
+    for (const n of span(0, 5)) await send(`record ${n};`.padStart(100_000).padEnd(300_000));
+    await node.stop();
+    const device = new LoopDevice("btrfs");
+    cleanup.push(() => node.stop().finally(() => device.remove()));
+    device.mountAt(node.directory);
+    device.editImage((image) => damage(image, "record 1;"));
+    await node.start();
+    await until(() => node.output.includes("run odradek salvage"));
+    expect(node.output).toContain("a read has failed with EIO");
+    await send("next");
+    expect([await offsetsIn(node, "-c", "1"), await offsetsIn(node, "-o", "2")]).toEqual([[0], span(2, 6)]);
+    expect((await command("salvage", node, "--execute")).stdout).toContain("Dropped offset 1,");
+    expect(await offsetsIn(node)).toEqual([0, ...span(2, 6)]);
   },
   TIMEOUT_MS,
 );

@@ -153,15 +153,19 @@ export class Attempt {
     const { name } = this.log;
     if (patches.length === 0) logger.info(`${name}: Wrote ${path} and its indexes again; all its batches were valid`);
     for (const patch of patches) {
-      const offsets = `offsets ${offsetsOf(patch.range).join(" to ")} in ${path}`;
+      const offsets = `${offsetsOf(patch.range).join(" to ")} in ${path}`;
       const lost = this.repair.lossesOf(patch).map((hole) => offsetsOf(hole).join(" to "));
       const sources = patch.takenFrom.join(" and ");
       if (lost.length > 0)
         logger.warn(`${name}: Dropped the unreadable offsets ${lost.join(", ")} at an operator's request`);
       else if (patch.mayRevive)
-        logger.warn(`${name}: Took ${offsets} from ${sources} at an operator's request; a deleted key may return`);
+        logger.warn(
+          `${name}: Took offsets ${offsets} from ${sources} at an operator's request; a deleted key may return`,
+        );
       else
-        logger.info(`${name}: Repaired ${offsets}${sources === "" ? ", which no reader needs" : ` from ${sources}`}`);
+        logger.info(
+          `${name}: Repaired offsets ${offsets}${sources === "" ? ", which no reader needs" : ` from ${sources}`}`,
+        );
     }
     this.events.replaced(
       patches.map(({ range }) => offsetsOf(range)),

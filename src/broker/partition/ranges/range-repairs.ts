@@ -47,10 +47,12 @@ export class RangeRepairs {
     const [directory, other] = this.host.directories.filter(
       (each) => each.logs.has(name) || each.corruptLogs.has(name),
     );
-    if (directory?.offline !== null || other !== undefined || !directory.salvaged.hasBadBatches(name)) return null;
+    if (directory?.offline !== null || other !== undefined) return null;
     if (this.host.repairs.isLost(topic.id, partition)) return null;
     const isOnlyReplica = topic.partitions.get(partition)?.replicas.length === 1;
-    return directory.salvaged.load(topic.name, partition, isOnlyReplica ? "anyEnd" : "knownEnd").catch((error) => {
+    const { salvaged } = directory;
+    if (!salvaged.hasBadBatches(name) && !(isOnlyReplica && salvaged.hasEpochMismatch(name))) return null;
+    return salvaged.load(topic.name, partition, isOnlyReplica ? "anyEnd" : "knownEnd").catch((error) => {
       if (error instanceof DiskError && !isDiskFull(error)) directory.fail(error);
       throw error;
     });
