@@ -7,6 +7,7 @@ export const RELEASE_0_4 = "33c39866";
 export const RELEASE_0_5 = "204c3083";
 export const RELEASE_0_6 = "31bd0420";
 export const RELEASE_0_7 = "6da06084";
+export const RELEASE_0_8 = "150e305e";
 
 /** The oldest is first. */
 export const RELEASED_COMMITS: readonly string[] = [

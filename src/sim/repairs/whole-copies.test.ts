@@ -33,8 +33,10 @@ scenario("an unclean election takes the former log, not its copy", unclean, [1, 
   expect(filesOf(follower, /\.committed_.*\.log\.kept$/).length).toBe(1); // the copy has newer records
 });
 
-/** Leaves that many bytes for copies, above the reserve and the headroom. */
+/** Leaves that many bytes for copies, above the reserve and the headroom. Other files take 100 MB. */
 function shrinkDisk({ node: { disk } }, freeBytes) {
+  const ownBytes = disk.usedBytes.bind(disk);
+  disk.usedBytes = () => ownBytes() + 100e6;
   disk.options = { ...disk.options, capacityBytes: Math.ceil((disk.usedBytes() + freeBytes) / 0.93) };
 }
 

@@ -49,3 +49,13 @@ test("a follower stays in service until it is admitted, and returns if its reque
   expect([withdrawn.effects, step(withdrawn.state, { type: "released" }).state.isLost]).toEqual([["resume"], false]);
   expect(() => step(state, { type: "replaced" })).toThrow("legal transitions");
 });
+
+test.each([
+  ["corruption", [1, 2, 3], "leaving"],
+  ["corruption", [1, 2], "waiting"],
+  ["request", [1, 2, 3], "waiting"],
+])("a leader that has no room for a copy after a %s, with the ISR %j, is %s", (cause, isr, phase) => {
+  const state = initialState({ manifest: { cause }, isLoaded: true, hasFormer: false, hasSpare: true });
+  const next = observe(state, { directories: [], leader: 1, isr }, { former: null, queueWaitsFor: "space" });
+  expect(next.state.phase).toBe(phase);
+});

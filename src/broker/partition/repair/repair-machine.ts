@@ -215,8 +215,10 @@ function leave(state: RepairState, facts: RepairFacts, partition: PartitionRegis
     nowMs < state.copiesAfterMs ? "the end of a backoff, because it was corrupt repeatedly" : queueWaitsFor;
   const next = { ...state, isAdmitted: state.isAdmitted || obstacle === null, waitsFor: obstacle ?? "the controller" };
   if (state.phase === "waiting") {
-    // A damaged follower is worth more than none. A leader does not wait, because its readers are stuck.
-    if (obstacle !== null && !state.isLost && partition.leader !== nodeId) return to(next);
+    // A damaged replica is worth more than none. But a corrupt leader's readers are stuck, so it goes if producers can spare it.
+    const isSpare = partition.isr.length > (facts.log?.minInsync ?? 0);
+    const isUrgent = partition.leader === nodeId && state.manifest.cause === "corruption" && isSpare;
+    if (obstacle !== null && !state.isLost && !isUrgent) return to(next);
     return to({ ...next, phase: "leaving", isLost: state.isLost || canMarkLost }, "pause", "report");
   }
   if (obstacle !== null || !hasLeft(partition, nodeId, canMarkLost)) return to(next);
