@@ -32,7 +32,7 @@ import { Gaps } from "./gaps.ts";
 import { OffsetIndexCheck, TimeIndexCheck } from "./indexes.ts";
 import { type AbortedHere, ProducerRecomputation } from "./producers.ts";
 import type { VerifyReport } from "./report.ts";
-import { verifyEpochs, verifyTopicId } from "./small-files.ts";
+import { verifyEpochs, verifyExpiryMarks, verifyTopicId } from "./small-files.ts";
 import { verifyTxnIndex } from "./txn-index.ts";
 
 export interface PartitionToVerify {
@@ -101,6 +101,7 @@ class PartitionCheck {
     this.bases = this.withSuffix(LOG_SUFFIX);
     this.epochs = verifyEpochs(disk, directory, report);
     verifyTopicId(disk, directory, options.topicId, report);
+    verifyExpiryMarks(disk, directory, report);
     this.syncedTo = options.clean
       ? Number.POSITIVE_INFINITY
       : Math.max(options.recoveryPoint ?? 0, options.highWatermark ?? 0);

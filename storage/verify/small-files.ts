@@ -1,8 +1,10 @@
 /** Verifies the text files of a partition and of a log directory, more strictly than startup does. */
 
 import type { Disk } from "../../base/ports.ts";
+import { readCheckedJson } from "../files/checked-json.ts";
 import { parseCheckpoint, readBytes, readOffsets, readText } from "../files/checkpoint.ts";
 import { verifiedText } from "../files/checkpoint-checksum.ts";
+import { EXPIRY_MARKS_FILE } from "../files/names.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE } from "../log/leader-epochs.ts";
 import { PARTITION_METADATA_FILE, readPartitionMetadata } from "../log/partition-metadata.ts";
 import type { VerifyReport } from "./report.ts";
@@ -68,8 +70,23 @@ export function verifyOffsets(disk: Disk, path: string, report: VerifyReport): R
     report.damage(path, offsets);
     return null;
   }
+  reportFlippedBit(disk, path, report);
+  return offsets;
+}
+
+export function verifyExpiryMarks(disk: Disk, directory: string, report: VerifyReport): void {
+  const path = `${directory}/${EXPIRY_MARKS_FILE}`;
+  const info = disk.info(path);
+  if (info === null) return;
+  report.file();
+  report.read(info.sizeBytes);
+  if (readCheckedJson(disk, path) === "corrupt")
+    report.damage(path, "its checksum is wrong; the next compaction replaces it");
+  else reportFlippedBit(disk, path, report);
+}
+
+function reportFlippedBit(disk: Disk, path: string, report: VerifyReport): void {
   if (verifiedText(readBytes(disk, path) ?? new Uint8Array(0)) !== readText(disk, path)) {
     report.damage(path, "a bit has flipped, which startup corrects by the checksum");
   }
-  return offsets;
 }
