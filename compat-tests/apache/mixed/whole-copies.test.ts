@@ -29,7 +29,8 @@ afterEach(async () => {
 });
 
 const command = (name, { bootstrap }, ...args) => runCommand(name, ["--bootstrap-server", bootstrap, ...args]);
-const kcat = ({ bootstrap }, input, ...args) => run(["kcat", "-b", bootstrap, "-t", "table", "-K:", ...args], { input });
+const kcat = ({ bootstrap }, input, ...args) =>
+  run(["kcat", "-b", bootstrap, "-t", "table", "-K:", ...args], { input });
 const described = (node, pattern) =>
   until(async () => pattern.test((await command("topics", node, "--describe", "--topic", "table")).stdout), 200);
 const formerOf = ({ directory }) => readdirSync(directory).find((name) => name.includes(".replaced_"));

@@ -18,20 +18,25 @@ function scenario(name, configs, brokerIds, history) {
 const repairsOf = ({ services }) => services.replicas.repairs;
 const unclean = { "cleanup.policy": "compact", "unclean.leader.election.enable": "true", "min.insync.replicas": "1" };
 
-scenario("an unclean election takes the former log, not its copy", unclean, [1, 2], async (pair, writer, leader, follower) => {
-  for (let n = 0; n < 300; n++) await writer.send("t", 0, [[`key ${n}`, "old"]]);
-  await follower.stop();
-  await writer.send("t", 0, [["other", null]]);
-  // The copy passes the former log's end with its first batch, and has only one key then.
-  for (let n = 0; n < 300; n++) await writer.send("t", 0, [[`key ${n}`, "new"]]);
-  await pair.compact(leader);
-  follower.start();
-  await pair.until(() => pair.replica(follower)?.logEndOffset > 302);
-  leader.node.end("process");
-  await pair.until(() => pair.replica(follower)?.isLeader && repairsOf(follower).unfinished.length === 0);
-  expect(pair.keys(follower).length).toBe(300);
-  expect(filesOf(follower, /\.committed_.*\.log\.kept$/).length).toBe(1); // the copy has newer records
-});
+scenario(
+  "an unclean election takes the former log, not its copy",
+  unclean,
+  [1, 2],
+  async (pair, writer, leader, follower) => {
+    for (let n = 0; n < 300; n++) await writer.send("t", 0, [[`key ${n}`, "old"]]);
+    await follower.stop();
+    await writer.send("t", 0, [["other", null]]);
+    // The copy passes the former log's end with its first batch, and has only one key then.
+    for (let n = 0; n < 300; n++) await writer.send("t", 0, [[`key ${n}`, "new"]]);
+    await pair.compact(leader);
+    follower.start();
+    await pair.until(() => pair.replica(follower)?.logEndOffset > 302);
+    leader.node.end("process");
+    await pair.until(() => pair.replica(follower)?.isLeader && repairsOf(follower).unfinished.length === 0);
+    expect(pair.keys(follower).length).toBe(300);
+    expect(filesOf(follower, /\.committed_.*\.log\.kept$/).length).toBe(1); // the copy has newer records
+  },
+);
 
 /** Leaves that many bytes for copies, above the reserve and the headroom. Other files take 100 MB. */
 function shrinkDisk({ node: { disk } }, freeBytes) {
@@ -62,7 +67,10 @@ scenario("copies that do not fit together take turns", {}, [1, 2], async (pair, 
   expect([most, wasFull(pair)]).toEqual([2, false]);
 });
 
-for (const brokerIds of [[1, 2], [1, 2, 3]]) {
+for (const brokerIds of [
+  [1, 2],
+  [1, 2, 3],
+]) {
   const name = `with ${brokerIds.length} replicas, a log that does not fit twice ${brokerIds.length === 2 ? "waits" : "is copied"}`;
   scenario(name, { "internal.segment.bytes": "300000" }, brokerIds, async (pair, writer, _, follower) => {
     await fill(writer, "t", 0, 80);
@@ -71,24 +79,36 @@ for (const brokerIds of [[1, 2], [1, 2, 3]]) {
     await pair.world.sleep(20_000);
     const waitsFor = repairsOf(follower).unfinished.map((each) => each.waitsFor);
     expect(waitsFor).toEqual(brokerIds.length === 2 ? ["3 MiB more free disk space"] : []);
-    expect([pair.keys(follower).length, pair.replica(follower).role.isr.length, wasFull(pair)]).toEqual([80, brokerIds.length, false]);
+    expect([pair.keys(follower).length, pair.replica(follower).role.isr.length, wasFull(pair)]).toEqual([
+      80,
+      brokerIds.length,
+      false,
+    ]);
   });
 }
 
-for (const [how, kept] of [["a clean restart", 0], ["a crash", 1]]) {
-  scenario(`after ${how}, a leader's unreplicated records leave ${kept} directories`, {}, [1, 2, 3], async (pair, writer, leader, next) => {
-    await writer.send("t", 0, [["a", "v"]]);
-    const others = pair.machines.slice(1).map((each) => [each.services.replicas, pair.replica(each)]);
-    for (const [{ fetchers }, replica] of others) await fetchers.hold(replica);
-    pair.replica(leader).append(batchAt(0, { timestamp: 0 }), -1, "client");
-    await pair.checkpoint(leader);
-    await leader.stop(how === "a crash");
-    for (const [replicas, replica] of others) replicas.resumeFetching(replica);
-    await writer.send("t", 0, [["b", "v"]]);
-    leader.start();
-    await pair.until(() => pair.replica(next).role.isr.length === 3);
-    expect([pair.keys(leader), filesOf(leader, /unconfirmed_/).length]).toEqual([["a", "b"], kept]);
-  });
+for (const [how, kept] of [
+  ["a clean restart", 0],
+  ["a crash", 1],
+]) {
+  scenario(
+    `after ${how}, a leader's unreplicated records leave ${kept} directories`,
+    {},
+    [1, 2, 3],
+    async (pair, writer, leader, next) => {
+      await writer.send("t", 0, [["a", "v"]]);
+      const others = pair.machines.slice(1).map((each) => [each.services.replicas, pair.replica(each)]);
+      for (const [{ fetchers }, replica] of others) await fetchers.hold(replica);
+      pair.replica(leader).append(batchAt(0, { timestamp: 0 }), -1, "client");
+      await pair.checkpoint(leader);
+      await leader.stop(how === "a crash");
+      for (const [replicas, replica] of others) replicas.resumeFetching(replica);
+      await writer.send("t", 0, [["b", "v"]]);
+      leader.start();
+      await pair.until(() => pair.replica(next).role.isr.length === 3);
+      expect([pair.keys(leader), filesOf(leader, /unconfirmed_/).length]).toEqual([["a", "b"], kept]);
+    },
+  );
 }
 
 scenario("a log without epochs sets aside what it truncates", {}, [1, 2], async (pair, writer, _, follower) => {

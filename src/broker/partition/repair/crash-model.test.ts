@@ -84,7 +84,8 @@ class Broker {
     const { replica, repairs, cluster } = this;
     if (cluster.leader !== 2 || !repairs.isCopying(replica)) return this.settle();
     const { log } = replica;
-    for (const bytes of batches.slice(log.logEndOffset, cluster.endOffset).slice(0, count)) log.append(bytes, "replication");
+    for (const bytes of batches.slice(log.logEndOffset, cluster.endOffset).slice(0, count))
+      log.append(bytes, "replication");
     if (log.logEndOffset >= cluster.endOffset) repairs.copied(replica);
     return this.settle();
   }
@@ -134,7 +135,11 @@ modelTest(
   "a repair survives a power loss after each of its effects",
   {
     generate: (dice) => ({
-      setup: { isCandidate: dice.chance(0.5), isCompacted: dice.chance(0.5), cause: dice.pick(["corruption", "compaction"]) },
+      setup: {
+        isCandidate: dice.chance(0.5),
+        isCompacted: dice.chance(0.5),
+        cause: dice.pick(["corruption", "compaction"]),
+      },
       steps: Array.from({ length: 4 }, () => dice.pick(["fetch", "fetch", ...faults])),
     }),
     async run({ setup: { isCandidate, isCompacted, cause }, steps }, { count, seed }) {
@@ -159,7 +164,8 @@ modelTest(
       await checkWithLeader(broker);
 
       for (const { cluster, disks } of crashes) {
-        const restart = (on, change) => new Broker().start(on, { ...cluster, leaderEpoch: 100, ...change }, isCompacted);
+        const restart = (on, change) =>
+          new Broker().start(on, { ...cluster, leaderEpoch: 100, ...change }, isCompacted);
         await checkWithoutLeader(await restart(disks[0], { leader: -1, isr: [] }));
         await checkWithLeader(await restart(disks[1], { leader: 2, isr: [2] }));
       }

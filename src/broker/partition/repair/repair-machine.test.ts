@@ -3,7 +3,14 @@ import { LOST_DIRECTORY } from "../../metadata/image.ts";
 import { initialState, step } from "./repair-machine.ts";
 
 const copying = (manifest = {}) => initialState({ manifest, isLoaded: true, isMarked: true, hasFormer: true });
-const marked = { replicas: [1, 2, 3], directories: [LOST_DIRECTORY], leader: 2, isr: [2, 3], elr: [], lastKnownElr: [] };
+const marked = {
+  replicas: [1, 2, 3],
+  directories: [LOST_DIRECTORY],
+  leader: 2,
+  isr: [2, 3],
+  elr: [],
+  lastKnownElr: [],
+};
 const leaderless = { leader: -1, isr: [], leaderEpoch: 5 };
 
 function observe(state, partition, more = {}) {
@@ -58,4 +65,9 @@ test.each([
   const state = initialState({ manifest: { cause }, isLoaded: true, hasFormer: false, hasSpare: true });
   const next = observe(state, { directories: [], leader: 1, isr }, { former: null, queueWaitsFor: "space" });
   expect(next.state.phase).toBe(phase);
+});
+
+test("an unfinished copy that has lost its mark is marked again", () => {
+  const { state, effects } = observe({ ...copying(), isLost: false }, { directories: [] });
+  expect([state.isLost, effects]).toEqual([true, ["report"]]);
 });

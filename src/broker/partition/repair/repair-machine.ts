@@ -163,6 +163,9 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
     return to({ ...state, warnedInEpoch: partition.leaderEpoch }, "warnCannotLead");
   }
   if (hasBadLog(state)) return leave(state, facts, partition);
+  // The copy was offered while there was no leader, or Apache Kafka has run on this directory and removed the mark.
+  const isElectable = former !== null && !state.isLost && !isMarkedLost(partition, nodeId);
+  if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER) return to({ ...state, isLost: true }, "report");
   const needsRoom = log !== null && former !== null && facts.isDiskTight;
   return needsRoom && mayDeletePassed(state, partition, nodeId) ? to(state, "fsync", "deletePassed") : to(state);
 }
