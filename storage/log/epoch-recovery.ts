@@ -3,6 +3,7 @@
 import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { LOG_STARTS_FILE } from "../files/checkpoint.ts";
+import { CorruptFile } from "../files/corrupt-file.ts";
 import { REPLAY_BUFFER_BYTES } from "../producer-state/producer-rebuild.ts";
 import { firstOffsetOf, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -11,7 +12,7 @@ import { type EpochEntry, LEADER_EPOCHS_FILE, type LeaderEpochs } from "./leader
 import type { LogOptions } from "./log-options.ts";
 
 /** A batch and the checkpoint have different leader epochs for one offset. */
-export class EpochMismatch extends Error {}
+export class EpochMismatch extends CorruptFile {}
 
 export class EpochRecovery {
   private readonly options: LogOptions;
@@ -59,7 +60,7 @@ export class EpochRecovery {
     const entries = this.epochs.entries();
     const from = entries[0]?.startOffset ?? logStartOffset;
     if (from < logStartOffset) {
-      throw new Error(
+      throw new CorruptFile(
         `${path} is corrupt: it starts at offset ${logStartOffset} in ${LOG_STARTS_FILE} but at ${from} in ` +
           `${LEADER_EPOCHS_FILE} (run odradek verify for details; remove its line and the checksum from the first file to start at its first segment)`,
       );
@@ -69,7 +70,7 @@ export class EpochRecovery {
       // The first epoch may start above the log start offset, whose checkpoint can be stale after a crash.
       const isWrong = (n > 0 && this.contradicts(before)) || this.contradicts(from);
       if (!isWrong && startOffset <= logEndOffset) continue;
-      throw new (isWrong ? EpochMismatch : Error)(
+      throw new (isWrong ? EpochMismatch : CorruptFile)(
         `${path} is corrupt: epoch ${epoch} starts at offset ${startOffset} in ${LEADER_EPOCHS_FILE} but not in the ` +
           "batches (run odradek verify for details; delete the file to rebuild it from the batches)",
       );

@@ -1,6 +1,7 @@
 /**
- * Stores how far compaction has removed a log's tombstones and transaction markers, which leave no other trace (ADR 79).
- * A mark may be too high, which can cost a needless copy. It must never be too low, so it is fsynced before the removal.
+ * Stores how far compaction has removed a log's tombstones and transaction markers, which leave no other trace
+ * (ADR 79). A mark may be too high, which can cost a needless copy. It must never be too low, so it is fsynced before
+ * the removal.
  */
 import { readCheckedJson, writeCheckedJson } from "../files/checked-json.ts";
 import { diskFullError, isDiskFull } from "../files/disk-full.ts";

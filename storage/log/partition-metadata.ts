@@ -3,6 +3,7 @@
 import type { Disk } from "../../base/ports.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { readText } from "../files/checkpoint.ts";
+import { CorruptFile } from "../files/corrupt-file.ts";
 
 export const PARTITION_METADATA_FILE = "partition.metadata";
 
@@ -18,8 +19,9 @@ export function readPartitionMetadata(disk: Disk, directory: string, isListed = 
   const [version, topic] = text.split(/\r?\n/).map((line) => line.split(/:\s+/));
   const topicId = topic?.[1];
   if (version?.length !== 2 || !/^\d+$/.test(version[1] as string) || topic?.length !== 2 || topicId === undefined) {
-    throw new Error(`${path} is malformed`);
+    throw new CorruptFile(`${path} is malformed`);
   }
-  if (topicId.length !== 22 || topicId === ZERO_UUID) throw new Error(`${path} has an invalid topic id: ${topicId}`);
+  if (topicId.length !== 22 || topicId === ZERO_UUID)
+    throw new CorruptFile(`${path} has an invalid topic id: ${topicId}`);
   return topicId;
 }

@@ -7,6 +7,7 @@
 import { inSlices, nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { HIGH_WATERMARKS_FILE, RECOVERY_POINTS_FILE } from "../files/checkpoint.ts";
+import { CorruptFile } from "../files/corrupt-file.ts";
 import {
   DELETED_SUFFIX,
   INDEX_SUFFIX,
@@ -41,7 +42,7 @@ import { checkBatches } from "./read-check.ts";
 import { readSalvageMark, type SalvageMark, salvageSegment, widenSalvageMark } from "./salvage.ts";
 
 /** Records below the recovery point are corrupt or missing: the partition must not be served from this directory. */
-export class LogDamaged extends Error {
+export class LogDamaged extends CorruptFile {
   override readonly name = "LogDamaged";
   readonly path: string;
   readonly position: number;
@@ -59,7 +60,7 @@ export class LogDamaged extends Error {
 }
 
 /** A segment's file was deleted by hand. Serving the log without it would hide its records, on the followers too. */
-class SegmentMissing extends Error {
+class SegmentMissing extends CorruptFile {
   constructor(directory: string, baseOffset: number) {
     super(
       `${directory}/${logName(baseOffset)} is missing, although its index files exist. Put it back and restart. To go ` +
@@ -69,7 +70,7 @@ class SegmentMissing extends Error {
 }
 
 /** The log has a salvage mark, so only a broker, which can repair it, may load it. */
-export class LogSalvaged extends Error {
+export class LogSalvaged extends CorruptFile {
   constructor(directory: string) {
     super(
       `${directory} was loaded with corrupt batches before, and its repair has not finished (${SALVAGE_MARK_FILE})`,

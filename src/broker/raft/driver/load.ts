@@ -1,6 +1,8 @@
 /** Restores a replica's log and its history of voter sets at startup. */
+
 import { assert } from "../../../../base/assert.ts";
 import { randomUuid } from "../../../../base/uuid.ts";
+import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import type { LogEnd, ReplicaKey, Since, VoterSet } from "../state.ts";
 import { changed, isVoter, latest as latestOf } from "../voters.ts";
@@ -19,7 +21,7 @@ export interface Histories {
 export async function reconcile(log: Log, snapshots: Snapshots): Promise<void> {
   const latest = snapshots.latestId;
   if (log.logStartOffset > (latest?.offset ?? 0)) {
-    throw new Error(
+    throw new CorruptFile(
       `${log.directory} starts at offset ${log.logStartOffset}, but has no snapshot (*.checkpoint) of the records ` +
         "before it. Put the file back. If the quorum has a leader without this node, you can instead run odradek " +
         "controllers replace --discard-metadata here.",
@@ -79,7 +81,7 @@ export function readHistories(log: ReadableLog, snapshots: Snapshots, staticVote
     assert(batches.length > 0, "the metadata log can be read to its end");
     for (const { control, baseOffset, lastOffset } of batches) {
       if (baseOffset !== next)
-        throw new Error(`${log.directory} is corrupt: offset ${baseOffset} follows ${next - 1}.`);
+        throw new CorruptFile(`${log.directory} is corrupt: offset ${baseOffset} follows ${next - 1}.`);
       for (const entry of control) {
         const record = decodeControl(entry);
         if (record?.type === "voters") voters = changed(voters, entry.offset, record.voters);

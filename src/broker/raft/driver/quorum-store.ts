@@ -1,7 +1,9 @@
 /** The `quorum-state` file: the election state as one line of JSON, in the format of Kafka's FileQuorumStateStore. */
+
 import type { Disk } from "../../../../base/ports.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { readText, replaceFile } from "../../../../storage/files/checkpoint.ts";
+import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
 import type { Election, ReplicaKey } from "../state.ts";
 
 export const QUORUM_STATE_FILE = "quorum-state";
@@ -27,7 +29,7 @@ export function electionText(election: Election, kraftVersion: number, voters: n
 
 export function parseElection(text: string, path: string): Election {
   const unreadable = (): Error =>
-    new Error(`${path} cannot be parsed; it records this voter's vote and cannot be rebuilt safely.`);
+    new CorruptFile(`${path} cannot be parsed; it records this voter's vote and cannot be rebuilt safely.`);
   let fields: Record<string, unknown>;
   try {
     fields = JSON.parse(text.split("\n", 1)[0] ?? "") as Record<string, unknown>;

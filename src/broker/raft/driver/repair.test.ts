@@ -1,6 +1,8 @@
 /** What startup does with a corrupt metadata log. The end that it remembers decides whom the node may vote for. */
+
 import { expect, test } from "bun:test";
 import { MemoryDisk } from "../../../../base/testing/memory-disk.ts";
+import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
 import { bytes, path, silent } from "../testing/raft-fixture.ts";
 import { encodeEntries } from "./batches.ts";
 import { electionText, readElection } from "./quorum-store.ts";
@@ -11,14 +13,14 @@ const batch = (offset: number, epoch = 2) => encodeEntries({ records: [bytes("a"
 const flipped = (valid: Uint8Array) => valid.with(-2, 0);
 
 /** The node has seen epoch 3, and its log begins with a corrupt batch. Returns the disk after a power loss. */
-async function setAside(rest: Uint8Array[], more = {}) {
+async function setAside(rest: Uint8Array[], more = {}, failure = new CorruptFile("corrupt")) {
   const disk = MemoryDisk.holding([
     [`${path}/${SEGMENT}`, new Uint8Array(Buffer.concat([flipped(batch(0)), ...rest]))],
     [`${path}/quorum-state`, bytes(electionText({ epoch: 3, leaderId: 2, votedFor: null }, 1, []))],
   ]);
   disk.crash("all");
   const quorum = { self: { id: 1 }, staticVoters: [{ id: 1 }, { id: 2 }], bootstrapServers: [] };
-  await setAsideCorruptLog({ disk, path, logger: silent, ...quorum, ...more }, new Error("corrupt"));
+  await setAsideCorruptLog({ disk, path, logger: silent, ...quorum, ...more }, failure);
   return disk.crashImage("none");
 }
 
@@ -46,3 +48,10 @@ test.each([
 test("the only voter has no other copy, so its startup fails", async () => {
   await expect(setAside([batch(1)], { staticVoters: [{ id: 1 }] })).rejects.toThrow("corrupt");
 });
+
+test.each([RangeError, ReferenceError, Error])(
+  "a bug, which all controllers share, sets nothing aside: %p",
+  async (Bug) => {
+    await expect(setAside([batch(1)], {}, new Bug("a bug"))).rejects.toThrow("a bug");
+  },
+);

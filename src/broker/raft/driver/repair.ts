@@ -2,10 +2,9 @@
  * Repairs the metadata log (ADR 78). If it cannot be loaded, its files are set aside, and the node fetches it again
  * like a new one. A running node has the metadata in memory, so it replaces a corrupt log with a new snapshot.
  */
-import { AssertionError } from "../../../../base/assert.ts";
 import { messageOf } from "../../../../base/message-of.ts";
-import { DiskError } from "../../../../base/ports.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
+import { isCorruption } from "../../../../storage/files/corrupt-file.ts";
 import { LOG_SUFFIX, offsetOf, STRAY_DIRECTORY_SUFFIX } from "../../../../storage/files/names.ts";
 import { removeTree } from "../../../../storage/files/remove-tree.ts";
 import { fileNames } from "../../../../storage/log/interrupted-work.ts";
@@ -17,7 +16,7 @@ import { WholeWalk } from "../../../../storage/segment/batch-walk.ts";
 import { isAtLeast, UNKNOWN_OFFSET } from "../restart.ts";
 import type { Election, OffsetAndEpoch, RaftState } from "../state.ts";
 import type { RaftOptions } from "./options.ts";
-import { electionText, QUORUM_STATE_FILE, readElection, UnknownElectionFormat, writeElection } from "./quorum-store.ts";
+import { electionText, QUORUM_STATE_FILE, readElection, writeElection } from "./quorum-store.ts";
 import { parseSnapshotName } from "./snapshot.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -29,8 +28,7 @@ const strayPath = (path: string): string => `${path}.corrupt${STRAY_DIRECTORY_SU
 /** Empties the directory after `failure` of a load. @throws that failure if it is no corruption, or no peer is known */
 export async function setAsideCorruptLog(options: RaftOptions, failure: unknown): Promise<void> {
   const { disk, path, logger } = options;
-  if ([DiskError, AssertionError, TypeError, UnknownElectionFormat].some((type) => failure instanceof type))
-    throw failure;
+  if (!isCorruption(failure)) throw failure;
   const election = readableElection(options);
   if (!hasPeers(options, election)) throw failure;
   const stray = strayPath(path);
@@ -61,7 +59,7 @@ function readableElection({ disk, path }: RaftOptions): Election | null {
   try {
     return readElection(disk, `${path}/${QUORUM_STATE_FILE}`);
   } catch (error) {
-    if (error instanceof DiskError) throw error;
+    if (!isCorruption(error)) throw error;
     return null;
   }
 }
@@ -100,6 +98,9 @@ function validEnd({ disk, path, committedOffset = 0 }: RaftOptions, election: El
     const isComplete = walk.position + walk.sizeBytes === sizeBytes && end.offset >= committedOffset;
     const coversSnapshots = names.every((name) => isAtLeast(end, parseSnapshotName(name) ?? end));
     return isValid && isComplete && coversSnapshots ? end : null;
+  } catch (error) {
+    if (isCorruption(error)) return null;
+    throw error;
   } finally {
     disk.close(file);
   }

@@ -2,12 +2,14 @@
  * The snapshot format. `OFFSET-EPOCH.checkpoint` holds all metadata below OFFSET as record batches between a header and
  * a footer record. Formatting writes the bootstrap snapshot 00000000000000000000-0000000000.
  */
+
 import { Reader } from "../../../../protocol/bytes/reader.ts";
 import { Writer } from "../../../../protocol/bytes/writer.ts";
 import { SnapshotFooterRecord } from "../../../../protocol/generated/records/raft/snapshot-footer-record.ts";
 import { SnapshotHeaderRecord } from "../../../../protocol/generated/records/raft/snapshot-header-record.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { controlTypes, RecordBatchBuilder } from "../../../../protocol/records/builder.ts";
+import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
 import type { OffsetAndEpoch, VoterSet } from "../state.ts";
 import { decodeBatches, decodeControl, encodeControl } from "./batches.ts";
 
@@ -107,7 +109,8 @@ export function decodeSnapshot(bytes: Uint8Array, path: string): DecodedSnapshot
       if (change?.type === "voters") voters = change.voters;
     }
   }
-  if (!hasHeader || !hasFooter) throw new Error(`${path} is an incomplete snapshot: its header or footer is missing.`);
+  if (!hasHeader || !hasFooter)
+    throw new CorruptFile(`${path} is an incomplete snapshot: its header or footer is missing.`);
   return { lastContainedLogTimeMs, kraftVersion, voters, records };
 }
 
@@ -120,7 +123,7 @@ function checkBatches(bytes: Uint8Array, path: string): void {
       batch.baseOffset(bytes, at) === next &&
       batch.sizeBytes(bytes, at) >= batch.HEADER_SIZE &&
       at + batch.sizeBytes(bytes, at) <= bytes.length;
-    if (!whole || !batch.isValid(bytes, at)) throw new Error(`${path} is corrupt at byte ${at}.`);
+    if (!whole || !batch.isValid(bytes, at)) throw new CorruptFile(`${path} is corrupt at byte ${at}.`);
     next = batch.lastOffset(bytes, at) + 1;
   }
 }

@@ -3,6 +3,7 @@
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Cancel, type Disk, DiskError } from "../../../../base/ports.ts";
 import { nextSlice } from "../../../../base/slices.ts";
+import { isCorruption } from "../../../../storage/files/corrupt-file.ts";
 import { isDiskFull, withDiskSpace } from "../../../../storage/files/disk-full.ts";
 import { DELETED_SUFFIX } from "../../../../storage/files/names.ts";
 import { removeFile } from "../../../../storage/files/remove-tree.ts";
@@ -100,7 +101,7 @@ export class Snapshots {
     try {
       this.read(id);
     } catch (error) {
-      if (error instanceof DiskError) throw error;
+      if (error instanceof DiskError && !isCorruption(error)) throw error;
       this.options.logger.error(`A new metadata snapshot will replace this one: ${messageOf(error)}`);
       this.onCorruption();
     }
