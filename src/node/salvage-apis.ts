@@ -23,7 +23,8 @@ export const readRange: AnyApi = api({
     const replica = replicas.getById(topicId, partition);
     if (replica === undefined) throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
     replica.check(-1, false);
-    const reply = await serveRange(replica.log, offset, endOffset);
+    const own = await serveRange(replica.log, offset, endOffset);
+    const reply = (own.has === "nothing" ? replicas.repairs.readFormer(replica, offset) : null) ?? own;
     const response = { ...noRecords, isDamaged: replica.log.damage.exists };
     if (reply.has === "unknown") return { ...response, errorCode: code("KAFKA_STORAGE_ERROR") };
     if (reply.has === "nothing") return { ...response, lacksUpTo: reply.upToOffset };

@@ -2,6 +2,7 @@
 import type { Disk } from "../../base/ports.ts";
 import { readBytes, replaceFile } from "./checkpoint.ts";
 import { checksumLine, verifiedText } from "./checkpoint-checksum.ts";
+import { isUnreadable } from "./unreadable.ts";
 
 const withChecksum = (line: string): string => line + checksumLine(new TextEncoder().encode(line));
 
@@ -11,7 +12,13 @@ export function writeCheckedJson(disk: Disk, path: string, value: object): Promi
 
 /** A single flipped bit is corrected. */
 export function readCheckedJson<Value extends object>(disk: Disk, path: string): Value | "missing" | "corrupt" {
-  const bytes = readBytes(disk, path);
+  let bytes: Uint8Array | null;
+  try {
+    bytes = readBytes(disk, path);
+  } catch (error) {
+    if (isUnreadable(error)) return "corrupt";
+    throw error;
+  }
   if (bytes === null) return "missing";
   const text = verifiedText(bytes) ?? "";
   const line = text.slice(0, text.indexOf("\n") + 1);

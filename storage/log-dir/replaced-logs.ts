@@ -7,13 +7,13 @@
 import { assert } from "../../base/assert.ts";
 import { getOrInsert } from "../../base/portable.ts";
 import { readCheckedJson } from "../files/checked-json.ts";
+import { isCorruption } from "../files/corrupt-file.ts";
 import { EXPIRY_MARKS_FILE, INDEX_SUFFIX, LOG_SUFFIX, logDirectoryName, logName, offsetOf } from "../files/names.ts";
 import type { ExpiredOffsets } from "../log/expiry-marks.ts";
 import { fileNames } from "../log/interrupted-work.ts";
 import { LeaderEpochs } from "../log/leader-epochs.ts";
 import type { Log } from "../log/log.ts";
 import { checkBatches } from "../log/read-check.ts";
-import { CorruptLog } from "../segment/corrupt-log.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { Segment } from "../segment/segment.ts";
 import { defaultLogSettings } from "../settings.ts";
@@ -205,26 +205,26 @@ export class ReplacedLogs {
     return typeof marks === "string" ? null : Math.max(marks.tombstone, marks.marker);
   }
 
-  /** The batch that contains the copy's end offset, or the next one. Null if it is missing or corrupt. */
-  nextBatch(log: ReplacedLog, copy: Log): Uint8Array | null {
+  /** The batch that contains the offset, or the next one. Null if it is missing or corrupt. */
+  nextBatch(log: ReplacedLog, copy: Log, offset: number = copy.logEndOffset): Uint8Array | null {
     const { disk, clock, path } = this.host.options;
     const directory = `${path}/${log.name}`;
     const bases = this.baseOffsets(log);
     const opening = { pool: this.host.files, clock, directory, settings: copy.compaction.settings, rollJitterMs: 0 };
-    for (let n = bases.findLastIndex((base) => base <= copy.logEndOffset); n >= 0 && n < bases.length; n++) {
+    for (let n = bases.findLastIndex((base) => base <= offset); n >= 0 && n < bases.length; n++) {
       const baseOffset = bases[n] as number;
       if (!this.hasSegment(log, baseOffset)) return null;
       const segment = new Segment({ ...opening, baseOffset, suffix: KEPT_SUFFIX });
       try {
-        const place = segment.locate(copy.logEndOffset);
+        const place = segment.locate(offset);
         // A gap is real only if the batches around it are valid.
-        const isExact = place?.baseOffset === copy.logEndOffset;
-        const from = isExact ? place.position : segment.searchFor(copy.logEndOffset).position;
+        const isExact = place?.baseOffset === offset;
+        const from = isExact ? place.position : segment.searchFor(offset).position;
         const to = place === null ? segment.sizeBytes : place.position + place.sizeBytes;
         if (from < to) checkBatches(segment, from, to, { epochs: anyEpochs, endOffset: bases[n + 1] ?? Infinity });
         if (place !== null) return disk.read(segment.file.get(), place.position, place.sizeBytes);
       } catch (error) {
-        if (error instanceof CorruptLog) return null;
+        if (isCorruption(error)) return null;
         throw error;
       } finally {
         segment.close();
@@ -249,7 +249,7 @@ export class ReplacedLogs {
       checkBatches(segment, last.position, segment.sizeBytes, { epochs: anyEpochs, endOffset });
       return endOffset;
     } catch (error) {
-      if (error instanceof CorruptLog) return null;
+      if (isCorruption(error)) return null;
       throw error;
     } finally {
       segment.close();

@@ -236,13 +236,15 @@ export class SetAside {
     segment.fileUpTo(end);
     const source = disk.open(segment.file.path, { readOnly: true });
     try {
-      const target = disk.open(`${directory}/${logName(offset)}${KEPT_SUFFIX}`);
+      const path = `${directory}/${logName(offset)}${KEPT_SUFFIX}`;
+      const target = disk.open(path);
       try {
         for (let at = start; at < end && isWanted(); at += COPY_BYTES) {
           const length = Math.min(COPY_BYTES, end - at);
           await (disk.cached(source, at, length) ? nextSlice(clock, WORK) : disk.load(source, at, length));
           disk.write(target, at - start, [disk.read(source, at, length)]);
         }
+        disk.setModified(path, clock.nowMs()); // it expires by the cluster's time, and this machine's may be behind
         await disk.sync(target);
       } finally {
         disk.close(target);

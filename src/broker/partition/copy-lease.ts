@@ -81,7 +81,8 @@ export function inheritedMarks(
 
 /**
  * For a leader that reports no marks: whether the log's last records are so recent that no later tombstone can have
- * expired. Their timestamps and their file must agree, because producers choose the former, and a copy renews the latter.
+ * expired. Their timestamps and their file must agree, because producers choose the former, and a copy renews the
+ * latter.
  */
 export function isBriefAbsence(log: Pick<CompactableLog, "segmentsBetween" | "settings">, nowMs: number): boolean {
   const last = log.segmentsBetween(0, Infinity).findLast(({ sizeBytes }) => sizeBytes > 0);

@@ -44,8 +44,13 @@ test.each([
   { end: "tombstone", compacted: [], corruptOffset: 4 },
   { end: "marker", compacted: [], corruptOffset: 0 },
   { end: "tombstone", compacted: ["leader", "follower"], corruptOffset: 6 },
+  { end: "tombstone", compacted: ["leader"], corruptOffset: 2 },
+  { end: "marker", compacted: ["leader"], corruptOffset: 2 },
+  { end: "tombstone", compacted: ["leader"], corruptOffset: 2, policy: "delete" },
+  { end: "tombstone", compacted: ["leader", "follower"], corruptOffset: 2 },
+  { end: "marker", compacted: ["leader", "follower"], corruptOffset: 2 },
 ])(
-  "the former files supply the batch if neither log has removed a tombstone or marker from there on: %j",
+  "the former files supply the batch where that revives no record: %j",
   (history) =>
     copyFromCorruptLeader(history, (pair, ...machines) => {
       for (const each of machines)
@@ -55,18 +60,17 @@ test.each([
 );
 
 test.each([
-  { end: "tombstone", compacted: ["leader"], corruptOffset: 2 },
-  { end: "marker", compacted: ["leader"], corruptOffset: 2 },
   { end: "tombstone", compacted: ["follower"], corruptOffset: 4 },
   { end: "marker", compacted: ["follower"], corruptOffset: 4 },
-  { end: "tombstone", compacted: ["leader"], corruptOffset: 2, policy: "delete" },
 ])(
-  "the copy waits, and keeps the former files, if their batch could revive a record: %j",
+  "the copy waits for an operator, and keeps the former files, if their batch could revive a record: %j",
   (history) =>
-    copyFromCorruptLeader(history, (pair, leader, follower) => {
+    copyFromCorruptLeader(history, async (pair, leader, follower) => {
       expect(pair.replica(follower).logEndOffset).toBeLessThanOrEqual(history.corruptOffset);
       expect(pair.replica(leader).role.isr).toEqual([1]);
       expect(follower.services.replicas.directories[0].replaced.all.length).toBe(1);
+      await leader.services.replicas.ranges.salvage(pair.replica(leader), true);
+      await pair.until(() => pair.replica(leader).role.isr.length === 2);
     }),
   NO_TEST_TIMEOUT,
 );

@@ -2,6 +2,7 @@
 
 import type { Reader } from "../../../protocol/bytes/reader.ts";
 import { BrokerHeartbeat } from "../../../protocol/generated/broker-heartbeat.ts";
+import { OffsetForLeaderEpoch } from "../../../protocol/generated/offset-for-leader-epoch.ts";
 import type { AnyApi } from "../../broker/apis/handler/api.ts";
 
 export interface Named {
@@ -28,7 +29,7 @@ export function anyRequest({ message }: AnyApi, version: number, named: Named | 
     return method === "int32" ? 1_000_000 : 0;
   };
   const from = new Proxy({}, { get: (_, method) => () => read(String(method)) });
-  // The node's own definition of this one reads the raw bytes.
-  const definition = message.key === BrokerHeartbeat.key ? BrokerHeartbeat : message;
+  // The node's own definitions of these read the raw bytes.
+  const definition = [BrokerHeartbeat, OffsetForLeaderEpoch].find(({ key }) => key === message.key) ?? message;
   return definition.readRequest(from as Reader, version);
 }

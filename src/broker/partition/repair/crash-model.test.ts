@@ -19,7 +19,7 @@ import { TOPIC_ID } from "../testing/lone-replica.ts";
 import { Repairs } from "./repairs.ts";
 
 const RECORDS = 6;
-/** The replica's high watermark, and the log end of a leader that is elected uncleanly. Only the manifest shows that loss. */
+/** The replica's high watermark, and the log end after an unclean election. Only the manifest shows that loss. */
 const KNOWN_COMMITTED = 4;
 const batches = Array.from({ length: RECORDS }, (_, offset) => batchAt(offset));
 const bytesUpTo = (offset) => new Uint8Array(Buffer.concat(batches.slice(0, offset)));

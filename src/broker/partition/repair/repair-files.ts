@@ -1,4 +1,4 @@
-/** The files of one repair: the current log, the former files, the spare copies and the manifest. It decides nothing. */
+/** The files of one repair: the current log, the former files, the spare copies and the manifest. */
 import type { Log } from "../../../../storage/log/log.ts";
 import type { Deletion } from "../../../../storage/log-dir/kept-logs.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";

@@ -165,7 +165,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   if (hasBadLog(state)) return leave(state, facts, partition);
   // The copy was offered while there was no leader, or Apache Kafka has run on this directory and removed the mark.
   const isElectable = former !== null && !state.isLost && !isMarkedLost(partition, nodeId);
-  if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER) return to({ ...state, isLost: true }, "report");
+  if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER)
+    return to({ ...state, isLost: true }, "report");
   const needsRoom = log !== null && former !== null && facts.isDiskTight;
   return needsRoom && mayDeletePassed(state, partition, nodeId) ? to(state, "fsync", "deletePassed") : to(state);
 }
@@ -218,7 +219,8 @@ function leave(state: RepairState, facts: RepairFacts, partition: PartitionRegis
     nowMs < state.copiesAfterMs ? "the end of a backoff, because it was corrupt repeatedly" : queueWaitsFor;
   const next = { ...state, isAdmitted: state.isAdmitted || obstacle === null, waitsFor: obstacle ?? "the controller" };
   if (state.phase === "waiting") {
-    // A damaged replica is worth more than none. But a corrupt leader's readers are stuck, so it goes if producers can spare it.
+    // A damaged replica is worth more than none. But a corrupt leader's readers are stuck, so it goes if producers
+    // can spare it.
     const isSpare = partition.isr.length > (facts.log?.minInsync ?? 0);
     const isUrgent = partition.leader === nodeId && state.manifest.cause === "corruption" && isSpare;
     if (obstacle !== null && !state.isLost && !isUrgent) return to(next);

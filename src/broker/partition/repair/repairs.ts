@@ -1,10 +1,12 @@
 /** The replicas of this broker that are being copied again, or wait for it. repair-machine.ts has the steps. */
+
 import { type Cancel, DiskError } from "../../../../base/ports.ts";
 import { baseOffset } from "../../../../protocol/records/batch.ts";
 import { isDiskFull } from "../../../../storage/files/disk-full.ts";
 import { parseLogDirectoryName } from "../../../../storage/files/names.ts";
 import { MissingJournalEntries } from "../../../../storage/log-dir/corrupt-journal.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
+import type { SourceReply } from "../../../../storage/repair/patch.ts";
 import type { RepairCause, ReplicaRepair } from "../../../client/network/describe-event-loop.ts";
 import type { LogEnd } from "../../metadata/best-log.ts";
 import type { Replica } from "../replica.ts";
@@ -133,16 +135,28 @@ export class Repairs {
    * The batch that continues a copy, from the replica's former files. Null if they have no valid one, or if they may
    * have removed a tombstone or marker from there on: the copy may have the record that it deleted.
    */
-  formerBatch({ topicId, partition, log, rules }: Replica): Uint8Array | null {
+  formerBatch(replica: Replica): Uint8Array | null {
+    const { logEndOffset } = replica.log;
+    const found = this.readFormer(replica, logEndOffset);
+    if (found === null) return null;
+    this.find(replica.topicId, replica.partition)?.handle({ type: "batchSupplied" });
+    return found.lastExpiredOffset < logEndOffset ? found.bytes : null;
+  }
+
+  /** The valid batch at or after the offset in the former files; null if there is none. */
+  readFormer(
+    { topicId, partition, log, rules }: Replica,
+    offset: number,
+  ): Extract<SourceReply, { has: "batches" }> | null {
     const repair = this.find(topicId, partition);
     if (repair?.files.former === undefined) return null;
     const { directory, former } = repair.files;
     try {
-      const expiredOffset = directory.replaced.lastExpiredOffset(former) ?? (rules.compacted ? Infinity : -1);
-      const bytes = expiredOffset < log.logEndOffset ? directory.replaced.nextBatch(former, log) : null;
-      if (bytes === null || (!rules.compacted && baseOffset(bytes, 0) !== log.logEndOffset)) return null;
-      repair.handle({ type: "batchSupplied" });
-      return bytes;
+      const bytes = directory.replaced.nextBatch(former, log, offset);
+      if (bytes === null || (!rules.compacted && baseOffset(bytes, 0) !== offset)) return null;
+      const lastExpiredOffset =
+        directory.replaced.lastExpiredOffset(former) ?? (rules.compacted ? Number.MAX_SAFE_INTEGER : -1);
+      return { has: "batches", bytes, lastExpiredOffset };
     } catch (error) {
       if (isDiskFull(error)) return null;
       if (error instanceof DiskError) directory.fail(error);
