@@ -7,13 +7,13 @@
 import { assert } from "../../base/assert.ts";
 import { getOrInsert } from "../../base/portable.ts";
 import { readCheckedJson } from "../files/checked-json.ts";
-import { isCorruption } from "../files/corrupt-file.ts";
 import { EXPIRY_MARKS_FILE, INDEX_SUFFIX, LOG_SUFFIX, logDirectoryName, logName, offsetOf } from "../files/names.ts";
 import type { ExpiredOffsets } from "../log/expiry-marks.ts";
 import { fileNames } from "../log/interrupted-work.ts";
 import { LeaderEpochs } from "../log/leader-epochs.ts";
 import type { Log } from "../log/log.ts";
 import { checkBatches } from "../log/read-check.ts";
+import { isCorruption } from "../segment/corrupt-file.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { Segment } from "../segment/segment.ts";
 import { defaultLogSettings } from "../settings.ts";

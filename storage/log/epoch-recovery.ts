@@ -3,9 +3,9 @@
 import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { LOG_STARTS_FILE } from "../files/checkpoint.ts";
-import { CorruptFile } from "../files/corrupt-file.ts";
 import { REPLAY_BUFFER_BYTES } from "../producer-state/producer-rebuild.ts";
 import { firstOffsetOf, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
+import { CorruptFile } from "../segment/corrupt-file.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE, type LeaderEpochs } from "./leader-epochs.ts";

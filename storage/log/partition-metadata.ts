@@ -3,7 +3,7 @@
 import type { Disk } from "../../base/ports.ts";
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { readText } from "../files/checkpoint.ts";
-import { CorruptFile } from "../files/corrupt-file.ts";
+import { CorruptFile } from "../segment/corrupt-file.ts";
 
 export const PARTITION_METADATA_FILE = "partition.metadata";
 

@@ -7,7 +7,6 @@
 import { inSlices, nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { HIGH_WATERMARKS_FILE, RECOVERY_POINTS_FILE } from "../files/checkpoint.ts";
-import { CorruptFile } from "../files/corrupt-file.ts";
 import {
   DELETED_SUFFIX,
   INDEX_SUFFIX,
@@ -28,6 +27,7 @@ import { decodeProducerSnapshot } from "../producer-state/producer-snapshot.ts";
 import { ProducerState } from "../producer-state/producer-state.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf, maxTimestampOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
+import { CorruptFile } from "../segment/corrupt-file.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { indexFault } from "../segment/index-check.ts";
 import type { Segment } from "../segment/segment.ts";

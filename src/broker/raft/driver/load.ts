@@ -2,8 +2,8 @@
 
 import { assert } from "../../../../base/assert.ts";
 import { randomUuid } from "../../../../base/uuid.ts";
-import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
 import type { Log } from "../../../../storage/log/log.ts";
+import { CorruptFile } from "../../../../storage/segment/corrupt-file.ts";
 import type { LogEnd, ReplicaKey, Since, VoterSet } from "../state.ts";
 import { changed, isVoter, latest as latestOf } from "../voters.ts";
 import { decodeBatches, decodeControl } from "./batches.ts";

@@ -3,7 +3,7 @@
 import type { Disk } from "../../../../base/ports.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { readText, replaceFile } from "../../../../storage/files/checkpoint.ts";
-import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
+import { CorruptFile } from "../../../../storage/segment/corrupt-file.ts";
 import type { Election, ReplicaKey } from "../state.ts";
 
 export const QUORUM_STATE_FILE = "quorum-state";

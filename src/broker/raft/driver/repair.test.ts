@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { MemoryDisk } from "../../../../base/testing/memory-disk.ts";
-import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
+import { CorruptFile } from "../../../../storage/segment/corrupt-file.ts";
 import { bytes, path, silent } from "../testing/raft-fixture.ts";
 import { encodeEntries } from "./batches.ts";
 import { electionText, readElection } from "./quorum-store.ts";

@@ -4,7 +4,6 @@
  */
 import { messageOf } from "../../../../base/message-of.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
-import { isCorruption } from "../../../../storage/files/corrupt-file.ts";
 import { LOG_SUFFIX, offsetOf, STRAY_DIRECTORY_SUFFIX } from "../../../../storage/files/names.ts";
 import { removeTree } from "../../../../storage/files/remove-tree.ts";
 import { fileNames } from "../../../../storage/log/interrupted-work.ts";
@@ -13,6 +12,7 @@ import type { LogOwner } from "../../../../storage/log/log-options.ts";
 import { CorruptionScanner } from "../../../../storage/log/scanner.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf } from "../../../../storage/segment/batch-facts.ts";
 import { WholeWalk } from "../../../../storage/segment/batch-walk.ts";
+import { isCorruption } from "../../../../storage/segment/corrupt-file.ts";
 import { isAtLeast, UNKNOWN_OFFSET } from "../restart.ts";
 import type { Election, OffsetAndEpoch, RaftState } from "../state.ts";
 import type { RaftOptions } from "./options.ts";

@@ -9,7 +9,7 @@ import { SnapshotFooterRecord } from "../../../../protocol/generated/records/raf
 import { SnapshotHeaderRecord } from "../../../../protocol/generated/records/raft/snapshot-header-record.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { controlTypes, RecordBatchBuilder } from "../../../../protocol/records/builder.ts";
-import { CorruptFile } from "../../../../storage/files/corrupt-file.ts";
+import { CorruptFile } from "../../../../storage/segment/corrupt-file.ts";
 import type { OffsetAndEpoch, VoterSet } from "../state.ts";
 import { decodeBatches, decodeControl, encodeControl } from "./batches.ts";
 

@@ -3,10 +3,10 @@
 import { messageOf } from "../../../../base/message-of.ts";
 import { type Cancel, type Disk, DiskError } from "../../../../base/ports.ts";
 import { nextSlice } from "../../../../base/slices.ts";
-import { isCorruption } from "../../../../storage/files/corrupt-file.ts";
 import { isDiskFull, withDiskSpace } from "../../../../storage/files/disk-full.ts";
 import { DELETED_SUFFIX } from "../../../../storage/files/names.ts";
 import { removeFile } from "../../../../storage/files/remove-tree.ts";
+import { isCorruption } from "../../../../storage/segment/corrupt-file.ts";
 import type { OffsetAndEpoch } from "../state.ts";
 import type { RaftOptions } from "./options.ts";
 import {

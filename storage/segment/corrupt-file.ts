@@ -1,6 +1,7 @@
 /** Tells corruption from the other reasons for which a log can fail to load, such as a bug. */
-import { CorruptLog } from "../segment/corrupt-log.ts";
-import { isUnreadable } from "./unreadable.ts";
+
+import { isUnreadable } from "../files/unreadable.ts";
+import { CorruptLog } from "./corrupt-log.ts";
 
 /** A file of a log is malformed or missing, or contradicts the others. */
 export class CorruptFile extends Error {}
