@@ -4,6 +4,7 @@ import { cpSync, rmSync } from "node:fs";
 import { AllocateProducerIds } from "../../../protocol/generated/allocate-producer-ids.ts";
 import { alterUserScramCredentials } from "../../broker/apis/51-alter-user-scram-credentials.ts";
 import { ownContext } from "../../broker/metadata/controller/channel.ts";
+import { newSalt } from "../../common/security/sasl/salt.ts";
 import { ITERATIONS_MIN, scramFacts } from "../../common/security/sasl/scram.ts";
 import type { StartupApply } from "../../services/apply/startup.ts";
 import { call, eventually, NotYet, succeeded } from "./calls.ts";
@@ -102,7 +103,7 @@ async function skipProducerIds(cluster: TestCluster, nextId: number): Promise<vo
 async function createScramUsers(cluster: TestCluster, users: Options["users"]): Promise<void> {
   for (const { id: mechanism, hash, keyBytes } of Object.values(scramFacts)) {
     const upsertions = Object.entries(users).map(([name, password]) => {
-      const salt = randomBytes(keyBytes);
+      const salt = newSalt({ bytes: randomBytes });
       const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS_MIN, keyBytes, hash);
       return { name, mechanism, iterations: ITERATIONS_MIN, salt, saltedPassword };
     });

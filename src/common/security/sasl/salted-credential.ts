@@ -2,9 +2,8 @@
 import { pbkdf2Sync } from "node:crypto";
 import type { Random } from "../../../../base/ports.ts";
 import type { ScramCredentialUpsertion } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
+import { newSalt } from "./salt.ts";
 import { type ScramName, scramFacts } from "./scram.ts";
-
-const SALT_BYTES = 24;
 
 export function isScramMechanism(name: string): name is ScramName {
   return Object.hasOwn(scramFacts, name);
@@ -17,7 +16,7 @@ export function saltedCredential(
   iterations: number,
   random: Random,
 ): ScramCredentialUpsertion {
-  const salt = random.bytes(SALT_BYTES);
+  const salt = newSalt(random);
   const { id, hash, keyBytes } = scramFacts[mechanism];
   return {
     name: user,

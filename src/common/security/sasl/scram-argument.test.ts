@@ -3,8 +3,8 @@ import { pbkdf2Sync } from "node:crypto";
 import { parseScramArgument } from "./scram-argument.ts";
 import { scramKeys } from "./scram-keys.ts";
 
-const salt = new Uint8Array(26).fill(7);
-const parse = (argument) => parseScramArgument(argument, { bytes: () => salt });
+const salt = new TextEncoder().encode("h".repeat(26));
+const parse = (argument) => parseScramArgument(argument, { bytes: (length) => new Uint8Array(length).fill(7) });
 const base64 = (bytes) => Buffer.from(bytes).toString("base64");
 
 test.each([

@@ -5,6 +5,7 @@
 import { pbkdf2Sync } from "node:crypto";
 import type { Random } from "../../../../base/ports.ts";
 import type { UserScramCredentialRecord } from "../../../../protocol/generated/records/metadata/user-scram-credential-record.ts";
+import { newSalt } from "./salt.ts";
 import { ITERATIONS_MIN, type ScramName, scramFacts } from "./scram.ts";
 import { scramKeys } from "./scram-keys.ts";
 
@@ -34,7 +35,7 @@ export function parseScramArgument(argument: string, random: Random): UserScramC
   if (components.size > 0) throw new Error(`Unknown SCRAM configurations: ${[...components.keys()].sort().join(", ")}`);
   checkIterations(iterations, mechanism);
   if (password === "") throw new Error("Empty key");
-  const salt = givenSalt ?? random.bytes(26);
+  const salt = givenSalt ?? newSalt(random);
   const { id, keyBytes, hash } = scramFacts[mechanism];
   const secret = salted ?? pbkdf2Sync(password as string, salt, iterations, keyBytes, hash);
   return { name, mechanism: id, salt, ...scramKeys(id, secret), iterations };
