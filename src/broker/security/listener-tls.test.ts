@@ -228,3 +228,24 @@ test("a dynamic setting takes the placeholders of the node's providers, and neve
   expect(described).toMatchObject([{ value: null, isSensitive: true }]);
   expect(JSON.stringify(described)).not.toContain("new.pem");
 });
+
+test.each([
+  ["serverAuth", { "ssl.client.auth": "required" }, "lacks clientAuth"],
+  ["clientAuth", {}, "lacks serverAuth"],
+  ["serverAuth", {}, null],
+  ["serverAuth", { "ssl.client.auth": "required", "inter.broker.listener.name": "OPEN" }, null],
+])("a renewed certificate with only %s, and %j", (usage, more, error) => {
+  const { config, lines, put, shown } = node(more);
+  const before = shown();
+  const { key, certificate } = authority.issue({
+    subject: [{ shortName: "CN", value: "broker" }],
+    hosts: ["localhost"],
+    usage,
+  });
+  put("/old.pem", key + certificate);
+  config.written();
+  expect([shown() === before, lines.at(-1)]).toEqual([
+    error !== null,
+    expect.stringContaining(error ?? "reloaded its"),
+  ]);
+});

@@ -19,6 +19,7 @@ import {
 } from "../../common/security/tls/store-watch.ts";
 import { forcedSuitesOf } from "../../common/security/tls/tls-names.ts";
 import {
+  checkKeepsRole,
   checkReplacement,
   checkTrustsItself,
   type ListenerTls,
@@ -155,17 +156,22 @@ export class ListenerCertificates {
   #load(name: string, get: StaticGetter): Loaded {
     const [settings, files] = [settingsOf(get), this.#filesOf(get)];
     const tls = serverTlsOf(get, this.#read);
-    const { listeners, interBrokerListenerName, controllerListenerNames } = this.#config.static;
+    const { listeners } = this.#config.static;
     if (tls.server.identity === null && listeners.some((each) => each.name === name)) {
       throw new ConfigError(`Listener ${name} has no certificate: set ssl.keystore.location.`);
     }
-    if (name === interBrokerListenerName || controllerListenerNames.includes(name)) checkTrustsItself(tls);
+    if (this.#isBetweenNodes(name)) checkTrustsItself(tls);
     try {
       for (const side of [tls.server, tls.client]) this.#ports.net.checkTls?.(side);
     } catch (error) {
       throw new ConfigError(`The TLS settings of listener ${name} cannot be used: ${messageOf(error)}`);
     }
     return { settings, files, tls, expiry: expiryOf(tls.server) };
+  }
+
+  #isBetweenNodes(name: string): boolean {
+    const { interBrokerListenerName, controllerListenerNames } = this.#config.static;
+    return name === interBrokerListenerName || controllerListenerNames.includes(name);
   }
 
   readonly #read = (path: string): Uint8Array | null =>
@@ -194,7 +200,9 @@ export class ListenerCertificates {
 
   #replacement(name: string, get: StaticGetter): Loaded {
     const next = this.#load(name, get);
-    checkReplacement((this.#loaded.get(name) as Loaded).tls, next.tls, get);
+    const { tls } = this.#loaded.get(name) as Loaded;
+    checkReplacement(tls, next.tls, get);
+    if (this.#isBetweenNodes(name) && next.tls.server.clientAuth !== "none") checkKeepsRole(tls, next.tls, "client");
     return next;
   }
 

@@ -16,6 +16,8 @@ export interface CertificateRequest {
   readonly hosts?: readonly string[];
   /** Days until it expires; negative for an expired certificate. */
   readonly days?: number;
+  /** The only extended key usage. Without one, the certificate serves all. */
+  readonly usage?: "serverAuth" | "clientAuth";
 }
 
 const newKeys = () =>
@@ -49,7 +51,11 @@ export class Authority {
     return { key: keys.privateKey, certificate: this.sign(request, keys, false) };
   }
 
-  private sign({ subject, hosts = [], days = 30 }: CertificateRequest, { publicKey }: Keys, cA: boolean): string {
+  private sign(
+    { subject, hosts = [], days = 30, usage }: CertificateRequest,
+    { publicKey }: Keys,
+    cA: boolean,
+  ): string {
     const made = forge.pki.createCertificate();
     const day = 24 * 60 * 60 * 1_000;
     made.publicKey = forge.pki.publicKeyFromPem(publicKey);
@@ -61,6 +67,7 @@ export class Authority {
     const altNames = hosts.map((host) => (/^[\d.]+$|:/.test(host) ? { type: 7, ip: host } : { type: 2, value: host }));
     made.setExtensions([
       { name: "basicConstraints", cA },
+      ...(usage === undefined ? [] : [{ name: "extKeyUsage", [usage]: true }]),
       ...(altNames.length === 0 ? [] : [{ name: "subjectAltName", altNames }]),
     ]);
     made.sign(forge.pki.privateKeyFromPem(this.keys.privateKey) as forge.pki.rsa.PrivateKey, forge.md.sha256.create());

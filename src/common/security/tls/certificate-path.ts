@@ -120,6 +120,11 @@ function permits(certificate: Certificate, role: PeerRole): boolean {
   for (const [oid, { isCritical }] of certificate.extensions) {
     if (constraints.includes(oid) || (isCritical && !evaluated.includes(oid))) return false;
   }
+  return hasPurpose(certificate, role);
+}
+
+/** Whether its extended key usage allows the role. @throws DerError */
+export function hasPurpose(certificate: Certificate, role: PeerRole): boolean {
   const usages = extensionOf(certificate, EXTENDED_KEY_USAGE)?.children();
   return usages?.some((usage) => [purposes[role].oid, ANY_PURPOSE].includes(usage.oid())) ?? true;
 }

@@ -5,7 +5,7 @@ import type { SecurityGetter } from "../../config/security-config.ts";
 import { ConfigError } from "../../files/config-error.ts";
 import { decodeText } from "../../files/encoding.ts";
 import type { Certificate } from "./certificate.ts";
-import { chainValidator, type PeerRole } from "./certificate-path.ts";
+import { chainValidator, hasPurpose, type PeerRole } from "./certificate-path.ts";
 import {
   anchorsOf,
   certificatesOfPem,
@@ -177,6 +177,7 @@ export function checkReplacement(before: ListenerTls, after: ListenerTls, get: S
     throw new ConfigError(after.emptyTrustStore);
   }
   if (old.identity === null || next.identity === null) return;
+  checkKeepsRole(before, after, "server");
   const [was, is] = [old.identity, next.identity].map(({ certificates }) => new X509Certificate(certificates)) as [
     X509Certificate,
     X509Certificate,
@@ -190,6 +191,23 @@ export function checkReplacement(before: ListenerTls, after: ListenerTls, get: S
   if (!get("ssl.allow.san.changes") && !hosts(was).every((host) => hosts(is).includes(host))) {
     throw new ConfigError(`Keystore SubjectAltNames do not match: existing=${hosts(was)}, new=${hosts(is)}`);
   }
+}
+
+/** Open connections would go on working, so a certificate that has lost a role would show only at the next restart. */
+export function checkKeepsRole(before: ListenerTls, after: ListenerTls, role: PeerRole): void {
+  if (!mayAuthenticate(before.server, role) || mayAuthenticate(after.server, role)) return;
+  const effect = role === "client" ? "other nodes would reject this node's connections" : "clients would reject it";
+  throw new ConfigError(
+    `The extended key usage of the new certificate or of its issuer lacks ${role}Auth, so ${effect}`,
+  );
+}
+
+/** A certificate that is itself in the trust store needs no usage. */
+function mayAuthenticate({ identity, trusted }: TlsSettings, role: PeerRole): boolean {
+  const chain = identity === null ? [] : certificatesOfPem(identity.certificates);
+  const isPinned =
+    Boolean(trusted) && certificatesOfPem(trusted as string).some(({ x509 }) => chain[0]?.x509.raw.equals(x509.raw));
+  return isPinned || chain.every((certificate) => hasPurpose(certificate, role));
 }
 
 const inLine = (subject: string): string => subject.replaceAll("\n", ",");
