@@ -1,9 +1,10 @@
 /** The SCRAM users, and the dialogs that create them, change their passwords and delete them. */
 
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import type { ScramMechanism, User } from "../../src/services/http/admin-types.ts";
 import type { Page } from "../../src/services/http/api-types.ts";
-import { API, request } from "../lib/api.ts";
+import { API, ApiError, request } from "../lib/api.ts";
 import { count } from "../lib/format.ts";
 import { May } from "../lib/permissions.tsx";
 import { withQuery } from "../lib/router.ts";
@@ -20,7 +21,7 @@ const PATH = `${API}/users`;
 const mechanisms: readonly ScramMechanism[] = ["SCRAM-SHA-512", "SCRAM-SHA-256"];
 
 /** The name goes into a parameter: a browser drops "." and ".." from a path. */
-const userPath = (name: string): string => withQuery(`${PATH}/-`, { id: name });
+const userPath = (name: string, force?: string): string => withQuery(`${PATH}/-`, { id: name, force });
 
 export function UsersPage(): JSX.Element {
   const page = usePage<User>(PATH);
@@ -118,28 +119,47 @@ function CreateUser(): JSX.Element {
   );
 }
 
+/** The node refuses a change of the brokers' own user. The dialog then shows why, and a box that confirms it. */
+function useConfirmation(): [box: JSX.Element | null, onFailure: (error: unknown) => never] {
+  const [isNeeded, setNeeded] = useState(false);
+  const box = (
+    <label class="check">
+      <input type="checkbox" name="force" value="true" required /> Do it although the brokers log in as this user
+    </label>
+  );
+  const onFailure = (error: unknown): never => {
+    if (error instanceof ApiError && error.status === 409 && error.code === "POLICY_VIOLATION") setNeeded(true);
+    throw error;
+  };
+  return [isNeeded ? box : null, onFailure];
+}
+
 /** Of every mechanism, so that the old password works with none. */
 function ChangePassword({ user: { name, credentials } }: { user: User }): JSX.Element {
-  const submit = async ({ password }: FormValues): Promise<string> => {
-    for (const each of credentials) await request("PUT", userPath(name), { ...each, password });
+  const [confirmation, onFailure] = useConfirmation();
+  const submit = async ({ password, force }: FormValues): Promise<string> => {
+    for (const each of credentials) await request("PUT", userPath(name, force), { ...each, password }).catch(onFailure);
     return `Changed the password of ${name}`;
   };
   return (
     <FormDialog title={`Password of ${name}`} action="Save" submit={submit}>
       <Input label="New password" name="password" type="password" required />
       <p class="muted">Clients that are connected stay connected until they authenticate again.</p>
+      {confirmation}
     </FormDialog>
   );
 }
 
 function DeleteUser({ user: { name } }: { user: User }): JSX.Element {
-  const submit = async (): Promise<string> => {
-    await request("DELETE", userPath(name));
+  const [confirmation, onFailure] = useConfirmation();
+  const submit = async ({ force }: FormValues): Promise<string> => {
+    await request("DELETE", userPath(name, force)).catch(onFailure);
     return `Deleted user ${name}`;
   };
   return (
     <Confirm action="Delete user" submit={submit}>
       <strong>{name}</strong> can no longer log in with SCRAM. Its open connections, ACLs and quotas stay.
+      {confirmation}
     </Confirm>
   );
 }

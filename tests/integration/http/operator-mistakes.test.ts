@@ -132,7 +132,11 @@ test("the brokers' SCRAM password: a change in place is named, and the manual's 
     cluster.run(`configs --alter --user ${user} --add-config SCRAM-SHA-512=[password=${password}]`);
   const staleCount = () => cluster.nodes.filter(({ broker }) => broker.services.health.staleUser !== null).length;
 
-  await setPassword("broker-a", "new");
+  const http = httpClient(cluster.node(1).broker.httpUrl);
+  const put = (path, password) => http(`PUT /users/${path}`, { mechanism: "SCRAM-SHA-512", password });
+  const refusal = { status: 409, text: has("The brokers log in to each other as broker-a") };
+  expect([await put("broker-a", "new"), await http("DELETE /users/broker-a")]).toMatchObject([refusal, refusal]);
+  expect((await put("broker-a?force=true", "new")).status).toBe(204);
   await until(() => staleCount() === 3);
   const message = has("its password for SCRAM user broker-a is not the cluster's");
   expect(await cluster.run("brokers safe-to-stop 1")).toMatchObject({ exitCode: 1, stdout: message });
@@ -142,7 +146,7 @@ test("the brokers' SCRAM password: a change in place is named, and the manual's 
   await until(() =>
     cluster.lines.some((line) => line.includes("password for SCRAM user broker-a is not the cluster's")),
   );
-  await setPassword("broker-a", "old");
+  expect((await put("broker-a", "old")).status).toBe(204);
   await until(() => staleCount() === 0);
 
   const client = await connect(cluster.bootstrap);

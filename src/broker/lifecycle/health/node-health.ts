@@ -119,6 +119,12 @@ export class NodeHealth {
     return image.brokers.size > 1 ? this.#findStaleUser(image) : null;
   }
 
+  /** Whether this node authenticates to other brokers with that user's SCRAM password. */
+  logsInAs(user: string): boolean {
+    const { image, scramLogins } = this.#options;
+    return image().brokers.size > 1 && scramLogins.some((login) => login.user === user);
+  }
+
   /** False if stepping aside is off, or there is no other broker. */
   get mayStepAside(): boolean {
     return this.#options.stepsAside() && this.#options.image().brokers.size > 1;

@@ -7,17 +7,17 @@ import {
   type AlterUserScramCredentialsRequest,
 } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
 import { DescribeUserScramCredentials } from "../../../../protocol/generated/describe-user-scram-credentials.ts";
-import { checked } from "../../../common/http/errors.ts";
+import { checked, HttpError } from "../../../common/http/errors.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
+import { newSalt } from "../../../common/security/sasl/salt.ts";
 import { ITERATIONS_MIN, scramFacts } from "../../../common/security/sasl/scram.ts";
 import type { ScramMechanism, User } from "../admin-types.ts";
 import type { Session } from "../kafka/session.ts";
-import { integer, object, oneOf, text } from "../requests/schemas.ts";
+import { flag, integer, object, oneOf, text } from "../requests/schemas.ts";
 import { idQuery, pageOf, type Resource, route, searchQuery } from "./route.ts";
 
 /** Kafka's controller rejects more. */
 const ITERATIONS_MAX = 16_384;
-const SALT_BYTES = 24;
 const mechanisms = Object.keys(scramFacts) as ScramMechanism[];
 const mechanism = oneOf(...mechanisms);
 
@@ -30,7 +30,7 @@ export const users: Resource = async (app) => {
 
   const set = {
     summary: "Create a SCRAM user, or change its password",
-    query: idQuery,
+    query: { ...idQuery, force: flag },
     body: object(
       {
         mechanism,
@@ -42,10 +42,11 @@ export const users: Resource = async (app) => {
     authorize: (session: Session) => session.require("ALTER", "CLUSTER"),
     status: 204,
   } as const;
-  route(app, "PUT /api/v1/users/:user", set, async ({ session, name, body }) => {
+  route(app, "PUT /api/v1/users/:user", set, async ({ session, name, body, query }) => {
+    if (query.force !== true) protectBrokers(session, name);
     const { password, iterations = ITERATIONS_MIN } = body;
     const { id, hash, keyBytes } = scramFacts[body.mechanism];
-    const salt = session.services.random.bytes(SALT_BYTES);
+    const salt = newSalt(session.services.random);
     const saltedPassword = await derivations.during(() =>
       promisify(pbkdf2)(password, salt, iterations, keyBytes, hash),
     );
@@ -54,11 +55,12 @@ export const users: Resource = async (app) => {
 
   const remove = {
     summary: "Delete a SCRAM user, or one of its credentials",
-    query: { ...idQuery, mechanism },
+    query: { ...idQuery, mechanism, force: flag },
     status: 204,
   } as const;
   route(app, "DELETE /api/v1/users/:user", remove, async ({ session, name, query }) => {
     session.require("ALTER", "CLUSTER");
+    if (query.force !== true) protectBrokers(session, name);
     const chosen = query.mechanism === undefined ? await mechanismsOf(session, name) : [query.mechanism];
     // One request can change only one credential of a user.
     for (const each of chosen)
@@ -66,6 +68,15 @@ export const users: Resource = async (app) => {
     return null;
   });
 };
+
+/** Once the brokers' password is wrong or gone, setting it is the remedy, and needs no confirmation. */
+function protectBrokers({ services: { health } }: Session, name: string): void {
+  if (!health.logsInAs(name) || health.staleUser === name) return;
+  const message =
+    `The brokers log in to each other as ${name}. After this change, the next broker that restarts would stay out of sync. ` +
+    "Move them to a second user first (docs/security.md), or confirm the change (force=true).";
+  throw new HttpError(409, "POLICY_VIOLATION", message);
+}
 
 /** Null asks for all users. @throws KafkaError */
 async function describe(session: Session, name: string | null): Promise<User[]> {
