@@ -23,6 +23,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A full disk rejects producers with a retriable error. Apache takes the directory offline.",
     "A replica whose disk is full, stalled or slow [steps aside](upgrade-and-recovery.md#a-node-that-cannot-write), and so does a leader that its followers cannot reach, and [a silent or slow broker](clusters.md#a-silent-or-slow-broker). Apache keeps a leader as long as it sends heartbeats.",
     "The first `acks=1` writes under a leader, and those during its shutdown, [wait for the followers](clusters.md#producers-with-acks1-or-acks0).",
+    "An Odradek broker cannot register with all the advertised addresses of another running broker.",
     "A coordinator that may have been replaced returns COORDINATOR_NOT_AVAILABLE. Apache's responds from its memory.",
     "Uncompressed records with wrong offset deltas, as an old Sarama sends them, are renumbered. Apache renumbers only compressed ones.",
     "DeleteRecords up to the end of the log also frees the active segment. Apache keeps it.",

@@ -9,6 +9,7 @@ import { randomUuid } from "../../../base/uuid.ts";
 import { errorName, KafkaError } from "../../../protocol/errors.ts";
 import { BrokerHeartbeat, type BrokerHeartbeatResponse } from "../../../protocol/generated/broker-heartbeat.ts";
 import { BrokerRegistration } from "../../../protocol/generated/broker-registration.ts";
+import { addressConflict } from "../metadata/address-conflict.ts";
 import { type HealthReport, healthRecordsIn } from "../metadata/broker-health.ts";
 import type { ImageChanges } from "../metadata/changes.ts";
 import { type ControllerChannel, ownContext } from "../metadata/controller/channel.ts";
@@ -24,6 +25,7 @@ export type BrokerCondition = "starting" | "recovery" | "running" | "pendingCont
 /** The part of this node's metadata that the lifecycle needs. */
 export interface AppliedMetadata {
   readonly appliedOffset: number;
+  readonly image: MetadataImage;
   /** Resolves when the published image satisfies the predicate. */
   whenImage(holds: (image: MetadataImage) => boolean): Promise<void>;
 }
@@ -274,6 +276,10 @@ export class Lifecycle {
     else if (error === "STALE_BROKER_EPOCH") this.handleStaleEpoch();
     else if (registered) logger.warn(`Heartbeat of broker ${nodeId} failed with ${error}: ${message}`);
     else logger.warn(`Unable to register broker ${nodeId} because the controller returned error ${error}`);
+    if (error === "INVALID_REGISTRATION") {
+      const conflict = addressConflict(this.options.metadata.image, nodeId, this.options.listeners);
+      if (conflict !== null) logger.error(conflict);
+    }
     // The only controller's disk is full, so it cannot record the shutdown or elect new leaders.
     if (this.isInControlledShutdown && error === "KAFKA_STORAGE_ERROR") this.stop();
   }

@@ -15,6 +15,8 @@ import type {
   ControllerRegistrationResponse,
 } from "../../../../protocol/generated/controller-registration.ts";
 import { GROUPS_FEATURE, hasGroupDenial } from "../acl-groups.ts";
+import { addressConflict } from "../address-conflict.ts";
+import { REPORTS_LOG_ENDS } from "../candidates.ts";
 import { KRAFT_VERSION, METADATA_VERSION, supports } from "../features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
@@ -62,6 +64,10 @@ export function* registerBroker(
     reject("UNSUPPORTED_VERSION", `Unable to register broker ${id} because ${why}.`);
   }
   checkListeners(request.listeners);
+  // The response has no message, and Apache Kafka's brokers could not work out the cause. They keep Apache's rules.
+  const isOdradek = request.features.some(({ name }) => name === REPORTS_LOG_ENDS);
+  const conflict = isOdradek ? addressConflict(image, id, request.listeners) : null;
+  if (conflict !== null) reject("INVALID_REGISTRATION", conflict);
 
   const removals = sameIncarnation ? [] : yield* removePreviousIncarnation(state, request, context.apiVersion);
   const epoch = sameIncarnation ? existing.epoch : nextOffset;
