@@ -88,6 +88,11 @@ test("it holds the scripts and files of the classic quickstart", () => {
   expect(readdirSync(installed, { recursive: true })).toEqual(expect.arrayContaining(files));
 });
 
+test("it holds the systemd unit, the alerts and the dashboard", () => {
+  const files = ["deploy/systemd/odradek.service", "deploy/prometheus/alerts.yaml", "deploy/grafana/dashboard.json"];
+  expect(readdirSync(installed, { recursive: true })).toEqual(expect.arrayContaining(files));
+});
+
 test("it serves the console without its sources or libraries", async () => {
   expect(installedPackages().join(" ")).not.toContain("preact");
   expect(await consoleScript(summary)).toContain("Send your first record");
