@@ -138,3 +138,44 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test.skipIf(!available("openssl", has("openssl")) || process.platform !== "linux")(
+  "security.md: a secure cluster, and a fourth node that keeps the third's addresses",
+  async () => {
+    const [prepare, properties, formatAndStart, admin, doctor] = blocks("docs/security.md", "A secure cluster");
+    // Machine N is a directory and the address 127.0.0.N, which only its own certificate names.
+    await shell.movePorts(9094);
+    shell.replace(/kafka(\d):/g, "127.0.0.$1:");
+    shell.replace(/DNS:\$host/g, "IP:127.0.0.$(echo $host | tr -dc 0-9)");
+    shell.replace(/\/etc\/odradek/g, shell.path);
+    const variables = await shell.run(`${prepare}declare -p CLUSTER_ID VOTERS`);
+    const [format] = formatAndStart.split("odradek start");
+    const fileOf = (id, host = `kafka${id}`) =>
+      properties
+        .replace("node.id=1", `node.id=${id}`)
+        .replaceAll("/kafka1", `/${host}`)
+        .replaceAll("://:", `://kafka${id}:`)
+        .replace("/var/lib/odradek", `${shell.path}/${id}/data`);
+    const machines = [1, 2, 3].map(async (id) => {
+      shell.append(`${id}/server.properties`, fileOf(id));
+      await shell.run(`${variables}cd ${id}\n${format}`);
+      await shell.start(`odradek start ${id}/server.properties`);
+    });
+    await Promise.all(machines);
+    shell.append("admin.properties", admin);
+    await produce("hello", "kafka1:9092 --command-config admin.properties");
+    expect(await consume("hello", "kafka2:9092 --command-config admin.properties")).toBe("hello\n");
+    await until(() => shell.run(doctor), {
+      holds: (text) => text.endsWith("No problem found.\n"),
+      retries: () => true,
+    });
+
+    shell.append("4/server.properties", fileOf(4, "kafka3"));
+    await shell.run(
+      `${variables}odradek storage format --config 4/server.properties --cluster-id "$CLUSTER_ID" --no-initial-controllers`,
+    );
+    const fourth = await shell.start("odradek start 4/server.properties", /is ready|already advertises/);
+    expect(fourth.output).toContain("Broker 3 already advertises 127.0.0.3:");
+  },
+  TIMEOUT_MS,
+);

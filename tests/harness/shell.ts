@@ -54,8 +54,8 @@ export class Shell {
     return stdout;
   }
 
-  /** Runs a command in another terminal, until its startup summary appears. */
-  async start(command: string): Promise<Server> {
+  /** Runs a command in another terminal, until its startup summary or another awaited text appears. */
+  async start(command: string, awaited = /is ready/): Promise<Server> {
     const env = { ...process.env, ...this.env };
     const child = Bun.spawn(["bash", "-c", `exec 2>&1 ${this.here(command)}`], {
       cwd: this.path,
@@ -71,7 +71,7 @@ export class Shell {
     void (async () => {
       for await (const chunk of child.stdout) server.output += Buffer.from(chunk);
     })();
-    await until(() => server.output.includes("is ready") || child.exitCode !== null);
+    await until(() => awaited.test(server.output) || child.exitCode !== null);
     if (child.exitCode !== null) throw new Error(`${command}\nexited:\n${server.output}`);
     return server;
   }
