@@ -241,9 +241,13 @@ export interface AdminRoutes {
     response: null;
   };
   "GET /api/v1/users": { query: PageQuery; response: Page<User> };
-  "PUT /api/v1/users/:user": { body: NewCredential; response: null };
+  /** `force` confirms a change of the user as whom the brokers log in. */
+  "PUT /api/v1/users/:user": { query: { readonly force?: boolean }; body: NewCredential; response: null };
   /** Without a mechanism it deletes all of the user's credentials. */
-  "DELETE /api/v1/users/:user": { query: { readonly mechanism?: ScramMechanism }; response: null };
+  "DELETE /api/v1/users/:user": {
+    query: { readonly mechanism?: ScramMechanism; readonly force?: boolean };
+    response: null;
+  };
   "DELETE /api/v1/users/:user/sessions": { response: null };
   "GET /api/v1/session/permissions": { query: PermissionsQuery; response: { readonly operations: readonly string[] } };
   "DELETE /api/v1/session": { response: null };

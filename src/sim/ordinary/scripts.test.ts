@@ -192,7 +192,7 @@ scripted("a broker that starts a month ahead still knows its producers", 1, asyn
   await machine(2).stop();
   machine(2).node.wall.jump(MONTH_MS);
   await start();
-  expect(replica("orders").log.producers.entry(writer.producerId)).toBeDefined();
+  expect(replica("orders").log.producers.entry(writer.producerId)).toMatchObject({ last: { lastOffset: 0 } });
   expect(committedIn(replica("orders"))).toHaveLength(1);
 });
 
