@@ -11,6 +11,7 @@ const filesIn = (folder: string, ...names: string[]): string[] => names.map((nam
 const quick = [
   // One seed of each simulation, and the unit tests of the simulator and its checkers.
   ...filesIn("src/sim/", "quick", "mutants", "file-image", "log-events", "network", "process-disk"),
+  "src/sim/ordinary/scripts.test.ts",
   "src/sim/raft/",
   "src/sim/share/",
   "src/sim/streams/",

@@ -186,14 +186,15 @@ scripted("coordinators respond promptly while there is no controller", 3, async 
 scripted("a broker that starts a month ahead still knows its producers", 1, async (scene) => {
   const { start, create, machine, client, replica } = scene;
   await start();
-  await create("orders");
-  const writer = await new Writer(client).init();
-  await writer.send("orders", 0, [["key", "value"]]);
+  await create("orders", { "internal.segment.bytes": "100" });
+  const [writer, other] = [await new Writer(client).init(), await new Writer(client).init()];
+  // A producer in the last two segments is kept whatever the time.
+  for (const each of [writer, other, other, other]) await each.send("orders", 0, [["key", "value"]]);
   await machine(2).stop();
   machine(2).node.wall.jump(MONTH_MS);
   await start();
   expect(replica("orders").log.producers.entry(writer.producerId)).toMatchObject({ last: { lastOffset: 0 } });
-  expect(committedIn(replica("orders"))).toHaveLength(1);
+  expect(committedIn(replica("orders"))).toHaveLength(4);
 });
 
 for (const id of [1, 2]) {
