@@ -107,8 +107,13 @@ export class MissingAborts {
             ? bytes.subarray(at, at + walk.sizeBytes)
             : segment.file.disk.read(segment.file.get(), walk.position, walk.sizeBytes);
           const isLacking = isIntact(marker, 0) && isAbort(marker, 0) && !segment.aborted.has(lastOffset);
+          // The transaction may have ended in a bad range. This marker then belongs to another one.
+          const first = scan.open.get(producerId) as number;
+          const mayHaveEnded = segment.badRanges.some(
+            (each) => each.mayHoldMarker && each.firstOffset > first && each.firstOffset < lastOffset,
+          );
           // If the index was rebuilt, compaction has removed the transaction's data since this scan saw it.
-          if (isLacking && !segment.aborted.isRebuilt) return segment;
+          if (isLacking && !mayHaveEnded && !segment.aborted.isRebuilt) return segment;
           scan.open.delete(producerId);
         }
       }
