@@ -45,6 +45,9 @@ const races = [
   /failed due to EventProcessor is closed/,
 ];
 
+/** A reset of a share group's offsets bumps its epoch. Apache does that only after 4.4 (KAFKA-20910). */
+const RESET_EPOCH = "ReadShareGroupState results[0].partitions[0].stateEpoch: Apache 1, Odradek 2";
+
 /** Null without a response. */
 function errorOf(results: Results, label: string): number | null {
   const leaves = results.get(label)?.[0]?.leaves;
@@ -118,6 +121,10 @@ describe.skipIf(!have)("invalid input", () => {
       expect(errorOf(theirs, VALID), "the unchanged request").toBe(subject.error ?? 0);
       const { otherwise = {}, breaksApache } = subject;
       const found = compare(theirs, ours);
+      if (subject.api === "AlterShareGroupOffsets") {
+        expect(found.get(VALID)).toEqual([RESET_EPOCH]);
+        for (const [label, lines] of found) if (lines.join() === RESET_EPOCH) found.delete(label);
+      }
       expect([...found].filter(([label]) => !(label in otherwise))).toEqual([]);
       expect(
         Object.keys(otherwise).filter((label) => !found.has(label)),
