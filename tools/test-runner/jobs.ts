@@ -34,7 +34,7 @@ function laneOf(file: string): string {
 export function jobNameOf(file: string): string {
   if (/^(compat-tests\/|tests\/(?!integration\/|system\/package\/))/.test(file)) return file;
   // All simulations in one process would come close to a job's time limit.
-  const simulation = /^src\/sim\/(backup|client|cluster|mirror|repairs)\//.exec(file);
+  const simulation = /^src\/sim\/(backup|client|cluster|mirror|ordinary|repairs)\//.exec(file);
   if (simulation !== null) return simulation[0];
   const folders = file.split("/").slice(0, -1);
   const depth = /^(tests|src\/(broker|common|services))\//.test(file) ? 3 : /^(src|storage)\//.test(file) ? 2 : 1;
