@@ -1,9 +1,8 @@
 /** Makes requests of any API from its definition, by letting its decoder read from a source of plausible values. */
 
 import type { Reader } from "../../../protocol/bytes/reader.ts";
-import { BrokerHeartbeat } from "../../../protocol/generated/broker-heartbeat.ts";
-import { OffsetForLeaderEpoch } from "../../../protocol/generated/offset-for-leader-epoch.ts";
 import type { AnyApi } from "../../broker/apis/handler/api.ts";
+import { plainMessage } from "../../broker/apis/testing/plain-message.ts";
 
 export interface Named {
   /** For every name: of a topic, a group and a transactional id. */
@@ -29,7 +28,5 @@ export function anyRequest({ message }: AnyApi, version: number, named: Named | 
     return method === "int32" ? 1_000_000 : 0;
   };
   const from = new Proxy({}, { get: (_, method) => () => read(String(method)) });
-  // The node's own definitions of these read the raw bytes.
-  const definition = [BrokerHeartbeat, OffsetForLeaderEpoch].find(({ key }) => key === message.key) ?? message;
-  return definition.readRequest(from as Reader, version);
+  return plainMessage(message).readRequest(from as Reader, version);
 }
