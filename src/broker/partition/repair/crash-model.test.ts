@@ -80,12 +80,14 @@ class Broker {
   }
 
   /** It does not fsync, as with `odradek.flush.before.ack=false`. */
-  fetch(count) {
+  async fetch(count) {
     const { replica, repairs, cluster } = this;
     if (cluster.leader !== 2 || !repairs.isCopying(replica)) return this.settle();
     const { log } = replica;
-    for (const bytes of batches.slice(log.logEndOffset, cluster.endOffset).slice(0, count))
+    for (const bytes of batches.slice(log.logEndOffset, cluster.endOffset).slice(0, count)) {
+      await this.settle(1_000); // the fsync that follows a roll must not cover the last batch
       log.append(bytes, "replication");
+    }
     if (log.logEndOffset >= cluster.endOffset) repairs.copied(replica);
     return this.settle();
   }
