@@ -12,9 +12,9 @@ import { ExpireDelegationToken } from "../../protocol/generated/expire-delegatio
 import { IncrementalAlterConfigs } from "../../protocol/generated/incremental-alter-configs.ts";
 import { RenewDelegationToken } from "../../protocol/generated/renew-delegation-token.ts";
 import { RECOVERY_POINTS_FILE, readOffsets } from "../../storage/files/checkpoint.ts";
-import { isUnreadable } from "../../storage/files/unreadable.ts";
 import { LogDamaged } from "../../storage/log/recover.ts";
 import { LOCK_FILE } from "../../storage/log-dir/log-dir.ts";
+import { isCorruption } from "../../storage/segment/corrupt-file.ts";
 import { apiByKey } from "../broker/apis/registry.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
 import type { LiveConfig } from "../broker/config/live.ts";
@@ -198,7 +198,7 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
 
 /** A node with peers has set a corrupt log aside by now, so this one is the only controller. */
 function adviseSalvage(failure: unknown, directories: readonly string[]): never {
-  if (!(failure instanceof Error) || !(isUnreadable(failure) || failure.message.includes("corrupt"))) throw failure;
+  if (!(failure instanceof Error) || !isCorruption(failure)) throw failure;
   const cause =
     failure instanceof LogDamaged
       ? `${failure.path} is corrupt at byte ${failure.position}`

@@ -227,6 +227,7 @@ const systemPackages: Readonly<Record<string, boolean>> = {
   pgbouncer: existsSync(PGBOUNCER) || !canUseApt,
   postgresql: findPostgres() !== null || !canUseApt,
   xfsprogs: has("mkfs.xfs") || !canUseApt,
+  "btrfs-progs": has("mkfs.btrfs") || !canUseApt,
   slapd: existsSync(SLAPD) || !canUseApt,
   ...Object.fromEntries(
     isLong && canUseApt
