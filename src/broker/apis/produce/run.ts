@@ -17,6 +17,7 @@ import {
 } from "../../../../protocol/generated/produce.ts";
 import { RecordValidationError, validateProduceRecords } from "../../../../protocol/records/validate.ts";
 import { AUDIT_TOPIC } from "../../../common/audit/event.ts";
+import { OUTCOME_UNKNOWN } from "../../lifecycle/health/pin-keeper.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import { isInternalTopic, MIRROR_STATE } from "../../metadata/topic-names.ts";
 import { ReadOnlyTopic } from "../../partition/configs/topic-rules.ts";
@@ -83,9 +84,9 @@ interface Waiting {
  * True once committed or failed. An append to another partition may have taken the directory offline. While the request
  * paused, this node may have been a follower and truncated the batch.
  */
-function isSettled({ replica, leadsSince, requiredOffset, result }: Waiting): boolean {
+function isSettled({ replica, queue, leadsSince, requiredOffset, result }: Waiting): boolean {
   const lost = replica.unavailable ?? (replica.leadsSince === leadsSince ? null : "NOT_LEADER_OR_FOLLOWER");
-  if (lost !== null) result.errorCode = code(lost);
+  if (lost !== null) result.errorCode = code(queue === replica.produces ? lost : OUTCOME_UNKNOWN);
   return lost !== null || requiredOffset <= replica.highWatermark;
 }
 

@@ -58,7 +58,7 @@ test("a waiting write fails with the leadership, and the pin goes", async () => 
   const { lone, write, heartbeat } = await leader();
   const first = write();
   lone.become({ leader: 2, leaderEpoch: 1 });
-  expect([heartbeat(), first.outcome]).toEqual([false, "NOT_LEADER_OR_FOLLOWER"]);
+  expect([heartbeat(), first.outcome]).toEqual([false, "REQUEST_TIMED_OUT"]);
 });
 
 test.each([

@@ -20,6 +20,11 @@ const LIST_BYTES_PER_TICK = 250;
 /** How long a shutdown waits for the followers to fetch what was acknowledged. */
 const HANDOVER_MS = 2_000;
 const HANDOVER_POLL_MS = 5;
+/**
+ * For a write that waits when the leadership ends. The next leader may have it, and with `acks=1` Apache Kafka's
+ * NOT_LEADER_OR_FOLLOWER means that nothing was appended.
+ */
+export const OUTCOME_UNKNOWN = "REQUEST_TIMED_OUT";
 
 interface Pin {
   /** The first version of the list that has the partition. Infinity while no list has it. */
@@ -163,7 +168,7 @@ function queueForCommits(replica: Replica, pin: Pin): NonNullable<Pin["waiting"]
     committed: (highWatermark) => queue.passed(highWatermark),
     lost: () => {
       pin.waiting = null;
-      queue.fail(replica.unavailable ?? "NOT_LEADER_OR_FOLLOWER");
+      queue.fail(OUTCOME_UNKNOWN);
     },
   });
   return { queue, unsubscribe };
