@@ -10,7 +10,7 @@ import { May } from "../lib/permissions.tsx";
 import { withQuery } from "../lib/router.ts";
 import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
-import { Confirm, FormDialog, openDialog } from "../ui/dialog.tsx";
+import { FormDialog, openDialog } from "../ui/dialog.tsx";
 import { type FormValues, Input, Search, Select } from "../ui/fields.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { Badge, Card, Empty, PageHeader } from "../ui/layout.tsx";
@@ -97,12 +97,13 @@ const columns: Column<User>[] = [
 ];
 
 function CreateUser(): JSX.Element {
-  const submit = async ({ name = "", mechanism, password }: FormValues): Promise<string> => {
+  const [confirmation, onFailure] = useConfirmation();
+  const submit = async ({ name = "", mechanism, password, force }: FormValues): Promise<string> => {
     const { items } = await request<Page<User>>("GET", withQuery(PATH, { search: name, limit: 1000 }));
     if (items.some((user) => user.name === name && user.credentials.some((each) => each.mechanism === mechanism))) {
       throw new Error(`${name} already has a password for ${mechanism}. Change it in the list.`);
     }
-    await request("PUT", userPath(name), { mechanism, password });
+    await request("PUT", userPath(name, force), { mechanism, password }).catch(onFailure);
     return `Created user ${name}`;
   };
   return (
@@ -115,6 +116,7 @@ function CreateUser(): JSX.Element {
       <p class="muted">
         The user can log in at a SASL listener whose <code>sasl.enabled.mechanisms</code> has this mechanism.
       </p>
+      {confirmation}
     </FormDialog>
   );
 }
@@ -157,10 +159,12 @@ function DeleteUser({ user: { name } }: { user: User }): JSX.Element {
     return `Deleted user ${name}`;
   };
   return (
-    <Confirm action="Delete user" submit={submit}>
-      <strong>{name}</strong> can no longer log in with SCRAM. Its open connections, ACLs and quotas stay.
+    <FormDialog title="Delete user?" action="Delete user" isDestructive submit={submit}>
+      <p>
+        <strong>{name}</strong> can no longer log in with SCRAM. Its open connections, ACLs and quotas stay.
+      </p>
       {confirmation}
-    </Confirm>
+    </FormDialog>
   );
 }
 

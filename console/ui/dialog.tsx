@@ -126,7 +126,7 @@ interface ConfirmProps extends Parent {
   readonly action: string;
   /** What the user has to type first, for a change that loses data. */
   readonly name?: string;
-  readonly submit: (values: FormValues) => Promise<string>;
+  readonly submit: () => Promise<string>;
 }
 
 export function Confirm({ action, name, submit, children }: ConfirmProps): JSX.Element {
