@@ -57,8 +57,18 @@ if (args["record-from"] !== undefined) {
   }
   exitWith("Updated tools/test-runner/seconds.json", 0);
 }
-if (args.changed && !isGitCheckout(root)) exitWith("--changed needs git, and a checkout with its history", 2);
-const changed = args.changed ? changedFiles(root) : null;
+
+function readChanges(): string[] {
+  const requirement = "--changed needs git, and a checkout with its history";
+  if (!isGitCheckout(root)) exitWith(requirement, 2);
+  try {
+    return changedFiles(root);
+  } catch (error) {
+    return exitWith(`${requirement}: ${(error as Error).message}`, 2);
+  }
+}
+
+const changed = args.changed ? readChanges() : null;
 if (changed?.length === 0) exitWith("No file has changed since the last commit, so no test has run", 0);
 
 /** Words and paths choose among the files of all tiers. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { temporary } from "../../tests/harness/place.ts";
+import { root, temporary } from "../../tests/harness/place.ts";
 import { changedFiles, testsOfChanges } from "./changed.ts";
 import { git } from "./git.ts";
 
@@ -31,6 +31,19 @@ test.each([
 ])("changes of %j run the tests in %j", (changed, expected) => {
   const tests = Object.keys(texts).map((folder) => `${folder}/a.test.ts`);
   expect(testsOfChanges(changed, tests, (file) => texts[folderOf(file)]).map(folderOf)).toEqual(expected);
+});
+
+test.each([
+  ["Dockerfile", "src/cli/container/health.test.ts"],
+  ["Dockerfile", "tests/system/deploy/image/image.test.ts"],
+  ["config/server.properties", "tests/docs/manual.test.ts"],
+  ["examples/jest/consumer.test.js", "tests/system/test-kit/examples.test.ts"],
+  ["examples/vitest/duplicates.test.ts", "tests/system/test-kit/examples.test.ts"],
+  ["compat-tests/apache/recorded/raw.jsonl", "compat-tests/apache/oracle/raw.test.ts"],
+  ["src/cli/a.ts", "tools/tidy.test.ts"],
+  ["src/cli/deleted.test.ts", "tools/test-runner/tiers.test.ts"],
+])("in this checkout, a change of %s runs %s", (changed, expected) => {
+  expect(testsOfChanges([changed], [expected], (file) => readFileSync(join(root, file), "utf8"))).toEqual([expected]);
 });
 
 test.skipIf(Bun.which("git") === null)("edited, new, deleted and renamed files count as changed", () => {

@@ -9,6 +9,10 @@ const SHARED = /^(base|bin|protocol|src\/(common|lib|node)|tests\/harness)\/|^(s
 
 /** Tests of an area that are not in a folder of its name. */
 const OTHER_TESTS: Readonly<Record<string, readonly string[]>> = {
+  Dockerfile: ["tests/system/deploy/image/"],
+  "compat-tests/apache/recorded/": ["compat-tests/apache/"],
+  "compat-tests/apache/recorded/debezium": ["tests/system/connect/debezium/", "tests/system/connect/mysql/"],
+  "examples/": ["tests/system/test-kit/"],
   "src/broker/": ["src/sim/quick.test.ts", "src/sim/mutants.test.ts"],
   "src/broker/partition/": ["src/sim/repairs/"],
   "src/broker/txn/": ["tests/system/transactions/"],
@@ -16,6 +20,9 @@ const OTHER_TESTS: Readonly<Record<string, readonly string[]>> = {
   "src/test-broker/": ["tests/system/test-kit/"],
   "storage/": ["storage/", "src/sim/quick.test.ts", "src/sim/mutants.test.ts", "tests/integration/faults/"],
 };
+
+/** These check every file of the project, and that no tier lists a deleted test. */
+const AFTER_ANY_CHANGE = ["tools/tidy", "tools/test-runner/tiers.test.ts"];
 
 /** Since HEAD, staged or not, with new and deleted files, and both names of a renamed one. */
 export function changedFiles(root: string): string[] {
@@ -25,22 +32,23 @@ export function changedFiles(root: string): string[] {
 
 /** The beginnings of the paths of a file's tests. For src/broker/raft/vote.ts, the areas are `broker` and `raft`. */
 function testPathsOf(file: string): string[] {
-  if (file.endsWith(".md")) return ["tools/docs/", "tools/tidy"];
+  if (file.endsWith(".md")) return ["tools/docs/"];
   if (/^\.(ci|github)\//.test(file)) return ["tools/release/"];
   const folders = file.split("/").slice(0, -1);
-  if (/^(tests|compat-tests|src\/sim)\//.test(file)) return [`${folders.slice(0, 3).join("/")}/`];
+  const others = Object.entries(OTHER_TESTS).flatMap(([folder, paths]) => (file.startsWith(folder) ? paths : []));
+  if (/^(tests|compat-tests|src\/sim)\//.test(file)) return [`${folders.slice(0, 3).join("/")}/`, ...others];
   const unitTests = jobNameOf(file);
   const areas = unitTests.split("/").slice(0, -1);
   return [
     ...(unitTests === "src/" ? [] : [unitTests]),
     ...areas.flatMap((area) => [`src/sim/${area}/`, `tests/integration/${area}/`, `tests/system/${area}/`]),
-    ...Object.entries(OTHER_TESTS).flatMap(([folder, paths]) => (file.startsWith(folder) ? paths : [])),
+    ...others,
   ];
 }
 
-/** A test's imports, and the pages of the manual that it reads. */
+/** A test's imports, and the pages of the manual and other files that it reads. */
 function filesNamedIn(test: string, text: string): string[] {
-  return Array.from(text.matchAll(/"([\w./-]+\.(?:ts|md))"/g), ([, path = ""]) =>
+  return Array.from(text.matchAll(/"([\w./-]+)"/g), ([, path = ""]) =>
     path.startsWith(".") ? [join(dirname(test), path)] : [path, `docs/${path}`],
   ).flat();
 }
@@ -51,8 +59,8 @@ export function testsOfChanges(
   tests: readonly string[],
   read: (file: string) => string,
 ): string[] {
-  const sources = changed.filter((file) => !file.endsWith(".test.ts"));
-  const paths = sources.flatMap(testPathsOf);
+  const sources = changed.filter((file) => !file.endsWith(".test.ts") || file.startsWith("examples/"));
+  const paths = [...AFTER_ANY_CHANGE, ...sources.flatMap(testPathsOf)];
   // Hundreds of slow tests import a shared file.
   const ofOneArea = new Set(sources.filter((file) => !SHARED.test(file)));
   const isTouched = (test: string): boolean =>

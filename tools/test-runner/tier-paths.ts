@@ -46,6 +46,8 @@ const ci = [
   "compat-tests/apache/connect/conversion/",
   // One live cluster of both kinds of node, and one directory that both use in turn.
   ...filesIn("compat-tests/apache/", "mixed/mixed", "directory/directory"),
+  // No other test logs in with Kerberos.
+  "compat-tests/apache/sasl/kerberos.test.ts",
   // These start no JVM.
   ...filesIn("compat-tests/apache/", "classes/protocol/rules", "mixed/views", "suite/verdicts"),
 ];
