@@ -6,6 +6,8 @@
  * where it is offline; NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH,
  * TRANSACTION_COORDINATOR_FENCED, REQUEST_TIMED_OUT.
  */
+
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { NameMap } from "../../../base/name-map.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import {
@@ -77,7 +79,7 @@ function markerResult(
 async function writeToAll(services: Services, marker: WritableTxnMarker): Promise<Codes> {
   const codes = new NameMap<number | Promise<number>>();
   // One time for all partitions: a restore finds the markers of one transaction by their times (ADR 47).
-  const nowMs = services.clusterClock.nowMs();
+  const nowMs = markerTimeMs(services);
   for (const { name, partitionIndexes } of marker.topics) {
     for (const partition of partitionIndexes) {
       const key = keyOf(name, partition);
@@ -136,4 +138,12 @@ function appendMarker(
     });
     pending.seal();
   });
+}
+
+/**
+ * This node's time, moved into the cluster's interval. An old marker deletes nothing, because its records come before
+ * it. But one with another node's fast clock would hold up the retention of records whose own timestamps are right.
+ */
+function markerTimeMs({ clock, clusterClock }: Services): number {
+  return Math.min(Math.max(clock.nowMs(), expiryTimeMs(clusterClock)), clusterClock.nowMs());
 }

@@ -24,6 +24,7 @@ class Scene {
   constructor(brokers: number) {
     const settings = {
       "offsets.topic.num.partitions": "1",
+      "transaction.state.log.replication.factor": String(brokers),
       "log.initial.task.delay.ms": "0",
       "log.retention.check.interval.ms": "500",
       "log.cleaner.backoff.ms": "500",
@@ -195,6 +196,18 @@ scripted("a broker that starts a month ahead still knows its producers", 1, asyn
   await start();
   expect(replica("orders").log.producers.entry(writer.producerId)).toMatchObject({ last: { lastOffset: 0 } });
   expect(committedIn(replica("orders"))).toHaveLength(4);
+});
+
+scripted("a controller that is a month ahead does not hold up the retention of transactions", 1, async (scene) => {
+  const { start, create, machine, client, replica, sleep } = scene;
+  machine(1).node.wall.jump(MONTH_MS);
+  await start();
+  await create("orders", { "retention.ms": "2000" });
+  const writer = await new Writer(client, "writer").init();
+  await writer.send("orders", 0, [["key", "value"]]);
+  await writer.end(true);
+  await sleep(4_000);
+  expect(replica("orders").log.logStartOffset).toBe(2);
 });
 
 for (const id of [1, 2]) {

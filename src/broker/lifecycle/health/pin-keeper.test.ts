@@ -9,11 +9,11 @@ import { IDLE_TICKS, PinKeeper } from "./pin-keeper.ts";
 
 const broker = { id: 1, epoch: 101 };
 
-async function leader(role = {}) {
+async function leader(role = {}, hasController = () => true) {
   const lone = await LoneReplica.open(role);
   const { clock } = lone.made;
   let image = ordersImage();
-  const keeper = new PinKeeper({ nodeId: 1, clock, image: () => image, stepsAside: () => true });
+  const keeper = new PinKeeper({ nodeId: 1, clock, image: () => image, stepsAside: () => true, hasController });
   return {
     lone,
     keeper,
@@ -86,4 +86,22 @@ test.each([
   expect(made.keeper.unrecorded.topics).toEqual({});
   made.found(undefined);
   expect([heartbeat(), write().outcome]).toEqual([true, "at once"]);
+});
+
+test.each([
+  [[1, 2], true, "waiting"],
+  [[1, 2], false, "at once"],
+  [[1, 2, 3], false, "waiting"],
+])("the first write with the ISR %j, where reaching the controller is %p", async (isr, hasController, outcome) => {
+  expect((await leader({ isr }, () => hasController)).write().outcome).toBe(outcome);
+});
+
+test("a long list gets a new partition in the next tick, unless it changes all the time", async () => {
+  const { lone, keeper } = await leader({ isr: [1] });
+  let count = 0;
+  const addTopic = () => keeper.appended({ topicId: `${TOPIC_ID}${++count}`, followers: lone.replica.followers });
+  while (count < 500) addTopic();
+  const changes = Array.from({ length: 200 }, () => addTopic() ?? keeper.tick());
+  expect(changes.slice(0, 100)).not.toContain(false);
+  expect(changes.slice(150).filter(Boolean).length).toBeLessThan(2);
 });

@@ -15,8 +15,9 @@ import { ticksIn } from "./ticks.ts";
 
 /** A partition without such a write for this long gets its fast failover back. */
 export const IDLE_TICKS = ticksIn(600_000);
-/** A long list changes less often, so that a broker adds at most 1 KB a second to the metadata log. */
+/** After a burst of 2 MB, a broker's lists add at most 1 KB a second to the metadata log. */
 const LIST_BYTES_PER_TICK = 250;
+const BURST_TICKS = 2_000_000 / LIST_BYTES_PER_TICK;
 /** How long a shutdown waits for the followers to fetch what was acknowledged. */
 const HANDOVER_MS = 2_000;
 const HANDOVER_POLL_MS = 5;
@@ -45,6 +46,7 @@ export interface PinKeeperOptions {
   readonly image: () => MetadataImage;
   /** False if the settings leave a silent leader its whole session anyway. */
   readonly stepsAside: () => boolean;
+  readonly hasController: () => boolean;
 }
 
 export class PinKeeper {
@@ -52,7 +54,7 @@ export class PinKeeper {
   readonly #pins = new Map<Replica, Pin>();
   #list: PinList = { version: 0, topics: {} };
   #isListOutdated = false;
-  #nextListTick = 0;
+  #nextListTick = -BURST_TICKS;
   /** -1 if the metadata has no list. */
   #recordedVersion = -1;
   /** The controller is Apache Kafka's or an earlier release's, so no pin will be recorded. */
@@ -124,8 +126,9 @@ export class PinKeeper {
   #mayAcknowledge({ followers }: Replica, pin: Pin): boolean {
     const staysLeader = pin.version <= this.#recordedVersion || this.#isIgnored || !this.#options.stepsAside();
     if (staysLeader && !pin.isYielding && !this.#isStopping) return true;
-    // No follower could take over early and then commit.
-    return followers === null || followers.maximalIsr.length === 1 || !followers.hasMinInsync;
+    // It need not wait if it cannot be replaced early. That takes one in-sync follower, or two if it is silent.
+    const successorsMin = this.#options.hasController() ? 1 : 2;
+    return followers === null || followers.maximalIsr.length <= successorsMin || !followers.hasMinInsync;
   }
 
   #update(replica: Replica, pin: Pin): void {
@@ -155,7 +158,8 @@ export class PinKeeper {
     }
     this.#list = { version, topics: fitted(topics) };
     this.#isListOutdated = false;
-    this.#nextListTick = this.#tick + JSON.stringify(this.#list).length / LIST_BYTES_PER_TICK;
+    const costTicks = JSON.stringify(this.#list).length / LIST_BYTES_PER_TICK;
+    this.#nextListTick = Math.max(this.#nextListTick, this.#tick - BURST_TICKS) + costTicks;
   }
 }
 

@@ -47,3 +47,27 @@ test("a host without a known address waits for its lookup", async () => {
   lookups[0].resolve(at("found"));
   expect(await result).toEqual(at("found"));
 });
+
+test("an address that the name server has withdrawn does not return when that server fails", async () => {
+  const { lookups, resolve } = await known();
+  for (const code of ["ENOTFOUND", "EAI_AGAIN"]) {
+    const result = resolve().catch((failure) => failure);
+    lookups.pop().reject({ code });
+    expect(await result).toEqual({ code });
+  }
+});
+
+test("hosts are looked up in advance one at a time, and a connection does not queue behind them", async () => {
+  const [asked, last] = [[], Promise.withResolvers()];
+  const hanging = Promise.withResolvers();
+  const lookUp = async (host) => {
+    if (asked.push(host) === 4) last.resolve();
+    return host === "a" ? hanging.promise : at(host);
+  };
+  const addresses = new KnownAddresses(lookUp, new FakeClock());
+  for (const host of "abcb") addresses.expect(host);
+  expect([await addresses.resolve("c", () => {}), asked]).toEqual([at("c"), ["a", "c"]]);
+  hanging.reject(new Error("timed out"));
+  await last.promise;
+  expect(asked).toEqual(["a", "c", "b", "c"]);
+});

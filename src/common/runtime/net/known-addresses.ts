@@ -29,6 +29,8 @@ export class KnownAddresses {
   readonly #known = new Map<string, Addresses>();
   /** One for each host, because a lookup that hangs occupies a thread. */
   readonly #running = new Map<string, Lookup>();
+  /** The hosts to look up in advance. The first is being looked up. */
+  readonly #expected = new Set<string>();
 
   constructor(lookUp: (host: string) => Promise<Addresses>, clock: Pick<Clock, "after">) {
     this.#lookUp = lookUp;
@@ -37,7 +39,20 @@ export class KnownAddresses {
 
   /** As `Net.expect`. */
   expect(host: string): void {
-    if (!needsNoLookup(host)) this.#lookupOf(host);
+    if (needsNoLookup(host) || this.#expected.has(host)) return;
+    if (this.#expected.add(host).size === 1) this.#lookUpExpected();
+  }
+
+  /** One at a time: Node runs only two lookups at once, and a connection must not wait behind those that hang. */
+  #lookUpExpected(): void {
+    const [host] = this.#expected;
+    if (host === undefined) return;
+    const next = (): void => {
+      this.#expected.delete(host);
+      this.#lookUpExpected();
+    };
+    const soon = (): unknown => setTimeout(next, 0).unref(); // the rest must not keep the process alive
+    this.#lookupOf(host).result.then(soon, soon);
   }
 
   /**
@@ -49,7 +64,9 @@ export class KnownAddresses {
     const { result, overdue } = this.#lookupOf(host);
     if (known === undefined) return result;
     const fresh = await Promise.race([result, overdue]).catch((failure: NodeJS.ErrnoException) => {
-      if (failure.code === "ENOTFOUND") throw failure;
+      if (failure.code !== "ENOTFOUND") return;
+      this.#known.delete(host);
+      throw failure;
     });
     if (fresh !== undefined) return fresh;
     const isKnown = ({ address }: LookupAddress): boolean => known.some((each) => each.address === address);
