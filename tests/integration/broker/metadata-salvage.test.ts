@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
 import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import type { MemoryDisk } from "../../../base/testing/memory-disk.ts";
+import { DeleteTopics } from "../../../protocol/generated/delete-topics.ts";
 import { forEachBatch } from "../../../protocol/records/cursor.ts";
 import { executeMetadataSalvage, planMetadataSalvage } from "../../../src/broker/identity/repair/metadata-salvage.ts";
 import { createTopic, fetchPartition, produce } from "./support/admin.ts";
@@ -20,6 +21,8 @@ const random = new Prng(1);
 
 async function stoppedNode(more = {}) {
   const node = await MemoryNode.start({ ...settings, ...more });
+  await createTopic(node, "b"); // the loss of its deletion would leave two topics of one name
+  await node.call(DeleteTopics, 5, { topics: [], topicNames: ["b"], timeoutMs: 5_000 });
   for (const topic of ["a", "b"]) {
     await createTopic(node, topic);
     await produce(node, topic);
@@ -68,7 +71,8 @@ test("the topics survive the loss of any one batch", async () => {
   const { disk, starts } = await stoppedNode();
   for (const start of starts) {
     const copy = damaged(disk, SEGMENT, start + 63, 0x33);
-    expect((await salvage(copy)).lost).toHaveLength(1);
+    const { lost, recovery } = await salvage(copy);
+    expect([lost.length, recovery.recovered.topicsById.size]).toEqual([1, 2]);
     await expectRecords(copy);
   }
 }, 120_000);

@@ -113,6 +113,8 @@ class Replay {
   /** What the first leader has copied into the log: the feature levels, and the users of the formatting. */
   private bootstrap: readonly Uint8Array[] = [];
   private highestSnapshotOffset = 0;
+  /** By name: the last topic that has had it. */
+  private readonly topicIds = new Map<string, string>();
 
   /** Loads the latest snapshot that is whole, and returns those that it has read. */
   loadSnapshot(disk: Disk, directory: string): DamagedFile[] {
@@ -131,6 +133,7 @@ class Replay {
       if (id.offset > 0) {
         this.loader.loadSnapshot(records.map(readKnownRecord), { offset: id.offset - 1, epoch: id.epoch, timestampMs });
         [this.end, this.timeMs, this.bootstrap] = [id, timestampMs, []];
+        for (const topic of this.loader.image.topicsById.values()) this.topicIds.set(topic.name, topic.id);
       } else if (records.length > 0) this.bootstrap = records;
       break;
     }
@@ -167,9 +170,17 @@ class Replay {
     this.apply(record("EndTransactionRecord", {})); // without its end, a transaction would hide all later records
   }
 
+  /** A second topic of one name shows that the first was deleted, even if the record of that is lost. */
+  private noteTopic(name: string, topicId: string): void {
+    const formerId = this.topicIds.get(name);
+    if (formerId !== undefined && this.lost.length > 0) this.apply(record("RemoveTopicRecord", { topicId: formerId }));
+    this.topicIds.set(name, topicId);
+  }
+
   /** False if the record contradicts the metadata so far. */
   private apply(each: MetadataRecord): boolean {
     const { offset, epoch } = this.end;
+    if (each.type === "TopicRecord") this.noteTopic(each.value.name, each.value.topicId);
     try {
       this.loader.load([{ baseOffset: offset - 1, epoch, timestampMs: this.timeMs ?? 0, records: [each] }], true);
       return true;

@@ -60,8 +60,8 @@ function planLines({ nodeId, files, lost, skipped, registered, recovery }: Metad
     skipped.length > 0 &&
       `- ${counted(skipped.length, "later record")} that needed those: ${listed([...new Set(skipped)])}.`,
     lost.length > 0 &&
-      "- Settings, ACLs, users and quotas that were changed then are as they were before. If a retention was raised then, " +
-        "start with log.initial.task.delay.ms=86400000, and raise it again. odradek export shows what the node has.",
+      "- Settings, ACLs, users and quotas that were changed then are as they were before. If a retention was raised or a cleanup.policy changed then, the old setting deletes records: " +
+        "start with log.initial.task.delay.ms=86400000 and log.cleaner.enable=false, and repeat the change. odradek export shows what the node has.",
   ].filter((line) => line !== false);
 }
 

@@ -13,7 +13,10 @@ const internalLosses: ReadonlyMap<string, string> = new Map([
   ],
   ["__share_group_state", "A share group may get records again that it has acknowledged."],
   ["__remote_log_metadata", "Segments in the remote tier may be forgotten, and their records are then unreadable."],
-  ["_schemas", "A schema may be lost, and the records with its id then cannot be decoded."],
+  [
+    "_schemas",
+    "A schema may be lost, and the records with its id then cannot be decoded. If it was the newest, the next new schema gets the same id, and those records are decoded wrongly. Stop new registrations first, and register the lost schemas again in their order.",
+  ],
 ]);
 
 export function segmentLines({ file, ranges, transactions, waitsFor, keptIn }: SalvagedSegment): string[] {
