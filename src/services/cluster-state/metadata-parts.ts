@@ -1,6 +1,7 @@
 /** The kind of state that each part of the metadata holds. These tables stop compiling when a new part has none. */
 import {
   BROKER_HEALTH_PREFIX,
+  LEADER_PINS_PREFIX,
   MASKING_RULE_PREFIX,
   SESSIONS_ENDED_PREFIX,
   TOPIC_POLICY_PREFIX,
@@ -49,6 +50,7 @@ export const metadataParts: MetadataParts = {
     [TOPIC_POLICY_PREFIX]: "topicPolicy",
     [MASKING_RULE_PREFIX]: "maskingRule",
     [BROKER_HEALTH_PREFIX]: "local",
+    [LEADER_PINS_PREFIX]: "local",
     [SESSIONS_ENDED_PREFIX]: "local",
     [MIRROR_SOURCE_PREFIX]: "local",
     "odradek.balancer.request": "local",

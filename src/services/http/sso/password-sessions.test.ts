@@ -14,7 +14,7 @@ function node({ key = "key-1", secret = "s".repeat(32), clusterId = "cluster" } 
     configs: PersistentMap.of([[configKey(configResourceTypes.broker, ""), { values }]]),
   };
   const config = new Map(Object.entries({ "odradek.sso.session.ms": 60_000, "odradek.sso.session.secret": secret }));
-  return new PasswordSessions({ clock: new FakeClock(), image: () => image, config, clusterId }, true);
+  return new PasswordSessions({ clusterClock: new FakeClock(), image: () => image, config, clusterId }, true);
 }
 
 test.each([{ secret: null }, { secret: "t".repeat(32) }, { key: "key-2" }, { clusterId: "other" }])(
