@@ -320,10 +320,11 @@ export class Log {
   /**
    * Batches from the one that contains `offset`, below `upToOffset`, at most `maxBytes` (with `minOneBatch` the first
    * batch comes whole), all of one segment. Throws OFFSET_OUT_OF_RANGE outside [localLogStartOffset, logEndOffset].
+   * With `skipsEmpty`, empty batches at the start are left out if a batch with records follows them.
    */
-  read(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): LogRead {
+  read(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean, skipsEmpty = false): LogRead {
     const request = this.readRequest(offset, maxBytes, upToOffset, minOneBatch);
-    return this.health.guardRead(() => this.reads.view(request));
+    return this.health.guardRead(() => this.reads.view(request, skipsEmpty));
   }
 
   /** The same range as a copy that JavaScript may read: for coordinators, raft and tools. */

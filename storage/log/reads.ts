@@ -5,6 +5,7 @@ import { DiskError, type FileView } from "../../base/ports.ts";
 import { DATA } from "../../base/scheduler.ts";
 import { atOnce, inSlices, nextSlice, type Steps } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
+import * as batch from "../../protocol/records/batch.ts";
 import { ignoreUnreadable, isUnreadable } from "../files/unreadable.ts";
 import { AbortedCheck } from "../producer-state/aborted-check.ts";
 import { MissingAborts } from "../producer-state/missing-aborts.ts";
@@ -33,6 +34,8 @@ const SEND_FILE_BYTES_MIN = 32 << 10;
 const JUST_WRITTEN_BYTES_MAX = 32 << 10;
 /** Each segment costs a few index reads. */
 const SEGMENTS_PER_TURN = 8;
+/** Each empty batch that a read steps over costs a search. */
+const EMPTY_BATCHES_MAX = 64;
 
 /** A range of one segment's file. */
 interface Range {
@@ -42,6 +45,7 @@ interface Range {
   readonly position: number;
   readonly length: number;
   readonly startOffset: number;
+  readonly firstBatchBytes: number;
   readonly firstBatchIncomplete: boolean;
 }
 
@@ -314,9 +318,22 @@ export class Reads {
     }
   }
 
-  view(request: ReadRequest): LogRead {
+  view(request: ReadRequest, skipsEmpty = false): LogRead {
     const range = this.locate(request);
-    return range === null ? emptyRead(request.offset) : new RangeRead(this, request.offset, range);
+    if (range === null) return emptyRead(request.offset);
+    return new RangeRead(this, request.offset, skipsEmpty ? this.afterEmptyBatches(range, request) : range);
+  }
+
+  /** The range from the first batch with records on, or `first` if there is no such batch. */
+  private afterEmptyBatches(first: Range, request: ReadRequest): Range {
+    let range: Range | null = first;
+    for (let n = 0; range !== null && n <= EMPTY_BATCHES_MAX; n++) {
+      if (range.firstBatchBytes !== batch.HEADER_SIZE) return range;
+      const header = this.copyOf({ ...range, length: batch.HEADER_SIZE });
+      if (batch.magic(header, 0) < 2) return range;
+      range = this.locate({ ...request, offset: batch.lastOffset(header, 0) + 1 });
+    }
+    return first;
   }
 
   /** Bytes of the batches in [offset, upToOffset). */
@@ -378,10 +395,10 @@ export class Reads {
       const wanted = minOneBatch ? Math.max(maxBytes, place.sizeBytes) : maxBytes;
       const length = Math.min(available, wanted);
       if (length <= 0) return null;
-      const { position, baseOffset } = place;
+      const { position, baseOffset: startOffset, sizeBytes: firstBatchBytes } = place;
       const searchedFrom = validatedFrom(segment, place, offset);
       const firstBatchIncomplete = wanted < place.sizeBytes;
-      return { segment, searchedFrom, position, length, startOffset: baseOffset, firstBatchIncomplete };
+      return { segment, searchedFrom, position, length, startOffset, firstBatchBytes, firstBatchIncomplete };
     }
   }
 
@@ -508,6 +525,7 @@ const rangeOf = (segment: Segment, from: number, to: number): Range => ({
   position: from,
   length: to - from,
   startOffset: segment.baseOffset,
+  firstBatchBytes: 0,
   firstBatchIncomplete: false,
 });
 

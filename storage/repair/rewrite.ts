@@ -68,7 +68,7 @@ export async function rewriteSegment(
   output.setModified(segment.modifiedMs());
 }
 
-/** Compaction leaves such batches too, so every client steps over one. */
+/** Compaction leaves such batches too, and a fetch skips them for the clients that cannot. */
 function emptyBatch(baseOffset: number, partitionLeaderEpoch: number): Uint8Array {
   const bytes = new Uint8Array(batch.HEADER_SIZE);
   batch.writeHeader(bytes, 0, {

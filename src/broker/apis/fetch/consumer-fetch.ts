@@ -53,6 +53,8 @@ export class ConsumerFetch extends FetchRun {
       minBytes: Math.min(request.minBytes, maxBytes),
       maxBytes,
       leaderOnly: context.apiVersion < 11,
+      // kafkajs knows no later version. Mirrors use one, and need the producer state that empty batches have.
+      skipsEmptyBatches: context.apiVersion <= 11,
       quota: services.replicas.leaderQuota,
       selector: selectorOf(services, request.rackId, context.listener),
       delivery: context.delivery ?? "copy",

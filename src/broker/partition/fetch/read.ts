@@ -38,6 +38,8 @@ export interface FetchLimits {
   readonly maxBytes: number;
   /** Consumers before v11 and all replicas must read from the leader. */
   readonly leaderOnly: boolean;
+  /** kafkajs advances only by records, so it would fetch a response of only empty batches for ever. */
+  readonly skipsEmptyBatches?: boolean;
   /** Limits the bytes sent to throttled followers. */
   readonly quota: ReplicationQuota;
   /** Selects the preferred read replica (KIP-392); null if consumers are not redirected. */
@@ -324,7 +326,7 @@ function readRecords(
   const { isolation, delivery, allocate, output } = limits;
   if (offset === log.logEndOffset) return nothingRead; // the usual case for a follower
   const end = visibleEnd(replica, isolation);
-  const read = log.read(offset, maxBytes, end, minOneBatch);
+  const read = log.read(offset, maxBytes, end, minOneBatch, limits.skipsEmptyBatches);
   // A consumer cannot use a partial batch. It gets the whole batch when this partition comes first in a response.
   if (read.sizeBytes === 0 || (read.firstBatchIncomplete && !minOneBatch)) {
     read.release();
