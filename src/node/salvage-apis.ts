@@ -1,5 +1,6 @@
 /** Serves ReadRange to other brokers, and SalvageReplica to `odradek salvage`. */
 import { code, KafkaError } from "../../protocol/errors.ts";
+import { diskFullError, isDiskFull } from "../../storage/files/disk-full.ts";
 import { serveRange } from "../../storage/repair/serve-range.ts";
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
@@ -44,7 +45,13 @@ export const salvageReplica: AnyApi = api({
     if (!allows(services, context, "DESCRIBE", "TOPIC", topic)) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
     const replica = services.replicas.online(topic, partition);
     replica.check(-1, false);
-    const segments = await services.replicas.ranges.salvage(replica, execute);
-    return { errorCode: 0, isCompacted: replica.rules.compacted, segments };
+    try {
+      const segments = await services.replicas.ranges.salvage(replica, execute);
+      return { errorCode: 0, isCompacted: replica.rules.compacted, segments };
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      const errorMessage = `${diskFullError(error).message}. Free some space, and run the command again.`;
+      return { errorCode: code("KAFKA_STORAGE_ERROR"), errorMessage };
+    }
   },
 });

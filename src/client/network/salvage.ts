@@ -99,6 +99,7 @@ export interface SalvagedSegment {
 
 export interface SalvageReplicaResponse {
   readonly errorCode: number;
+  readonly errorMessage?: string;
   readonly isCompacted?: boolean;
   readonly segments?: readonly SalvagedSegment[];
 }
