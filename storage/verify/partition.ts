@@ -216,6 +216,9 @@ class PartitionCheck {
     if (typeof records === "string")
       report.damage(path, `the batch at offset ${batch.baseOffset(bytes, at)}: ${records}`, position);
     else report.counts.records += records;
+    // A range that a salvage has dropped ends with an empty batch, or with a new transaction marker.
+    if (records === 0 || (base > this.next && batch.magic(bytes, at) >= 2 && batch.isControl(bytes, at)))
+      this.producers.batchesWereRemoved();
     this.options.onEpoch?.(leaderEpochOf(bytes, at));
     this.replay(path, walk, aborted);
     const end = placement === null ? lastOffsetOf(bytes, at) + 1 : plausibleEnd(bytes, at, this.next);

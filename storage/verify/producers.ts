@@ -32,8 +32,8 @@ const stateOf = (entry: ProducerEntry): string =>
 export class ProducerRecomputation {
   /** The initial state is known, so comparisons can be strict. */
   readonly exact: boolean;
-  /** Compaction may have removed batches that the producers' state was made of. */
-  private readonly compacted: boolean;
+  /** Compaction or a salvage may have removed batches that the producers' state was made of. */
+  private compacted: boolean;
   private readonly partition: string;
   private readonly logStart: number;
   private readonly readable: ProducerRecomputation | null;
@@ -71,6 +71,11 @@ export class ProducerRecomputation {
     return aborted;
   }
 
+  /** Later snapshots may know of batches that the log no longer has. */
+  batchesWereRemoved(): void {
+    this.compacted = true;
+  }
+
   private apply(bytes: Uint8Array, at: number): AbortedHere | null {
     if (!hasProducer(bytes, at)) return null;
     const producerId = batch.producerId(bytes, at);
@@ -96,7 +101,9 @@ export class ProducerRecomputation {
   fault(found: ProducerEntry): string | null {
     const known = this.entries.get(found.producerId);
     if (known === undefined) {
-      return this.exact ? `the snapshot has producer ${found.producerId}, which has no earlier batch in the log` : null;
+      return this.exact && !this.compacted
+        ? `the snapshot has producer ${found.producerId}, which has no earlier batch in the log`
+        : null;
     }
     if (!this.exact && known.last === null) return null;
     const readable = (this.readable ?? this).entries.get(found.producerId);
