@@ -34,6 +34,7 @@ import type { Segment } from "../segment/segment.ts";
 import { SegmentList } from "../segment/segment-list.ts";
 import { SegmentStore } from "../segment/segment-store.ts";
 import type { BadRange } from "../segment/survey.ts";
+import { isCutShort, markCut } from "./cut-segment.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
 import { deletedByHand, fileNames, finishInterruptedWork } from "./interrupted-work.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
@@ -112,6 +113,13 @@ const IDLE_SEGMENT_BYTES_MAX = 1 << 20;
 interface Recovered {
   readonly invalidBytes: number;
   readonly end: number;
+}
+
+/** Offsets that the batch at `position` skips, from `offset` on. */
+interface Gap {
+  readonly position: number;
+  readonly offset: number;
+  readonly width: number;
 }
 
 class Loader {
@@ -236,10 +244,17 @@ class Loader {
       if (segment !== null && fault === null) this.segments.add(segment);
       else {
         logger.warn(`Found a corrupted index of ${path}/${logName(base)}, rebuilding index files: ${fault}`);
+        if (segment !== null) await this.markIfCut(segment, bases[n + 1] ?? Infinity);
         segment?.close();
         await this.rebuildIndexes(base, bases[n + 1] ?? null);
       }
     }
+  }
+
+  private async markIfCut(segment: Segment, nextBase: number): Promise<void> {
+    if (nextBase > this.fsyncedOffset || !this.isLoss(segment, nextBase) || !isCutShort(segment, nextBase)) return;
+    this.options.logger.warn(`${segment.file.path} has lost its batches from byte ${segment.sizeBytes} on`);
+    await markCut(segment);
   }
 
   /**
@@ -297,7 +312,7 @@ class Loader {
     while (walk.next()) {
       if (!isIntact(walk.bytes, walk.at)) return false;
       const lastOffset = lastOffsetOf(walk.bytes, walk.at);
-      if (lastOffset < next || !segment.holds(lastOffset)) return false;
+      if (batch.baseOffset(walk.bytes, walk.at) < next || lastOffset < next || !segment.holds(lastOffset)) return false;
       next = lastOffset + 1;
     }
     return walk.position + walk.sizeBytes === segment.sizeBytes && next === this.fsyncedOffset;
@@ -412,8 +427,12 @@ class Loader {
     if (options.salvages === "anyEnd" && !isUnreadable) {
       if (options.highWatermark === fsyncedOffset) return fsyncedOffset;
       const header = segment.headersFrom(fromPosition);
-      const end = header.next() ? header.lastOffset + 1 : null;
-      if (end === fsyncedOffset || end === fsyncedOffset + 1) return end;
+      const end = header.next()
+        ? firstOffset + header.lastOffset + 1 - batch.baseOffset(header.bytes, header.at)
+        : null;
+      // The base offset is right if a gap precedes the batch. Otherwise it may be the corrupt field.
+      for (const each of end === null ? [] : [header.lastOffset + 1, end])
+        if (each === fsyncedOffset || each === fsyncedOffset + 1) return each;
     }
     throw new LogDamaged(segment.file.path, fromPosition, firstOffset);
   }
@@ -439,8 +458,9 @@ class Loader {
     let paused = 0;
     let next = segment.baseOffset;
     let epoch = this.epochs.epochFor(next - 1) ?? -1;
-    let epochsFit = true;
-    let gap: { readonly position: number; readonly offset: number } | null = null;
+    let headersFit = true;
+    let gapCount = 0;
+    let gap: Gap | null = null;
     while (walk.next() && isIntact(walk.bytes, walk.at)) {
       const lastOffset = lastOffsetOf(walk.bytes, walk.at);
       // The previous batch has skipped offsets that this one has, so its base offset is corrupt.
@@ -448,12 +468,14 @@ class Loader {
         throw new LogDamaged(segment.file.path, gap.position, gap.offset);
       }
       if (lastOffset < next || !segment.holds(lastOffset)) break;
-      const skips = batch.magic(walk.bytes, walk.at) >= 2 && batch.baseOffset(walk.bytes, walk.at) > next;
-      gap = skips ? { position: walk.position, offset: next } : null;
+      const baseOffset = batch.magic(walk.bytes, walk.at) >= 2 ? batch.baseOffset(walk.bytes, walk.at) : next;
+      if (baseOffset < next && next < this.fsyncedOffset) throw new LogDamaged(segment.file.path, walk.position, next);
+      gap = baseOffset > next ? { position: walk.position, offset: next, width: baseOffset - next } : null;
+      if (gap !== null) gapCount++;
       segment.note(lastOffset, maxTimestampOf(walk.bytes, walk.at), walk.position, settings.indexIntervalBytes);
       segment.countBytes(walk.sizeBytes);
       epoch = this.epochRecovery.recover(walk.bytes, walk.at, epoch);
-      epochsFit &&= leaderEpochOf(walk.bytes, walk.at) === epoch;
+      headersFit &&= baseOffset >= next && leaderEpochOf(walk.bytes, walk.at) === epoch;
       const ended = producers.replay(walk.bytes, walk.at);
       if (ended?.aborted) segment.aborted.append(ended);
       next = lastOffset + 1;
@@ -464,9 +486,28 @@ class Loader {
         await nextSlice(clock, "log recovery");
       }
     }
+    if (gap !== null && gapCount === 1 && this.hasMoved(segment, gap, next))
+      throw new LogDamaged(segment.file.path, gap.position, gap.offset);
     segment.sizeBytes = valid;
-    if (epochsFit) segment.checked.add(0, valid); // otherwise a read will find the batch with the wrong epoch
+    if (headersFit) segment.checked.add(0, valid); // otherwise a read will find the wrong epoch or base offset
     return { invalidBytes: sizeBytes - valid, end: next };
+  }
+
+  /**
+   * Whether the segment's last batch, which follows its only gap and ends at `end`, has a corrupt base offset. A gap
+   * alone proves nothing, because a follower or a mirror copies those of its source. So without the gap, the batch must
+   * end exactly at the next segment or at the checkpoint.
+   */
+  private hasMoved(segment: Segment, gap: Gap, end: number): boolean {
+    const { fsyncedOffset, options } = this;
+    if (gap.offset >= fsyncedOffset) return false;
+    const endWithoutGap = end - gap.width;
+    if (endWithoutGap === this.segments.from(segment.baseOffset)[1]?.baseOffset) return true;
+    // The checkpoint of a compacted log can lie in a gap, if it came from a leader that had not compacted that far.
+    if (options.settings.cleanupCompact || !this.isLoss(segment, endWithoutGap)) return false;
+    if (options.highWatermark === fsyncedOffset) return endWithoutGap === fsyncedOffset;
+    // A recovery point may be one below the end of a batch.
+    return end > fsyncedOffset + 1 && (endWithoutGap === fsyncedOffset || endWithoutGap === fsyncedOffset + 1);
   }
 
   private findEnd(): number {

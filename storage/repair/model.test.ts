@@ -170,16 +170,15 @@ class Run {
   }
 
   /** Returns what undoes it. */
-  damage(victim: RottingReplica, { how, at, afterwards }: Rot, shift: number) {
+  damage(victim: RottingReplica, { how, at }: Rot, shift: number) {
     const { dice } = this.context;
     const all = victim.storedBatches();
     const count = all.length - (how === "page" ? 5 : 0);
     const target = all[(Math.floor(at * count) + shift) % count];
     const { path, position, bytes } = target;
     const original = victim.disk.contentOf(path);
-    // "What no repair covers": a wrong base offset goes unnoticed beside a gap, and in the last batch before a crash.
-    const isLastBeforeCrash = afterwards === "kill" && target === all.at(-1);
-    const first = this.setup.isCompacted || this.dropped.size > 0 || isLastBeforeCrash ? 8 : 0;
+    // "What no repair covers": a wrong base offset goes unnoticed beside a gap.
+    const first = this.setup.isCompacted || this.dropped.size > 0 ? 8 : 0;
     let from = position + dice.between(first, (dice.chance(0.5) ? batch.HEADER_SIZE : bytes.length) - 1);
     let to = from + (how === "zeros" ? 300 : 1);
     if (how === "page") [from, to] = [0, PAGE_BYTES].map((each) => position - (position % PAGE_BYTES) + each);

@@ -148,6 +148,14 @@ export class Survey {
     return found !== null && following !== null && following.firstOffset < found.endOffset ? null : found;
   }
 
+  /** A batch that begins at the offset where the corrupt one ends is in its place, even if the next one overlaps it. */
+  private continuesAt(position: number, corrupt: number, lowestOffset: number): IntactBatch | null {
+    const header = this.reader.bytesAt(corrupt, batch.HEADER_SIZE);
+    const offset = header === null ? -1 : lastOffsetOf(header, 0) + 1;
+    const found = this.intactAt(position);
+    return offset >= lowestOffset && found?.firstOffset === offset ? this.validAt(position, offset) : null;
+  }
+
   /**
    * A record's value may itself be a batch. So if the length field of the corrupt batch leads to a valid one, a batch
    * before that counts only if the CRC proves the length wrong.
@@ -155,7 +163,10 @@ export class Survey {
   private *findBatchAfter(corrupt: number, lowestOffset: number): Generator<SurveyStep, IntactBatch | null> {
     const { reader } = this;
     const claimedEnd = this.claimedEnd(corrupt);
-    const claimed = claimedEnd === null ? null : this.resumesAt(claimedEnd, lowestOffset);
+    const claimed =
+      claimedEnd === null
+        ? null
+        : (this.resumesAt(claimedEnd, lowestOffset) ?? this.continuesAt(claimedEnd, corrupt, lowestOffset));
     const isLengthPlausible = claimed !== null || claimedEnd === reader.sizeBytes;
     const end = claimed?.position ?? reader.sizeBytes;
     for (let from = corrupt + batch.HEADER_UP_TO_MAGIC; from < end; from = nextPage(from)) {
@@ -177,7 +188,8 @@ export class Survey {
   }
 
   private mayHoldMarker(from: number, to: number): boolean {
-    if (to - from < MARKER_BYTES) return false;
+    // A file that ends inside a batch may have lost any number of bytes.
+    if (to - from < MARKER_BYTES) return to === this.reader.sizeBytes && this.claimedEnd(from) !== to;
     return to - from <= MARKER_BYTES_MAX || this.claimedEnd(from) !== to;
   }
 }

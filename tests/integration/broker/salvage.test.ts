@@ -1,6 +1,8 @@
 /** A single node with a bad bit in any field of any batch starts, takes writes, and loses at most that batch. */
 import { expect, test } from "bun:test";
+import { Fetch } from "../../../protocol/generated/fetch.ts";
 import { forEachBatch, readRecords } from "../../../protocol/records/cursor.ts";
+import { consumerFetch, consumerPartition } from "../../../protocol/testing/consumer-fetch.ts";
 import { SalvageReplica } from "../../../src/client/network/salvage.ts";
 import { createTopic, produce } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
@@ -23,8 +25,6 @@ test.each(["a clean shutdown", "a kill"])(
     forEachBatch(content, (at) => void starts.push(at));
     const failures = [];
     for (const [offset, byte] of starts.flatMap((_, offset) => BYTES.map((byte) => [offset, byte]))) {
-      // "What no repair covers": after a crash, a higher base offset of the last batch looks like a gap.
-      if (end === "a kill" && offset === 2 && byte === 4) continue;
       const disk = before.disk.crashImage("none");
       disk.plant(
         SEGMENT,
@@ -50,3 +50,20 @@ test.each(["a clean shutdown", "a kill"])(
   },
   120_000,
 );
+
+test("a salvage names a full disk, and a fetch of kafkajs's version passes the dropped end of a segment", async () => {
+  const node = await MemoryNode.start(settings);
+  await createTopic(node, "t");
+  for (let n = 0; n < 2; n++) await produce(node, "t");
+  node.disk.plant(SEGMENT, node.disk.contentOf(SEGMENT).fill(7, -20));
+  const salvage = () => node.call(SalvageReplica, 0, { topic: "t", partition: 0, execute: true });
+  node.disk.fault = (operation, path) => (operation === "write" && path.endsWith(".cleaned") ? "ENOSPC" : null);
+  const { errorMessage } = await salvage();
+  node.disk.fault = () => null;
+  await salvage();
+  await produce(node, "t");
+  const { responses } = await node.call(Fetch, 11, consumerFetch({ topic: "t" }, [consumerPartition(0, 1)]));
+  const offsets = readRecords(responses[0].partitions[0].records).map(({ offset }) => offset);
+  expect([errorMessage, offsets]).toEqual([expect.stringContaining("The disk is full"), [2]]);
+  await node.stop();
+});
