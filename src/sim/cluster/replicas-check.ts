@@ -73,7 +73,8 @@ export function checkReplicas(cluster: Cluster, table: Table): void {
     for (const [index, { leader, replicas }] of topic.partitions) {
       const led = replicaOf(cluster, leader, topic.id, index);
       if (led === undefined) continue;
-      const compare = cluster.plan.compacts && led.log.compaction.settings.cleanupCompact ? compareRows : compareBytes;
+      const mayBeCompacted = cluster.plan.compacts || wasCleaned(cluster, led.name);
+      const compare = mayBeCompacted && led.log.compaction.settings.cleanupCompact ? compareRows : compareBytes;
       for (const id of replicas) {
         const replica = replicaOf(cluster, id, topic.id, index);
         if (replica === undefined) continue;
@@ -82,6 +83,12 @@ export function checkReplicas(cluster: Cluster, table: Table): void {
       }
     }
   }
+}
+
+/** Even in a plan without compaction, a repair rolls the damaged segment, which the cleaner may then compact. */
+function wasCleaned({ members }: Cluster, name: string): boolean {
+  const directories = members.flatMap(({ node }) => node.current?.broker?.services.replicas.directories ?? []);
+  return directories.some(({ cleaner }) => (cleaner.cleanedTo(name) ?? 0) > 0);
 }
 
 function compareRows(cluster: Cluster, one: Replica, other: Replica, where: string): void {
