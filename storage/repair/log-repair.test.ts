@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { buildBatch } from "../../protocol/records/builder.ts";
 import { readRecords } from "../../protocol/records/cursor.ts";
-import { correctOneBit } from "../segment/mend.ts";
+import { correctOneBit } from "../segment/batch-correction.ts";
 import { PageReader } from "../segment/page-reader.ts";
 import { Survey } from "../segment/survey.ts";
 import { allBytes, batchAt } from "../testing/log-fixture.ts";

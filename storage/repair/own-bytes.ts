@@ -2,7 +2,7 @@
 import * as batch from "../../protocol/records/batch.ts";
 import { emptyBatch } from "../compaction/compact-batch.ts";
 import type { LeaderEpochs } from "../log/leader-epochs.ts";
-import { probableBatch, withHeader } from "../segment/mend.ts";
+import { probableBatch, withHeader } from "../segment/batch-correction.ts";
 import { isHole, type Patch, splitBatches } from "./patch.ts";
 
 /** A batch is not lost if only the fields outside its CRC are wrong, or if it is a marker with one wrong bit. */

@@ -1,7 +1,7 @@
 /** Reads the files of a corrupt metadata log, and restores in memory the batches with one wrong bit. */
 import type { Disk } from "../../../../base/ports.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
-import { correctOneBit, withHeader } from "../../../../storage/segment/mend.ts";
+import { correctOneBit, withHeader } from "../../../../storage/segment/batch-correction.ts";
 import { PageReader } from "../../../../storage/segment/page-reader.ts";
 import { type BadRange, Survey, type SurveyBounds } from "../../../../storage/segment/survey.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Admits the whole copies of one log directory (ADR 78). It is built anew for each round of steps, from the copies that
+ * Admits the whole copies of one log directory (ADR 78). It is rebuilt for each round of steps, from the copies that
  * were admitted earlier, so a reservation cannot outlive its repair.
  */
 import { RESERVED_TOPICS } from "../../metadata/topic-names.ts";

@@ -8,7 +8,7 @@ const CRC_FROM = 21;
 /** The search for the wrong bit takes some milliseconds for each megabyte. */
 export const PROBABLE_BYTES_MAX: number = 2 << 20;
 
-/** A copy with the fields that no CRC covers written anew; null if the bytes are too few for a batch. */
+/** A copy with the fields that no CRC covers rewritten; null if the bytes are too few for a batch. */
 export function withHeader(damaged: Uint8Array, baseOffset: number, leaderEpoch: number): Uint8Array | null {
   if (damaged.length < batch.HEADER_SIZE) return null;
   const bytes = new Uint8Array(damaged);
