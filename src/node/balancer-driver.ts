@@ -7,16 +7,14 @@ import { ControllerBalancer } from "../services/balancer/controller.ts";
 import { loggingAs } from "./components.ts";
 import type { Foundation } from "./foundation.ts";
 import type { Node } from "./node.ts";
+import { growQuorum } from "./quorum-growth.ts";
 
 const CLIENT_ID = "odradek-balancer";
 /** The first with the size of the disk (KIP-827). The image has the cordons. */
 const LOG_DIRS_VERSION = 4;
 
-export function runBalancer(
-  { config, metadata, ports }: Foundation,
-  { peers }: Node,
-  isActive: () => boolean,
-): Promise<void> {
+export async function runBalancer(foundation: Foundation, { peers }: Node, isActive: () => boolean): Promise<void> {
+  const { config, metadata, ports } = foundation;
   const { controller, publisher } = metadata;
   const { clock, random, logger } = loggingAs("controller", ports);
   // The controller's image, unlike the published one, has all that an earlier controller wrote.
@@ -33,5 +31,6 @@ export function runBalancer(
     },
     sendToBroker: (id, message, request) => peers.send(id, message, request, LOG_DIRS_VERSION, { clientId: CLIENT_ID }),
   });
-  return new ControllerBalancer({ access, config, logger, image, isActive }).run();
+  const balancer = new ControllerBalancer({ access, config, logger, image, isActive });
+  await Promise.all([balancer.run(), growQuorum(foundation, isActive)]);
 }

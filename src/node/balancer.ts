@@ -15,7 +15,8 @@ export function followBalancer(foundation: Foundation, node: Node, cleanup: Clea
     const { epoch } = raft.leader;
     if (epoch === startedEpoch || !controller.isActive) return;
     const hasJobs = config.get("odradek.balancer.request") !== "" || config.get("odradek.balancer.status") !== "";
-    if (!hasJobs && config.get("odradek.balancer.mode") === "off") return;
+    if (!hasJobs && !config.get("odradek.balancer.growth.enable") && config.get("odradek.balancer.mode") === "off")
+      return;
     startedEpoch = epoch;
     const isActive = (): boolean => !isStopped && controller.isActive && raft.leader.epoch === epoch;
     import("./balancer-driver.ts").then(({ runBalancer }) => runBalancer(foundation, node, isActive)).catch(onFatal);

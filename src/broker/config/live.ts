@@ -12,6 +12,7 @@ import { acceptedDynamic, overlay } from "./dynamic.ts";
 import { clampToBounds, groupDefaults, topicDefaults } from "./inherit.ts";
 import { LogLevels } from "./log-levels.ts";
 import { NodeProviders } from "./node-providers.ts";
+import { raiseToFactorFloor } from "./replication-defaults.ts";
 import type { StaticConfig } from "./static-config.ts";
 import { listenerBaseName } from "./synonyms.ts";
 import {
@@ -248,6 +249,7 @@ export function resolveBroker(texts: ReadonlyMap<string, string>): ReadonlyMap<s
     values.set(row.name, text === undefined ? defaultValue(row) : parseValue(row, text));
   }
   clampToBounds(values, texts);
+  raiseToFactorFloor(values);
   return values;
 }
 

@@ -20,6 +20,7 @@ import { completeStandalone, internalReplicationKeys, namesQuorum } from "./inpu
 import { turnOffUnservedMechanisms } from "./input/unserved-mechanisms.ts";
 import { completeJoined, type JoinedQuorum, zooKeeperConnect } from "./input/zookeeper-connect.ts";
 import { resolveListeners } from "./listeners.ts";
+import { beginWithOneReplica, raiseToFactorFloor } from "./replication-defaults.ts";
 import { checkSasl } from "./sasl.ts";
 import type { StaticConfig, StaticGetter } from "./static-config.ts";
 import { checkValues } from "./static-rules.ts";
@@ -62,6 +63,7 @@ export function parseStatic(options: StaticOptions): StaticConfig {
     const addsController = file?.has("process.roles") !== true && settings.get("process.roles")?.trim() !== "broker";
     const isStandalone = addsController && !namesQuorum(settings) && options.quorum === undefined;
     const zooKeeper = zooKeeperConnect(settings);
+    beginWithOneReplica(settings);
     const addedListener = complete(settings, addsController, options, notes);
     const config = withoutOpenController(resolve(settings, workingDirectory, notes), addedListener);
     checkEffects(config, notes);
@@ -149,6 +151,7 @@ function withoutOpenController(config: StaticConfig, added: string | null): Stat
 function resolve(originals: ReadonlyMap<string, string>, workingDirectory: string, notes: string[]): StaticConfig {
   const values = new Map<string, Parsed>();
   for (const { name } of brokerConfigs.values()) values.set(name, valueIn(originals, name));
+  raiseToFactorFloor(values);
   const get: StaticGetter = (name) => values.get(name)?.value as never;
   const roles = get("process.roles");
   const config = {

@@ -6,6 +6,7 @@ import { askAny, type ClusterDescription, describeCluster } from "../../client/a
 import type { Client } from "../../client/client.ts";
 import { check } from "../../client/errors.ts";
 import type { ConnectionValues, ToolContext } from "../frame/context.ts";
+import { moveOptions } from "../frame/partition-moves/options.ts";
 import { type Column, formatTable } from "../frame/text.ts";
 import {
   connectionOptions,
@@ -111,6 +112,23 @@ const listEndpoints = tool({
   },
 });
 
+const grow = tool({
+  summary: "Give topics three replicas without stopping writes, and make that the default. Apache's tool lacks it.",
+  options: {
+    ...common,
+    topic: { value: "name", repeatable: true, extra: true, help: "Only this topic. The defaults stay as they are." },
+    "internal-only": {
+      conflicts: ["topic"],
+      extra: true,
+      help: "Only the topics with the cluster's own state, such as offsets and schemas.",
+    },
+    "dry-run": { extra: true, help: "Print what would change." },
+    throttle: moveOptions.throttle,
+  },
+  run: async (options, context) =>
+    (await import("./cluster-grow.ts")).grow(await connect(options, context), options, context),
+});
+
 export const command: ToolGroup = {
   parser: "argparse4j",
   options: common,
@@ -120,5 +138,6 @@ export const command: ToolGroup = {
     "unregister-controller": unregisterController,
     "list-endpoints": listEndpoints,
     "api-versions": apiVersions,
+    grow,
   },
 };

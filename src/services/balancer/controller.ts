@@ -13,6 +13,7 @@ import { Automatic, type AutomaticOptions, type Proposal } from "./automatic.ts"
 import { Rejected } from "./cluster/access.ts";
 import { configChange, writeConfigs } from "./cluster/configs.ts";
 import { type Request, requestIn, STATUS, type Status, statusIn } from "./exchange.ts";
+import { InternalTopicGrowth } from "./growth/internal-topics.ts";
 import { noProgress, runJob } from "./job.ts";
 import { Mover } from "./mover.ts";
 import type { JobStatus, Progress } from "./results.ts";
@@ -31,10 +32,12 @@ const REPORT_MS = 1_000;
 export class ControllerBalancer {
   readonly #options: ControllerOptions;
   readonly #automatic: Automatic;
+  readonly #growth: InternalTopicGrowth;
   #lastFailure = "";
 
   constructor(options: ControllerOptions) {
     this.#options = options;
+    this.#growth = new InternalTopicGrowth(options);
     this.#automatic = new Automatic(options, () => !options.isActive() || this.#newRequest !== null);
   }
 
@@ -68,9 +71,7 @@ export class ControllerBalancer {
     if (request !== null) await this.#take(request);
     const { job, known } = this.#status;
     if (job?.state === "running") return this.#runJob(job, null);
-    const found = await this.#automatic.check(known);
-    await this.#store({ known: found.known });
-    const { proposal } = found;
+    const proposal = (await this.#growth.check()) ?? (await this.#balancing(known));
     if (proposal === undefined || this.#newRequest !== null) return;
     const started = this.#newJob(randomUuid(this.#options.access.random), proposal.goal, proposal.trigger, null);
     await this.#store({ job: started });
@@ -78,6 +79,13 @@ export class ControllerBalancer {
       `Balancer is ${goalText(started.goal)}, as ${proposal.trigger}: ${planText(proposal.plan)}`,
     );
     await this.#runJob(started, proposal);
+  }
+
+  async #balancing(known: Status["known"]): Promise<Proposal | undefined> {
+    if (this.#growth.awaitsBrokers) return undefined;
+    const found = await this.#automatic.check(known);
+    await this.#store({ known: found.known });
+    return found.proposal;
   }
 
   async #take(request: Request): Promise<void> {
@@ -162,7 +170,7 @@ export class ControllerBalancer {
     const moved = `${counted(job.movesDone, "move")}, ${bytesText(job.bytesDone)}`;
     const verb = { done: "has finished", cancelled: "has cancelled", paused: "has paused" }[state];
     logger.info(`Balancer ${verb} ${goalText(job.goal)} after ${moved}. ${job.waitingFor ?? ""}`.trim());
-    if (state === "cancelled") this.#automatic.rest();
+    if (state === "cancelled") for (const each of [this.#automatic, this.#growth]) each.rest();
     const { known } = this.#status;
     const settled = state === "cancelled" ? [...image().brokers.keys()] : state === "done" ? added : [];
     const isChanged = known !== null && job.goal.kind === "balance";

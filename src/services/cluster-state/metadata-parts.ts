@@ -53,6 +53,8 @@ export const metadataParts: MetadataParts = {
     [LEADER_PINS_PREFIX]: "local",
     [SESSIONS_ENDED_PREFIX]: "local",
     [MIRROR_SOURCE_PREFIX]: "local",
+    "odradek.balancer.growth.enable": "local",
+    "odradek.default.replication.factor.min": "local",
     "odradek.balancer.request": "local",
     "odradek.balancer.status": "local",
   },

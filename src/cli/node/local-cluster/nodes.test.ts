@@ -93,7 +93,7 @@ test("a controller that listens without a host is a voter on this machine", asyn
   expect(hosts).toEqual(["localhost", "localhost"]);
 });
 
-test("the data of a single node is left alone", async () => {
+test("the data of a single node is left alone beside that of a cluster", async () => {
   await prepareNodes(1, folder, ports);
   writeFileSync(`${folder}/meta.properties`, readFileSync(`${folder}/node-1/meta.properties`));
   await expect(prepareNodes(3, folder, ports)).rejects.toThrow("holds the data of a single node");

@@ -5,6 +5,7 @@
 import type { Clock, Disk, Random } from "../../../../base/ports.ts";
 import { randomUuid } from "../../../../base/uuid.ts";
 import { replaceFile } from "../../../../storage/files/checkpoint.ts";
+import { GROWTH_SETTING } from "../../../broker/config/replication-defaults.ts";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { formatDirectories, METADATA_LOG, makeDurableDirectory } from "../../../broker/identity/format.ts";
 import { randomDirectoryId } from "../../../broker/identity/identity.ts";
@@ -15,6 +16,7 @@ import type { VoterSet } from "../../../broker/raft/state.ts";
 import { supportedKraftVersions } from "../../../broker/raft/voters.ts";
 import { formatProperties } from "../../../common/files/properties.ts";
 import { readStorageSettings } from "../../frame/node-settings.ts";
+import { adoptSingleNode, holdsSingleNode } from "./adopt.ts";
 
 const CONTROLLERS_MAX = 3;
 const FIRST_PORT = 9092;
@@ -29,8 +31,8 @@ export interface NodesPorts {
 const clientPort = (id: number): number => FIRST_PORT + 2 * (id - 1);
 const controllerPort = (id: number): number => clientPort(id) + 1;
 
-/** The file of one node of `count`. */
-export function propertiesOf(id: number, count: number, folder: string): string {
+/** The file of one node of `count`. A cluster that `grows` began as a single node, and its controller adds replicas. */
+export function propertiesOf(id: number, count: number, folder: string, grows = false): string {
   const controllers = Math.min(count, CONTROLLERS_MAX);
   const isController = id <= controllers;
   const listeners = [`PLAINTEXT://localhost:${clientPort(id)}`];
@@ -38,13 +40,7 @@ export function propertiesOf(id: number, count: number, folder: string): string 
   const servers = Array.from({ length: controllers }, (_, index) => `localhost:${controllerPort(index + 1)}`);
   const copies = String(Math.min(count, 3));
   const minInsync = String(Math.max(1, Math.min(count, 3) - 1));
-  const settings = {
-    "node.id": String(id),
-    "process.roles": isController ? "broker,controller" : "broker",
-    listeners: listeners.join(","),
-    "controller.listener.names": "CONTROLLER",
-    "controller.quorum.bootstrap.servers": servers.join(","),
-    "log.dirs": `${folder}/node-${id}`,
+  const replication = {
     "default.replication.factor": copies,
     "min.insync.replicas": minInsync,
     "offsets.topic.replication.factor": copies,
@@ -52,6 +48,15 @@ export function propertiesOf(id: number, count: number, folder: string): string 
     "transaction.state.log.min.isr": minInsync,
     "share.coordinator.state.topic.replication.factor": copies,
     "share.coordinator.state.topic.min.isr": minInsync,
+  };
+  const settings = {
+    "node.id": String(id),
+    "process.roles": isController ? "broker,controller" : "broker",
+    listeners: listeners.join(","),
+    "controller.listener.names": "CONTROLLER",
+    "controller.quorum.bootstrap.servers": servers.join(","),
+    "log.dirs": `${folder}/node-${id}`,
+    ...(grows ? { [GROWTH_SETTING]: "true" } : replication),
     "odradek.balancer.mode": "broker-added",
     "odradek.balancer.settle.ms": "5000",
     "odradek.http.listener": `localhost:${FIRST_HTTP_PORT + id - 1}`,
@@ -63,15 +68,20 @@ export function propertiesOf(id: number, count: number, folder: string): string 
 export async function prepareNodes(count: number, folder: string, ports: NodesPorts): Promise<string[]> {
   const { disk } = ports;
   if (folder.includes(",")) throw new Error(`Cannot use ${folder}: log.dirs cannot name a path with a comma.`);
-  if (disk.info(folder) !== null && readMetaProperties(disk, folder) !== null) {
-    throw new Error(`${folder} holds the data of a single node: start it without --nodes, or move it away.`);
+  const fileOf = (id: number): string => `${folder}/node-${id}.properties`;
+  const isWritten = (id: number): boolean => (disk.info(fileOf(id))?.sizeBytes ?? 0) > 0; // empty after a full disk
+  if (holdsSingleNode(disk, folder)) {
+    await adoptSingleNode(disk, folder, async () => {
+      if (!isWritten(1)) await replaceFile(disk, fileOf(1), propertiesOf(1, count, folder, true));
+    });
   }
   disk.makeDirectory(folder);
-  const files = Array.from({ length: count }, (_, index) => `${folder}/node-${index + 1}.properties`);
-  for (const [index, path] of files.entries()) {
-    if ((disk.info(path)?.sizeBytes ?? 0) > 0) continue; // a full disk may have left it empty
-    await makeDurableDirectory(disk, `${folder}/node-${index + 1}`);
-    await replaceFile(disk, path, propertiesOf(index + 1, count, folder));
+  const grows = isWritten(1) && readStorageSettings(fileOf(1), disk, folder).values.get(GROWTH_SETTING)?.value === true;
+  const files = Array.from({ length: count }, (_, index) => fileOf(index + 1));
+  for (let id = 1; id <= count; id++) {
+    if (isWritten(id)) continue;
+    await makeDurableDirectory(disk, `${folder}/node-${id}`);
+    await replaceFile(disk, fileOf(id), propertiesOf(id, count, folder, grows));
   }
   await formatNodes(
     files.map((file) => readStorageSettings(file, disk, folder)),

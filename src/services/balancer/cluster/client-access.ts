@@ -118,10 +118,18 @@ function valuesOf({ configs }: DescribeConfigsResult): Configs {
 
 /** Every broker must know the setting: Apache Kafka hides the values of unknown configs, and so a job's status. */
 async function hasBalancer(client: Client): Promise<boolean> {
-  const responses = (await client.metadata([])).brokers.map(({ nodeId }) =>
-    client.send(nodeId, DescribeConfigs, describeRequest("broker", [`${nodeId}`], ["odradek.balancer.mode"])),
-  );
+  const ids = (await client.metadata([])).brokers.map(({ nodeId }) => nodeId);
+  return !(await describeOnBrokers(client, ids, "odradek.balancer.mode")).includes(null);
+}
+
+/** One setting's value on each of these brokers; null where a broker does not know it. */
+export async function describeOnBrokers(
+  client: Client,
+  ids: readonly number[],
+  name: string,
+): Promise<(string | null)[]> {
+  const responses = ids.map((id) => client.send(id, DescribeConfigs, describeRequest("broker", [`${id}`], [name])));
   const results = (await Promise.all(responses)).flatMap((response) => response.results);
   results.forEach(check);
-  return results.every(({ configs }) => typeof configs[0]?.value === "string");
+  return results.map(({ configs }) => configs[0]?.value ?? null);
 }

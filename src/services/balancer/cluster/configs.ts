@@ -9,7 +9,7 @@ import { failureOf } from "../../../client/errors.ts";
 import type { ClusterAccess } from "./access.ts";
 
 export const CORDONED = "cordoned.log.dirs";
-const MIN_ISR = "min.insync.replicas";
+export const MIN_ISR = "min.insync.replicas";
 
 const SET = 0;
 const DELETE = 1;

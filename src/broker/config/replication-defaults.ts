@@ -1,0 +1,23 @@
+/** Kafka's replication defaults are fixed in each node's file. These rules let them follow a cluster that grows. */
+import { getOrInsert } from "../../../base/portable.ts";
+import type { Parsed } from "../../common/config/value.ts";
+import { internalReplicationKeys } from "./input/standalone.ts";
+
+export const GROWTH_SETTING = "odradek.balancer.growth.enable";
+export const FACTOR_FLOOR_SETTING = "odradek.default.replication.factor.min";
+
+/** A cluster that grows by itself begins as one node, which could not create internal topics with three replicas. */
+export function beginWithOneReplica(settings: Map<string, string>): void {
+  if (settings.get(GROWTH_SETTING)?.trim().toLowerCase() !== "true") return;
+  for (const name of internalReplicationKeys) getOrInsert(settings, name, () => "1");
+}
+
+/** Raises the replication factors of new topics to the floor, and with them the minimum ISR of internal topics. */
+export function raiseToFactorFloor(values: Map<string, Parsed>): void {
+  const floor = values.get("odradek.default.replication.factor.min")?.value as number;
+  if (floor === 1) return;
+  for (const name of ["default.replication.factor", ...internalReplicationKeys]) {
+    const least = name.endsWith(".min.isr") ? Math.min(2, floor - 1) : floor;
+    if ((values.get(name)?.value as number) < least) values.set(name, { value: least, text: String(least) });
+  }
+}

@@ -1,0 +1,165 @@
+/** `cluster grow`, which Apache's script does not have: three replicas for topics, and as the default. */
+import { ZERO_UUID } from "../../../base/uuid.ts";
+import { ownerOf } from "../../broker/config/own-topics.ts";
+import { FACTOR_FLOOR_SETTING, GROWTH_SETTING } from "../../broker/config/replication-defaults.ts";
+import { isInternalTopic } from "../../broker/metadata/topic-names.ts";
+import type { Client } from "../../client/client.ts";
+import { OWNER_SETTING } from "../../common/config/topic-owner.ts";
+import { type ClusterAccess, Rejected } from "../../services/balancer/cluster/access.ts";
+import { describeOnBrokers } from "../../services/balancer/cluster/client-access.ts";
+import { configChange, MIN_ISR, writeConfigs } from "../../services/balancer/cluster/configs.ts";
+import { readQuorum } from "../../services/balancer/cluster/quorum.ts";
+import {
+  GROWN_FACTOR,
+  GROWN_MIN_ISR,
+  growDefaults,
+  hasGrownDefaults,
+  keepWritable,
+  needsMinIsr,
+  needsReplicas,
+  raiseMinIsr,
+  readReplication,
+  type TopicReplication,
+} from "../../services/balancer/growth/steps.ts";
+import { prepare, runningJob } from "../../services/balancer/operations.ts";
+import { counted } from "../../services/balancer/wording.ts";
+import type { ToolContext } from "../frame/context.ts";
+import { Execution } from "../frame/partition-moves/execution.ts";
+
+export interface GrowOptions {
+  readonly topic: readonly string[];
+  readonly "internal-only": boolean;
+  readonly "dry-run": boolean;
+  readonly throttle: bigint | undefined;
+}
+
+/** A job's request holds 16,000 characters. */
+const JOB_NAMES_LENGTH_MAX = 12_000;
+const POLL_MS = 250;
+const SETTLE_MS = 15_000;
+
+export function grow(client: Client, options: GrowOptions, context: ToolContext): Promise<number> {
+  return Execution.run(client, { throttle: options.throttle, wait: true }, context, async (execution) => {
+    const { access } = execution;
+    const live = (await access.brokers()).flatMap(({ id, isLive }) => (isLive ? id : []));
+    if (live.length < GROWN_FACTOR) {
+      throw new Rejected(`Three replicas need three running brokers, and the cluster has ${live.length}.`);
+    }
+    const chosen = await chosenTopics(access, options);
+    const due = chosen.filter((each) => needsReplicas(each) || needsMinIsr(each));
+    for (const each of due) context.print(planLine(each));
+    const isWholeCluster = options.topic.length === 0;
+    const changesDefaults = isWholeCluster && !(await hasGrownDefaults(access));
+    if (options["dry-run"]) {
+      if (changesDefaults) context.print("New topics will get three replicas, of which two must be in sync.");
+      context.print("Nothing was changed. To carry out this plan, leave out --dry-run.");
+      return 0;
+    }
+    for (const topics of inJobs(due.filter(needsReplicas))) await addReplicas(execution, topics);
+    // Before the topics' own minimums, so that most topics only inherit the new one.
+    if (changesDefaults) await changeDefaults(client, access, live, context);
+    await raiseMinimums(execution, due);
+    context.print(`${counted(chosen.length, "topic")} with at least three replicas, of which two must be in sync.`);
+    if (isWholeCluster) await growVoters(execution, context);
+    return 0;
+  });
+}
+
+async function chosenTopics(access: ClusterAccess, options: GrowOptions): Promise<TopicReplication[]> {
+  const found = await readReplication(access, options.topic.length === 0 ? null : options.topic);
+  const missing = options.topic.find((name) => !found.some(({ topic }) => topic === name));
+  if (missing !== undefined) throw new Rejected(`There is no topic ${missing}.`);
+  if (!options["internal-only"]) return found;
+  const settings = await access.topicConfigs(null, [OWNER_SETTING]);
+  return found.filter(({ topic }) => isInternalTopic(topic) || ownerOf(topic, settings.get(topic) ?? new Map()));
+}
+
+function planLine(each: TopicReplication): string {
+  const changes = [
+    needsReplicas(each) && `from ${counted(each.factor, "replica")} to ${GROWN_FACTOR}`,
+    needsMinIsr(each) && `${MIN_ISR} from ${each.minIsr} to ${GROWN_MIN_ISR}`,
+  ];
+  return `${each.topic}: ${changes.filter(Boolean).join(", then ")}`;
+}
+
+function inJobs(topics: readonly TopicReplication[]): TopicReplication[][] {
+  let length = 0;
+  const jobs = Map.groupBy(topics, ({ topic }) => {
+    length += `"${topic}",`.length;
+    return Math.floor(length / JOB_NAMES_LENGTH_MAX);
+  });
+  return [...jobs.values()];
+}
+
+async function addReplicas(execution: Execution, topics: readonly TopicReplication[]): Promise<void> {
+  const { access } = execution;
+  const goal = { kind: "replication-factor", topics: topics.map(({ topic }) => topic), factor: GROWN_FACTOR } as const;
+  // An interrupted run has left its job running, with topics that may be complete by now.
+  const running = await runningJob(access);
+  if (running?.goal.kind === goal.kind) await execution.watch();
+  const prepared = await prepare(access, goal);
+  await keepWritable(access, await readReplication(access, goal.topics));
+  const warnings = topics
+    .filter(({ minIsr }) => minIsr > GROWN_MIN_ISR)
+    .map(({ topic, minIsr }) => `Topic ${topic} has ${MIN_ISR}=${minIsr}, so it rejects acks=all while it is copied.`);
+  await execution.start({ ...prepared, warnings });
+}
+
+async function changeDefaults(
+  client: Client,
+  access: ClusterAccess,
+  brokers: readonly number[],
+  context: ToolContext,
+): Promise<void> {
+  const valuesOf = async (name: string): Promise<number[]> => {
+    const described = await describeOnBrokers(client, brokers, name);
+    return described.map((value) => Number(value ?? Number.NaN));
+  };
+  if ((await valuesOf(FACTOR_FLOOR_SETTING)).some(Number.isNaN)) {
+    return context.warn(
+      "The defaults of new topics stay, because a broker runs Apache Kafka or an earlier release. Set " +
+        `default.replication.factor=3 and ${MIN_ISR}=2 in the nodes' files.`,
+    );
+  }
+  await growDefaults(access, Math.max(...(await valuesOf(MIN_ISR))));
+  context.print("New topics get three replicas, of which two must be in sync.");
+}
+
+/** A broker's metadata can be a moment behind the job's end. @throws Rejected */
+async function raiseMinimums(execution: Execution, topics: readonly TopicReplication[]): Promise<void> {
+  const { access } = execution;
+  const endMs = access.clock.ticksMs() + SETTLE_MS;
+  for (let names = topics.map(({ topic }) => topic); names.length > 0; await execution.pause(POLL_MS)) {
+    if (access.clock.ticksMs() > endMs) {
+      throw new Rejected(
+        `${counted(names.length, "topic")}, such as ${names[0]}, did not get three replicas in sync, so ${MIN_ISR} ` +
+          "was not raised there. See odradek status, and run this command again.",
+      );
+    }
+    const left = (await readReplication(access, names)).filter((each) => needsReplicas(each) || needsMinIsr(each));
+    await raiseMinIsr(access, left);
+    names = left.map(({ topic }) => topic);
+  }
+}
+
+/** Only the controller knows the addresses of the controllers that do not vote, so it adds them. */
+async function growVoters(execution: Execution, context: ToolContext): Promise<void> {
+  const { access } = execution;
+  let voters = (await readQuorum(access)).currentVoters;
+  if (voters.length >= GROWN_FACTOR) return;
+  const isStatic = voters.some(({ replicaDirectoryId }) => replicaDirectoryId === ZERO_UUID);
+  const canGrow = !isStatic && (await hasGrownDefaults(access));
+  if (canGrow) await writeConfigs(access, [configChange("broker", "", [[GROWTH_SETTING, "true"]])]);
+  const endMs = access.clock.ticksMs() + (canGrow ? SETTLE_MS / 3 : 0);
+  while (voters.length < GROWN_FACTOR && access.clock.ticksMs() < endMs) {
+    await execution.pause(POLL_MS);
+    voters = (await readQuorum(access)).currentVoters;
+  }
+  if (voters.length >= GROWN_FACTOR) return context.print("The quorum has three voters.");
+  const remedy = isStatic
+    ? "It is static: run odradek features upgrade --feature kraft.version=1, and then this command again."
+    : canGrow
+      ? "It grows by itself once three nodes run with controller in their process.roles."
+      : "Add voters with odradek metadata-quorum add-controller.";
+  context.warn(`The quorum has only ${counted(voters.length, "voter")}, so it survives no failure. ${remedy}`);
+}

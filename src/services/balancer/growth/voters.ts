@@ -1,0 +1,38 @@
+/** Decides how a quorum that grows by itself changes next. Raft allows one change at a time. */
+import { majorityOf } from "../cluster/quorum.ts";
+
+const GROWN_VOTERS = 3;
+
+export interface QuorumReplica {
+  readonly id: number;
+  readonly directoryId: string;
+  /** It has fetched up to the leader's log end a moment ago. */
+  readonly isCaughtUp: boolean;
+}
+
+export interface VoterChange {
+  readonly action: "add" | "remove";
+  readonly replica: QuorumReplica;
+}
+
+/**
+ * `spares` are the controllers that do not vote. Two voters stop when either fails, which is worse than one, so the
+ * second is added only when the third can follow at once.
+ */
+export function nextVoterChange(
+  voters: readonly QuorumReplica[],
+  spares: readonly QuorumReplica[],
+): VoterChange | null {
+  const ready = spares.filter(({ isCaughtUp }) => isCaughtUp).sort((a, b) => a.id - b.id);
+  const healthy = voters.filter(({ isCaughtUp }) => isCaughtUp).length;
+  // A node that has taken a dead one's id has another directory. The quorum has one voter for each id.
+  const replaced = voters.find((voter) => !voter.isCaughtUp && ready.some(({ id }) => id === voter.id));
+  if (replaced !== undefined && voters.length === GROWN_VOTERS && healthy >= majorityOf(voters.length - 1)) {
+    return { action: "remove", replica: replaced };
+  }
+  const newcomers = ready.filter((spare) => !voters.some(({ id }) => id === spare.id));
+  const [first] = newcomers;
+  const reachable = healthy + new Set(newcomers.map(({ id }) => id)).size;
+  const mayGrow = first !== undefined && voters.length < GROWN_VOTERS && reachable >= GROWN_VOTERS;
+  return mayGrow ? { action: "add", replica: first } : null;
+}
