@@ -27,6 +27,7 @@ import { prepareMirroring, withMirrorApis } from "./mirroring.ts";
 import { assembleNode, type Node } from "./node.ts";
 import { withOwnApis } from "./own-apis.ts";
 import { serverSettings } from "./settings.ts";
+import { serveStatus } from "./status.ts";
 import { unservedIn } from "./unserved.ts";
 
 /** How long shutdown waits for the responses in flight. */
@@ -58,6 +59,8 @@ export interface BrokerOptions {
   readonly keepsSpareSpace?: boolean;
   /** For the controller of a ZooKeeper endpoint: whether a broker has `auto.leader.rebalance.enable=false`. */
   readonly keepsLeaders?: (brokerId: number) => boolean;
+  /** Reads the node's file again, as the next startup would. @throws ConfigError */
+  readonly rereadSettings?: (() => StaticConfig) | undefined;
   /** What the listeners serve, by API key. Default: the registry. */
   readonly apis?: ReadonlyMap<number, AnyApi>;
   /**
@@ -95,7 +98,8 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     const node = assembleNode(foundation, cleanup);
     if (config.static.isController) followBalancer(foundation, node, cleanup);
     const startMirroring = config.static.isBroker ? prepareMirroring(foundation, node) : null;
-    const ownApis = withMirrorApis(withOwnApis(options.apis ?? apiByKey));
+    const statusApis = serveStatus(foundation, node.services, options.rereadSettings, cleanup);
+    const ownApis = withMirrorApis(withOwnApis(new Map([...(options.apis ?? apiByKey), ...statusApis])));
     const apis = ldap && directory ? directory.serveDirectory(ldap, node.services, ports, ownApis) : ownApis;
     legacy?.serveLegacyProtocol(foundation, node.services, apis, cleanup);
     startServer(foundation, node, telemetry?.serveTelemetry(foundation, node.services, apis, cleanup) ?? apis, cleanup);

@@ -34,6 +34,13 @@ export type UsabilitySetting =
   | "default.replication.factor"
   | "min.insync.replicas";
 
+export const usabilitySettings: readonly UsabilitySetting[] = [
+  ...coordinators.flatMap(({ prefix }) => [`${prefix}.replication.factor`, `${prefix}.segment.bytes`] as const),
+  ...coordinators.flatMap(({ minIsr }) => minIsr ?? []),
+  "default.replication.factor",
+  "min.insync.replicas",
+];
+
 export interface PartitionFacts {
   readonly hasLeader: boolean;
   readonly replicas: number;

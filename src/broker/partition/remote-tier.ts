@@ -62,6 +62,15 @@ export interface RemoteSize {
   readonly segments: number;
 }
 
+/** The uploaded segments of a partition whose objects the store does not list. */
+export interface MissingSegments {
+  readonly topic: string;
+  readonly partition: number;
+  readonly segments: number;
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+}
+
 export interface RemoteTier {
   readonly status: StoreStatus;
   readonly counters: Readonly<TierCounters>;
@@ -96,6 +105,8 @@ export interface RemoteTier {
   planRewind(replica: Replica, offset: number): Promise<Rewind | null>;
   /** The history up to the end of the remote segment that holds `offset` in the leader's log. */
   historyAt(replica: Replica, offset: number, isInLeaderLog: LineageCheck): Promise<Omit<LogHistory, "logStartOffset">>;
+  /** Lists the store for each replica of this broker. Null until their metadata is loaded. @throws StoreError */
+  missingSegments(): Promise<MissingSegments[] | null>;
   /** Works for any partition of the cluster. */
   sizeOf(topicId: string, partition: number): RemoteSize;
 }

@@ -3,6 +3,7 @@
 import { Limiter } from "../../../base/limiter.ts";
 import type { ObjectStore } from "../../../base/object-store.ts";
 import type { Cancel } from "../../../base/ports.ts";
+import { sleep } from "../../../base/sleep.ts";
 import { errorName } from "../../../protocol/errors.ts";
 import { CreateTopics } from "../../../protocol/generated/create-topics.ts";
 import type { ReadRequest } from "../../../storage/log/reads.ts";
@@ -14,6 +15,7 @@ import type { MetadataImage } from "../metadata/image.ts";
 import {
   isRemote,
   type LineageCheck,
+  type MissingSegments,
   type RemoteRecords,
   type RemoteSize,
   type RemoteTier,
@@ -28,6 +30,7 @@ import { copyQuota, type TierContext } from "./context.ts";
 import { metadataTopicDefinition } from "./metadata/creation.ts";
 import { MetadataTopic } from "./metadata/metadata-topic.ts";
 import { METADATA_TOPIC } from "./metadata/records.ts";
+import { missingSegments } from "./missing-segments.ts";
 import { MonitoredStore } from "./monitored-store.ts";
 import { OrphanCleaner } from "./orphan-cleaner.ts";
 import { PartitionTasks, type TaskLimits } from "./partition-tasks.ts";
@@ -36,6 +39,9 @@ import { RemoteReader } from "./read/remote-reader.ts";
 import { RemoteLog } from "./remote-log.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { planRewind } from "./rewind.ts";
+
+const LISTINGS_AT_ONCE = 8;
+const SECOND_LISTING_AFTER_MS = 500;
 
 export interface TieringOptions extends Pick<TierContext, "nodeId" | "clock" | "random" | "logger" | "config"> {
   readonly store: ObjectStore;
@@ -172,6 +178,21 @@ export class Tiering implements RemoteTier {
 
   historyAt(replica: Replica, offset: number, isInLeaderLog: LineageCheck): ReturnType<RemoteTier["historyAt"]> {
     return this.reader.historyAt(this.tasksOf(replica).remote, offset, isInLeaderLog);
+  }
+
+  async missingSegments(): Promise<MissingSegments[] | null> {
+    const { store, clock } = this.options;
+    const logs = Array.from(this.partitions.values(), ({ remote }) => remote);
+    if (logs.some(({ id }) => !this.context.metadata.isLoaded(id))) return null;
+    const listings = new Limiter(() => LISTINGS_AT_ONCE);
+    const check = async (remote: RemoteLog): Promise<MissingSegments | null> => {
+      const look = () => listings.run(() => missingSegments(store, remote));
+      if ((await look()) === null) return null;
+      // The leader may have just deleted an expired segment, of which this broker has yet to learn.
+      await sleep(clock, SECOND_LISTING_AFTER_MS);
+      return look();
+    };
+    return (await Promise.all(logs.map(check))).filter((each) => each !== null);
   }
 
   sizeOf(topicId: string, partition: number): RemoteSize {

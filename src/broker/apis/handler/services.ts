@@ -54,6 +54,7 @@ import type { AutoTopicCreation } from "../topics/auto-topic-creation.ts";
 import type { InternalTopicCreation } from "../topics/internal-topic-creation.ts";
 import type { AnyApi } from "./api.ts";
 import type { ClientConnection } from "./client-connection.ts";
+import type { ClusterStatus } from "./cluster-status.ts";
 import type { ListenerCounts } from "./listener-counts.ts";
 import type { Mirrors } from "./mirrors.ts";
 import type { OutputBudget } from "./output-budget.ts";
@@ -129,6 +130,8 @@ export interface Services {
   legacyApis?: ReadonlyMap<number, AnyApi>;
   /** Set at the startup of a broker. */
   mirrors?: Mirrors;
+  /** Set at the startup of a broker. */
+  status?: ClusterStatus;
   /** Set only for the mirror coordinator's client: no other producer may write the state of mirrors. */
   readonly writesMirrorState?: boolean;
   /** Set only for the writer of the audit topic. */

@@ -37,6 +37,8 @@ export interface Explanation {
   /** Without a full stop. */
   readonly message: string;
   readonly fix: string;
+  /** At which the cause lies. */
+  readonly node?: number;
   /** Set if only the clients of this listener are affected. */
   readonly listener?: string;
 }
@@ -86,7 +88,7 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
     (faults?.directories ?? []).map(({ path, fault }): Explanation => {
       const subject = showsPaths ? `Directory ${path}` : "A directory";
       const message = `${subject} of node ${broker} is ${fault}: ${diskFaultCauses[fault]}`;
-      return { code: `disk-${fault}`, message, fix: fixes[fault] };
+      return { code: `disk-${fault}`, node: broker, message, fix: fixes[fault] };
     }),
   );
   const leaders = new Set(nodes.flatMap(({ faults }) => faults?.unreachable ?? []));
@@ -94,6 +96,7 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
     const followers = nodes.filter(({ faults }) => faults?.unreachable.includes(leader)).map(({ broker }) => broker);
     return {
       code: "broker-unreachable",
+      node: leader,
       message: `Broker ${leader} cannot be reached by broker${followers.length === 1 ? "" : "s"} ${followers.join(", ")}`,
       fix: `Check the firewall, the network and the address that broker ${leader} advertises for inter.broker.listener.name.`,
     };
@@ -102,6 +105,7 @@ export function explainFaults(nodes: readonly FaultsOfNode[], showsPaths = true)
     .filter(({ faults }) => faults?.hasNoVote)
     .map(({ broker }) => ({
       code: "controller-without-vote",
+      node: broker,
       message: `Controller ${broker} is no voter of the metadata quorum, so it cannot stand in for a failed one`,
       fix: replaceAdvice(broker),
     }));
@@ -122,11 +126,13 @@ function explainSetAside(nodes: readonly FaultsOfNode[], showsPaths: boolean): E
       const where = `${showsPaths ? `Directory ${path}` : "A directory"} of node ${broker}`;
       const kept = {
         code: "records-set-aside",
+        node: broker,
         message: `${where} holds committed records that their leaders lack, in ${copies} stray log(s)`,
         fix: `On that node, \`odradek recover --print ${path}\` prints them. Produce again what you need, and then delete its directories *.committed_*-stray.`,
       };
       const blocked = {
         code: "no-room-to-set-aside",
+        node: broker,
         message: `${where} has ${waiting} replica(s) with committed records that their leaders lack, and no room to set those aside`,
         fix: "They stay out of the ISR until you free disk space or raise odradek.set.aside.bytes. With 0, the records are deleted.",
       };
@@ -143,7 +149,7 @@ export function explainStaleLogins(nodes: readonly FaultsOfNode[], showsNames = 
     if (faults?.staleUser === undefined) return [];
     const user = showsNames ? `SCRAM user ${faults.staleUser}` : "its SCRAM user";
     const message = `Broker ${broker} cannot open new connections to other nodes: its password for ${user} is not the cluster's`;
-    return { code: "broker-login-stale", message, fix: STALE_LOGIN_FIX };
+    return { code: "broker-login-stale", node: broker, message, fix: STALE_LOGIN_FIX };
   });
 }
 

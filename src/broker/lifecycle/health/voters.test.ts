@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { LeaderAge } from "./leader-age.ts";
 import { explainVoters, voterFaults } from "./voters.ts";
 
 const replica = ([replicaId, lastFetchTimestamp]) => ({ replicaId, lastFetchTimestamp });
@@ -33,24 +32,7 @@ test("the message says how many more failures the quorum survives", () => {
   expect(message).toEndWith("4 of 5 voters work, so the quorum survives 1 further failure");
 });
 
-test("a new leader gives the voters 10 s for their first fetch", () => {
-  let [nowMs, tick, epoch] = [0, () => {}, 1];
-  const after = (_, callback) => {
-    tick = callback;
-    return () => {};
-  };
-  const age = new LeaderAge({ ticksMs: () => nowMs, after }, () => ({ leaderId: 1, epoch }));
-  const codesAt = (timeMs, leaderEpoch = epoch, observers = []) => {
-    nowMs = timeMs;
-    tick();
-    return explainVoters(quorum([[2, -1]], observers), age.isNew(leaderEpoch)).map(({ code }) => code);
-  };
-  expect([codesAt(10_000), codesAt(10_001)]).toEqual([[], ["voter-down"]]);
-  expect(codesAt(20_000, 2)).toEqual([]); // this node has not heard of the election yet
-  epoch = 2;
-  expect([codesAt(21_000), codesAt(22_000, 2, [[2, 99_000]]), codesAt(31_001)]).toEqual([
-    [],
-    ["voter-replaced"],
-    ["voter-down"],
-  ]);
+test("a voter that is known to work needs no fetch from a new leader", () => {
+  const codes = (working) => explainVoters(quorum([[2, -1]]), working).map(({ code }) => code);
+  expect([codes([]), codes([2])]).toEqual([["voter-down"], []]);
 });

@@ -86,11 +86,9 @@ export function rejectedAddresses({ quorum, image }: QuorumMember): RejectedAddr
   });
 }
 
-/** If `isLeaderNew`, a voter that has not fetched from it yet counts as working. */
-export function explainVoters(quorum: QuorumProgress, isLeaderNew = false): Explanation[] {
-  const isAwaited = (id: number): boolean =>
-    isLeaderNew && quorum.currentVoters.some((each) => each.replicaId === id && each.lastFetchTimestamp < 0);
-  const faults = voterFaults(quorum).filter(({ id, state }) => state === "replaced" || !isAwaited(id));
+/** `working` are voters that are known to work, although a new leader may have had no fetch from them yet. */
+export function explainVoters(quorum: QuorumProgress, working: readonly number[] = []): Explanation[] {
+  const faults = voterFaults(quorum).filter(({ id }) => !working.includes(id));
   const { length: voters } = quorum.currentVoters;
   const spare = Math.max(0, voters - faults.length - (Math.floor(voters / 2) + 1));
   const margin = `${voters - faults.length} of ${voters} voters work, so the quorum survives ${spare === 0 ? "no" : spare} further failure${spare > 1 ? "s" : ""}`;
@@ -98,11 +96,13 @@ export function explainVoters(quorum: QuorumProgress, isLeaderNew = false): Expl
     state === "replaced"
       ? {
           code: "voter-replaced",
+          node: id,
           message: `Controller ${id} has a new disk, and the quorum still has the voter of its old one: ${margin}`,
           fix: replaceAdvice(id),
         }
       : {
           code: "voter-down",
+          node: id,
           message: `Voter ${id} does not fetch the metadata log: ${margin}`,
           fix: `Start controller ${id}, and check its log and its connection to controller ${quorum.leaderId}. If it is gone for good, replace it with odradek controllers replace.`,
         },

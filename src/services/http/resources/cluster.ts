@@ -156,7 +156,16 @@ async function quorumReportOf(session: Session, leaderAge: LeaderAge): Promise<Q
   const quorum = isAsked ? await inTime(session, describedQuorum(session).catch(orElse(null))) : null;
   const timeMs = quorum && leaderTimeMs(quorum);
   if (quorum === null || timeMs === null) return { faults: [], clock: null };
-  const faults = explainVoters(quorum, leaderAge.isNew(quorum.leaderEpoch));
+  const faults = explainVoters(
+    quorum,
+    leaderAge.isNew(quorum.leaderEpoch)
+      ? quorum.currentVoters.flatMap((each) =>
+          each.lastFetchTimestamp < 0 && !quorum.observers.some(({ replicaId }) => replicaId === each.replicaId)
+            ? each.replicaId
+            : [],
+        )
+      : [],
+  );
   return { faults, clock: clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()) };
 }
 

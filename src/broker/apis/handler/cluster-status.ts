@@ -1,0 +1,15 @@
+/** What a broker needs of the verdict on its cluster, which `src/services/status/` implements. */
+import type { StatusRequest, Verdict } from "../../../client/network/describe-status.ts";
+
+export interface VerdictRequest extends StatusRequest {
+  /** Default: the caller may describe everything. */
+  readonly mayDescribe?: (type: "TOPIC" | "GROUP", name: string) => boolean;
+  /** The caller may describe the brokers' settings. Default: true. */
+  readonly seesSettings?: boolean;
+  /** For a caller that does not need the mirrors' findings, or that is their coordinator. */
+  readonly skipsMirrors?: boolean;
+}
+
+export interface ClusterStatus {
+  verdict(request: VerdictRequest): Promise<Verdict>;
+}

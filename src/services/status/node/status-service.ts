@@ -1,0 +1,203 @@
+/** Gathers the facts of the cluster inside a broker, from its metadata and the nodes' reports, and judges them. */
+import { compareText } from "../../../../base/compare-text.ts";
+import { messageOf } from "../../../../base/message-of.ts";
+import { inSlices, type Steps, sortSteps } from "../../../../base/slices.ts";
+import { configResourceTypes } from "../../../../protocol/config-resources.ts";
+import { DescribeQuorum } from "../../../../protocol/generated/describe-quorum.ts";
+import type { VerdictRequest } from "../../../broker/apis/handler/cluster-status.ts";
+import type { Services } from "../../../broker/apis/handler/services.ts";
+import { ownerOf } from "../../../broker/config/own-topics.ts";
+import { clockReading } from "../../../broker/lifecycle/health/clocks.ts";
+import type { QuorumProgress } from "../../../broker/lifecycle/health/voters.ts";
+import { ownContext } from "../../../broker/metadata/controller/channel.ts";
+import { hasUncordonedDirectory } from "../../../broker/metadata/controller/state.ts";
+import { configOf, type MetadataImage } from "../../../broker/metadata/image.ts";
+import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
+import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
+import type { StatusFinding, Verdict } from "../../../client/network/describe-status.ts";
+import type { MirrorResults } from "../../mirror/types.ts";
+import type { NodeFacts, QuorumFacts, StatusFacts, TopicFacts } from "../verdict/facts.ts";
+import { judge } from "../verdict/judge.ts";
+import { sortedIds } from "../verdict/wording.ts";
+import type { Freshness } from "./describe-node.ts";
+import { NodeReporter, type ReporterParts, WORK } from "./node-reporter.ts";
+import { PeerLinks, type PeerPorts } from "./peer-links.ts";
+import { SlowCheck, within } from "./slow-check.ts";
+
+/** A fenced node is probably down, and its machine may not even refuse the connection. */
+const FENCED_WAIT_MS = 1_000;
+/** The share of the wait that a node's own checks get, so that its report still arrives in time. */
+const CHECKS_SHARE = 0.6;
+const MIRRORS_LIFETIME_MS = 10_000;
+/** A finding that no verdict has confirmed for this long may have ended and begun again. */
+const UNOBSERVED_MS = 600_000;
+
+export class StatusService {
+  readonly reporter: NodeReporter;
+  readonly #parts: ReporterParts;
+  readonly #links: PeerLinks;
+  /** A text says why they cannot be listed. */
+  readonly #mirrors: SlowCheck<MirrorResults["list"] | string>;
+  #firstSeenMs = new Map<string, number>();
+  #judgedMs = -Infinity;
+
+  constructor(parts: ReporterParts, ports: PeerPorts) {
+    const { services } = parts;
+    this.#parts = parts;
+    this.#links = new PeerLinks(services, ports);
+    this.reporter = new NodeReporter(parts, this.#links);
+    this.#mirrors = new SlowCheck(
+      services.clock,
+      () => listMirrors(services),
+      () => MIRRORS_LIFETIME_MS,
+    );
+  }
+
+  async verdict(request: VerdictRequest): Promise<Verdict> {
+    const facts = await this.#facts(request);
+    const verdict = await inSlices(this.#parts.services.clock, WORK, judge(facts));
+    const isComplete = request.skipsMirrors !== true && !facts.gaps.some(({ code }) => code === "hidden-topics");
+    return this.#dated(verdict, isComplete);
+  }
+
+  close(): void {
+    this.#links.close();
+  }
+
+  async #facts(request: VerdictRequest): Promise<StatusFacts> {
+    const { services, history } = this.#parts;
+    const { clock, clusterId, nodeId } = services;
+    const { connection, mayDescribe = () => true, seesSettings = true } = request;
+    const voters = services.quorum().voters.map(({ id }) => id);
+    const ids = sortedIds([nodeId, ...services.image().brokers.keys(), ...voters]);
+    const [reports, mirrors = "their coordinator did not respond in time"] = await Promise.all([
+      Promise.all(ids.map((id) => this.#ask(id, request))),
+      request.skipsMirrors ? { mirrors: [] } : this.#mirrors.result(request),
+    ]);
+    const quorum = await quorumFacts(services, voters, reports, request.waitMs);
+    const image = services.image();
+    const nodes = reports.map((each): NodeFacts => {
+      const broker = image.brokers.get(each.id);
+      return {
+        ...each,
+        isBroker: broker !== undefined,
+        isController: voters.includes(each.id) || each.report?.faults?.hasNoVote === true,
+        rack: broker?.rack ?? each.report?.rack ?? null,
+        isFenced: broker?.fenced ?? false,
+        isCordoned: broker !== undefined && !hasUncordonedDirectory(broker),
+        fencedSinceMs: history.fencedSinceMs.get(each.id),
+      };
+    });
+    const topics = await inSlices(clock, WORK, topicFacts(services, image, mayDescribe));
+    const gaps: StatusFacts["gaps"][number][] = [];
+    if (topics.topics.length < image.topicsByName.size) {
+      gaps.push({ code: "hidden-topics", subject: "all topics", reason: "this user may describe only some" });
+    }
+    if (quorum.hasLeader && quorum.progress === null) {
+      gaps.push({ code: "quorum", subject: "the metadata quorum", reason: "its leader has not described it" });
+    }
+    if (typeof mirrors === "string") gaps.push({ code: "mirrors", subject: "the mirrors", reason: mirrors });
+    return {
+      clusterId,
+      judgedBy: nodeId,
+      nowMs: clock.nowMs(),
+      nodes,
+      quorum,
+      ...topics,
+      mirrors: typeof mirrors === "string" ? [] : mirrors.mirrors,
+      gaps,
+      connection,
+      mayDescribe,
+      seesSettings,
+    };
+  }
+
+  async #ask(id: number, { isFresh, waitMs }: Freshness): Promise<NodeResponse> {
+    const { clock, nodeId, image } = this.#parts.services;
+    const limitMs = image().brokers.get(id)?.fenced ? Math.min(waitMs, FENCED_WAIT_MS) : waitMs;
+    const freshness = { isFresh, waitMs: Math.floor(limitMs * CHECKS_SHARE) };
+    const sentMs = clock.nowMs();
+    const response =
+      id === nodeId
+        ? { report: await this.reporter.report(freshness) }
+        : await within(clock, limitMs, this.#links.report(id, freshness));
+    const timeMs = response?.report?.nowMs;
+    const reading = timeMs === undefined ? undefined : clockReading(id, timeMs, sentMs, clock.nowMs());
+    return { id, report: null, ...response, clock: reading };
+  }
+
+  /** Only a verdict on the whole cluster shows that a finding has ended. */
+  #dated(verdict: Verdict, isComplete: boolean): Verdict {
+    const keyOf = ({ code, nodes }: StatusFinding): string => `${code} ${nodes}`;
+    if (verdict.timeMs - this.#judgedMs > UNOBSERVED_MS) this.#firstSeenMs.clear();
+    const findings = verdict.findings.map((each) => ({
+      ...each,
+      firstSeenMs: this.#firstSeenMs.get(keyOf(each)) ?? verdict.timeMs,
+    }));
+    if (isComplete) {
+      this.#firstSeenMs = new Map(findings.map((each) => [keyOf(each), each.firstSeenMs]));
+      this.#judgedMs = verdict.timeMs;
+    }
+    return { ...verdict, findings };
+  }
+}
+
+type NodeResponse = Pick<NodeFacts, "id" | "report" | "failure" | "clock">;
+
+async function listMirrors({ mirrors, image }: Services): Promise<MirrorResults["list"] | string> {
+  if (mirrors === undefined) return { mirrors: [] };
+  if (!image().topicsByName.has(MIRROR_STATE)) {
+    return mirrors.lags().length === 0 ? { mirrors: [] } : `${MIRROR_STATE} is missing, so nothing is copied`;
+  }
+  return (mirrors.command({ action: "list" }) as Promise<MirrorResults["list"]>).catch(messageOf);
+}
+
+async function quorumFacts(
+  services: Services,
+  voters: readonly number[],
+  responses: readonly NodeResponse[],
+  waitMs: number,
+): Promise<QuorumFacts> {
+  if (!services.reachesController()) return { hasLeader: false, voters, progress: null };
+  const { leaderId } = services.quorum();
+  const reported = responses.find(({ id }) => id === leaderId)?.report?.quorum;
+  const progress = reported ?? (await within(services.clock, waitMs / 2, describeQuorum(services))) ?? null;
+  return { hasLeader: progress !== null || services.reachesController(), voters, progress };
+}
+
+/** For a leader that gives no report, such as Apache Kafka's. Null if the request fails, which the verdict says. */
+async function describeQuorum({ controller }: Services): Promise<QuorumProgress | null> {
+  const topics = [{ topicName: CLUSTER_METADATA, partitions: [{ partitionIndex: 0 }] }];
+  const response = await controller.send(DescribeQuorum, { topics }, ownContext(2)).catch(() => null);
+  const quorum = response?.topics[0]?.partitions[0];
+  return quorum?.errorCode === 0 ? quorum : null;
+}
+
+function* topicFacts(
+  { config }: Services,
+  image: MetadataImage,
+  mayDescribe: StatusFacts["mayDescribe"],
+): Steps<Pick<StatusFacts, "topics" | "coordinatorTopics">> {
+  const topics: TopicFacts[] = [];
+  const coordinatorTopics: TopicFacts[] = [];
+  for (const { name, partitions } of image.topicsByName.values()) {
+    const settings = config.topic(name);
+    const topic: TopicFacts = {
+      name,
+      partitions,
+      owner: ownerOf(name, configOf(image, configResourceTypes.topic, name)),
+      minIsr: settings.get("min.insync.replicas"),
+      isTiered: settings.get("remote.storage.enable"),
+      isBeingRestored: isBeingRestored(image, name),
+      validatesSchemas: (["key", "value"] as const).some(
+        (part) =>
+          settings.get(`confluent.${part}.schema.validation`) ||
+          settings.get(`odradek.${part}.schema.validation`) !== "none",
+      ),
+    };
+    if (mayDescribe("TOPIC", name)) topics.push(topic);
+    if (isInternalTopic(name)) coordinatorTopics.push(topic);
+    yield;
+  }
+  return { topics: yield* sortSteps(topics, (a, b) => compareText(a.name, b.name)), coordinatorTopics };
+}

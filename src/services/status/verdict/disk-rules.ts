@@ -1,0 +1,47 @@
+/** Log directories that are offline, full or nearly full. */
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { type DiskFacts, reportsIn, type StatusFacts } from "./facts.ts";
+import { usedPercent } from "./node-states.ts";
+
+const NEARLY_FULL_PERCENT = 90;
+const FREE_SPACE = "Free disk space, or lower the retention of its topics.";
+
+export function diskRules(facts: StatusFacts): StatusFinding[] {
+  return reportsIn(facts).flatMap(({ broker, disks = [] }) => disks.flatMap((disk) => findingOf(broker, disk) ?? []));
+}
+
+function findingOf(node: number, disk: DiskFacts): StatusFinding | null {
+  const about = (text: (path: string) => string) => ({
+    nodes: [node],
+    message: text(disk.path),
+    publicMessage: text("a log directory"),
+  });
+  if (disk.isOffline) {
+    return {
+      severity: "problem",
+      code: "disk-offline",
+      ...about((path) => `Node ${node} has taken ${path} offline after an I/O error.`),
+      fix: "The node's log has the error. Repair or replace the disk, and restart the node.",
+    };
+  }
+  if (disk.isFull) {
+    return {
+      severity: "problem",
+      code: "disk-full",
+      ...about(
+        (path) =>
+          `Producers cannot write to broker ${node}: the free space of ${path} is down to odradek.disk.reserve.bytes.`,
+      ),
+      effect: "Writes fail for the partitions that no other broker can take over.",
+      fix: FREE_SPACE,
+    };
+  }
+  if (usedPercent(disk) < NEARLY_FULL_PERCENT) return null;
+  return {
+    severity: "risk",
+    code: "disk-nearly-full",
+    ...about((path) => `The disk of ${path} on node ${node} is ${usedPercent(disk)} % full.`),
+    effect: "When it is full, the node rejects writes.",
+    fix: FREE_SPACE,
+  };
+}

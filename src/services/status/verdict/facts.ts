@@ -1,0 +1,142 @@
+/** The input of the verdict: what is known about a cluster at one moment. Facts contain no judgement. */
+import type { Steps } from "../../../../base/slices.ts";
+import type { TopicOwner } from "../../../broker/config/own-topics.ts";
+import type { UsabilitySetting } from "../../../broker/config/usability.ts";
+import type { ClockReading } from "../../../broker/lifecycle/health/clocks.ts";
+import type { QuorumProgress } from "../../../broker/lifecycle/health/voters.ts";
+import type { MissingSegments } from "../../../broker/partition/remote-tier.ts";
+import type { CertificateStatus } from "../../../broker/security/listener-tls.ts";
+import type { DescribeEventLoopResponse } from "../../../client/network/describe-event-loop.ts";
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { MirrorDescription } from "../../mirror/types.ts";
+
+export interface DiskFacts {
+  readonly path: string;
+  /** Both are 0 for an offline directory. */
+  readonly totalBytes: number;
+  readonly usableBytes: number;
+  readonly isOffline: boolean;
+  /** Producers are rejected for lack of space. */
+  readonly isFull: boolean;
+}
+
+/** A new connection to another node that has failed. */
+export interface LinkFailure {
+  readonly target: number;
+  readonly listener: string;
+  readonly step: "network" | "tls" | "login" | "authorization";
+  readonly reason: string;
+}
+
+/** A hash of one part of the metadata. The node had that content at every offset from `fromOffset` to `toOffset`. */
+export interface MetadataDigest {
+  readonly part: string;
+  readonly hash: number;
+  readonly fromOffset: number;
+  readonly toOffset: number;
+}
+
+export interface RemoteTierFacts {
+  readonly location: string;
+  readonly error: string | null;
+  readonly missing: readonly MissingSegments[];
+}
+
+/**
+ * What only a node knows of itself. It travels between nodes as JSON. Every field is optional, because the node may run
+ * another release.
+ */
+export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode"> {
+  readonly release?: string;
+  readonly uptimeMs?: number;
+  /** A controller's registration has no rack. */
+  readonly rack?: string | null;
+  readonly hasController?: boolean;
+  /** Only from the active controller. */
+  readonly quorum?: QuorumProgress | undefined;
+  readonly disks?: readonly DiskFacts[];
+  readonly settings?: Readonly<Partial<Record<UsabilitySetting, number>>>;
+  readonly certificates?: readonly (CertificateStatus & { readonly isBetweenNodes: boolean })[];
+  readonly linkFailures?: readonly LinkFailure[];
+  /** Why the node would not start with its files as they are now. */
+  readonly startupError?: string | null | undefined;
+  readonly digests?: readonly MetadataDigest[];
+  readonly remoteTier?: RemoteTierFacts | undefined;
+  /** How many groups are in each partition of `__consumer_offsets` that the node leads. */
+  readonly groupCounts?: Readonly<Record<number, number>> | undefined;
+  /** The checks that have no result yet. Each completes "Node 1 has not finished checking". */
+  readonly unfinished?: readonly string[];
+}
+
+export interface NodeFacts {
+  readonly id: number;
+  readonly isBroker: boolean;
+  readonly isController: boolean;
+  readonly rack: string | null;
+  readonly isFenced: boolean;
+  readonly isCordoned: boolean;
+  readonly fencedSinceMs?: number | undefined;
+  /** Null if the node did not respond. Nearly empty for a node of Apache Kafka. */
+  readonly report: NodeReport | null;
+  /** Why there is no report. */
+  readonly failure?: Pick<LinkFailure, "step" | "reason"> | undefined;
+  readonly clock?: ClockReading | undefined;
+}
+
+export interface ReplicaFacts {
+  /** -1 if the partition is offline. */
+  readonly leader: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly addingReplicas: readonly number[];
+  readonly removingReplicas: readonly number[];
+}
+
+export interface TopicFacts {
+  readonly name: string;
+  /** The service that keeps its state in the topic. */
+  readonly owner: TopicOwner | null;
+  readonly minIsr: number;
+  readonly isTiered: boolean;
+  readonly isBeingRestored: boolean;
+  readonly validatesSchemas: boolean;
+  readonly partitions: ReadonlyMap<number, ReplicaFacts>;
+}
+
+export interface QuorumFacts {
+  readonly hasLeader: boolean;
+  /** Empty for a cluster with ZooKeeper. */
+  readonly voters: readonly number[];
+  /** Null if the leader has not given it. */
+  readonly progress: QuorumProgress | null;
+}
+
+export interface StatusFacts {
+  readonly clusterId: string;
+  readonly judgedBy: number | null;
+  readonly nowMs: number;
+  /** In the order of their ids. */
+  readonly nodes: readonly NodeFacts[];
+  readonly quorum: QuorumFacts;
+  /** Those that the caller may describe. */
+  readonly topics: readonly TopicFacts[];
+  /** The coordinators' topics that exist, whether the caller may describe them or not. */
+  readonly coordinatorTopics: readonly TopicFacts[];
+  readonly mirrors: readonly MirrorDescription[];
+  /** What could not be gathered. `subject` completes "Cannot check". */
+  readonly gaps: readonly { readonly code: string; readonly subject: string; readonly reason: string }[];
+  /** The flags with which a printed command reaches the cluster. */
+  readonly connection: string;
+  /** Reports name all topics and groups, so a rule must leave out those that the caller may not describe. */
+  mayDescribe(type: "TOPIC" | "GROUP", name: string): boolean;
+  /** The caller may describe the brokers' settings. */
+  readonly seesSettings: boolean;
+}
+
+/** A pure function. One whose work grows with the partitions is a generator, so that a broker runs it in slices. */
+export type Rule = (facts: StatusFacts) => StatusFinding[] | Steps<StatusFinding[]>;
+
+/** The reports that have arrived, each with the id of its node. */
+export function reportsIn({ nodes }: Pick<StatusFacts, "nodes">): (NodeReport & { readonly broker: number })[] {
+  return nodes.flatMap(({ id, report }) => (report === null ? [] : { ...report, broker: id }));
+}

@@ -1,0 +1,90 @@
+/**
+ * The one verdict on a cluster: a pure function from facts to findings. `odradek status`, `doctor`, the console, the
+ * health route, the metrics and `safe-to-stop` all show its result (ADR 84).
+ */
+import type { Steps } from "../../../../base/slices.ts";
+import type { Loss, Severity, StatusFinding, Verdict } from "../../../client/network/describe-status.ts";
+import { groupByCause } from "./causes.ts";
+import { settingRules } from "./client-rules.ts";
+import { diskRules } from "./disk-rules.ts";
+import type { Rule, StatusFacts } from "./facts.ts";
+import { auditRules, faultRules, repairRules, restoreRules } from "./fault-rules.ts";
+import { costsNothing, lossesOf } from "./losses.ts";
+import { metadataRules } from "./metadata-rules.ts";
+import { mirrorRules } from "./mirror-rules.ts";
+import { nodeRules, uncheckedRules } from "./node-rules.ts";
+import { nodeStatuses } from "./node-states.ts";
+import { redundancyRules } from "./redundancy-rules.ts";
+import { restartRules } from "./restart-rules.ts";
+import { tierRules } from "./tier-rules.ts";
+import { counted, listed } from "./wording.ts";
+
+const rules: readonly Rule[] = [
+  nodeRules,
+  diskRules,
+  faultRules,
+  settingRules,
+  restartRules,
+  metadataRules,
+  repairRules,
+  restoreRules,
+  auditRules,
+  tierRules,
+  mirrorRules,
+  redundancyRules,
+  uncheckedRules,
+];
+
+/** The worst comes first. */
+export const severities: readonly Severity[] = ["outage", "problem", "risk", "unchecked", "note"];
+
+export function* judge(facts: StatusFacts): Steps<Verdict> {
+  const found: StatusFinding[] = [];
+  for (const rule of rules) {
+    const result = rule(facts);
+    found.push(...(Array.isArray(result) ? result : yield* result));
+    yield;
+  }
+  const losses = yield* lossesOf(facts);
+  return conclude({
+    clusterId: facts.clusterId,
+    judgedBy: facts.judgedBy,
+    timeMs: facts.nowMs,
+    findings: yield* groupByCause(facts, found, losses),
+    nodes: nodeStatuses(facts),
+    losses,
+    topics: facts.topics.length,
+    partitions: facts.topics.reduce((sum, { partitions }) => sum + partitions.size, 0),
+  });
+}
+
+/** Orders the findings, and sums them up. */
+export function conclude(parts: Omit<Verdict, "state" | "summary" | "survivesAnyNode">): Verdict {
+  const findings = severities.flatMap((severity) => parts.findings.filter((each) => each.severity === severity));
+  const count = (...wanted: Severity[]): number => findings.filter(({ severity }) => wanted.includes(severity)).length;
+  const [problems, risks, unchecked] = [count("outage", "problem"), count("risk"), count("unchecked")];
+  const worst = findings[0]?.severity ?? "note";
+  const survivesAnyNode =
+    problems + unchecked === 0 && parts.losses.every((loss) => loss.rack !== null || costsNothing(loss));
+  const counts = [
+    ...(problems > 0 ? [counted(problems, "problem")] : []),
+    ...(risks > 0 ? [counted(risks, "risk")] : []),
+    ...(unchecked > 0 ? [`${counted(unchecked, "check")} that could not be made`] : []),
+  ];
+  const isSingle = parts.nodes.filter(({ roles }) => roles.includes("broker")).length === 1;
+  const summary = [
+    counts.length === 0 ? "Nothing is wrong." : `Found ${listed(counts)}.`,
+    ...(problems + unchecked === 0 ? [outlook(parts.losses, survivesAnyNode, isSingle)] : []),
+  ].join(" ");
+  return { ...parts, findings, state: worst === "note" ? "ok" : worst, summary, survivesAnyNode };
+}
+
+function outlook(losses: readonly Loss[], survivesAnyNode: boolean, isSingle: boolean): string {
+  if (isSingle) return "A single broker keeps one copy of the data.";
+  if (!survivesAnyNode) {
+    const needed = losses.flatMap((loss) => (loss.rack === null && !costsNothing(loss) ? loss.nodes : []));
+    return `Clients work now, but would notice the loss of node ${listed(needed, "or")}.`;
+  }
+  const survivesRacks = losses.some(({ rack }) => rack !== null) && losses.every(costsNothing);
+  return `The cluster survives the loss of any node${survivesRacks ? " or rack" : ""}.`;
+}

@@ -1,0 +1,102 @@
+/** Works out what the destruction of each running node, and of each rack, would stop or lose now. */
+import type { Steps } from "../../../../base/slices.ts";
+import { voterFaults } from "../../../broker/lifecycle/health/voters.ts";
+import type { Loss } from "../../../client/network/describe-status.ts";
+import { obstaclesAfterLoss } from "./client-rules.ts";
+import { include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
+import type { ReplicaFacts, StatusFacts } from "./facts.ts";
+import { nodesIn } from "./node-states.ts";
+
+export type FailureDomain = Pick<Loss, "nodes" | "rack">;
+
+export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+/** The replicas once a reassignment in progress has completed. */
+export function targetOf(partition: Pick<ReplicaFacts, "replicas" | "removingReplicas">): readonly number[] {
+  const { replicas, removingReplicas } = partition;
+  return removingReplicas.length === 0 ? replicas : replicas.filter((id) => !removingReplicas.includes(id));
+}
+
+export interface IsrShortage {
+  readonly inSync: number;
+  readonly needed: number;
+  readonly isAfterReassignment: boolean;
+}
+
+/**
+ * Null if the partition accepts writes with only the brokers for which `remains` holds. As in Kafka, the minimum is at
+ * most the number of replicas. A reassignment may complete at any time, so its target must do without the others too.
+ */
+export function isrShortage(
+  partition: ReplicaFacts,
+  minIsr: number,
+  remains: (id: number) => boolean,
+): IsrShortage | null {
+  const shortage = (members: readonly number[], replicas: readonly number[], isAfterReassignment: boolean) => {
+    const [inSync, needed] = [members.filter(remains).length, Math.min(minIsr, replicas.length)];
+    return inSync >= needed ? null : { inSync, needed, isAfterReassignment };
+  };
+  const { isr, replicas, addingReplicas, removingReplicas } = partition;
+  const now = shortage(isr, replicas, false);
+  if (now !== null || addingReplicas.length + removingReplicas.length === 0) return now;
+  const target = targetOf(partition);
+  const later = target.filter((id) => isr.includes(id) || addingReplicas.includes(id));
+  return shortage(later, target, true);
+}
+
+/** Empty unless there are several racks: a cluster in one rack is not meant to survive its loss. */
+export function racksOf({ nodes }: StatusFacts): FailureDomain[] {
+  const racks = Map.groupBy(nodes, ({ rack }) => rack);
+  racks.delete(null);
+  return racks.size < 2 ? [] : Array.from(racks, ([rack, members]) => ({ rack, nodes: members.map(({ id }) => id) }));
+}
+
+/** The voters that fetch the metadata log, or that know a new leader from which they have yet to fetch. */
+export function workingVoters(facts: StatusFacts): number[] {
+  const { voters, progress } = facts.quorum;
+  const followsLeader = (id: number): boolean =>
+    facts.nodes.some((node) => node.id === id && node.report?.hasController === true);
+  const faults = progress === null ? [] : voterFaults(progress);
+  const faulty = faults.filter(({ id, state }) => state === "replaced" || !followsLeader(id)).map(({ id }) => id);
+  const down = nodesIn(facts, "down");
+  return voters.filter((id) => !faulty.includes(id) && !down.includes(id));
+}
+
+export function* lossesOf(facts: StatusFacts): Steps<Loss[]> {
+  const absent = new Set(nodesIn(facts, "down", "fenced"));
+  const running = nodesIn(facts, "up", "fenced", "unreachable").map((id) => ({ nodes: [id], rack: null }));
+  const domains = [...running, ...racksOf(facts)].map((domain) => ({
+    ...domain,
+    remains: (id: number) => !absent.has(id) && !domain.nodes.includes(id),
+    lost: new Map() as PartitionSet,
+    stopped: new Map() as PartitionSet,
+  }));
+  const byNode = new Map(facts.nodes.map(({ id }) => [id, domains.filter(({ nodes }) => nodes.includes(id))]));
+  for (const topic of facts.topics) {
+    for (const [index, partition] of topic.partitions) {
+      const { isr, replicas } = partition;
+      // Below the minimum ISR nothing is committed, so a replica that has left such an ISR lacks no committed record.
+      const holders = isr.length >= Math.min(topic.minIsr, replicas.length) ? isr : replicas;
+      for (const { nodes, remains, lost, stopped } of new Set(replicas.flatMap((id) => byNode.get(id) ?? []))) {
+        if (holders.every((id) => nodes.includes(id))) include(lost, topic, index);
+        else if (isrShortage(partition, topic.minIsr, remains) !== null) include(stopped, topic, index);
+      }
+      yield;
+    }
+  }
+  const { voters } = facts.quorum;
+  const working = workingVoters(facts);
+  const losses: Loss[] = [];
+  for (const { nodes, rack, lost, stopped } of domains) {
+    const others = (ids: readonly number[]): number => ids.filter((id) => !nodes.includes(id)).length;
+    const [loses, stops] = [lostWith(facts, lost), stoppedWith(facts, stopped)];
+    if (voters.length > 0 && others(voters) === 0) loses.unshift("the cluster's metadata");
+    else if (voters.length > 0 && others(working) < majorityOf(voters.length)) stops.unshift("the metadata quorum");
+    if (loses.length + stops.length === 0) stops.push(...obstaclesAfterLoss(facts, nodes).map(({ what }) => what));
+    losses.push({ nodes, rack, loses, stops });
+    yield;
+  }
+  return losses;
+}
+
+export const costsNothing = ({ loses, stops }: Loss): boolean => loses.length + stops.length === 0;

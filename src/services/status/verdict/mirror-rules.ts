@@ -1,0 +1,53 @@
+/** Whether each mirrored topic is being copied. */
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { MirrorDescription, TopicDescription } from "../../mirror/types.ts";
+import type { StatusFacts } from "./facts.ts";
+import { commandLine, sentence, topicsText } from "./wording.ts";
+
+const LAG_SECONDS_MAX = 300;
+const FALLS_BEHIND = "A failover would lack what the source has received since.";
+
+export function mirrorRules(facts: StatusFacts): StatusFinding[] {
+  return facts.mirrors.filter(({ state }) => state !== "promoted").flatMap((mirror) => findingsOf(facts, mirror));
+}
+
+function troubleOf({ state, pause, error, lagSeconds }: TopicDescription): "failed" | "paused" | "lagging" | "none" {
+  if (state === "paused") return pause === null || pause.reason === "operator" ? "paused" : "failed";
+  if (state === "failed" || (state === "copying" && error !== null)) return "failed";
+  return state === "copying" && (lagSeconds ?? 0) > LAG_SECONDS_MAX ? "lagging" : "none";
+}
+
+function findingsOf(
+  facts: StatusFacts,
+  { name, topics, errors, bootstrapServers }: MirrorDescription,
+): StatusFinding[] {
+  const visible = topics.filter(({ topic }) => facts.mayDescribe("TOPIC", topic));
+  const { failed, paused, lagging } = Object.groupBy(visible, troubleOf);
+  const about = (same: readonly TopicDescription[], verb: string, suffix = ".") => {
+    const lagSeconds = same.reduce((longest, each) => Math.max(longest, each.lagSeconds ?? 0), 0);
+    return {
+      message: `Mirror ${name} ${verb} ${topicsText(same.map(({ topic }) => topic))}${suffix}`,
+      sinceMs: lagSeconds > 0 ? Math.round(facts.nowMs - lagSeconds * 1000) : undefined,
+      effect: FALLS_BEHIND,
+    };
+  };
+  const fix = `Check its source, ${bootstrapServers}. \`${commandLine(facts, `mirror describe ${name}`)}\` has the details.`;
+  const findings: StatusFinding[] = [];
+  if (failed !== undefined) {
+    const cause = sentence(failed[0]?.pause?.message ?? failed[0]?.error ?? "the cause is unknown");
+    findings.push({ severity: "problem", code: "mirror-failed", ...about(failed, "does not copy", `: ${cause}`), fix });
+  } else if (errors.length > 0) {
+    // An error may name any topic.
+    const cause = visible.length === topics.length ? `: ${sentence(errors[0] ?? "")}` : ".";
+    const message = `Mirror ${name} cannot follow its source${cause}`;
+    findings.push({ severity: "problem", code: "mirror-failed", message, effect: FALLS_BEHIND, fix });
+  }
+  if (paused !== undefined) {
+    const commands = [commandLine(facts, `mirror resume ${name}`)];
+    findings.push({ severity: "risk", code: "mirror-paused", ...about(paused, "is paused for"), commands });
+  }
+  if (lagging !== undefined) {
+    findings.push({ severity: "risk", code: "mirror-lagging", ...about(lagging, "has not caught up with"), fix });
+  }
+  return findings;
+}

@@ -1,0 +1,106 @@
+/** Nodes that are down or fenced, the metadata quorum, and what could not be checked. */
+import { explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
+import { explainVoters } from "../../../broker/lifecycle/health/voters.ts";
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { reportsIn, type StatusFacts } from "./facts.ts";
+import { majorityOf, workingVoters } from "./losses.ts";
+import { downSinceMs, nodesIn } from "./node-states.ts";
+import { asPublic, capitalized, listed, NOT_AFFECTED, nodesText, problemOf, sentence, sortedIds } from "./wording.ts";
+
+const WITHOUT_QUORUM =
+  "The metadata quorum has no leader, so no partition gets a new leader or a smaller ISR, and no topic can be created.";
+
+const subject = (ids: readonly number[], one: string, several: string): string =>
+  `${capitalized(nodesText(ids))} ${ids.length === 1 ? one : several}`;
+
+export function nodeRules(facts: StatusFacts): StatusFinding[] {
+  const down = nodesIn(facts, "down");
+  const ofQuorum = quorumFindings(facts).map(asPublic);
+  const symptoms = ofQuorum.filter(({ nodes }) => nodes?.some((id) => down.includes(id)));
+  const clocks = explainClocksAmong(facts.nodes.flatMap(({ clock }) => clock ?? []));
+  return [
+    ...(down.length > 0 ? [downFinding(facts, down, symptoms)] : []),
+    ...nodesIn(facts, "fenced").map((id) => fencedFinding(facts, id)),
+    ...ofQuorum.filter((each) => !symptoms.includes(each)),
+    ...clocks.map(problemOf),
+  ].map(asPublic);
+}
+
+function downFinding(facts: StatusFacts, nodes: number[], symptoms: StatusFinding[]): StatusFinding {
+  const times = facts.nodes.flatMap((node) => (nodes.includes(node.id) ? (downSinceMs(facts, node) ?? []) : []));
+  const { hasLeader } = facts.quorum;
+  return {
+    severity: hasLeader ? "problem" : "outage",
+    code: "node-down",
+    nodes,
+    message: `${subject(nodes, "is", "are")} down.`,
+    sinceMs: times.length === nodes.length ? Math.max(...times) : undefined,
+    effect: hasLeader ? undefined : `${WITHOUT_QUORUM} Writes that need a replica on a missing node fail.`,
+    fix: `Start ${nodesText(nodes)}. If a node runs or does not start, its log says what it lacks. If its disk is lost, see docs/upgrade-and-recovery.md.`,
+    symptoms,
+  };
+}
+
+function fencedFinding(facts: StatusFacts, id: number): StatusFinding {
+  const { report, failure, fencedSinceMs } = facts.nodes.find((node) => node.id === id) ?? {};
+  const common = { severity: "problem", code: "node-fenced", nodes: [id], sinceMs: fencedSinceMs } as const;
+  return failure !== undefined || report?.hasController === false
+    ? {
+        ...common,
+        message: `Node ${id} runs, but is fenced: it does not reach the active controller.`,
+        fix: "Check its certificate, its credentials and its network. Its log names the connection that fails.",
+      }
+    : {
+        ...common,
+        message: `Node ${id} runs, but is fenced: it is starting or shutting down.`,
+        fix: "Wait for it. Its log shows how far it is.",
+      };
+}
+
+function quorumFindings(facts: StatusFacts): StatusFinding[] {
+  const { hasLeader, voters, progress } = facts.quorum;
+  if (!hasLeader) {
+    const needs = ` It needs ${majorityOf(voters.length)} of the voters ${listed(sortedIds(voters))}.`;
+    const finding: StatusFinding = {
+      severity: "outage",
+      code: "no-controller",
+      nodes: voters,
+      message: `${WITHOUT_QUORUM}${voters.length > 0 ? needs : ""}`,
+      fix: "Start a majority of the controllers, and check that the brokers reach them at controller.quorum.bootstrap.servers or controller.quorum.voters.",
+    };
+    return [finding];
+  }
+  if (progress === null) return [];
+  return explainVoters(progress, workingVoters(facts)).map((each) => ({
+    ...problemOf(each),
+    effect: NOT_AFFECTED,
+  }));
+}
+
+export function uncheckedRules(facts: StatusFacts): StatusFinding[] {
+  const unchecked = (code: string, message: string, fix?: string, nodes?: number[]): StatusFinding => ({
+    severity: "unchecked",
+    code,
+    message,
+    fix,
+    nodes,
+  });
+  const reports = reportsIn(facts);
+  const findings = facts.gaps.map((gap) => unchecked(gap.code, `Cannot check ${gap.subject}: ${sentence(gap.reason)}`));
+  const silent = nodesIn(facts, "unreachable");
+  if (silent.length > 0) {
+    const reason = facts.nodes.find(({ id }) => id === silent[0])?.failure?.reason ?? "no response in time";
+    const message = `Cannot check the disks, certificates and files of ${nodesText(silent)}: ${sentence(reason)}`;
+    findings.push(unchecked("no-report", message, undefined, silent));
+  }
+  const foreign = reports.filter(({ release }) => release === undefined).map(({ broker }) => broker);
+  if (foreign.length > 0) {
+    const message = `Cannot check what a restart would show. ${subject(foreign, "runs", "run")} Apache Kafka, or Odradek 0.8 or earlier.`;
+    findings.push(unchecked("other-release", message, undefined, foreign));
+  }
+  for (const { broker, unfinished = [] } of reports) {
+    const message = `Node ${broker} has not finished checking ${listed(unfinished)}.`;
+    if (unfinished.length > 0) findings.push(unchecked("check-unfinished", message, "Look again shortly.", [broker]));
+  }
+  return findings;
+}

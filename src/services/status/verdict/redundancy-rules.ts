@@ -1,0 +1,133 @@
+/**
+ * The weaknesses that remain when every node is up and in sync: too few replicas or voters, a minimum ISR without a
+ * spare replica, and replicas that share a rack.
+ */
+import type { Steps } from "../../../../base/slices.ts";
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { obstaclesAfterLoss } from "./client-rules.ts";
+import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
+import type { StatusFacts, TopicFacts } from "./facts.ts";
+import { majorityOf, racksOf, targetOf } from "./losses.ts";
+import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
+
+/** With more topics, one command for all of them replaces the list. */
+const TOPICS_IN_COMMAND = 10;
+const ADD_NODES = "Add nodes until there are three: see docs/clusters.md.";
+
+type Weakness = "one-replica" | "no-spare-replica" | "min-isr-too-high" | "rack-placement";
+
+interface Exposed {
+  readonly partitions: PartitionSet;
+  /** The nodes whose loss would hit these partitions. */
+  readonly nodes: Set<number>;
+}
+
+export const brokerCount = ({ nodes }: StatusFacts): number => nodes.filter(({ isBroker }) => isBroker).length;
+
+export function* redundancyRules(facts: StatusFacts): Steps<StatusFinding[]> {
+  // A single broker has one copy of everything by design, which the summary says.
+  if (brokerCount(facts) < 2) return [];
+  const racks = racksOf(facts).filter(({ nodes }) => nodes.length > 1);
+  const found = new Map<Weakness, Exposed>();
+  for (const topic of facts.topics) {
+    for (const [index, partition] of topic.partitions) {
+      const expose = (weakness: Weakness, ids: readonly number[]): void => {
+        const exposed = found.getOrInsertComputed(weakness, () => ({ partitions: new Map(), nodes: new Set() }));
+        include(exposed.partitions, topic, index);
+        for (const id of ids) exposed.nodes.add(id);
+      };
+      const replicas = targetOf(partition);
+      if (replicas.length === 1) expose("one-replica", replicas);
+      else if (replicas.length <= topic.minIsr) {
+        expose(replicas.length === 2 ? "no-spare-replica" : "min-isr-too-high", replicas);
+      } else {
+        for (const { nodes } of racks) {
+          if (replicas.filter((id) => !nodes.includes(id)).length < topic.minIsr) expose("rack-placement", nodes);
+        }
+      }
+      yield;
+    }
+  }
+  const findings = Array.from(found, ([code, exposed]) => risk(code, explain(facts, code, exposed)));
+  return [...findings, ...quorumRisks(facts), ...defaultRisks(facts)];
+}
+
+type Advice = Pick<StatusFinding, "fix" | "commands">;
+type RiskTexts = Advice & Pick<StatusFinding, "message" | "nodes">;
+
+const risk = (code: string, texts: RiskTexts): StatusFinding => ({ severity: "risk", code, ...texts });
+
+function explain(facts: StatusFacts, weakness: Weakness, exposed: Exposed): RiskTexts {
+  const nodes = sortedIds(exposed.nodes);
+  const topics = [...exposed.partitions.keys()];
+  const losing = `Losing node ${listed(nodes, "or")}`;
+  if (weakness === "one-replica") {
+    const message = `${losing} would lose ${listed(lostWith(facts, exposed.partitions))}, which have one replica.`;
+    return { nodes, message, ...growth(facts, topics) };
+  }
+  const stop = `would stop ${listed(stoppedWith(facts, exposed.partitions))}`;
+  if (weakness === "no-spare-replica") {
+    const message = `${losing} ${stop}: there are two replicas, and min.insync.replicas needs both.`;
+    return { nodes, message, ...growth(facts, topics) };
+  }
+  if (weakness === "min-isr-too-high") {
+    const commands = topics.map(({ name }) =>
+      commandLine(facts, `configs --alter --topic ${name} --add-config min.insync.replicas=2`),
+    );
+    return { nodes, message: `${losing} ${stop}: min.insync.replicas needs every replica.`, commands };
+  }
+  const racks = racksOf(facts);
+  const names = racks.filter((each) => each.nodes.some((id) => nodes.includes(id))).map(({ rack }) => `${rack}`);
+  const message = `Losing rack ${listed(names, "or")} ${stop}: too many replicas of a partition are in that rack.`;
+  const hasEnoughRacks = topics.every(({ partitions, minIsr }) => {
+    const [first] = partitions.values();
+    const factor = first === undefined ? 0 : targetOf(first).length;
+    return factor - Math.ceil(factor / racks.length) >= minIsr;
+  });
+  return hasEnoughRacks
+    ? { nodes, message, commands: [commandLine(facts, "balance --execute --wait")] }
+    : { nodes, message, fix: "Add a broker in a further rack (broker.rack), and then balance the cluster." };
+}
+
+function growth(facts: StatusFacts, topics: readonly TopicFacts[]): Advice {
+  if (brokerCount(facts) < 3) return { fix: ADD_NODES };
+  const names = topics.filter((each) => !holdsState(each)).map(({ name }) => `--topic ${name}`);
+  const selections = [
+    ...(names.length < topics.length ? [" --internal-only"] : []),
+    ...(names.length > 0 ? [` ${names.join(" ")}`] : []),
+  ];
+  const commands = (names.length > TOPICS_IN_COMMAND ? [""] : selections).map((selection) =>
+    commandLine(facts, `cluster grow${selection}`),
+  );
+  return { commands };
+}
+
+function quorumRisks(facts: StatusFacts): StatusFinding[] {
+  const nodes = sortedIds(facts.quorum.voters);
+  if (nodes.length === 0) return [];
+  if (nodes.length < 3) {
+    const cost = nodes.length === 1 ? "lose the cluster's metadata" : "stop all elections and metadata changes";
+    const message = `Losing node ${listed(nodes, "or")} would ${cost}: the quorum has ${counted(nodes.length, "voter")}.`;
+    return [risk("few-voters", { nodes, message, fix: "Give the quorum three controllers: see docs/clusters.md." })];
+  }
+  return racksOf(facts).flatMap(({ rack, nodes: members }) => {
+    const inside = nodes.filter((id) => members.includes(id));
+    if (nodes.length - inside.length >= majorityOf(nodes.length)) return [];
+    return risk("rack-voters", {
+      nodes: inside,
+      message: `Losing rack ${rack} would stop all elections and metadata changes: ${nodesText(inside)} are ${inside.length} of the ${nodes.length} voters.`,
+      fix: "Spread the controllers over three racks: see Replace or move a controller in docs/clusters.md.",
+    });
+  });
+}
+
+/** The brokers' defaults for topics that do not exist yet. Any broker's loss has the same effect on those. */
+function defaultRisks(facts: StatusFacts): StatusFinding[] {
+  const broker = facts.nodes.find(({ isBroker, isCordoned }) => isBroker && !isCordoned);
+  const obstacles = broker === undefined ? [] : obstaclesAfterLoss(facts, [broker.id]);
+  if (obstacles.length === 0) return [];
+  const distinct = (field: "what" | "cause"): string => listed([...new Set(obstacles.map((each) => each[field]))]);
+  const message = `Losing any broker would stop ${distinct("what")}, because of ${distinct("cause")}.`;
+  const fix = brokerCount(facts) < 3 ? ADD_NODES : "Lower that minimum to 2 for all brokers, or add a broker.";
+  return [risk("default-min-isr", { message, fix })];
+}

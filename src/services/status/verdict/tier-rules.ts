@@ -1,0 +1,43 @@
+/** Whether the brokers reach tiered storage, and find the objects that its metadata lists. */
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { reportsIn, type StatusFacts } from "./facts.ts";
+import { capitalized, counted, nodesText, sentence, someOf, sortedIds } from "./wording.ts";
+
+export function tierRules(facts: StatusFacts): StatusFinding[] {
+  const tiers = reportsIn(facts).flatMap(({ broker, remoteTier }) => (remoteTier ? { ...remoteTier, broker } : []));
+  const findings: StatusFinding[] = [];
+  const missing = tiers
+    .flatMap(({ broker, location, missing }) => missing.map((each) => ({ ...each, broker, location })))
+    .filter(({ topic }) => facts.mayDescribe("TOPIC", topic));
+  const lacking = sortedIds(missing.map(({ broker }) => broker));
+  if (missing.length > 0) {
+    const byName = new Map(missing.map((each) => [`${each.topic}-${each.partition}`, each]));
+    const ranges = Array.from(byName, ([name, each]) => `${name} (offsets ${each.firstOffset} to ${each.lastOffset})`);
+    const segments = [...byName.values()].reduce((sum, each) => sum + each.segments, 0);
+    const lack = `${capitalized(nodesText(lacking))} cannot find ${counted(segments, "segment")} in tiered storage`;
+    findings.push({
+      severity: "problem",
+      code: "remote-objects-missing",
+      nodes: lacking,
+      message: `${lack}, at ${missing[0]?.location}: ${someOf(ranges, 3)}.`,
+      publicMessage: `${lack}.`,
+      effect: "Consumers stop at those offsets, once the local copies are gone.",
+      fix: "Put the objects back. Check that odradek.remote.storage.url names the same store on every broker, and that no lifecycle rule deletes from it. To give the records up, delete those offsets with odradek delete-records.",
+    });
+  }
+  const failing = tiers.filter(({ broker, error }) => error !== null && !lacking.includes(broker));
+  if (failing.length > 0) {
+    const nodes = failing.map(({ broker }) => broker);
+    const failure = `${capitalized(nodesText(nodes))} cannot use tiered storage`;
+    findings.push({
+      severity: "problem",
+      code: "remote-tier-failing",
+      nodes,
+      message: `${failure}: ${sentence(failing[0]?.error ?? "")}`,
+      publicMessage: `${failure}.`,
+      effect: "Consumers of tiered records wait, and the local disks fill.",
+      fix: `Check that the brokers reach ${failing[0]?.location}, and their credentials for it.`,
+    });
+  }
+  return findings;
+}

@@ -1,0 +1,52 @@
+/** Lists, counts and commands in the sentences of findings. */
+import type { Explanation } from "../../../broker/lifecycle/health/faults.ts";
+import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFacts } from "./facts.ts";
+
+export const NOT_AFFECTED = "Clients are not affected.";
+
+/** The first few names, and how many more there are. */
+export function someOf(names: readonly string[], namesMax = 10): string {
+  const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
+  return `${names.slice(0, namesMax).join(", ")}${more}`;
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** "a, b and c" */
+export function listed(items: readonly (string | number)[], conjunction = "and"): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} ${conjunction} ${items.at(-1)}`;
+}
+
+export const sortedIds = (ids: Iterable<number>): number[] => [...new Set(ids)].sort((a, b) => a - b);
+
+/** "node 1", or "nodes 1 and 2" */
+export const nodesText = (ids: readonly number[]): string => `node${ids.length === 1 ? "" : "s"} ${listed(ids)}`;
+
+/** "topic a", or "5 topics (a, b, c and 2 more)" */
+export function topicsText(names: readonly string[]): string {
+  return names.length === 1 ? `topic ${names[0]}` : `${names.length} topics (${someOf(names, 3)})`;
+}
+
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Ends a text from elsewhere with exactly one full stop. */
+export const sentence = (text: string): string => `${text.replace(/\.$/, "")}.`;
+
+/** `words` follow "odradek". */
+export function commandLine({ connection }: Pick<StatusFacts, "connection">, words: string): string {
+  return `odradek ${words} ${connection}`.trim();
+}
+
+export function problem(code: string, message: string, fix: string): StatusFinding {
+  return { severity: "problem", code, message, fix };
+}
+
+export function problemOf({ code, message, fix, listener, node }: Explanation): StatusFinding {
+  return { ...problem(code, `${message}.`, fix), listener, nodes: node === undefined ? undefined : [node] };
+}
+
+/** For a finding whose message every user may read. */
+export const asPublic = (finding: StatusFinding): StatusFinding => ({ ...finding, publicMessage: finding.message });
