@@ -121,7 +121,7 @@ async function startParts(args: Extract<Arguments, { command: "start" }>): Promi
   const startNode: StartNode = async (given) => {
     const weakFsync = weakFsyncWarning(process.platform, ports.disk.mapped);
     if (weakFsync !== null) ports.logger.warn(weakFsync);
-    const own = { ...given, keepsSpareSpace: true };
+    const own = { ...given, keepsSpareSpace: true, explainsStartup: true };
     const relays = args.container !== null && given.config.isBroker && (process.env.ODRADEK_RELAY || "true") === "true";
     const options = relays ? (await import("./node/http-relay.ts")).withHttpRelay(own) : own;
     const registry = registrySettings(options.config);

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import type {
   Cluster,
   LogDirectory,
+  NodeStatus,
   Page,
   Quorum,
   QuorumMember,
@@ -17,19 +18,14 @@ import { session } from "../lib/session.ts";
 import { useStore } from "../lib/store.ts";
 import { Loaded } from "../ui/failure.tsx";
 import { FirstRecord, Problem, partitionName } from "../ui/kafka.tsx";
-import { Badge, Card, Notice, PageHeader, Stats } from "../ui/layout.tsx";
+import { Badge, Card, PageHeader, Stats } from "../ui/layout.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { Attention } from "./attention.tsx";
 import { brokerColumns, diskColumnsOf, Stalls } from "./broker/columns.tsx";
 import { overviewRequests as requests } from "./overview-requests.ts";
 import { CreateTopicButton } from "./topics.tsx";
 import { TrafficCharts } from "./traffic.tsx";
-
-const verdicts = {
-  healthy: { tone: "good", title: "Healthy." },
-  degraded: { tone: "warn", title: "Degraded." },
-  unavailable: { tone: "bad", title: "Unavailable." },
-} as const;
+import { Health, NodeState, Nodes } from "./verdict.tsx";
 
 export function OverviewPage(): JSX.Element {
   const cluster = useResource<Cluster>(requests.cluster.path, requests.cluster.pollMs);
@@ -49,18 +45,16 @@ export function OverviewPage(): JSX.Element {
       <Loaded from={cluster}>
         {({ health, brokers, topics, partitions }) => (
           <>
-            {cluster.error === null && <Notice {...verdicts[health.status]}>{health.summary}</Notice>}
+            {cluster.error === null && <Health health={health} />}
             <Attention />
             {health.unhealthyCount > 0 && (
-              <Card
-                title="Unhealthy partitions"
-                actions={
-                  <span class="muted">
-                    {health.unhealthy.length} of {count(health.unhealthyCount)}
-                  </span>
-                }
-              >
-                <Table rows={health.unhealthy} columns={unhealthyColumns} keyOf={partitionName} pageSize={5} opens />
+              <Card title="Unhealthy partitions">
+                <details class="folded">
+                  <summary>
+                    Show {health.unhealthy.length} of {count(health.unhealthyCount)}
+                  </summary>
+                  <Table rows={health.unhealthy} columns={unhealthyColumns} keyOf={partitionName} pageSize={5} opens />
+                </details>
               </Card>
             )}
             {topics === 0 && (
@@ -80,6 +74,7 @@ export function OverviewPage(): JSX.Element {
             />
             <Stalls brokers={brokers} />
             {seesCluster && <TrafficCharts />}
+            {health.verdict !== null && <Nodes verdict={health.verdict} />}
             <div class="grid wide uneven">
               <Card title="Brokers">
                 <Table rows={brokers} columns={brokerColumns} keyOf={({ id }) => id} />
@@ -97,7 +92,11 @@ export function OverviewPage(): JSX.Element {
                 >
                   <Loaded from={quorum}>
                     {({ members }) => (
-                      <Table rows={members} columns={quorumColumns} keyOf={({ id, role }) => `${id} ${role}`} />
+                      <Table
+                        rows={members}
+                        columns={quorumColumnsOf(health.verdict?.nodes ?? [])}
+                        keyOf={({ id, role }) => `${id} ${role}`}
+                      />
                     )}
                   </Loaded>
                 </Card>
@@ -131,9 +130,14 @@ const unhealthyColumns: Column<UnhealthyPartition>[] = [
   { title: "Problem", class: "wrap", cell: ({ problem }) => <Problem problem={problem} /> },
 ];
 
-const quorumColumns: Column<QuorumMember>[] = [
+function roleOf({ id, role }: QuorumMember, nodes: readonly NodeStatus[]): JSX.Element {
+  const down = nodes.find((node) => node.id === id && node.state === "down");
+  return down ? <NodeState node={down} /> : <Badge tone={role === "leader" ? "accent" : "neutral"}>{role}</Badge>;
+}
+
+const quorumColumnsOf = (nodes: readonly NodeStatus[]): Column<QuorumMember>[] => [
   { title: "Node", cell: ({ id }) => id },
-  { title: "Role", cell: ({ role }) => <Badge tone={role === "leader" ? "accent" : "neutral"}>{role}</Badge> },
+  { title: "Role", cell: (member) => roleOf(member, nodes) },
   { title: "End offset", class: "number", cell: ({ logEndOffset }) => count(logEndOffset) },
   { title: "Lag", class: "number", cell: ({ lag }) => count(lag) },
 ];

@@ -8,6 +8,30 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes."
+      - alert: OdradekOutage
+        expr: max by (job, code) (odradek_status_findings{severity="outage"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.job }} fail ({{ $labels.code }}); odradek status says what to do."
+      - alert: OdradekProblem
+        expr: max by (job, code) (odradek_status_findings{severity="problem"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Something is broken in {{ $labels.job }} ({{ $labels.code }}); odradek status says what to do."
+      - alert: OdradekAtRisk
+        expr: max by (job, code) (odradek_status_findings{severity="risk"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A failure, a restart or time would harm {{ $labels.job }} ({{ $labels.code }}); odradek status says what to do."
+      - alert: OdradekUnchecked
+        expr: max by (job, code) (odradek_status_findings{severity="unchecked"}) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "A part of {{ $labels.job }} cannot be checked ({{ $labels.code }}); odradek status says what to do."
       - alert: OdradekNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
         for: 1m

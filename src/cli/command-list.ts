@@ -254,6 +254,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./odradek-commands/streams.ts"),
   },
+  status: {
+    summary: "Show what is wrong, and what the next failure would cost.",
+    own: true,
+    load: () => import("./odradek-commands/status/command.ts"),
+  },
   doctor: {
     summary: "Find out why a client cannot use a cluster.",
     own: true,

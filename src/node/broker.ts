@@ -14,8 +14,10 @@ import { ldapSettings } from "../broker/config/ldap.ts";
 import { LiveConfig } from "../broker/config/live.ts";
 import { overriddenSettings } from "../broker/config/overridden.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
+import { startupState } from "../broker/lifecycle/health/startup.ts";
 import { loginRules } from "../broker/server/listener-sasl.ts";
 import { CLIENT_SHARE, Server } from "../broker/server/server.ts";
+import { startupResponse } from "../client/network/startup-probe.ts";
 import { ConfigError } from "../common/files/config-error.ts";
 import { earlyListeners } from "./access.ts";
 import { startAudit, withAudit } from "./audit.ts";
@@ -59,6 +61,8 @@ export interface BrokerOptions {
   readonly keepsSpareSpace?: boolean;
   /** For the controller of a ZooKeeper endpoint: whether a broker has `auto.leader.rebalance.enable=false`. */
   readonly keepsLeaders?: (brokerId: number) => boolean;
+  /** Until the node serves, its listeners tell `odradek status` what it waits for. */
+  readonly explainsStartup?: boolean;
   /** Reads the node's file again, as the next startup would. @throws ConfigError */
   readonly rereadSettings?: (() => StaticConfig) | undefined;
   /** What the listeners serve, by API key. Default: the registry. */
@@ -96,6 +100,9 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     const ldap = ldapSettings(config.static);
     const directory = ldap && (await import("./user-directory.ts"));
     const node = assembleNode(foundation, cleanup);
+    if (options.explainsStartup === true) {
+      foundation.gate.respondEarly = (bytes) => startupResponse(bytes, () => startupState(node.services));
+    }
     if (config.static.isController) followBalancer(foundation, node, cleanup);
     const startMirroring = config.static.isBroker ? prepareMirroring(foundation, node) : null;
     const statusApis = serveStatus(foundation, node.services, options.rereadSettings, cleanup);

@@ -71,6 +71,11 @@ export function createLifecycle(
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
     registrationTimeoutMs: config.get("initial.broker.registration.timeout.ms"),
+    // If the first controller after a blackout exited, the next one would lack its vote.
+    awaitsQuorum: () =>
+      config.static.isController &&
+      !config.static.originals.has("initial.broker.registration.timeout.ms") &&
+      !metadata.raft.hasLiveLeader,
     directoryFailureTimeoutMs: config.get("log.dir.failure.timeout.ms"),
     ready: loading.ready,
     onFatal,

@@ -38,7 +38,8 @@ export function serveStatus(
     return service;
   };
   cleanup.defer(() => service?.close());
-  if (config.static.isBroker) services.status = { verdict: (request) => started().verdict(request) };
+  if (config.static.isBroker)
+    services.status = { verdict: (request) => started().verdict(request), recent: () => started().recent() };
   return statusApis(started).map((each) => [each.message.key, each]);
 }
 

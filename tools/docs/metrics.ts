@@ -16,6 +16,7 @@ import { backupMetrics } from "../../src/services/backup/metrics.ts";
 import { lagFamilies } from "../../src/services/http/monitor/monitor.ts";
 import { diskIoMetrics } from "../../src/services/metrics/disk-io-metrics.ts";
 import { metricsOf } from "../../src/services/metrics/metrics.ts";
+import { statusMetrics } from "../../src/services/metrics/status-metrics.ts";
 import { code, page, table } from "./markdown.ts";
 
 export function metricsDocument(): string {
@@ -27,6 +28,7 @@ export function metricsDocument(): string {
   const rows = [
     ...metricsOf(standIn()),
     ...diskIoMetrics("read_bytes: 1\nwrite_bytes: 1"),
+    ...statusMetrics({ findings: [{ severity: "note", code: "c", message: "" }], survivesAnyNode: true }),
     ...lagFamilies(lags),
     ...backupMetrics(follower, 0),
     ...taskMetrics([task], 0),

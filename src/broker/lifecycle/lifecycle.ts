@@ -65,6 +65,8 @@ export interface LifecycleOptions {
   readonly heartbeatIntervalMs: number;
   /** `initial.broker.registration.timeout.ms` */
   readonly registrationTimeoutMs: number;
+  /** While this holds, and for one more timeout, a broker that cannot register does not give up. */
+  readonly awaitsQuorum?: () => boolean;
   /** `log.dir.failure.timeout.ms` */
   readonly directoryFailureTimeoutMs: number;
   /** Resolves when this node has loaded its partitions and may serve. */
@@ -127,11 +129,16 @@ export class Lifecycle {
 
   /** Registers at once. Resolves when the controller has unfenced this broker and this node's image shows it. */
   start(): Promise<void> {
-    const { clock, ready, registrationTimeoutMs, onFatal } = this.options;
-    this.cancelTimeout = clock.after(registrationTimeoutMs, () => {
-      if (this.registered || this.current === "shuttingDown") return;
-      onFatal(new Error("Shutting down because we were unable to register with the controller quorum."));
-    });
+    const { clock, ready, registrationTimeoutMs, awaitsQuorum = () => false, onFatal } = this.options;
+    const startTimeout = (): void => {
+      const beganWithoutQuorum = awaitsQuorum();
+      this.cancelTimeout = clock.after(registrationTimeoutMs, () => {
+        if (this.registered || this.current === "shuttingDown") return;
+        if (beganWithoutQuorum || awaitsQuorum()) startTimeout();
+        else onFatal(new Error("Shutting down because we were unable to register with the controller quorum."));
+      });
+    };
+    startTimeout();
     ready.then(() => {
       this.ready = true;
       if (this.registered) this.sendNext();

@@ -11,6 +11,7 @@ interface GatedAddress extends Address {
   readonly name?: string;
   /** Early connections are closed, so that a load balancer's clients try another node instead of waiting. */
   readonly closesEarly?: boolean;
+  readonly defersTls?: boolean;
 }
 
 type Accept = (link: Link) => LinkEvents;
@@ -20,7 +21,12 @@ interface Held {
   readonly enter: () => void;
 }
 
+/** Returns the response to the first bytes of a held connection, which then closes; null keeps it waiting. */
+type EarlyResponder = (received: Uint8Array) => Uint8Array | null;
+
 export class Gate implements Net {
+  /** While this is set, a held connection is read up to its first bytes, so a TLS handshake completes. */
+  respondEarly: EarlyResponder | null = null;
   private readonly net: Net;
   /** Per listener, so that clients cannot displace other nodes' connections. */
   private readonly heldMax: number;
@@ -42,7 +48,7 @@ export class Gate implements Net {
     const { name, closesEarly = false } = address;
     const enter: Accept = (link) => {
       if (this.isOpen(name)) return accept(link);
-      if (!closesEarly) return this.hold(link, accept, name);
+      if (!closesEarly) return this.hold(link, accept, name, address.defersTls ? null : this.respondEarly);
       link.destroy();
       return { data() {}, drain() {}, closed() {} };
     };
@@ -68,12 +74,23 @@ export class Gate implements Net {
     }
   }
 
-  private hold(link: Link, accept: Accept, name: string | undefined): LinkEvents {
+  private hold(link: Link, accept: Accept, name: string | undefined, respond: EarlyResponder | null): LinkEvents {
     let target: LinkEvents | null = null;
     const early: Uint8Array[] = [];
-    link.pause();
+    if (respond === null) link.pause();
+    const keep = (bytes: Uint8Array): void => {
+      if (!links.has(one) || early.push(bytes) > 1 || respond === null) return;
+      const response = respond(bytes);
+      if (response === null) link.pause();
+      else {
+        links.delete(one);
+        link.write(response);
+        link.end();
+      }
+    };
     const enter = (): void => {
-      link.resume(); // before `accept`, which may pause the link again
+      const isPaused = respond === null || early.length > 0;
+      if (isPaused) link.resume(); // before `accept`, which may pause the link again
       target = accept(link);
       for (const bytes of early) target.data(bytes);
     };
@@ -87,7 +104,7 @@ export class Gate implements Net {
     }
     return {
       // Data that was in flight when the link was paused is kept for later.
-      data: (bytes) => (target === null ? void early.push(bytes) : target.data(bytes)),
+      data: (bytes) => (target === null ? keep(bytes) : target.data(bytes)),
       drain: () => target?.drain(),
       handshakeFailed: (reason) => target?.handshakeFailed?.(reason),
       closed: () => {

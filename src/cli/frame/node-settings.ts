@@ -24,6 +24,29 @@ export function settingsHost(disk: Disk, workingDirectory: string, environment: 
   return { disk, workingDirectory, environment, readFile: (path) => readFile(disk, path) } satisfies SettingsHost;
 }
 
+/**
+ * A host for the startup, and one for reading the same files while the node runs. The second never opens a pipe, which
+ * would block the event loop: it returns what the first has read from it.
+ */
+export function rereadableHosts(host: SettingsHost): [first: SettingsHost, later: SettingsHost] {
+  const piped = new Map<string, Uint8Array>();
+  const mayBePipe = (path: string): boolean => isStream(path, host.disk.info(path)?.sizeBytes ?? -1);
+  const first = (path: string): Uint8Array => {
+    const bytes = host.readFile(path);
+    if (mayBePipe(path) && bytes.length > 0) piped.set(path, bytes);
+    return bytes;
+  };
+  const later = (path: string): Uint8Array =>
+    piped.get(path) ?? (mayBePipe(path) ? new Uint8Array(0) : host.readFile(path));
+  return [
+    { ...host, readFile: first },
+    { ...host, readFile: later },
+  ];
+}
+
+/** A pipe has size 0 on Linux, and the size of its buffered bytes on macOS. */
+const isStream = (path: string, sizeBytes: number): boolean => sizeBytes === 0 || /^\/(dev|proc)\//.test(path);
+
 export interface ConfigFile extends PropertiesFile {
   readonly path: string;
   /** As version 0.1.0 read the same file. */
@@ -103,9 +126,9 @@ function readFile(disk: Disk, path: string): Uint8Array {
     const info = disk.info(path);
     if (info === null) throw new ConfigError(`There is no file ${path}.`);
     if (info.directory) throw new ConfigError(`${path} is a directory, not a file.`);
-    // A pipe has size 0 on Linux, and the size of its buffered bytes on macOS.
-    const isStream = info.sizeBytes === 0 || /^\/(dev|proc)\//.test(path);
-    const bytes = isStream ? readStream(path, FILE_BYTES_MAX + 1) : readRegularFile(disk, path, info.sizeBytes);
+    const bytes = isStream(path, info.sizeBytes)
+      ? readStream(path, FILE_BYTES_MAX + 1)
+      : readRegularFile(disk, path, info.sizeBytes);
     if (bytes.length > FILE_BYTES_MAX) throw new ConfigError(`${path} is larger than the limit of 1 MiB.`);
     return bytes;
   } catch (failure) {

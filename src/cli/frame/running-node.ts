@@ -31,6 +31,7 @@ export type StartNode = (options: {
   readonly config: StaticConfig;
   readonly ports: Ports;
   readonly clusterId: string | null;
+  readonly rereadSettings?: (() => StaticConfig) | undefined;
   readonly onFatal: (failure: unknown) => void;
 }) => Promise<RunningNode>;
 

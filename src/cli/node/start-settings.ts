@@ -9,6 +9,7 @@ import {
   type ConfigFile,
   loadSettings,
   readConfigFile,
+  rereadableHosts,
   type SettingsHost,
   type SettingsSource,
   settingsHost,
@@ -21,6 +22,8 @@ export interface StartSettings {
   readonly container: Container | null;
   /** The same input as the settings of a broker of that quorum. @throws ConfigError */
   joined(quorum: JoinedQuorum): StaticConfig;
+  /** Reads the file again. Missing without a file, and in a container, whose next run gets new inputs. */
+  readonly reread?: (() => StaticConfig) | undefined;
 }
 
 /** @throws ConfigError */
@@ -29,7 +32,7 @@ export async function readStartSettings(
   disk: Disk,
   workingDirectory: string,
 ): Promise<StartSettings> {
-  const host = settingsHost(disk, workingDirectory, args.container?.environment);
+  const [host, laterHost] = rereadableHosts(settingsHost(disk, workingDirectory, args.container?.environment));
   const file = args.file === null ? null : readConfigFile(args.file, host);
   const overrides = ownOverrides(args);
   const container = await containerOf(args, file, host);
@@ -45,7 +48,11 @@ export async function readStartSettings(
     const config = loadSettings(source, { ...host, environment: container.environment });
     return { ...config, notes: [...container.warnings, ...config.notes] };
   };
-  return { config: load({}), container, joined: (quorum) => load({ quorum }) };
+  const reread =
+    file === null || container !== null
+      ? undefined
+      : () => loadSettings({ file: readConfigFile(file.path, laterHost), overrides }, laterHost);
+  return { config: load({}), container, joined: (quorum) => load({ quorum }), reread };
 }
 
 /** The overrides that every node of `--nodes` gets. @throws ConfigError */

@@ -50,7 +50,7 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     leaveZooKeeper = cluster.leave ?? leaveZooKeeper;
     listeners = config.listeners;
     logWarnings(config, ports.logger);
-    const options = { config, ports, clusterId: config.clusterId, onFatal };
+    const options = { config, ports, clusterId: config.clusterId, onFatal, rereadSettings: settings.reread };
     const starting = container === null ? startNode(options) : startInContainer(container, cluster, options, startNode);
     const node = await Promise.race([starting, signal.promise, end.promise]);
     if (typeof node === "number") return node;

@@ -4,17 +4,19 @@ import { isRetriable } from "../../client/errors.ts";
 import { type ClusterAccess, Rejected } from "../../services/balancer/cluster/access.ts";
 import { type Prepared, prepareDrain, prepareUndrain } from "../../services/balancer/operations.ts";
 import { advanceRemoval, prepareRemoval } from "../../services/balancer/removal.ts";
-import type { Removal } from "../../services/balancer/results.ts";
+import type { Removal, StopCheck } from "../../services/balancer/results.ts";
 import { safeToStop } from "../../services/balancer/safe-to-stop.ts";
 import { counted } from "../../services/balancer/wording.ts";
-import { askForFaults } from "../../services/doctor/faults.ts";
+import { readVerdict } from "../../services/doctor/read-verdict.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { Execution } from "../frame/partition-moves/execution.ts";
 import { moveOptions, waitOptions } from "../frame/partition-moves/options.ts";
 import { connectionOptions, jsonOption, type Tool, ToolError, type ToolGroup, tool } from "../frame/tool.ts";
+import { connectionFlags } from "./common/diagnosis.ts";
 
 const common = { ...connectionOptions, ...jsonOption() } as const;
 const POLL_MS = 1_000;
+const VERDICT_WAIT_MS = 5_000;
 /** The exit code of `remove` while steps remain. */
 const UNFINISHED = 2;
 
@@ -110,13 +112,24 @@ const remove = tool({
 const safe = tool({
   summary: "Exit with 0 only if the node's partitions keep their minimum ISR, and the quorum its majority.",
   operands: "ID",
-  options: { ...common, ...waitOptions, wait: { help: "Wait until it is safe." } },
+  options: { ...common, ...waitOptions, wait: { help: "Wait until it is safe, and print what it waits for." } },
   async run(options, context) {
     const [id = -1, ...others] = idsOf(context);
     if (others.length > 0) throw new ToolError("Give the id of one node: they must be stopped one at a time.");
     const client = await context.connect(options);
     return Execution.run(client, options, context, async (execution) => {
-      const attempt = () => safeToStop(execution.access, id, (ids) => askForFaults(client, ids));
+      const verdictOptions = { connection: connectionFlags(options, context), waitMs: VERDICT_WAIT_MS };
+      const findings = async () => (await readVerdict(client, verdictOptions)).findings;
+      const said = new Set<string>();
+      const attempt = async (): Promise<StopCheck> => {
+        const check = await safeToStop(execution.access, id, findings);
+        for (const reason of options.wait ? check.reasons : []) {
+          if (!said.has(reason)) context.printError(`Waiting: ${reason}`);
+          said.add(reason);
+        }
+        await context.io.flush();
+        return check;
+      };
       const check = await poll(execution, options.wait, attempt, ({ isSafe }) => isSafe);
       if (options.json) context.printJson(check);
       else context.print([`Node ${id} is ${check.isSafe ? "" : "not "}safe to stop.`, ...check.reasons].join("\n"));

@@ -1,9 +1,19 @@
 /** `odradek doctor`: connects as a client would, and explains what is wrong and which setting fixes it. */
 
+import { writeFileSync } from "node:fs";
+import { messageOf } from "../../../base/message-of.ts";
+import type { Address } from "../../../base/ports.ts";
+import type { ClusterVerdict } from "../../client/network/describe-status.ts";
 import { examine } from "../../services/doctor/examine.ts";
-import { counted, type Finding } from "../../services/doctor/finding.ts";
-import type { Probes } from "../../services/doctor/listener.ts";
+import type { Finding } from "../../services/doctor/finding.ts";
+import { readVerdict } from "../../services/doctor/read-verdict.ts";
+import { bugReport } from "../../services/doctor/report.ts";
+import { datedMessage } from "../../services/status/verdict/presentation.ts";
+import { counted } from "../../services/status/verdict/wording.ts";
+import type { ToolContext } from "../frame/context.ts";
 import { connectionOptions, jsonOption, ToolError, tool } from "../frame/tool.ts";
+import { connectionFlags, connectProbes, timeoutOption } from "./common/diagnosis.ts";
+import { timeText } from "./status/screen.ts";
 
 const labels = { ok: "OK", problem: "PROBLEM", note: "NOTE", skipped: "SKIPPED" } as const;
 const LABEL_WIDTH = 9;
@@ -11,12 +21,7 @@ const LABEL_WIDTH = 9;
 export const command = tool({
   options: {
     ...connectionOptions,
-    "timeout-ms": {
-      value: "ms",
-      type: "int",
-      default: 5000,
-      help: "How long to wait for each connection and response.",
-    },
+    ...timeoutOption,
     "max-transaction-timeout": {
       value: "minutes",
       type: "int",
@@ -27,46 +32,64 @@ export const command = tool({
       value: "name",
       help: "Also look this user up in the LDAP directory, and show its principal and groups.",
     },
+    report: { value: "file", help: "Also write what a bug report needs to this file. It has no secret and no record." },
     ...jsonOption(),
   },
   async run(options, context) {
     const timeoutMs = options["timeout-ms"];
-    if (timeoutMs <= 0) throw new ToolError("--timeout-ms should be greater than zero.");
-    // The setup times out first, so that the failure names the step at which it was.
-    const timeouts = Object.entries({
-      "client.id": "odradek-doctor",
-      "socket.connection.setup.timeout.ms": `${timeoutMs}`,
-      "request.timeout.ms": `${timeoutMs + 1000}`,
-      "default.api.timeout.ms": `${timeoutMs + 1000}`,
-    });
-    const probes: Probes = {
-      client: await context.connect(options, { overrides: timeouts }),
-      withProtocol: (protocol) =>
-        context.connect(options, { overrides: [...timeouts, ["security.protocol", protocol]] }),
-    };
+    const probes = await connectProbes(options, context, "odradek-doctor");
     const findings: Finding[] = [];
     context.progress("Checking...");
     const ldap = { user: options["ldap-user"] ?? null, timeoutMs };
-    const flags = (["command-config", "profile"] as const).flatMap((flag) =>
-      options[flag] === undefined ? [] : `--${flag} ${options[flag]}`,
-    );
-    for await (const finding of examine(probes, options["max-transaction-timeout"] * 60_000, ldap, findings, flags)) {
+    let verdict: ClusterVerdict | null = null;
+    const verdictAt = async (reachable: Address | undefined): Promise<ClusterVerdict> => {
+      verdict = await readVerdict(
+        probes.client,
+        { connection: connectionFlags(options, context), waitMs: timeoutMs },
+        reachable,
+      );
+      return verdict;
+    };
+    for await (const finding of examine(
+      probes,
+      options["max-transaction-timeout"] * 60_000,
+      ldap,
+      findings,
+      verdictAt,
+    )) {
       findings.push(finding);
       if (options.json) continue;
-      context.print(`${labels[finding.status].padEnd(LABEL_WIDTH)}${printable(finding.message)}`);
+      const nowMs = context.io.ports.clock.nowMs();
+      const text = `${datedMessage(finding, nowMs, (timeMs) => timeText(timeMs, nowMs))} ${finding.effect ?? ""}`;
+      context.print(
+        `${(finding.isRisk ? "RISK" : labels[finding.status]).padEnd(LABEL_WIDTH)}${printable(text.trim())}`,
+      );
       if (finding.fix !== undefined) context.print(`${"".padEnd(LABEL_WIDTH)}Fix: ${printable(finding.fix)}`);
       await context.io.flush();
       context.progress("Checking...");
     }
     if (options.json) context.printJson(findings);
     else context.print(`\n${verdictOf(findings)}`);
+    if (options.report !== undefined)
+      writeReport(context, options.report, await bugReport(probes.client, findings, verdict));
     return findings.some(({ status }) => status === "problem") ? 1 : 0;
   },
 });
 
+function writeReport(context: ToolContext, file: string, text: string): void {
+  try {
+    writeFileSync(context.path(file), text, { mode: 0o600 });
+  } catch (cause) {
+    throw new ToolError(`Cannot write ${file}: ${messageOf(cause)}`, { cause });
+  }
+  context.printError(`Wrote ${file}. It names hosts, paths, topics, groups and users: read it before you send it.`);
+}
+
 function verdictOf(findings: readonly Finding[]): string {
   const { problem: problems = [], skipped = [] } = Object.groupBy(findings, ({ status }) => status);
-  const found = problems.length === 0 ? "No problem found" : `${counted(problems.length, "problem")} found`;
+  const risks = findings.filter(({ isRisk }) => isRisk);
+  const counts = Object.entries({ problem: problems, risk: risks }).filter(([, { length }]) => length > 0);
+  const found = `${counts.map(([noun, { length }]) => counted(length, noun)).join(" and ") || "No problem"} found`;
   return skipped.length === 0 ? `${found}.` : `${found}, but ${counted(skipped.length, "check")} could not be made.`;
 }
 

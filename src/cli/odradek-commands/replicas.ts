@@ -6,7 +6,7 @@ import type { Client } from "../../client/client.ts";
 import { check } from "../../client/errors.ts";
 import { CopyReplica } from "../../client/network/copy-replica.ts";
 import { selfReportOf } from "../../services/doctor/event-loop.ts";
-import { counted, isRequestFailure } from "../../services/doctor/finding.ts";
+import { isRequestFailure } from "../../services/doctor/finding.ts";
 import {
   differingKeys,
   type KeyDifference,
@@ -14,6 +14,7 @@ import {
   readKeys,
   stableOffset,
 } from "../../services/doctor/replica-keys.ts";
+import { counted } from "../../services/status/verdict/wording.ts";
 import { parseIds } from "../frame/text.ts";
 import { CommandFailed, connectionOptions, ToolError, type ToolGroup, tool } from "../frame/tool.ts";
 

@@ -35,7 +35,7 @@ export interface StatusFinding {
   /** Set if only the clients of this listener are affected. */
   readonly listener?: string | undefined;
   /** What follows from this cause, and ends with it. */
-  readonly symptoms?: readonly StatusFinding[] | undefined;
+  readonly symptoms?: readonly Omit<StatusFinding, "symptoms">[] | undefined;
 }
 
 export interface NodeStatus {
@@ -64,7 +64,7 @@ export interface Loss {
   readonly stops: readonly string[];
 }
 
-export interface Verdict {
+export interface ClusterVerdict {
   readonly clusterId: string;
   /** The broker that has gathered the facts. Null if a command has, because no broker could. */
   readonly judgedBy: number | null;
@@ -93,7 +93,7 @@ export interface StatusRequest {
 
 export interface DescribeStatusResponse {
   readonly errorCode: number;
-  readonly verdict?: Verdict;
+  readonly verdict?: ClusterVerdict;
 }
 
 export const DescribeStatus: Message<StatusRequest, DescribeStatusResponse> = {

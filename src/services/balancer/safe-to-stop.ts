@@ -1,20 +1,25 @@
-/** Whether a node can stop without taking a partition below its minimum ISR, or the quorum below its majority. */
-import { explainStaleLogins, type FaultsOfNode } from "../../broker/lifecycle/health/faults.ts";
+import type { StatusFinding } from "../../client/network/describe-status.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
-import { type ClusterAccess, isReassigning, type PartitionState, Rejected, targetOf } from "./cluster/access.ts";
+import { type ClusterAccess, type PartitionState, Rejected, targetOf } from "./cluster/access.ts";
 import { minIsrs } from "./cluster/configs.ts";
 import { healthyVoters, majorityOf, readQuorum } from "./cluster/quorum.ts";
 import { onlineDirectories, requireVisible } from "./cluster/sizes.ts";
+import { isrShortage } from "./isr-shortage.ts";
 import type { StopCheck } from "./results.ts";
 
 const PARTITIONS_NAMED = 20;
 
-/** `faultsOf` asks brokers for their own reports. @throws Rejected for an id that the cluster does not know */
+/**
+ * It applies the verdict's rules to stricter facts: a voter or a replica counts only if it responds after this call.
+ * `findings` are the verdict's, some of which forbid a stop.
+ * @throws Rejected for an id that the cluster does not know
+ */
 export async function safeToStop(
   access: ClusterAccess,
   id: number,
-  faultsOf: (brokerIds: readonly number[]) => Promise<readonly FaultsOfNode[]>,
+  findings: () => Promise<readonly StatusFinding[]>,
 ): Promise<StopCheck> {
+  const forbidding = (await findings()).filter(({ unsafeToStop }) => unsafeToStop?.includes(id));
   const quorum = await readQuorum(access);
   const voters = quorum.currentVoters.map(({ replicaId }) => replicaId);
   const reasons: string[] = [];
@@ -39,22 +44,16 @@ export async function safeToStop(
     brokers.some((broker) => broker.id === id) ||
     [...quorum.currentVoters, ...quorum.observers].some(({ replicaId }) => replicaId === id);
   if (!isKnown) throw new Rejected(`The cluster has no node ${id}.`);
-  // A stop moves leaders and coordinators, and the other brokers must then connect to those.
-  reasons.push(...explainStaleLogins(await faultsOf(responding)).map(({ message, fix }) => `${message}. ${fix}`));
-  const short = await belowMinimum(access, hosted, id, responding);
+  reasons.push(...forbidding.map(({ message, fix }) => `${message} ${fix}`));
+  const short = await belowMinimum(access, hosted, responding);
   reasons.push(...short.slice(0, PARTITIONS_NAMED));
   if (short.length > PARTITIONS_NAMED) reasons.push(`The same holds for ${short.length - PARTITIONS_NAMED} more.`);
   return { id, isSafe: reasons.length === 0, partitionsAtRisk: short.length, reasons };
 }
 
-/**
- * As in Kafka, the minimum is at most the number of replicas. A reassignment may complete before the node has stopped,
- * so the partition must also do without it then.
- */
 async function belowMinimum(
   access: ClusterAccess,
   partitions: readonly PartitionState[],
-  stopping: number,
   remaining: readonly number[],
 ): Promise<string[]> {
   const minIsrOf = await minIsrs(
@@ -63,18 +62,13 @@ async function belowMinimum(
   );
   return partitions.flatMap((each) => {
     const minimum = minIsrOf(each.topic) || Infinity;
-    const inSync = each.isr.filter((id) => remaining.includes(id));
-    const target = targetOf(each);
-    const shortage = ({ length }: readonly number[], replicas: readonly number[], when = ""): string | null => {
-      const needed = Math.min(minimum, replicas.length);
-      if (length >= needed) return null;
-      const forever =
-        minimum >= target.length ? ` Its replication factor of ${target.length} never allows a stop.` : "";
-      return `${partitionName(each)} would have ${length} in-sync replicas${when}, and needs ${needed}.${forever}`;
-    };
-    const now = shortage(inSync, each.replicas);
-    if (now !== null || !isReassigning(each)) return now ?? [];
-    const later = target.filter((id) => id !== stopping && (inSync.includes(id) || each.addingReplicas.includes(id)));
-    return shortage(later, target, " after its reassignment") ?? [];
+    const shortage = isrShortage(each, minimum, (id) => remaining.includes(id));
+    if (shortage === null) return [];
+    const { length: factor } = targetOf(each);
+    const when = shortage.isAfterReassignment ? " after its reassignment" : "";
+    const remedy =
+      factor < 3 ? `\`odradek cluster grow --topic ${each.topic}\` adds replicas.` : "Lower its min.insync.replicas.";
+    const forever = minimum >= factor ? ` Its replication factor of ${factor} never allows a stop. ${remedy}` : "";
+    return `${partitionName(each)} would have ${shortage.inSync} in-sync replicas${when}, and needs ${shortage.needed}.${forever}`;
   });
 }

@@ -5,7 +5,8 @@ import { DescribeConfigs } from "../../../protocol/generated/describe-configs.ts
 import type { Client } from "../../client/client.ts";
 import { check } from "../../client/errors.ts";
 import { DescribeEventLoop, type DescribeEventLoopResponse } from "../../client/network/describe-event-loop.ts";
-import { type Finding, someOf } from "./finding.ts";
+import { someOf } from "../status/verdict/wording.ts";
+import type { Finding } from "./finding.ts";
 import { producerIdFindings } from "./producer-ids.ts";
 
 const STALL_SETTING = "odradek.event.loop.stall.ms";
@@ -18,8 +19,8 @@ export async function checkEventLoops(client: Client, brokerIds: readonly number
   });
 }
 
-/** A broker without the API would close the connection, so it is asked only if it has the setting. */
-export async function selfReportOf(client: Client, id: number): Promise<DescribeEventLoopResponse | undefined> {
+/** Apache Kafka closes the connection at one of our APIs, so a broker is first asked for one of our settings. */
+export async function isOdradek(client: Client, id: number): Promise<boolean> {
   const resources = [
     { resourceType: configResourceTypes.broker, resourceName: String(id), configurationKeys: [STALL_SETTING] },
   ];
@@ -27,7 +28,11 @@ export async function selfReportOf(client: Client, id: number): Promise<Describe
   const { results } = await client.send(id, DescribeConfigs, request);
   results.forEach(check);
   // Apache Kafka lists an unknown setting of its properties file, without a value.
-  if (!results[0]?.configs.some(({ value }) => value !== null)) return undefined;
+  return results[0]?.configs.some(({ value }) => value !== null) ?? false;
+}
+
+export async function selfReportOf(client: Client, id: number): Promise<DescribeEventLoopResponse | undefined> {
+  if (!(await isOdradek(client, id))) return undefined;
   const response = await client.send(id, DescribeEventLoop, null);
   check(response);
   return response;

@@ -1,24 +1,22 @@
 /** Runs the checks of `odradek doctor` in order, and skips those that an earlier failure makes pointless. */
 
+import type { Address } from "../../../base/ports.ts";
 import type { MetadataResponse, MetadataResponseBroker } from "../../../protocol/generated/metadata.ts";
-import type { ClockReading } from "../../broker/lifecycle/health/clocks.ts";
 import { formatAddress } from "../../client/errors.ts";
 import type { CheckDirectoryRequest } from "../../client/network/check-directory.ts";
-import { checkAudit } from "./audit.ts";
+import type { ClusterVerdict } from "../../client/network/describe-status.ts";
 import { checkDirectory } from "./directory.ts";
 import { checkEventLoops } from "./event-loop.ts";
-import { askForFaults, faultFindings, restoreFindings, turnedOffFindings } from "./faults.ts";
+import { askForFaults, auditFindings, overriddenFindings, turnedOffFindings } from "./faults.ts";
 import { type Finding, isRequestFailure, isUnavailableToUser, problem } from "./finding.ts";
 import { checkIdentity } from "./ingress.ts";
 import { checkListener, type Probes } from "./listener.ts";
 import { checkMasking } from "./masking.ts";
-import { checkPartitions } from "./partitions.ts";
-import { checkOneQuorum, checkQuorum, clockFindings } from "./quorum.ts";
-import { rangeFindings } from "./ranges.ts";
+import { checkOneQuorum, clockFindings } from "./quorum.ts";
 import { expiryFinding, peerCertificate } from "./tls.ts";
 import { checkTopicPolicies } from "./topic-policies.ts";
 import { checkTransactions } from "./transactions.ts";
-import { checkUsability } from "./usability.ts";
+import { verdictFindings } from "./verdict-findings.ts";
 
 /** The caller adds each finding to `earlier`. */
 export async function* examine(
@@ -26,7 +24,7 @@ export async function* examine(
   transactionAgeMinMs: number,
   ldap: CheckDirectoryRequest,
   earlier: readonly Finding[],
-  clientFlags: readonly string[] = [],
+  verdictAt: (reachable: Address | undefined) => Promise<ClusterVerdict>,
 ): AsyncGenerator<Finding> {
   const { client } = probes;
   let cluster: MetadataResponse | null = null;
@@ -67,34 +65,27 @@ export async function* examine(
       ? orSkipped(code, earlier, check)
       : [skipped(code, `broker ${Math.min(...silent)} cannot be reached.`)];
   const faults = await askForFaults(client, ids);
-  yield* faultFindings(faults).filter(({ code }) => code !== "disk-full"); // the check of clients reports those
-  const connection = ["--bootstrap-server", own.map(formatAddress).join(","), ...clientFlags].join(" ");
-  for (const { broker, damaged = [] } of faults) yield* rangeFindings(broker, damaged, connection);
-  const controllerClock: ClockReading[] = [];
-  yield* await orSkipped("quorum", earlier, () => checkQuorum(client, controllerClock));
-  yield* clockFindings(controllerClock, faults);
+  yield* overriddenFindings(faults);
+  yield* clockFindings(faults);
+  const listener = faults.find((each) => each.listener !== undefined)?.listener;
   yield* await orSkipped("partitions", earlier, async () =>
-    checkPartitions(client, await client.metadata(null), faults),
+    verdictFindings(await verdictAt(own[0]), listener, earlier),
   );
-  yield* await ofAllBrokers("clients", async () => checkUsability(client, await client.metadata([]), faults, earlier));
   yield* await ofAllBrokers("transactions", async () =>
     checkTransactions(client, await client.metadata(null), transactionAgeMinMs),
   );
-  yield* restoreFindings(faults);
   yield* turnedOffFindings(faults);
   yield* await orSkipped("policies", earlier, () => checkTopicPolicies(client));
   yield* await orSkipped("masking", earlier, () => checkMasking(client, silent.size === 0));
   yield* await ofAllBrokers("event-loop", () => checkEventLoops(client, ids));
-  yield* await ofAllBrokers("audit", () => checkAudit(client, ids));
+  yield* await ofAllBrokers("audit", async () => auditFindings(faults, earlier));
   yield* await orSkipped("ldap", earlier, () => checkDirectory(client, ids, ldap));
 }
 
 const subjects: Readonly<Record<string, string>> = {
-  clients: "whether clients can produce, join groups and start transactions",
   audit: "the audit log",
   ldap: "the LDAP directory",
   masking: "the masking rules",
-  quorum: "the metadata quorum",
   "event-loop": "the event loop delay",
 };
 

@@ -10,6 +10,11 @@ export interface Finding {
   readonly code: string;
   readonly message: string;
   readonly fix?: string;
+  /** What clients notice. */
+  readonly effect?: string | undefined;
+  readonly sinceMs?: number | undefined;
+  /** On a note: everything works, but the next failure, the next restart or time would change that. */
+  readonly isRisk?: boolean;
 }
 
 export function problem(code: string, message: string, fix: string): Finding {
@@ -26,16 +31,4 @@ export function isUnavailableToUser(failure: unknown): boolean {
   if (failure instanceof ClientError) return isUnavailableToUser(failure.cause);
   if (failure instanceof ChannelError) return failure.failure === "unsupportedVersion";
   return failure instanceof KafkaError && /^UNSUPPORTED_VERSION$|_AUTHORIZATION_FAILED$/.test(failure.error);
-}
-
-const NAMES_MAX = 10;
-
-/** The first few names, and how many more there are. */
-export function someOf(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-  return `${names.slice(0, NAMES_MAX).join(", ")}${more}`;
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -8,6 +8,8 @@ import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import type { Client, SocketClient } from "../../client/client.ts";
 import { formatAddress } from "../../client/errors.ts";
 import { ChannelError } from "../../client/network/channel-error.ts";
+import { probeStartup } from "../../client/network/startup-probe.ts";
+import { within } from "../status/node/slow-check.ts";
 import { type Finding, problem } from "./finding.ts";
 import { diagnoseIngress, HEADER_ADVICE } from "./ingress.ts";
 import { connectableHost } from "./resolve.ts";
@@ -21,16 +23,36 @@ export interface Probes {
 
 const PROPERTIES = "in the client properties (--command-config)";
 
+/** A starting node holds its connections, so one that is silent for this long is asked whether it is starting. */
+const STARTUP_PROBE_AFTER_MS = 500;
+
+const startupFixes = {
+  "waiting-for-quorum":
+    "Start a majority of the controllers. If they run, this node's log says why it cannot connect to them. If their disks are lost, see docs/upgrade-and-recovery.md.",
+  "node-starting": "Wait for it. Its log shows how far it is, or why the controller rejects it.",
+} as const;
+
 /** Metadata without topics, or what is wrong. */
 export async function checkListener(probes: Probes, address: Address): Promise<MetadataResponse | Finding> {
   const { client } = probes;
   try {
-    return await client.send(address, Metadata, {
+    const metadata = client.send(address, Metadata, {
       topics: [],
       allowAutoTopicCreation: true, // there is no topic, and old versions have no other value
       includeClusterAuthorizedOperations: false,
       includeTopicAuthorizedOperations: false,
     });
+    const { ports, security } = client.transport;
+    const prompt = await within(ports.clock, STARTUP_PROBE_AFTER_MS, metadata);
+    if (prompt !== undefined) return prompt;
+    const starting = probeStartup(ports, address, security.tls, client.requestTimeoutMs).then<
+      MetadataResponse | Finding
+    >((state) =>
+      state === null
+        ? metadata
+        : problem(state.code, `${formatAddress(address)}: ${state.message}`, startupFixes[state.code]),
+    );
+    return await Promise.race([metadata, starting]);
   } catch (failure) {
     if (!(failure instanceof ChannelError)) throw failure;
     const fallback = (client.explain(failure) as Error).message;
@@ -92,7 +114,7 @@ async function diagnoseTransport(probes: Probes, address: Address, failure: Chan
   const result = await plaintext.send(address, ApiVersions, ownVersionsRequest).catch((cause: unknown) => cause);
   if (result instanceof ChannelError) {
     if (result.step === "connect") return unreachable(where, "the connection times out");
-    const fix = `See the broker's log for this connection. ${HEADER_ADVICE}`;
+    const fix = `See the broker's log: it does not respond while it is paused, or may be waiting for its quorum. ${HEADER_ADVICE}`;
     const message = (probes.client.explain(failure) as Error).message;
     return (await diagnoseIngress(probes.client, address)) ?? problem("connection", message, fix);
   }

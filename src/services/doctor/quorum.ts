@@ -1,36 +1,33 @@
-/** Whether every voter of the metadata quorum works, and whether the nodes' clocks agree with this machine's. */
+/** Whether there is only one metadata quorum, and whether the nodes' clocks agree with this machine's. */
 import type { Address } from "../../../base/ports.ts";
 import { sleep } from "../../../base/sleep.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
-import { type ClockReading, clockReading, explainClocksFromHere } from "../../broker/lifecycle/health/clocks.ts";
-import { explainVoters, leaderTimeMs } from "../../broker/lifecycle/health/voters.ts";
+import { explainClocksFromHere } from "../../broker/lifecycle/health/clocks.ts";
+import { voterFaults } from "../../broker/lifecycle/health/voters.ts";
 import type { Client } from "../../client/client.ts";
 import { formatAddress } from "../../client/errors.ts";
 import { ChannelError } from "../../client/network/channel-error.ts";
-import { readQuorum } from "../balancer/cluster/quorum.ts";
+import { type Quorum, readQuorum } from "../balancer/cluster/quorum.ts";
 import { type BrokerReport, findingOf } from "./faults.ts";
 import { type Finding, problem } from "./finding.ts";
 
 /** A leader that has just been elected has not received a fetch from every voter yet. */
 const SECOND_LOOK_MS = 1_500;
 
-/** Adds the active controller's clock to `clocks`, because that node may be no broker. */
-export async function checkQuorum(client: Client, clocks: ClockReading[]): Promise<Finding[]> {
+/** Null for a cluster without a quorum. */
+export async function settledQuorum(client: Client): Promise<Quorum | null> {
   const { clock } = client.ports;
-  const look = async (): Promise<Finding[]> => {
-    const sentMs = clock.nowMs();
-    const quorum = await readQuorum({ send: (message, request) => client.sendToAny(message, request) });
-    const timeMs = leaderTimeMs(quorum);
-    if (timeMs !== null) clocks.push(clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()));
-    return explainVoters(quorum).map(findingOf);
-  };
+  // Without an active controller this request hangs, and must not hold up the others.
+  const look = () =>
+    readQuorum({ send: (message, request) => client.sendToAny(message, request, { purpose: "quorum" }) });
   try {
-    if ((await client.retry(look)).length === 0) return [];
+    const first = await client.retry(look);
+    if (voterFaults(first).length === 0) return first;
     await sleep(clock, SECOND_LOOK_MS);
     return await client.retry(look);
   } catch (failure) {
     // A cluster with ZooKeeper has no quorum to describe.
-    if (failure instanceof ChannelError && failure.failure === "unsupportedVersion") return [];
+    if (failure instanceof ChannelError && failure.failure === "unsupportedVersion") return null;
     throw failure;
   }
 }
@@ -41,7 +38,7 @@ export async function checkOneQuorum(client: Client, addresses: readonly Address
     readQuorum({ send: (message, request) => client.send(address, message, request) }).then(
       ({ leaderId, currentVoters }) => [{ address, leaderId, voters: currentVoters.map(({ replicaId }) => replicaId) }],
       (failure: unknown) => {
-        if (failure instanceof ChannelError || failure instanceof KafkaError) return []; // `checkQuorum` reports it
+        if (failure instanceof ChannelError || failure instanceof KafkaError) return []; // the verdict reports it
         throw failure;
       },
     );
@@ -66,6 +63,6 @@ export async function checkOneQuorum(client: Client, addresses: readonly Address
   return look();
 }
 
-export function clockFindings(controller: readonly ClockReading[], brokers: readonly BrokerReport[]): Finding[] {
-  return explainClocksFromHere([...controller, ...brokers.flatMap(({ clock }) => clock ?? [])]).map(findingOf);
+export function clockFindings(brokers: readonly BrokerReport[]): Finding[] {
+  return explainClocksFromHere(brokers.flatMap(({ clock }) => clock ?? [])).map(findingOf);
 }

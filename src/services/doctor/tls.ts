@@ -4,7 +4,9 @@ import { isIP } from "node:net";
 import { connect } from "node:tls";
 import type { Address, TlsClient } from "../../../base/ports.ts";
 import { formatAddress } from "../../client/errors.ts";
-import { counted, type Finding, problem } from "./finding.ts";
+import { EXPIRING_DAYS } from "../status/verdict/restart-rules.ts";
+import { counted } from "../status/verdict/wording.ts";
+import { type Finding, problem } from "./finding.ts";
 import { connectableHost } from "./resolve.ts";
 
 /** Null if the listener does not complete a handshake. It trusts any certificate, and therefore sends no data. */
@@ -74,8 +76,6 @@ export function diagnoseTls(
   );
 }
 
-/** As the alert in deploy/prometheus/alerts.yaml. */
-const EXPIRING_DAYS = 14;
 const DAY_MS = 86_400_000;
 
 /** Of a broker that the client has connected to. */
@@ -84,7 +84,7 @@ export function expiryFinding(brokerId: number, { validToDate }: X509Certificate
   const message = `The certificate of broker ${brokerId} expires in ${counted(days, "day")}, on ${validToDate.toISOString()}.`;
   if (days >= EXPIRING_DAYS) return { status: "ok", code: "certificate", message };
   const fix = "Replace the file in the broker's ssl.keystore.location; the broker reloads it without a restart.";
-  return { status: "note", code: "certificate-expiring", message, fix };
+  return { status: "note", code: "certificate-expiring", message, fix, isRisk: true };
 }
 
 function invalidity({ validFrom, validTo }: X509Certificate, nowMs: number): string | null {

@@ -5,17 +5,10 @@
  */
 
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
+import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../client/network/describe-status.ts";
 import type { ErrorBody } from "../../common/http/error-body.ts";
 import type { Annotations, Filters, SearchQuery, UnreadPartition } from "../search/types.ts";
-import type {
-  AdminRoutes,
-  Permissions,
-  SettingForm,
-  SortQuery,
-  TopicActivity,
-  TopicSortKey,
-  Verdict,
-} from "./admin-types.ts";
+import type { Verdict, AdminRoutes, Permissions, SettingForm, SortQuery, TopicActivity, TopicSortKey } from "./admin-types.ts";
 import type { BalanceRoutes } from "./balance-types.ts";
 import type { SearchEvent } from "./search/types.ts";
 
@@ -94,6 +87,8 @@ export interface PartitionProblem {
   readonly election?: string;
 }
 
+export type { ClusterVerdict, NodeStatus, StatusFinding };
+
 export interface Cluster {
   readonly clusterId: string;
   /** The node that answered. */
@@ -104,8 +99,10 @@ export interface Cluster {
   readonly partitions: number;
   readonly health: {
     readonly status: "healthy" | "degraded" | "unavailable";
-    /** One sentence. */
+    /** What is broken now, and what clients notice. */
     readonly summary: string;
+    /** As `odradek status --json` prints it. Null without DESCRIBE on the cluster. */
+    readonly verdict: ClusterVerdict | null;
     readonly unhealthyCount: number;
     /** The first 100. */
     readonly unhealthy: readonly UnhealthyPartition[];

@@ -5,6 +5,7 @@ import { type LazyFamily, type Sample, textChunks } from "../../common/http/expo
 import { processMetrics, procText } from "../../common/http/process-metrics.ts";
 import { diskIoMetrics } from "./disk-io-metrics.ts";
 import { readMetrics } from "./metrics.ts";
+import { statusMetrics } from "./status-metrics.ts";
 
 export async function scrape(
   services: Services,
@@ -12,9 +13,13 @@ export async function scrape(
   isVisible?: (sample: Sample) => boolean,
 ): Promise<Buffer<ArrayBuffer>> {
   const ofProcess = [...(await processMetrics()), ...diskIoMetrics(await procText("/proc/self/io"))];
+  const ofStatus = statusMetrics(services.status?.recent());
   function* steps(): Steps<Buffer<ArrayBuffer>> {
     const chunks: Uint8Array[] = [];
-    for (const text of textChunks([...(yield* readMetrics(services)), ...ofProcess, ...further], isVisible)) {
+    for (const text of textChunks(
+      [...(yield* readMetrics(services)), ...ofProcess, ...ofStatus, ...further],
+      isVisible,
+    )) {
       if (text !== "") chunks.push(Buffer.from(text));
       yield;
     }

@@ -26,6 +26,9 @@ test("a node is safe to stop only while the others keep the minimum ISR and the 
     exitCode: 1,
     stdout: expect.stringContaining("single-0 would have 0 in-sync replicas, and needs 1. Its replication factor of 1"),
   });
+  expect((await run("brokers safe-to-stop 2 --wait --timeout-seconds 0")).stderr).toMatch(
+    /^Waiting: single-0 .* never allows a stop. `odradek cluster grow --topic single`/,
+  );
   expect(await run("brokers safe-to-stop 9")).toMatchObject({
     exitCode: 1,
     stderr: "Error: The cluster has no node 9.\n",

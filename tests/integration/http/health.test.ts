@@ -15,8 +15,10 @@ afterEach(() => cluster.stop());
 async function doctor() {
   const server = `127.0.0.1:${cluster.nodes[0].listeners.broker[0].port}`;
   const { exitCode, stdout } = await runCommand("doctor", ["--bootstrap-server", server, "--json"]);
-  return { exitCode, findings: JSON.parse(stdout).filter(({ status }) => status !== "ok") };
+  // These clusters are too small to survive a failure. tests/system/status/ is about such risks.
+  return { exitCode, findings: JSON.parse(stdout).filter(({ status, isRisk }) => status !== "ok" && !isRisk) };
 }
+const restartUnchecked = { status: "skipped", code: "other-release" };
 const health = async () => (await cluster.http[0]("GET /cluster")).body.health;
 
 test.each([
@@ -79,27 +81,37 @@ test("a full disk is a problem, also on another broker", async () => {
   expect((await health()).summary).toEqual(message);
 });
 
-test("a check that fails is a problem, unless the user may not make it", async () => {
+test("without a broker's verdict, a check that fails is a problem, unless the user may not make it", async () => {
   cluster = await startHttpCluster(1);
   const { send } = Client.prototype;
   let error = "UNKNOWN_SERVER_ERROR";
   using _ = spyOn(Client.prototype, "send").mockImplementation(function (node, message, ...rest) {
-    if (message.name === "DescribeLogDirs") return Promise.reject(new KafkaError(error));
+    if (["DescribeStatus", "DescribeLogDirs"].includes(message.name)) return Promise.reject(new KafkaError(error));
     return send.call(this, node, message, ...rest);
   });
-  expect(await doctor()).toMatchObject({ exitCode: 1, findings: [{ status: "problem", code: "check-failed" }] });
+  expect(await doctor()).toMatchObject({
+    exitCode: 1,
+    findings: [{ status: "problem", code: "check-failed" }, restartUnchecked],
+  });
   error = "CLUSTER_AUTHORIZATION_FAILED";
-  expect(await doctor()).toMatchObject({ exitCode: 0, findings: [{ status: "skipped", code: "clients" }] });
+  expect(await doctor()).toMatchObject({
+    exitCode: 0,
+    findings: [{ status: "skipped", code: "clients" }, restartUnchecked],
+  });
 });
 
 test("a broker that is too old to list reassignments is not said to have no controller", async () => {
   cluster = await startHttpCluster(1);
-  const { sendToAny } = Client.prototype;
+  const { send, sendToAny } = Client.prototype;
+  using _withoutVerdict = spyOn(Client.prototype, "send").mockImplementation(function (node, message, ...rest) {
+    if (message.name === "DescribeStatus") return Promise.reject(new KafkaError("UNSUPPORTED_VERSION"));
+    return send.call(this, node, message, ...rest);
+  });
   using _ = spyOn(Client.prototype, "sendToAny").mockImplementation(function (message, ...rest) {
     if (message.name === "ListPartitionReassignments") return Promise.reject(new KafkaError("UNSUPPORTED_VERSION"));
     return sendToAny.call(this, message, ...rest);
   });
-  expect(await doctor()).toEqual({ exitCode: 0, findings: [] });
+  expect(await doctor()).toMatchObject({ exitCode: 0, findings: [restartUnchecked] });
 });
 
 test("a stall of odradek.event.loop.stall.ms is a note", async () => {

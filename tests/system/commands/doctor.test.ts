@@ -96,7 +96,9 @@ test.each([
   const output = await at(listener).ok("doctor", `--command-config ${file(properties)}`);
   const expiry = /^OK +The certificate of broker 1 expires in 29 days, on .*\n/m;
   expect(expiry.test(output)).toBe(properties.includes("ssl."));
-  expect(output.replace(expiry, "")).toMatch(
+  const elsewhere = /^NOTE +The certificate of node 1 for EXPIRED has expired.*\n +Fix: .*\n/m;
+  expect(output).toMatch(elsewhere);
+  expect(output.replace(expiry, "").replace(elsewhere, "")).toMatch(
     /^(OK .*\n){5}(OK|NOTE) +Broker 1 has an event loop delay of \d+ ms.*\n( +Fix: .*\n)?\nNo problem found\.\n$/,
   );
 });

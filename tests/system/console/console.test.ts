@@ -327,6 +327,10 @@ inBrowser("three nodes", () => {
     await withPage(site.url, async (page) => {
       await sees(page, "Degraded.");
       await rows(region(page, "Brokers"), /^3.*fenced/).waitFor();
+      await sees(region(page, "Findings"), /Node 3 has been down since \d\d:\d\d\. Clients are not affected\./);
+      await rows(region(page, "Metadata quorum"), /^3.*down since \d\d:\d\d/).waitFor();
+      await rows(region(page, "Nodes"), /^1.*up.*\d+\.\d+\.\d+.*stop the metadata quorum/).waitFor();
+      await region(page, "Unhealthy partitions").getByText(/^Show/).click();
       await sees(region(page, "Unhealthy partitions"), "Replica 3:");
     });
   });

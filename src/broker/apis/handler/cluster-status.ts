@@ -1,5 +1,5 @@
 /** What a broker needs of the verdict on its cluster, which `src/services/status/` implements. */
-import type { StatusRequest, Verdict } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, StatusRequest } from "../../../client/network/describe-status.ts";
 
 export interface VerdictRequest extends StatusRequest {
   /** Default: the caller may describe everything. */
@@ -11,5 +11,7 @@ export interface VerdictRequest extends StatusRequest {
 }
 
 export interface ClusterStatus {
-  verdict(request: VerdictRequest): Promise<Verdict>;
+  verdict(request: VerdictRequest): Promise<ClusterVerdict>;
+  /** For metrics, which must not wait: returns the previous call's verdict, and begins the next if that one is old. */
+  recent(): ClusterVerdict | undefined;
 }

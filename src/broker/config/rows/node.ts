@@ -22,7 +22,7 @@ export const nodeRows = [
     doc: "How long the controller waits for a heartbeat before it fences a broker, in milliseconds." },
   { name: "initial.broker.registration.timeout.ms", type: "int", default: 60_000, importance: "medium",
     dynamic: "read-only", status: "works",
-    doc: "How long a starting broker tries to register with the controller before it gives up, in milliseconds." },
+    doc: "How long a starting broker tries to register with the controller before it gives up, in milliseconds. Unless it is set, a broker that is also a controller does not give up while the quorum has no leader." },
   { name: "controlled.shutdown.enable", type: "boolean", default: true, importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "Whether a broker moves its partition leadership to other brokers before it shuts down." },

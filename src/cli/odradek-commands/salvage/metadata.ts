@@ -6,8 +6,8 @@ import {
   type MetadataSalvage,
   planMetadataSalvage,
 } from "../../../broker/identity/repair/metadata-salvage.ts";
-import { counted } from "../../../services/doctor/finding.ts";
-import { describeOffsets } from "../../../services/doctor/ranges.ts";
+import { describeOffsets } from "../../../services/status/verdict/ranges.ts";
+import { counted } from "../../../services/status/verdict/wording.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { listed, PLAN_ONLY, readingFiles, whileDirectoriesLocked } from "../controllers/node-files.ts";

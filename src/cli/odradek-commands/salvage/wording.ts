@@ -1,6 +1,6 @@
 /** Tells an operator what `odradek salvage` drops from a partition, and what that may mean. */
 import type { SalvagedRange, SalvagedSegment } from "../../../client/network/salvage.ts";
-import { describeOffsets } from "../../../services/doctor/ranges.ts";
+import { describeOffsets } from "../../../services/status/verdict/ranges.ts";
 
 const internalLosses: ReadonlyMap<string, string> = new Map([
   [

@@ -61,7 +61,10 @@ export function isReassigning({ addingReplicas, removingReplicas }: Reassignment
 }
 
 /** The replicas once a reassignment in progress has completed. */
-export function targetOf({ replicas, removingReplicas }: Reassignment): readonly number[] {
+export function targetOf({
+  replicas,
+  removingReplicas,
+}: Pick<Reassignment, "replicas" | "removingReplicas">): readonly number[] {
   return removingReplicas.length === 0 ? replicas : replicas.filter((id) => !removingReplicas.includes(id));
 }
 

@@ -22,6 +22,7 @@ export interface HistoryRequest {
   readonly groupId: string | null;
 }
 
+/** A gateway of release 0.8 or earlier makes its health of the fields beside the traffic. */
 export interface History {
   readonly errorCode: number;
   readonly traffic?: readonly TrafficSample[];

@@ -3,7 +3,6 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { ConnectionClosed } from "../../../broker/internode/peers.ts";
-import { DescribeEventLoop } from "../../../client/network/describe-event-loop.ts";
 import { checked, orElse, type Result } from "../../../common/http/errors.ts";
 import type { GatewayParts } from "../listener.ts";
 import { type Activity, type ActivityRequest, localActivity } from "./activity.ts";
@@ -35,15 +34,6 @@ export class HistoryReader {
     const { services, monitor } = this.#parts;
     if (brokerId === services.nodeId) return localHistory(services, monitor, { groupId });
     return this.#send(brokerId, DescribeHistory, { groupId });
-  }
-
-  /** What a broker knows of its own health. One without an HTTP or metrics listener reports only a part. */
-  async selfReport(brokerId: number): Promise<Omit<History, "errorCode"> | null> {
-    const history = await this.read(brokerId, null).catch(orElse(null));
-    if (history !== null || this.#stateOf(brokerId, DescribeHistory.name).retryAtMs !== Infinity) return history;
-    const response = await this.#send(brokerId, DescribeEventLoop, null).catch(orElse(null));
-    const { faults, nowMs } = response ?? {};
-    return { ...(faults && { faults }), ...(nowMs !== undefined && { nowMs }) };
   }
 
   /** A broker that gives none is listed as missing. */

@@ -22,8 +22,8 @@ import type { Plan, Removal } from "../../balancer/results.ts";
 import { safeToStop } from "../../balancer/safe-to-stop.ts";
 import type { JobStarted, PlanSummary } from "../balance-types.ts";
 import type { Session } from "../kafka/session.ts";
-import type { HistoryReader } from "../monitor/history-reader.ts";
 import { INT32_MAX, integer, object } from "../requests/schemas.ts";
+import { verdictFor } from "./health.ts";
 import { type Resource, route } from "./route.ts";
 
 const MOVES_LISTED = 1_000;
@@ -67,10 +67,10 @@ function changing(summary: string, fields = {}, required: string[] = []) {
 
 type Guards = ReturnType<typeof guards>;
 
-export const balance: Resource = async (app, { history }) => {
+export const balance: Resource = async (app) => {
   const shared = guards();
   clusterRoutes(app, shared);
-  brokerRoutes(app, shared, history);
+  brokerRoutes(app, shared);
 };
 
 function clusterRoutes(app: FastifyInstance, { withCluster, change }: Guards): void {
@@ -117,7 +117,7 @@ function clusterRoutes(app: FastifyInstance, { withCluster, change }: Guards): v
   );
 }
 
-function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards, history: HistoryReader): void {
+function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards): void {
   route(
     app,
     "POST /api/v1/brokers/:id/drain",
@@ -153,9 +153,8 @@ function brokerRoutes(app: FastifyInstance, { withCluster, change }: Guards, his
     "GET /api/v1/brokers/:id/safe-to-stop",
     { summary: "Whether a node can be stopped", isSliced: true },
     ({ session, name }) => {
-      const faultsOf = (ids: readonly number[]) =>
-        Promise.all(ids.map(async (broker) => ({ broker, faults: (await history.selfReport(broker))?.faults })));
-      return withCluster(session, (access) => safeToStop(access, idOf(name), faultsOf));
+      const findings = async () => (await verdictFor(session, { isFresh: true, waitMs: 5_000 })).findings;
+      return withCluster(session, (access) => safeToStop(access, idOf(name), findings));
     },
   );
 }

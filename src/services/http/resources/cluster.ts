@@ -8,22 +8,10 @@ import type {
   ReplicaState,
 } from "../../../../protocol/generated/describe-quorum.ts";
 import { describeQuorum } from "../../../broker/apis/55-describe-quorum.ts";
-import { factsOf } from "../../../broker/apis/responses/cluster-facts.ts";
-import { obstaclesIn } from "../../../broker/config/usability.ts";
-import { type ClockReading, clockReading, explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
-import {
-  type Explanation,
-  explainFaults,
-  explainNamelessClients,
-  withoutFullDisks,
-} from "../../../broker/lifecycle/health/faults.ts";
-import type { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
-import { explainVoters, leaderTimeMs } from "../../../broker/lifecycle/health/voters.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
-import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA } from "../../../broker/metadata/topic-names.ts";
-import { auditProblems } from "../../../common/audit/status.ts";
 import { checked, orElse } from "../../../common/http/errors.ts";
+import { within } from "../../status/node/slow-check.ts";
 import type { BrokerInfo, Cluster, LogDirectory, QuorumMember, UnhealthyPartition } from "../api-types.ts";
 import { visibleTopics } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
@@ -32,18 +20,20 @@ import type { HistoryReader } from "../monitor/history-reader.ts";
 import { INTERVAL_MS } from "../monitor/monitor.ts";
 import { integer } from "../requests/schemas.ts";
 import { clusterTraffic } from "./cluster-traffic.ts";
-import { unhealthyPartitions, withLogEnds } from "./health.ts";
+import { healthIn, unhealthyPartitions, verdictFor, withLogEnds } from "./health.ts";
 import { known, pageOf, type Resource, route, searchQuery } from "./route.ts";
 
 const WORK = "cluster overview";
 const UNHEALTHY_LISTED = 100;
-const CLIENTS_NAMED = 3;
 const REPORT_TIMEOUT_MS = 1000;
 
-export const cluster: Resource = async (app, { services, history, leaderAge }) => {
+export const cluster: Resource = async (app, { services, history }) => {
   route(app, "GET /api/v1/cluster", { summary: "Brokers and health" }, async ({ session }) => {
     const topics = await visibleTopics(session);
-    const [reports, quorum] = await Promise.all([reportsOf(session, history), quorumReportOf(session, leaderAge)]);
+    const [reports, verdict] = await Promise.all([
+      reportsOf(session, history),
+      verdictFor(session, { isFresh: false, waitMs: REPORT_TIMEOUT_MS }),
+    ]);
     const brokers = await inSlices(services.clock, WORK, brokersOf(session, topics, reports));
     const unhealthy = await inSlices(
       services.clock,
@@ -57,7 +47,7 @@ export const cluster: Resource = async (app, { services, history, leaderAge }) =
       brokers,
       topics: topics.length,
       partitions: sum(topics.map(({ partitions }) => partitions.size)),
-      health: healthOf(session, unhealthy.flat(), brokers, reports, quorum, topics),
+      health: { ...healthIn(verdict, session.may("DESCRIBE", "CLUSTER")), ...listUnhealthy(unhealthy.flat(), reports) },
     };
   });
 
@@ -103,7 +93,6 @@ export const cluster: Resource = async (app, { services, history, leaderAge }) =
 };
 
 const sum = (values: readonly number[]): number => values.reduce((total, each) => total + each, 0);
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? " is" : "s are"}`;
 
 function* brokersOf(session: Session, topics: readonly TopicImage[], reports: readonly Report[]): Steps<BrokerInfo[]> {
   const led = new Map<number, number>();
@@ -125,111 +114,30 @@ function* brokersOf(session: Session, topics: readonly TopicImage[], reports: re
     .sort((a, b) => a.id - b.id);
 }
 
-type Report = Pick<History, "remoteError" | "fullDirectories" | "faults" | "leaderless" | "eventLoop" | "audit"> & {
-  readonly broker: number;
-  readonly clock: ClockReading | null;
-};
-
-interface QuorumReport {
-  readonly faults: readonly Explanation[];
-  /** Of the active controller, which may be no broker. */
-  readonly clock: ClockReading | null;
-}
+type Report = Pick<History, "leaderless" | "eventLoop"> & { readonly broker: number };
 
 async function describedQuorum(session: Session): Promise<DescribeQuorumResponsePartitionData> {
   const request = { topics: [{ topicName: CLUSTER_METADATA, partitions: [{ partitionIndex: 0 }] }] };
   return checked(checked(await session.call(describeQuorum, request)).topics[0]?.partitions[0]);
 }
 
-/** Null if the response takes too long. */
-function inTime<Value>({ services }: Session, response: Promise<Value>): Promise<Value | null> {
-  const timeout = Promise.withResolvers<null>();
-  const cancel = services.clock.after(REPORT_TIMEOUT_MS, () => timeout.resolve(null));
-  return Promise.race([timeout.promise, response]).finally(cancel);
-}
-
-/** Empty without a leader, which the health names by itself, and for a caller who may not describe the quorum. */
-async function quorumReportOf(session: Session, leaderAge: LeaderAge): Promise<QuorumReport> {
-  const { clock, reachesController } = session.services;
-  const sentMs = clock.nowMs();
-  const isAsked = reachesController() && session.may("DESCRIBE", "CLUSTER");
-  const quorum = isAsked ? await inTime(session, describedQuorum(session).catch(orElse(null))) : null;
-  const timeMs = quorum && leaderTimeMs(quorum);
-  if (quorum === null || timeMs === null) return { faults: [], clock: null };
-  const faults = explainVoters(
-    quorum,
-    leaderAge.isNew(quorum.leaderEpoch)
-      ? quorum.currentVoters.flatMap((each) =>
-          each.lastFetchTimestamp < 0 && !quorum.observers.some(({ replicaId }) => replicaId === each.replicaId)
-            ? each.replicaId
-            : [],
-        )
-      : [],
-  );
-  return { faults, clock: clockReading(quorum.leaderId, timeMs, sentMs, clock.nowMs()) };
-}
-
 /** What only each broker knows of itself. One that does not respond is left out: it will be fenced if it is down. */
 function reportsOf(session: Session, history: HistoryReader): Promise<Report[]> {
   const { clock } = session.services;
-  const read = async (broker: number): Promise<Report> => {
-    const sentMs = clock.nowMs();
-    const report = await inTime(session, history.selfReport(broker));
-    const timeMs = report?.nowMs;
-    return {
-      broker,
-      ...report,
-      clock: timeMs === undefined ? null : clockReading(broker, timeMs, sentMs, clock.nowMs()),
-    };
-  };
+  const read = async (broker: number): Promise<Report> => ({
+    broker,
+    ...(await within(clock, REPORT_TIMEOUT_MS, history.read(broker, null).catch(orElse(null)))),
+  });
   return Promise.all(session.liveBrokers.map(read));
 }
 
-function healthOf(
-  session: Session,
+function listUnhealthy(
   all: readonly UnhealthyPartition[],
-  brokers: readonly BrokerInfo[],
   reports: readonly Report[],
-  quorum: QuorumReport,
-  topics: readonly TopicImage[],
-): Cluster["health"] {
+): Pick<Cluster["health"], "unhealthyCount" | "unhealthy"> {
   const byState = Object.groupBy(all, ({ problem }) => problem.state);
   const { offline = [], "under-min-isr": underMinIsr = [], "under-replicated": underReplicated = [] } = byState;
-  const maySeePaths = session.may("DESCRIBE", "CLUSTER");
-  const fullDisks = reports.flatMap(({ broker, fullDirectories = [] }) =>
-    fullDirectories.map((path) => ({ broker, path })),
-  );
-  const shownDisks = maySeePaths ? fullDisks : fullDisks.map(({ broker }) => ({ broker, path: "a log directory" }));
-  const obstacles = obstaclesIn(factsOf(session.services, shownDisks));
-  const hasController = session.services.reachesController();
-  const fenced = brokers.filter((each) => each.fenced).length;
-  const problems = [
-    !hasController && "The metadata quorum has no leader",
-    ...explainFaults(withoutFullDisks(reports, fullDisks), maySeePaths).map(({ message }) => message),
-    ...quorum.faults.map(({ message }) => message),
-    ...explainClocksAmong([quorum, ...reports].flatMap(({ clock }) => clock ?? [])).map(({ message }) => message),
-    fenced > 0 && `${counted(fenced, "broker")} fenced`,
-    offline.length > 0 && `${counted(offline.length, "partition")} offline`,
-    underMinIsr.length > 0 && `${counted(underMinIsr.length, "partition")} below min.insync.replicas`,
-    underReplicated.length > 0 && `${counted(underReplicated.length, "partition")} under-replicated`,
-    ...reports.map(({ broker, remoteError }) => remoteError && `Node ${broker} cannot use tiered storage`),
-    ...reports.flatMap(({ broker, audit }) => auditProblems(broker, audit).map(({ message }) => message)),
-    ...obstacles.map(({ message, isMinor }) => !isMinor && message),
-  ].filter(Boolean);
-  const restoring = topics.filter(({ name }) => isBeingRestored(session.image, name)).length;
-  const notes = [
-    ...obstacles.flatMap(({ message, isMinor }) => (isMinor ? message : [])),
-    ...(maySeePaths
-      ? explainNamelessClients(reports)
-          .slice(0, CLIENTS_NAMED)
-          .map(({ message }) => message)
-      : []),
-    ...(restoring > 0 ? [`${counted(restoring, "topic")} read-only until a restore has finished`] : []),
-  ].map((message) => ` ${message}.`);
-  const isUnavailable = !hasController || offline.length + underMinIsr.length > 0;
   return {
-    status: isUnavailable ? "unavailable" : problems.length > 0 ? "degraded" : "healthy",
-    summary: `${problems.join("; ") || "All brokers are up and all replicas are in sync"}.${notes.join("")}`,
     unhealthyCount: all.length,
     unhealthy: [...withLogEnds(offline, reports), ...underMinIsr, ...underReplicated].slice(0, UNHEALTHY_LISTED),
   };

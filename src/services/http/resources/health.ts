@@ -1,22 +1,68 @@
-/** Says why a partition is unhealthy, from the metadata. */
+/** The cluster's health as one user may see it: the verdict, and why each unhealthy partition is so. */
 
-import { acceptsWrites } from "../../../broker/config/usability.ts";
+import { assert } from "../../../../base/assert.ts";
 import { explainLeaderless, type LeaderlessOfNode } from "../../../broker/lifecycle/health/leaderless.ts";
 import { healthOf, nodeStateTexts, replicaState } from "../../../broker/metadata/broker-health.ts";
 import { NO_LEADER, type PartitionRegistration, type TopicImage } from "../../../broker/metadata/image.ts";
 import { offlineReplicas } from "../../../broker/metadata/topic-view.ts";
-import type { PartitionProblem, UnhealthyPartition } from "../api-types.ts";
+import { formatAddress } from "../../../client/errors.ts";
+import type { ClusterVerdict, StatusFinding, StatusRequest } from "../../../client/network/describe-status.ts";
+import { troubleOf } from "../../status/verdict/partition-symptoms.ts";
+import type { Cluster, PartitionProblem, UnhealthyPartition } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
 
-/** As in Kafka, replicas that a reassignment is adding do not count, unless they raise the ISR that writes need. */
-export function problemOf(session: Session, topic: string, partition: PartitionRegistration): PartitionProblem | null {
-  const { leader, replicas, isr, addingReplicas } = partition;
-  if (leader !== NO_LEADER && isr.length >= replicas.length) return null;
-  const facts = { hasLeader: leader !== NO_LEADER, replicas: replicas.length, isr: isr.length };
-  const isWritable = acceptsWrites(facts, session.services.config.topic(topic).get("min.insync.replicas"));
-  if (isWritable && isr.length >= replicas.length - addingReplicas.length) return null;
+const NOTES_NAMED = 3;
+
+export function verdictFor(
+  session: Session,
+  freshness: Pick<StatusRequest, "isFresh" | "waitMs">,
+): Promise<ClusterVerdict> {
+  const { status, nodeId } = session.services;
+  assert(status !== undefined, "only a broker serves the cluster's routes");
+  const endpoint = session.image.brokers.get(nodeId)?.endpoints.get(session.caller.listener);
+  // A client of a secured listener has a profile or a file of its own, which only its user knows.
+  const isOpen = endpoint?.securityProtocol === 0;
+  return status.verdict({
+    ...freshness,
+    connection: isOpen ? `--bootstrap-server ${formatAddress(endpoint)}` : "",
+    mayDescribe: (type, name) => session.may("DESCRIBE", type, name),
+    seesSettings: session.may("DESCRIBE_CONFIGS", "CLUSTER"),
+  });
+}
+
+/** `status` says only what is broken now, so a probe that reads it does not fail for a risk. */
+export function healthIn(
+  verdict: ClusterVerdict,
+  seesCluster: boolean,
+): Pick<Cluster["health"], "status" | "summary" | "verdict"> {
+  const { state, findings } = verdict;
+  const textOf = ({ message, publicMessage, code, effect = "" }: StatusFinding): string => {
+    const shown = seesCluster ? message : publicMessage;
+    return shown === undefined ? `The cluster has the finding ${code}` : `${shown} ${effect}`.replace(/\.? ?$/, "");
+  };
+  const problems = findings.filter(({ severity }) => severity === "outage" || severity === "problem").map(textOf);
+  const notes = findings.filter(
+    ({ severity, fix, publicMessage }) => severity === "note" && fix && (seesCluster || publicMessage),
+  );
+  const sentences = [
+    `${problems.join("; ") || "All brokers are up and all replicas are in sync"}.`,
+    ...(seesCluster && (state === "risk" || state === "unchecked") ? [verdict.summary] : []),
+    ...notes.slice(0, NOTES_NAMED).map((note) => `${textOf(note)}.`),
+  ];
   return {
-    state: leader === NO_LEADER ? "offline" : isWritable ? "under-replicated" : "under-min-isr",
+    status: state === "outage" ? "unavailable" : state === "problem" ? "degraded" : "healthy",
+    summary: sentences.join(" "),
+    verdict: seesCluster ? verdict : null,
+  };
+}
+
+export function problemOf(session: Session, topic: string, partition: PartitionRegistration): PartitionProblem | null {
+  const { leader, replicas, isr } = partition;
+  if (leader !== NO_LEADER && isr.length >= replicas.length) return null;
+  const state = troubleOf(partition, session.services.config.topic(topic).get("min.insync.replicas"));
+  if (state === null) return null;
+  return {
+    state,
     replicas: replicas
       .filter((broker) => leader === NO_LEADER || !isr.includes(broker))
       .map((broker) => ({ broker, reason: reasonOf(session, partition, broker) })),

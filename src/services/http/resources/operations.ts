@@ -3,6 +3,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import { explainFaults, faultsOf } from "../../../broker/lifecycle/health/faults.ts";
+import { missingQuorum } from "../../../broker/lifecycle/health/startup.ts";
 import { NO_LEADER } from "../../../broker/metadata/image.ts";
 import { CONTENT_TYPE, type Sample } from "../../../common/http/exposition.ts";
 import { scrape } from "../../metrics/scrape.ts";
@@ -20,12 +21,14 @@ export const probes: Resource = async (app, { services, isReady }) => {
     const isFenced = services.config.static.isBroker && services.image().brokers.get(services.nodeId)?.fenced !== false;
     // Its other faults are those of other nodes, or do not keep it from serving clients.
     const faults = { directories: faultsOf(services).directories, unreachable: [] };
-    const problems = explainFaults([{ broker: services.nodeId, faults }]).map(({ message }) => `${message}.`);
+    const ofDisks = explainFaults([{ broker: services.nodeId, faults }]).map(({ message }) => `${message}.`);
+    // Without a quorum the node stays ready: it still serves the partitions that it leads.
+    const problems = [...ofDisks, missingQuorum(services) ?? []].flat();
     const refuse = (reason: string): KafkaError =>
       new KafkaError("BROKER_NOT_AVAILABLE", [reason, ...problems].join(" "));
     if (!isReady() || isFenced) throw refuse("The node is starting, fenced or shutting down.");
     if (problems.length === 0) return { status: "ok" };
-    if (hasHandedOver(services)) throw refuse("The node has stepped aside.");
+    if (ofDisks.length > 0 && hasHandedOver(services)) throw refuse("The node has stepped aside.");
     return { status: "degraded", problems };
   });
   app.get("/openapi.json", { schema: { summary: "This document" } }, async () => app.swagger());

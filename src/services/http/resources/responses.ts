@@ -22,6 +22,7 @@ import {
   type SchemaOf,
   text,
 } from "./schema-of.ts";
+import { clusterVerdict } from "./status-responses.ts";
 import { topologyResponses } from "./topology-responses.ts";
 
 const knownInteger = nullable(integer);
@@ -68,6 +69,7 @@ const cluster = object<Api.Cluster>({
   health: object({
     status: oneOf("healthy", "degraded", "unavailable"),
     summary: text,
+    verdict: nullable(clusterVerdict),
     unhealthyCount: integer,
     unhealthy: list(object({ ...topicPartition, problem })),
   }),

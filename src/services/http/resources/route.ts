@@ -3,7 +3,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { compareText } from "../../../../base/compare-text.ts";
-import type { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { OriginCheck } from "../../../common/http/origin.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
@@ -57,7 +56,6 @@ export interface Gateway extends GatewayParts {
   readonly history: HistoryReader;
   /** Unwinds when the listener has closed. */
   readonly cleanup: CleanupStack;
-  readonly leaderAge: LeaderAge;
 }
 
 export type Resource = (app: FastifyInstance, gateway: Gateway) => Promise<void>;

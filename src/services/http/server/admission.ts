@@ -6,6 +6,7 @@ import { assert } from "../../../../base/assert.ts";
 import { free } from "../../../../base/free-buffer.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { ANONYMOUS } from "../../../../protocol/principals.ts";
+import { notServing } from "../../../broker/lifecycle/health/startup.ts";
 import { verbOfRoute } from "../../../common/audit/verbs.ts";
 import { HttpError, noSuchRoute } from "../../../common/http/errors.ts";
 import { outOfMemory } from "../../../common/http/memory.ts";
@@ -52,7 +53,7 @@ export function admit(app: FastifyInstance, parts: ListenerParts, shared: Shared
     const isOwnOrigin = checkOrigin(headers) === "own";
     if (!isOwnOrigin && isPreflight(request)) return sendPreflight(reply);
     if (!isOwnOrigin) requirePreflighted(request);
-    if (!parts.isReady()) throw new KafkaError("BROKER_NOT_AVAILABLE", "The node is starting or shutting down.");
+    if (!parts.isReady()) throw new KafkaError("BROKER_NOT_AVAILABLE", notServing(parts.services));
     const origin = httpActor(request.raw, settings.listener.name);
     const route = routeOptions.url ?? "";
     const isSignOut = request.method === "DELETE" && route === "/api/v1/session";

@@ -3,7 +3,6 @@
 import swagger, { type SwaggerTransform } from "@fastify/swagger";
 import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { version } from "../../../../package.json";
-import { LeaderAge } from "../../../broker/lifecycle/health/leader-age.ts";
 import type { Accept } from "../../../common/http/connections.ts";
 import type { GatewayParts } from "../listener.ts";
 import { nextLoadingTurn } from "../loading-turn.ts";
@@ -19,9 +18,7 @@ export async function createServer(parts: GatewayParts, cleanup: CleanupStack): 
   const openapi = { openapi: "3.1.0", info: { title: "Odradek", version }, ...security };
   await app.register(swagger, { openapi, transform: withRecordsBody });
   await nextLoadingTurn(clock);
-  const leaderAge = new LeaderAge(clock, () => parts.services.quorum());
-  cleanup.defer(() => leaderAge.stop());
-  registerRoutes(app, { ...parts, cleanup, leaderAge, history: new HistoryReader(parts) }, config.static.isBroker);
+  registerRoutes(app, { ...parts, cleanup, history: new HistoryReader(parts) }, config.static.isBroker);
   await app.ready();
   await nextLoadingTurn(clock);
   return accept;

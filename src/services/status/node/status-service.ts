@@ -2,6 +2,7 @@
 import { compareText } from "../../../../base/compare-text.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import { inSlices, type Steps, sortSteps } from "../../../../base/slices.ts";
+import { stackOf } from "../../../../base/stack.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { DescribeQuorum } from "../../../../protocol/generated/describe-quorum.ts";
 import type { VerdictRequest } from "../../../broker/apis/handler/cluster-status.ts";
@@ -14,7 +15,7 @@ import { hasUncordonedDirectory } from "../../../broker/metadata/controller/stat
 import { configOf, type MetadataImage } from "../../../broker/metadata/image.ts";
 import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
-import type { StatusFinding, Verdict } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, StatusFinding } from "../../../client/network/describe-status.ts";
 import type { MirrorResults } from "../../mirror/types.ts";
 import type { NodeFacts, QuorumFacts, StatusFacts, TopicFacts } from "../verdict/facts.ts";
 import { judge } from "../verdict/judge.ts";
@@ -28,6 +29,7 @@ import { SlowCheck, within } from "./slow-check.ts";
 const FENCED_WAIT_MS = 1_000;
 /** The share of the wait that a node's own checks get, so that its report still arrives in time. */
 const CHECKS_SHARE = 0.6;
+const RECENT_MS = 10_000;
 const MIRRORS_LIFETIME_MS = 10_000;
 /** A finding that no verdict has confirmed for this long may have ended and begun again. */
 const UNOBSERVED_MS = 600_000;
@@ -40,6 +42,8 @@ export class StatusService {
   readonly #mirrors: SlowCheck<MirrorResults["list"] | string>;
   #firstSeenMs = new Map<string, number>();
   #judgedMs = -Infinity;
+  #recent: ClusterVerdict | undefined;
+  #recentBeganMs = -Infinity;
 
   constructor(parts: ReporterParts, ports: PeerPorts) {
     const { services } = parts;
@@ -53,11 +57,27 @@ export class StatusService {
     );
   }
 
-  async verdict(request: VerdictRequest): Promise<Verdict> {
+  async verdict(request: VerdictRequest): Promise<ClusterVerdict> {
     const facts = await this.#facts(request);
     const verdict = await inSlices(this.#parts.services.clock, WORK, judge(facts));
     const isComplete = request.skipsMirrors !== true && !facts.gaps.some(({ code }) => code === "hidden-topics");
     return this.#dated(verdict, isComplete);
+  }
+
+  recent(): ClusterVerdict | undefined {
+    const { clock, logger } = this.#parts.services;
+    const ageMs = clock.ticksMs() - this.#recentBeganMs;
+    if (ageMs > UNOBSERVED_MS) this.#recent = undefined;
+    if (ageMs >= RECENT_MS) {
+      this.#recentBeganMs = clock.ticksMs();
+      const judging = this.verdict({ isFresh: false, waitMs: RECENT_MS / 2, connection: "" });
+      void judging
+        .catch((bug: unknown) => void logger.error(`Failed to judge the cluster (a bug in Odradek): ${stackOf(bug)}`))
+        .then((verdict) => {
+          this.#recent = verdict;
+        });
+    }
+    return this.#recent;
   }
 
   close(): void {
@@ -127,7 +147,7 @@ export class StatusService {
   }
 
   /** Only a verdict on the whole cluster shows that a finding has ended. */
-  #dated(verdict: Verdict, isComplete: boolean): Verdict {
+  #dated(verdict: ClusterVerdict, isComplete: boolean): ClusterVerdict {
     const keyOf = ({ code, nodes }: StatusFinding): string => `${code} ${nodes}`;
     if (verdict.timeMs - this.#judgedMs > UNOBSERVED_MS) this.#firstSeenMs.clear();
     const findings = verdict.findings.map((each) => ({

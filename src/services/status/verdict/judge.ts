@@ -3,7 +3,7 @@
  * health route, the metrics and `safe-to-stop` all show its result (ADR 84).
  */
 import type { Steps } from "../../../../base/slices.ts";
-import type { Loss, Severity, StatusFinding, Verdict } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, Loss, Severity, StatusFinding } from "../../../client/network/describe-status.ts";
 import { groupByCause } from "./causes.ts";
 import { settingRules } from "./client-rules.ts";
 import { diskRules } from "./disk-rules.ts";
@@ -38,7 +38,7 @@ const rules: readonly Rule[] = [
 /** The worst comes first. */
 export const severities: readonly Severity[] = ["outage", "problem", "risk", "unchecked", "note"];
 
-export function* judge(facts: StatusFacts): Steps<Verdict> {
+export function* judge(facts: StatusFacts): Steps<ClusterVerdict> {
   const found: StatusFinding[] = [];
   for (const rule of rules) {
     const result = rule(facts);
@@ -59,7 +59,7 @@ export function* judge(facts: StatusFacts): Steps<Verdict> {
 }
 
 /** Orders the findings, and sums them up. */
-export function conclude(parts: Omit<Verdict, "state" | "summary" | "survivesAnyNode">): Verdict {
+export function conclude(parts: Omit<ClusterVerdict, "state" | "summary" | "survivesAnyNode">): ClusterVerdict {
   const findings = severities.flatMap((severity) => parts.findings.filter((each) => each.severity === severity));
   const count = (...wanted: Severity[]): number => findings.filter(({ severity }) => wanted.includes(severity)).length;
   const [problems, risks, unchecked] = [count("outage", "problem"), count("risk"), count("unchecked")];

@@ -2,47 +2,14 @@
 import type { Steps } from "../../../../base/slices.ts";
 import { voterFaults } from "../../../broker/lifecycle/health/voters.ts";
 import type { Loss } from "../../../client/network/describe-status.ts";
+import { majorityOf } from "../../balancer/cluster/quorum.ts";
+import { isrShortage } from "../../balancer/isr-shortage.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
 import { include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
-import type { ReplicaFacts, StatusFacts } from "./facts.ts";
+import type { StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
 
 export type FailureDomain = Pick<Loss, "nodes" | "rack">;
-
-export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
-
-/** The replicas once a reassignment in progress has completed. */
-export function targetOf(partition: Pick<ReplicaFacts, "replicas" | "removingReplicas">): readonly number[] {
-  const { replicas, removingReplicas } = partition;
-  return removingReplicas.length === 0 ? replicas : replicas.filter((id) => !removingReplicas.includes(id));
-}
-
-export interface IsrShortage {
-  readonly inSync: number;
-  readonly needed: number;
-  readonly isAfterReassignment: boolean;
-}
-
-/**
- * Null if the partition accepts writes with only the brokers for which `remains` holds. As in Kafka, the minimum is at
- * most the number of replicas. A reassignment may complete at any time, so its target must do without the others too.
- */
-export function isrShortage(
-  partition: ReplicaFacts,
-  minIsr: number,
-  remains: (id: number) => boolean,
-): IsrShortage | null {
-  const shortage = (members: readonly number[], replicas: readonly number[], isAfterReassignment: boolean) => {
-    const [inSync, needed] = [members.filter(remains).length, Math.min(minIsr, replicas.length)];
-    return inSync >= needed ? null : { inSync, needed, isAfterReassignment };
-  };
-  const { isr, replicas, addingReplicas, removingReplicas } = partition;
-  const now = shortage(isr, replicas, false);
-  if (now !== null || addingReplicas.length + removingReplicas.length === 0) return now;
-  const target = targetOf(partition);
-  const later = target.filter((id) => isr.includes(id) || addingReplicas.includes(id));
-  return shortage(later, target, true);
-}
 
 /** Empty unless there are several racks: a cluster in one rack is not meant to survive its loss. */
 export function racksOf({ nodes }: StatusFacts): FailureDomain[] {

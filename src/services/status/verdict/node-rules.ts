@@ -2,8 +2,9 @@
 import { explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
 import { explainVoters } from "../../../broker/lifecycle/health/voters.ts";
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
-import { majorityOf, workingVoters } from "./losses.ts";
+import { workingVoters } from "./losses.ts";
 import { downSinceMs, nodesIn } from "./node-states.ts";
 import { asPublic, capitalized, listed, NOT_AFFECTED, nodesText, problemOf, sentence, sortedIds } from "./wording.ts";
 
@@ -95,7 +96,7 @@ export function uncheckedRules(facts: StatusFacts): StatusFinding[] {
   }
   const foreign = reports.filter(({ release }) => release === undefined).map(({ broker }) => broker);
   if (foreign.length > 0) {
-    const message = `Cannot check what a restart would show. ${subject(foreign, "runs", "run")} Apache Kafka, or Odradek 0.8 or earlier.`;
+    const message = `Cannot check what a restart would show. ${subject(foreign, "runs", "run")} Apache Kafka, or Odradek 0.8 or earlier${facts.judgedBy === null ? ", or this user may not describe the cluster" : ""}.`;
     findings.push(unchecked("other-release", message, undefined, foreign));
   }
   for (const { broker, unfinished = [] } of reports) {

@@ -4,10 +4,12 @@
  */
 import type { Steps } from "../../../../base/slices.ts";
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import { targetOf } from "../../balancer/cluster/access.ts";
+import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
 import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
 import type { StatusFacts, TopicFacts } from "./facts.ts";
-import { majorityOf, racksOf, targetOf } from "./losses.ts";
+import { racksOf } from "./losses.ts";
 import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
 
 /** With more topics, one command for all of them replaces the list. */

@@ -1,0 +1,85 @@
+/** On the overview: the verdict of `odradek status`, with one entry for each cause, and the nodes. */
+import type { JSX } from "preact";
+import type { Cluster, ClusterVerdict, NodeStatus, StatusFinding } from "../../src/services/http/api-types.ts";
+import { costText, datedMessage } from "../../src/services/status/verdict/presentation.ts";
+import { dateTime, duration, timeOfDay, UNKNOWN } from "../lib/format.ts";
+import { Snippet } from "../ui/kafka.tsx";
+import { Badge, Card, Notice } from "../ui/layout.tsx";
+import { type Column, Table } from "../ui/table.tsx";
+
+const headlines = {
+  healthy: { tone: "good", title: "Healthy." },
+  unchecked: { tone: "neutral", title: "Not fully checked." },
+  risk: { tone: "warn", title: "At risk." },
+  degraded: { tone: "warn", title: "Degraded." },
+  unavailable: { tone: "bad", title: "Unavailable." },
+} as const;
+
+const tones = { outage: "bad", problem: "bad", risk: "warn", unchecked: "neutral", note: "neutral" } as const;
+
+const HALF_DAY_MS = 43_200_000;
+const timeText = (ms: number): string => (Date.now() - ms < HALF_DAY_MS ? timeOfDay(ms) : dateTime(ms)).slice(0, -3);
+
+export function Health({ health: { status, summary, verdict } }: Pick<Cluster, "health">): JSX.Element {
+  if (verdict === null) return <Notice {...headlines[status]}>{summary}</Notice>;
+  const { state, findings, timeMs } = verdict;
+  return (
+    <>
+      <Notice {...headlines[state === "risk" || state === "unchecked" ? state : status]}>{verdict.summary}</Notice>
+      {findings.length > 0 && (
+        <Card title="Findings">
+          <ul class="findings">
+            {findings.map((each, index) => (
+              <Finding key={`${each.code} ${index}`} finding={each} nowMs={timeMs} />
+            ))}
+          </ul>
+        </Card>
+      )}
+    </>
+  );
+}
+
+function Finding({ finding, nowMs }: { readonly finding: StatusFinding; readonly nowMs: number }): JSX.Element {
+  const { severity, effect, fix, commands = [] } = finding;
+  return (
+    <li>
+      <Badge tone={tones[severity]}>{severity}</Badge>
+      <div>
+        <p>
+          <strong>{datedMessage(finding, nowMs, timeText)}</strong> {effect}
+        </p>
+        {fix !== undefined && (
+          <p class="muted">
+            {fix.split("`").map((part, index) => (index % 2 ? <code key={part}>{part}</code> : part))}
+          </p>
+        )}
+        {commands.length > 0 && <Snippet text={commands.join("\n")} />}
+      </div>
+    </li>
+  );
+}
+
+export function NodeState({ node: { state, downSinceMs } }: { readonly node: NodeStatus }): JSX.Element {
+  const since = downSinceMs === null ? "" : ` since ${timeText(downSinceMs)}`;
+  return <Badge tone={state === "up" ? "good" : state === "down" ? "bad" : "warn"}>{`${state}${since}`}</Badge>;
+}
+
+export function Nodes({ verdict: { nodes, losses } }: { readonly verdict: ClusterVerdict }): JSX.Element {
+  const cost = ({ id }: NodeStatus): string => {
+    const loss = losses.find((each) => each.rack === null && each.nodes.includes(id));
+    return loss === undefined ? UNKNOWN : costText(loss);
+  };
+  const columns: Column<NodeStatus>[] = [
+    { title: "Node", cell: ({ id }) => id },
+    { title: "State", cell: (node) => <NodeState node={node} /> },
+    { title: "Roles", class: "optional", cell: ({ roles }) => roles.join(", ") },
+    { title: "Release", cell: ({ release }) => release ?? UNKNOWN },
+    { title: "Uptime", class: "optional", cell: ({ uptimeMs }) => duration(uptimeMs) },
+  ];
+  if (nodes.length > 1) columns.push({ title: "Its loss would", class: "wrap", cell: cost });
+  return (
+    <Card title="Nodes">
+      <Table rows={nodes} columns={columns} keyOf={({ id }) => id} />
+    </Card>
+  );
+}

@@ -1,0 +1,56 @@
+/** The JSON schema of the verdict on a cluster, for /openapi.json. */
+import type { ClusterVerdict, Loss, NodeStatus, StatusFinding } from "../../../client/network/describe-status.ts";
+import { flag, integer, list, nullable, number, object, oneOf, text } from "./schema-of.ts";
+
+const fields = {
+  severity: oneOf("outage", "problem", "risk", "unchecked", "note"),
+  code: text,
+  message: text,
+  publicMessage: text,
+  effect: text,
+  fix: text,
+  commands: list(text),
+  sinceMs: number,
+  firstSeenMs: number,
+  nodes: list(integer),
+  unsafeToStop: list(integer),
+  listener: text,
+};
+const optional = [
+  "publicMessage",
+  "effect",
+  "fix",
+  "commands",
+  "sinceMs",
+  "firstSeenMs",
+  "nodes",
+  "unsafeToStop",
+  "listener",
+] as const;
+const symptom = object<Omit<StatusFinding, "symptoms">>(fields, [...optional]);
+
+const node = object<NodeStatus>({
+  id: integer,
+  state: oneOf("up", "fenced", "unreachable", "down"),
+  roles: list(oneOf("broker", "controller")),
+  isActiveController: flag,
+  rack: nullable(text),
+  release: nullable(text),
+  uptimeMs: nullable(integer),
+  downSinceMs: nullable(integer),
+  disk: nullable(object({ path: text, totalBytes: integer, usableBytes: integer })),
+});
+
+export const clusterVerdict = object<ClusterVerdict>({
+  clusterId: text,
+  judgedBy: nullable(integer),
+  timeMs: integer,
+  state: oneOf("ok", "outage", "problem", "risk", "unchecked"),
+  summary: text,
+  survivesAnyNode: flag,
+  findings: list(object<StatusFinding>({ ...fields, symptoms: list(symptom) }, [...optional, "symptoms"])),
+  nodes: list(node),
+  losses: list(object<Loss>({ nodes: list(integer), rack: nullable(text), loses: list(text), stops: list(text) })),
+  topics: integer,
+  partitions: integer,
+});
