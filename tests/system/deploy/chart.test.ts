@@ -36,10 +36,12 @@ async function render(values, release?, chart?) {
 async function runScript(find, action, variables, odradek) {
   const { data } = find("ConfigMap");
   writeFileSync(join(place.path, "chart.properties"), data["client.properties"]);
+  writeFileSync(join(place.path, "broker-replicas"), data["broker-replicas"]);
   writeFileSync(join(place.path, "odradek"), `#!/bin/sh\n${odradek}`, { mode: 0o755 });
   const moved = (text) => text.replaceAll("/tmp/", `${place.path}/`);
   const script = moved(data["pod.sh"])
     .replaceAll("/etc/odradek/chart/client", `${place.path}/chart`)
+    .replaceAll("/etc/odradek/chart/broker", `${place.path}/broker`)
     .replaceAll("/etc/odradek/tls", `${place.path}/tls`);
   const shell = ["bash", "--posix", "-c"]; // the image's sh
   const words = Object.entries(variables).map(([name, value]) => `${name}=${moved(value)}`);
@@ -488,5 +490,15 @@ describe.skipIf(!hasHelm() || process.platform !== "linux")("the chart", () => {
     [oneAddress({ mode: "tlsRoute" }), "needs external.tlsRoute.parentRefs"],
   ])("refuses %j", async (values, message) => {
     expect(await template(values)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
+  });
+
+  test("while no broker runs, the job before an upgrade passes unless it must drain or check", async () => {
+    const find = await render({ brokers: { replicas: 4 } });
+    const exitCodeWith = async (variables) =>
+      (await runScript(find, "before-upgrade", { ODRADEK_COMMAND_CONFIG: "/tmp/client", ...variables }, "exit 1"))
+        .exitCode;
+    expect(await exitCodeWith({ BROKER_REPLICAS: "4" })).toBe(0);
+    expect(await exitCodeWith({ BROKER_REPLICAS: "3" })).toBe(1);
+    expect(await exitCodeWith({ BROKER_REPLICAS: "4", CHECK_SECONDS: "1" })).toBe(1);
   });
 });

@@ -119,7 +119,7 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
         await api.addNamespace("plain");
         await ok(install());
         await untilPods(() => isRolledOut("plain"));
-        expect(new Set([...runner.pods.values()].map(({ pod }) => pod.spec.nodeName)).size).toBe(3);
+        expect(new Set([0, 1, 2].map((id) => runner.pods.get(broker(id)).pod.spec.nodeName)).size).toBe(3);
         await ok(inPod(broker(0), "doctor"));
         await ok(command(`topics --create --topic orders --partitions ${PARTITIONS}`));
         for (const path of ["/api/v1/topics", "/subjects"]) {
@@ -183,7 +183,7 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
       async () => {
         runner.held.add(broker(0));
         runner.pods.get(broker(0)).container.signal("SIGKILL");
-        const expected = ["OdradekNodeDown", "OdradekUnderReplicated", "OdradekBrokerFenced"];
+        const expected = ["OdradekNodeDown", "OdradekUnderReplicated", "OdradekBrokerFenced", "OdradekProblem"];
         await untilPods(async () => new Set(await alerts()).isSupersetOf(new Set(expected)));
         const { container } = runner.pods.get(broker(2));
         const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: broker(2) } };
@@ -289,6 +289,116 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
         expect(ends.reduce((sum, end) => sum + Number(end), 0)).toBe(sent);
         await ok(api.helm("uninstall", "odradek", "-n", "plain"));
         await untilPods(() => runner.pods.size === 0);
+      },
+      TIMEOUT_MS,
+    );
+  });
+
+  describe.each(["upgrade", "template"])("from a broken state, with helm %s", (verb) => {
+    const namespace = `broken-${verb}`;
+    const brokers = [0, 1, 2].map((id) => `odradek-broker-${id}`);
+    const kubectl = (...args: string[]) => api.kubectl("-n", namespace, ...args);
+    const limitOf = (pod) => pod.spec.containers[0].resources.limits?.memory;
+
+    /** As Argo CD does it: the hooks before an upgrade by their weights, the rest, and later the other hooks. */
+    async function applyRendered(flags: string[]): Promise<boolean> {
+      const objects = Bun.YAML.parse(await ok(api.helm("template", "odradek", CHART, ...flags))).filter(Boolean);
+      const file = join(sandbox.place.path, "manifest.json");
+      const hookOf = ({ metadata }, suffix = "") => metadata.annotations?.[`helm.sh/hook${suffix}`] ?? "";
+      const runHooks = async (event: string): Promise<boolean> => {
+        const hooks = objects.filter((each) => hookOf(each).includes(event));
+        for (const hook of hooks.sort((a, b) => hookOf(a, "-weight") - hookOf(b, "-weight"))) {
+          writeFileSync(file, JSON.stringify(hook));
+          await ok(kubectl("replace", "--force", "-f", file));
+          if (hook.kind !== "Job") continue;
+          const job = () => api.request("GET", `/apis/batch/v1/namespaces/${namespace}/jobs/${hook.metadata.name}`);
+          await untilPods(async () => (await job()).status.conditions);
+          if (!(await job()).status.succeeded) return false;
+        }
+        return true;
+      };
+      if (!(await runHooks("pre-upgrade"))) return false;
+      const items = objects.filter((each) => hookOf(each) === "");
+      writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+      await ok(kubectl("apply", "-f", file));
+      await untilPods(() => isRolledOut(namespace));
+      return runHooks("post-upgrade");
+    }
+
+    async function deploy(memory: string): Promise<boolean> {
+      const values = `image=odradek:1,safeToStop.beforeUpgrade=false,brokers.resources.limits.memory=${memory}`;
+      const flags = ["-n", namespace, `--set=${values}`];
+      if (verb === "template") return applyRendered([...flags, "--kube-version=1.30.0"]);
+      await ok(api.helm("upgrade", "--install", "odradek", CHART, ...flags));
+      await untilPods(() => isRolledOut(namespace));
+      return true;
+    }
+
+    async function crash(names: string[]): Promise<void> {
+      for (const name of names) runner.pods.get(name).container.signal("SIGKILL");
+      await untilPods(() => names.every((name) => !runner.pods.get(name).isReady));
+    }
+
+    async function expectWhole(): Promise<void> {
+      await untilPods(async () => (await inPod(brokers[0], "status")).stdout.includes("survives the loss of any node"));
+      expect(await ok(inPod(brokers[0], "topics --list"))).toContain("orders");
+      const strategy = kubectl("get", "statefulset/odradek-broker", "-o=jsonpath={.spec.updateStrategy.type}");
+      expect(await ok(strategy)).toBe("RollingUpdate");
+    }
+
+    beforeAll(async () => {
+      await api.addNamespace(namespace);
+      expect(await deploy("4Gi")).toBe(true);
+      await ok(inPod(brokers[0], "topics --create --topic orders --partitions 3"));
+    }, TIMEOUT_MS);
+    afterAll(async () => {
+      runner.crashes = () => false;
+      await ok(kubectl("delete", "service,statefulset,job", "--all"));
+      await untilPods(() => runner.pods.size === 0);
+    }, TIMEOUT_MS);
+
+    test(
+      "a fix reaches the broken pod before any healthy one is deleted",
+      async () => {
+        runner.crashes = (pod) => pod.metadata.name === brokers[0] && limitOf(pod) === "4Gi";
+        await crash([brokers[0]]);
+        const healthy = brokers.slice(1).map((name) => runner.pods.get(name));
+        const isFixed = () => {
+          if (runner.pods.get(brokers[0])?.isReady) return true;
+          expect(healthy.filter(({ pod }) => pod.metadata.deletionTimestamp).length).toBe(0);
+          return false;
+        };
+        const [isDeployed] = await Promise.all([deploy("5Gi"), untilPods(isFixed)]);
+        expect(isDeployed).toBe(true);
+        expect(brokers.map((name) => limitOf(runner.pods.get(name).pod))).toEqual(["5Gi", "5Gi", "5Gi"]);
+        await expectWhole();
+      },
+      TIMEOUT_MS,
+    );
+
+    test(
+      "a fix is applied while no broker runs",
+      async () => {
+        runner.crashes = (pod) => limitOf(pod) === "5Gi";
+        await crash(brokers);
+        expect(await deploy("6Gi")).toBe(true);
+        await expectWhole();
+      },
+      TIMEOUT_MS,
+    );
+
+    test(
+      "the first pod after a blackout waits for the others, and says so",
+      async () => {
+        for (const name of brokers.slice(1)) runner.held.add(name);
+        await crash(brokers);
+        await untilPods(() => runner.pods.get(brokers[0]).container.isRunning());
+        const { container } = runner.pods.get(brokers[0]);
+        await Bun.sleep(65_000); // Kafka's default of initial.broker.registration.timeout.ms
+        expect((await inPod(brokers[0], "status")).stdout).toContain("Node 0 waits for the metadata quorum");
+        runner.held.clear();
+        await expectWhole();
+        expect(container.isRunning()).toBe(true);
       },
       TIMEOUT_MS,
     );

@@ -142,7 +142,7 @@ before_stop() {
 
 # Sets $kept and $surplus to the ids of the registered brokers below and from BROKER_REPLICAS.
 list_brokers() {
-  endpoints=$(odradek cluster list-endpoints --include-fenced-brokers)
+  endpoints=$(odradek cluster list-endpoints --include-fenced-brokers) || return
   kept='' surplus=''
   for id in $(printf '%s\n' "$endpoints" | grep -oE '^[0-9]+'); do
     if [ "$id" -lt "$BROKER_REPLICAS" ]; then kept="$kept $id"; else surplus="$surplus $id"; fi
@@ -150,6 +150,8 @@ list_brokers() {
 }
 
 before_upgrade() {
+  # An upgrade that removes no broker and checks nothing must work while the cluster is down, because it may be the fix.
+  if [ -z "${CHECK_SECONDS:-}" ] && [ "$(cat /etc/odradek/chart/broker-replicas)" -le "$BROKER_REPLICAS" ]; then return; fi
   write_client_file
   list_brokers
   # shellcheck disable=SC2086
@@ -167,9 +169,17 @@ before_upgrade() {
   done
 }
 
+# A cluster that was down may need long to start, which does not make the upgrade a failure.
 after_upgrade() {
   write_client_file
-  list_brokers
+  deadline=$(($(date +%s) + 60))
+  until list_brokers; do
+    if [ "$(date +%s)" -ge "$deadline" ]; then
+      echo "No broker responds. If this upgrade has removed brokers, unregister them with odradek brokers remove."
+      return
+    fi
+    sleep 3
+  done
   # shellcheck disable=SC2086
   if [ -n "$surplus" ]; then odradek brokers remove $surplus --wait; fi
 }

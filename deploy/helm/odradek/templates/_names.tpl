@@ -53,3 +53,8 @@ broker{{ if .Values.controllers.separate }} controller{{ end }}
 {{- define "odradek.externalMode" -}}
 {{ if .Values.external.enabled }}{{ .Values.external.mode | default "perBroker" }}{{ end }}
 {{- end }}
+
+{{/* Identifies one update. A Job cannot be changed, so each update has one of its own. */}}
+{{- define "odradek.rollout" -}}
+{{ list .Values .Chart.Version (.Files.Get "files/rollout.mjs") | toJson | sha256sum | trunc 8 }}
+{{- end }}

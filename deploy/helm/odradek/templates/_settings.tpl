@@ -69,6 +69,8 @@ share.coordinator.state.topic.replication.factor: {{ $replicas }}
 min.insync.replicas: {{ $minIsr }}
 transaction.state.log.min.isr: {{ $minIsr }}
 share.coordinator.state.topic.min.isr: {{ $minIsr }}
+{{- /* As long as the startup probe allows: after a blackout, the first pod waits for the others. */}}
+initial.broker.registration.timeout.ms: 3600000
 odradek.balancer.mode: broker-added
 {{- end }}
 

@@ -6,6 +6,8 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "odradek.labels" . | nindent 4 }}
 data:
+  # The job before the next upgrade still sees this value, and so knows whether the cluster shrinks.
+  broker-replicas: {{ int .Values.brokers.replicas | quote }}
   fixed-values.json: {{ include "odradek.fixedValues" . | quote }}
   server.properties: |
     {{- include "odradek.serverProperties" . | nindent 4 }}

@@ -21,11 +21,13 @@ metadata:
   labels: {{- include "odradek.labels" $ | nindent 4 }}
   annotations:
     odradek/storage: {{ quote $storage }}
+    odradek/rollout: {{ include "odradek.rollout" $ | quote }}
 spec:
   replicas: {{ $isBroker | ternary $v.brokers.replicas $v.controllers.count }}
   serviceName: {{ $name }}-nodes
   # No node is ready before a majority of the voters runs. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
+  # updateStrategy is left out, so that applying this does not undo the pause of files/rollout.mjs.
   selector:
     matchLabels: {{ toJson $selector }}
   template:

@@ -100,7 +100,7 @@ export class ControlPlane {
   }
 
   private client(name: string, args: readonly string[]): Promise<Finished> {
-    const env = { KUBECONFIG: this.file("config"), HOME: this.file("") };
+    const env = { KUBECONFIG: this.file("config"), HOME: this.file(""), KUBECACHEDIR: this.file("cache") };
     return run(this.sandbox.inHub([program(name), ...args]), { env, timeoutMs: 330_000 });
   }
 }

@@ -24,6 +24,8 @@ export class PodRunner {
   readonly pods = new Map<string, RunningPod>();
   /** The containers of these pods are not restarted, as on a machine that is down. */
   readonly held = new Set<string>();
+  /** The containers of a pod for which this holds exit at once, as if they lacked memory. */
+  crashes: (pod: Resource) => boolean = () => false;
   /** Each container that ended, with its exit code. */
   readonly exits: { readonly name: string; readonly code: number; readonly wasDeleted: boolean }[] = [];
   readonly failures: unknown[] = [];
@@ -164,7 +166,7 @@ export class PodRunner {
       const volume = pod.spec.volumes.find((each) => each.name === name);
       return { from: await this.volumePath(pod, volume), to: mountPath, readOnly };
     });
-    const { command } = container;
+    const command = this.crashes(pod) ? ["sh", "-c", "exit 137"] : container.command;
     const log = pod.metadata.labels["job-name"] ?? pod.metadata.name;
     return this.sandbox.run({ host, command, env, mounts: await Promise.all(mounts), log });
   }
