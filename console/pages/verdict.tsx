@@ -15,6 +15,14 @@ const headlines = {
   unavailable: { tone: "bad", title: "Unavailable." },
 } as const;
 
+const states = {
+  ok: "healthy",
+  unchecked: "unchecked",
+  risk: "risk",
+  problem: "degraded",
+  outage: "unavailable",
+} as const;
+
 const tones = { outage: "bad", problem: "bad", risk: "warn", unchecked: "neutral", note: "neutral" } as const;
 
 const HALF_DAY_MS = 43_200_000;
@@ -25,7 +33,7 @@ export function Health({ health: { status, summary, verdict } }: Pick<Cluster, "
   const { state, findings, timeMs } = verdict;
   return (
     <>
-      <Notice {...headlines[state === "risk" || state === "unchecked" ? state : status]}>{verdict.summary}</Notice>
+      <Notice {...headlines[states[state]]}>{verdict.summary}</Notice>
       {findings.length > 0 && (
         <Card title="Findings">
           <ul class="findings">

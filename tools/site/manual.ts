@@ -99,6 +99,7 @@ const navigation: Manual["navigation"] = {
   },
   Operate: {
     "docs/what-survives-what.md": "What survives what",
+    "docs/status.md": "Status",
     "docs/monitoring.md": "Monitoring",
     "docs/balancing.md": "Balancing and restarts",
     "docs/backup.md": "Backup and restore",

@@ -360,3 +360,18 @@ test.each([
   await clock.run(2_000, 100);
   expect(left).toBe(true);
 });
+
+test("a broker that awaits its quorum gives up only after a whole timeout with one", async () => {
+  let hasQuorum = false;
+  const { clock, controller, lifecycle, fatal } = broker({ awaitsQuorum: () => !hasQuorum });
+  controller.register = () => {
+    throw new KafkaError("NOT_CONTROLLER");
+  };
+  void lifecycle.start();
+  await clock.run(179_000, 500);
+  hasQuorum = true;
+  await clock.run(60_000, 500);
+  expect(fatal).toEqual([]);
+  await clock.run(2_000, 500);
+  expect(fatal).toHaveLength(1);
+});

@@ -80,3 +80,25 @@ test("a listener behind a load balancer closes early connections instead of hold
   }
   expect(events).toEqual(["closed", "served"]);
 });
+
+test("a link whose first bytes get an early response is closed, and any other loses no byte", async () => {
+  const net = new MemoryNet();
+  const gate = new Gate(net, 2);
+  gate.respondEarly = ([first]) => (first === 7 ? Uint8Array.of(8) : null);
+  const [served, responses] = [[], []];
+  const into = (all) => ({ data: (bytes) => void all.push(...bytes), drain() {}, closed: () => all.push("closed") });
+  const { port } = await gate.listen({ host: "127.0.0.1", port: 0 }, () => into(served));
+  const [, client] = [7, 1].map((byte) =>
+    net.connect({ host: "127.0.0.1", port }, (link) => ({
+      ...into(responses),
+      opened: () => link.write(Uint8Array.of(byte)),
+    })),
+  );
+  await settle();
+  client.write(Uint8Array.of(2));
+  await settle();
+  expect([served, responses]).toEqual([[], [8, "closed"]]);
+  gate.open();
+  await settle();
+  expect(served).toEqual([1, 2]);
+});

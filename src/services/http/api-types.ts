@@ -8,7 +8,15 @@ import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../client/network/describe-status.ts";
 import type { ErrorBody } from "../../common/http/error-body.ts";
 import type { Annotations, Filters, SearchQuery, UnreadPartition } from "../search/types.ts";
-import type { Verdict, AdminRoutes, Permissions, SettingForm, SortQuery, TopicActivity, TopicSortKey } from "./admin-types.ts";
+import type {
+  AdminRoutes,
+  Permissions,
+  SettingForm,
+  SortQuery,
+  TopicActivity,
+  TopicSortKey,
+  Verdict,
+} from "./admin-types.ts";
 import type { BalanceRoutes } from "./balance-types.ts";
 import type { SearchEvent } from "./search/types.ts";
 

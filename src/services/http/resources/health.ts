@@ -44,13 +44,15 @@ export function healthIn(
   const notes = findings.filter(
     ({ severity, fix, publicMessage }) => severity === "note" && fix && (seesCluster || publicMessage),
   );
+  // A restore that is running looks like one that was interrupted, and must not fail a probe.
+  const isDegraded = findings.some(({ severity, code }) => severity === "problem" && code !== "restore-unfinished");
   const sentences = [
     `${problems.join("; ") || "All brokers are up and all replicas are in sync"}.`,
     ...(seesCluster && (state === "risk" || state === "unchecked") ? [verdict.summary] : []),
     ...notes.slice(0, NOTES_NAMED).map((note) => `${textOf(note)}.`),
   ];
   return {
-    status: state === "outage" ? "unavailable" : state === "problem" ? "degraded" : "healthy",
+    status: state === "outage" ? "unavailable" : isDegraded ? "degraded" : "healthy",
     summary: sentences.join(" "),
     verdict: seesCluster ? verdict : null,
   };

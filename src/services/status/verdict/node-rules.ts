@@ -37,7 +37,7 @@ function downFinding(facts: StatusFacts, nodes: number[], symptoms: StatusFindin
     message: `${subject(nodes, "is", "are")} down.`,
     sinceMs: times.length === nodes.length ? Math.max(...times) : undefined,
     effect: hasLeader ? undefined : `${WITHOUT_QUORUM} Writes that need a replica on a missing node fail.`,
-    fix: `Start ${nodesText(nodes)}. If a node runs or does not start, its log says what it lacks. If its disk is lost, see docs/upgrade-and-recovery.md.`,
+    fix: `Start ${nodesText(nodes)}. If ${nodes.length === 1 ? "it" : "one"} runs or does not start, its log says why. If its disk is lost, see ${hasLeader ? "Replace a dead broker in docs/clusters.md" : "Lost controller majority in docs/upgrade-and-recovery.md"}.`,
     symptoms,
   };
 }

@@ -78,31 +78,34 @@ function linkFindings(facts: StatusFacts, expired: readonly number[]): StatusFin
       (step === "network" && faults?.unreachable.includes(target) === true);
     return linkFailures.filter((each) => !isExplained(each)).map((each) => ({ ...each, source }));
   });
-  return Array.from(
-    Map.groupBy(failures, ({ step }) => step),
-    ([step, same]): StatusFinding => {
-      const [sources, targets] = [
-        sortedIds(same.map((each) => each.source)),
-        sortedIds(same.map((each) => each.target)),
-      ];
-      const involved = sortedIds([...sources, ...targets]);
-      const inAll = involved.filter((id) => same.every(({ source, target }) => id === source || id === target));
-      const nodes = inAll.length > 0 ? inAll : involved;
-      const failure = `${capitalized(nodesText(sources))} cannot open a new connection to ${nodesText(targets)}`;
-      const listeners = listed([...new Set(same.map(({ listener }) => listener))]);
-      const common = inAll.length === 1 ? `Node ${inAll[0]} is part of every failure. ` : "";
-      return {
-        severity: "problem",
-        code: "new-connections-fail",
-        nodes,
-        message: `${failure} on ${listeners}: ${sentence(same[0]?.reason ?? step)}`,
-        publicMessage: `${failure}.`,
-        effect: AT_NEXT_RESTART,
-        fix: `${common}${linkFixes[step]}`,
-        unsafeToStop: allExcept(facts, nodes),
-      };
-    },
-  );
+  // A client whose certificate is rejected only sees its connection close, which the opposite direction explains.
+  const stepOf = ({ step, source, target }: (typeof failures)[number]): LinkFailure["step"] => {
+    const reverse = failures.some((each) => each.step === "tls" && each.source === target && each.target === source);
+    return step === "network" && reverse ? "tls" : step;
+  };
+  return Array.from(Map.groupBy(failures, stepOf), ([step, same]): StatusFinding => {
+    const [sources, targets] = [sortedIds(same.map((each) => each.source)), sortedIds(same.map((each) => each.target))];
+    const involved = sortedIds([...sources, ...targets]);
+    const inAll = involved.filter((id) => same.every(({ source, target }) => id === source || id === target));
+    const nodes = inAll.length > 0 ? inAll : involved;
+    const rest = involved.filter((id) => !inAll.includes(id));
+    const failure =
+      inAll.length === 1 && sources.length > 1 && targets.length > 1
+        ? `New connections between ${nodesText(inAll)} and ${nodesText(rest)} fail`
+        : `${capitalized(nodesText(sources))} cannot open a new connection to ${nodesText(targets)}`;
+    const listeners = listed([...new Set(same.map(({ listener }) => listener))]);
+    const common = inAll.length === 1 ? `Node ${inAll[0]} is part of every failure. ` : "";
+    return {
+      severity: "problem",
+      code: "new-connections-fail",
+      nodes,
+      message: `${failure} on ${listeners}: ${sentence(same.find((each) => each.step === step)?.reason ?? step)}`,
+      publicMessage: `${failure}.`,
+      effect: AT_NEXT_RESTART,
+      fix: `${common}${linkFixes[step]}`,
+      unsafeToStop: allExcept(facts, nodes),
+    };
+  });
 }
 
 function fileFindings(facts: StatusFacts): StatusFinding[] {

@@ -1,0 +1,104 @@
+import { expect, test } from "bun:test";
+import { Prng } from "../../../../base/prng.ts";
+import { atOnce } from "../../../../base/slices.ts";
+import { judge } from "./judge.ts";
+
+const NOW_MS = 1_000_000;
+
+function topic(name, replicas, { isr = replicas, count = 1, ...more } = {}) {
+  const partition = { replicas, isr, leader: isr[0] ?? -1, addingReplicas: [], removingReplicas: [] };
+  const partitions = new Map(Array.from({ length: count }, (_, index) => [index, partition]));
+  return { name, owner: null, minIsr: 2, partitions, ...more };
+}
+
+/** `nodes` has what differs from a healthy node, for ids from 1. Node 1 is the active controller. */
+function verdictOf(topics, nodes = [{}, {}, {}], voters = [1, 2, 3]) {
+  const fetched = (id) => (nodes[id - 1].isFenced ? 5 : NOW_MS);
+  const currentVoters = voters.map((id) => ({ replicaId: id, lastFetchTimestamp: fetched(id) }));
+  const healthy = { isBroker: true, rack: null, isFenced: false, report: { release: "1" } };
+  const facts = {
+    nowMs: NOW_MS,
+    nodes: nodes.map((node, index) => ({ ...healthy, id: index + 1, ...node })),
+    quorum: { hasLeader: true, voters, progress: { leaderId: 1, currentVoters, observers: [] } },
+    topics,
+    coordinatorTopics: [],
+    mirrors: [],
+    gaps: [],
+    connection: "--profile p",
+    mayDescribe: () => true,
+  };
+  return atOnce(judge(facts));
+}
+
+const down = { isFenced: true, report: null };
+const reporting = (facts) => ({ report: { release: "1", ...facts } });
+
+test("a node that is down is one finding, whatever the number of its partitions", () => {
+  expect(verdictOf([topic("t", [1, 2, 3], { isr: [1, 2], count: 76 })], [{}, {}, down]).findings).toMatchObject([
+    {
+      code: "node-down",
+      sinceMs: 5,
+      effect: "Clients are not affected. Another failure would stop writes.",
+      symptoms: [{ code: "voter-down" }, { code: "under-replicated" }],
+    },
+  ]);
+});
+
+test("a topic with three replicas is only as safe as the topics that it depends on", () => {
+  const { findings } = verdictOf([
+    topic("events", [1, 2, 3], { isTiered: true, validatesSchemas: true }),
+    topic("__remote_log_metadata", [1], { owner: "tiering" }),
+    topic("_schemas", [1], { owner: "registry" }),
+  ]);
+  const message = expect.stringMatching(/the tiered records of topic events and the schemas .* of topic events/);
+  expect(findings).toMatchObject([{ message, commands: ["odradek cluster grow --internal-only --profile p"] }]);
+});
+
+test.each([
+  ["no-report", { report: null }],
+  ["other-release", { report: {} }],
+  ["check-unfinished", reporting({ unfinished: ["its files"] })],
+])("%s never counts as good", (code, node) => {
+  expect(verdictOf([], [{}, {}, node])).toMatchObject({
+    state: "unchecked",
+    survivesAnyNode: false,
+    findings: [{ code }],
+  });
+});
+
+test("a metadata change that has not reached a node yet is no difference", () => {
+  const at = (hash, fromOffset, toOffset) => reporting({ digests: [{ part: "ACLs", hash, fromOffset, toOffset }] });
+  expect(verdictOf([], [at(2, 10, 11), at(2, 10, 10), at(1, 3, 9)]).findings).toEqual([]);
+  expect(verdictOf([], [at(2, 10, 11), at(2, 10, 10), at(1, 3, 10)]).findings).toMatchObject([{ nodes: [3] }]);
+});
+
+test("the losses and the risks of seeded clusters are those of a plain model", () => {
+  let soundCount = 0;
+  for (let seed = 0; seed < 1000; seed++) {
+    const random = new Prng(seed);
+    const nodes = Array.from({ length: 3 + random.below(4) }, () => ({ rack: seed % 2 ? `${random.below(4)}` : null }));
+    const ids = nodes.map((_, index) => index + 1);
+    const some = () => ids.filter((id) => id === 1 || random.below(4) > 0);
+    const layouts = ["a", "b"].map((name) => ({ name, replicas: some(), minIsr: 1 + random.below(3) }));
+    const voters = some();
+    const verdict = verdictOf(
+      layouts.map(({ name, replicas, minIsr }) => topic(name, replicas, { minIsr })),
+      nodes,
+      voters,
+    );
+    const left = (members, lost) => members.filter((id) => !lost.includes(id)).length;
+    const survives = (lost) =>
+      left(voters, lost) > voters.length / 2 &&
+      layouts.every(({ replicas, minIsr }) => left(replicas, lost) >= Math.min(minIsr, replicas.length));
+    for (const { nodes: lost, loses, stops } of verdict.losses) {
+      const losesData = [voters, ...layouts.map(({ replicas }) => replicas)].some((each) => left(each, lost) === 0);
+      expect([seed, loses.length > 0, loses.length + stops.length === 0]).toEqual([seed, losesData, survives(lost)]);
+    }
+    const racks = [...Map.groupBy(ids, (id) => nodes[id - 1].rack).values()];
+    const survivesNodes = ids.every((id) => survives([id]));
+    const isSound = survivesNodes && (racks.length < 2 || racks.every(survives));
+    expect([seed, verdict.survivesAnyNode, verdict.findings.length === 0]).toEqual([seed, survivesNodes, isSound]);
+    soundCount += Number(isSound);
+  }
+  expect(soundCount).toBeWithin(100, 900);
+});
