@@ -28,6 +28,13 @@ const terminal: Terminal = {
       if (process.env.ODRADEK_HANGUP !== "ignore") stop("SIGHUP");
     });
   },
+  notifyReady: () => {
+    const socket = process.env.NOTIFY_SOCKET;
+    if (!socket) return;
+    import("./common/runtime/systemd-notify.ts")
+      .then(({ notifySystemd }) => notifySystemd(socket, "READY=1"))
+      .catch((failure) => console.printError(`Failed to notify systemd that the node is ready: ${failure}\n`));
+  },
   sinceBeginMs: () => performance.now(),
 };
 
@@ -118,7 +125,7 @@ async function startParts(args: Extract<Arguments, { command: "start" }>): Promi
     }
     return (await import("./node/metrics-listener.ts")).startWithMetrics(options, metricsListener, gateway);
   };
-  const startNode: StartNode = async (given) => {
+  const startWithListeners = async (given: BrokerOptions): Promise<Broker> => {
     const weakFsync = weakFsyncWarning(process.platform, ports.disk.mapped);
     if (weakFsync !== null) ports.logger.warn(weakFsync);
     const own = { ...given, keepsSpareSpace: true, explainsStartup: true };
@@ -128,6 +135,10 @@ async function startParts(args: Extract<Arguments, { command: "start" }>): Promi
     if (registry === null) return startWithGateway(options);
     return (await import("./node/registry-listener.ts")).startWithRegistry(options, registry, startWithGateway);
   };
+  const startNode: StartNode = async (options) =>
+    options.config.values.get("odradek.certificates.dir")?.value
+      ? (await import("./node/trust.ts")).startWithTrust(options, version, startWithListeners)
+      : startWithListeners(options);
   const program = programName(thisInstallation(), workingDirectory, process.env.PATH ?? "");
   return { ports, mapped: ports.disk.mapped, program, terminal, startNode };
 }

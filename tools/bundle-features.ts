@@ -14,6 +14,7 @@ const onDemand = [
   "src/node/balancer-driver.ts",
   "src/node/telemetry.ts",
   "src/node/tiering.ts",
+  "src/node/trust.ts",
   "src/cli/offline/recover.ts",
   "src/cli/node/start-zookeeper.ts",
   "src/cli/offline/storage/command.ts",

@@ -169,6 +169,31 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     script: "zookeeper-shell",
     load: async () => ({ command: (await import("./kafka-scripts/zk-cli/command.ts")).zooKeeperShell }),
   },
+  init: {
+    summary: "Set up the first node of a secure cluster on this machine.",
+    own: true,
+    load: () => import("./odradek-commands/setup/init.ts"),
+  },
+  invite: {
+    summary: "Print the command with which another machine joins the cluster.",
+    own: true,
+    load: () => import("./odradek-commands/setup/invite.ts"),
+  },
+  join: {
+    summary: "Set up a node on this machine, with a token from invite.",
+    own: true,
+    load: () => import("./odradek-commands/setup/join.ts"),
+  },
+  users: {
+    summary: "Make an application's user and print its settings; reset a password.",
+    own: true,
+    load: () => import("./odradek-commands/setup/users.ts"),
+  },
+  trust: {
+    summary: "List nodes and tokens; revoke a token, lock a node out, replace the CA.",
+    own: true,
+    load: () => import("./odradek-commands/setup/trust.ts"),
+  },
   apply: {
     summary: "Make topics, users, connectors and schemas match YAML files.",
     own: true,

@@ -3,6 +3,7 @@ import { apiByKey } from "../broker/apis/registry.ts";
 import { allChanges } from "./audit.ts";
 import { withMirrorApis } from "./mirroring.ts";
 import { withOwnApis } from "./own-apis.ts";
+import { withTrustApis } from "./trust.ts";
 
 const onlyReads = /^(Describe|List|Get|Read)|Describe$/;
 /** The traffic of producers, consumers and nodes. */
@@ -12,13 +13,13 @@ const notAdministrative = `
   ConsumerGroupHeartbeat PushTelemetry ShareGroupHeartbeat ShareFetch ShareAcknowledge StreamsGroupHeartbeat
   StreamsGroupTopologyDescriptionUpdate
   Vote BeginQuorumEpoch EndQuorumEpoch AlterPartition Envelope FetchSnapshot BrokerRegistration BrokerHeartbeat
-  AllocateProducerIds ControllerRegistration AssignReplicasToDirs UpdateRaftVoter InitializeShareGroupState
+  AllocateProducerIds ControllerRegistration AssignReplicasToDirs UpdateRaftVoter InitializeShareGroupState WriteTrust
   WriteShareGroupState DeleteShareGroupState WriteSchemas MirrorPeer AlterMirrorMetadata`
   .trim()
   .split(/\s+/);
 
 test("every API that changes something has an audit event", () => {
-  const names = [...withMirrorApis(withOwnApis(apiByKey)).values()].map(({ message }) => message.name);
+  const names = [...withMirrorApis(withOwnApis(withTrustApis(apiByKey, {}))).values()].map(({ message }) => message.name);
   const changing = names.filter((name) => !onlyReads.test(name) && !notAdministrative.includes(name));
   expect(changing.sort()).toEqual([...allChanges.keys()].sort());
 });

@@ -43,6 +43,13 @@ export const allChanges: ReadonlyMap<string, ChangesOf> = new Map([
   ],
   // It changes nothing, but an operator must be able to see who has copied the credentials.
   ["ExportScramKeys", (_, response) => [outcome("user", "*", response, "export")]],
+  [
+    "ManageTrust",
+    (command, reply) => {
+      const action = textIn(command, "action");
+      return action === "describe" ? [] : [outcome("trust", textIn(reply.result, "subject"), reply, action)];
+    },
+  ],
   ["CopyReplica", (request, response) => [outcome("topic", request.topic, response, "copy")]],
   [
     "SalvageReplica",

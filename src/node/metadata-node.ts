@@ -61,6 +61,8 @@ import type { AuditTrail } from "../common/audit/trail.ts";
 import { scramKeys } from "../common/security/sasl/scram-keys.ts";
 import { alterMirrorMetadata } from "../services/mirror/controller.ts";
 import { AlterMirrorMetadata } from "../services/mirror/messages.ts";
+import { writeTrust } from "../services/trust/controller.ts";
+import { WriteTrust } from "../services/trust/messages.ts";
 import { controllerGuard, createAuthorizer, tokenSecrets } from "./access.ts";
 import { loggingAs } from "./components.ts";
 import { controllerMutations, mutationQuotas } from "./quotas.ts";
@@ -286,6 +288,7 @@ function openController(
   const operations: Operations = new Map([
     ...metadataOperations(),
     [AlterMirrorMetadata.key, alterMirrorMetadata],
+    [WriteTrust.key, writeTrust],
     [AlterConfigs.key, (state, request, call) => alterConfigs(settingsView(state, call), request, rules, call.access)],
     [
       IncrementalAlterConfigs.key,

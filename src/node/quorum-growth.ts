@@ -31,10 +31,7 @@ export async function growQuorum(foundation: Foundation, isActive: () => boolean
       const { errorCode, errorMessage } = await (change.action === "add"
         ? voterRequests.add({ ...voter, listeners, timeoutMs: CHANGE_TIMEOUT_MS, ackWhenCommitted: true })
         : voterRequests.remove(voter));
-      if (errorCode === 0) {
-        ports.logger.info(`${change.action === "add" ? "Added" : "Removed"} voter ${id} with directory ${directoryId}`);
-        continue; // the quorum should not stay at two voters
-      }
+      if (errorCode === 0) continue; // the quorum should not stay at two voters
       warnings.failed(`Cannot ${change.action} voter ${id}`, errorMessage || errorName(errorCode));
     }
     await sleep(ports.clock, CHECK_MS);

@@ -2,7 +2,7 @@
  * Fetches what the compatibility tests run against into `.cache/`: Apache's jars by Maven, the Python clients by pip
  * into an environment of their own, kcat, Chromium, MIT Kerberos and PostgreSQL from the system's packages. A step that
  * was done before is skipped. The package managers run at the same time. With --long, as root, it also installs buildah
- * and mmdebstrap, and makes the image lane's base images.
+ * and mmdebstrap, and makes the image lane's base images and a root for systemd-nspawn.
  */
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,6 +14,7 @@ import { FAKETIME } from "./faketime.ts";
 import { PREVIOUS_RELEASE, RELEASE } from "./java.ts";
 import { fetchKeycloak } from "./keycloak.ts";
 import { SAMBA_PACKAGES, SLAPD } from "./ldap.ts";
+import { fetchMachineRoot } from "./machines.ts";
 import { isMinioInstalled, MINIO_PREFIX } from "./minio.ts";
 import { MARIADB, MYSQL_PREFIX } from "./mysql.ts";
 import { NGINX } from "./nginx.ts";
@@ -234,7 +235,9 @@ const systemPackages: Readonly<Record<string, boolean>> = {
       ? [...SAMBA_PACKAGES, ...PLATFORM_PACKAGES].map((name) => [name, existsSync(`/usr/share/doc/${name}`)])
       : [],
   ),
-  ...(needsImages ? { buildah: has("buildah"), mmdebstrap: has("mmdebstrap") } : {}),
+  ...(needsImages
+    ? { buildah: has("buildah"), mmdebstrap: has("mmdebstrap"), "systemd-container": has("systemd-nspawn") }
+    : {}),
 };
 
 /** Optional, because not every distribution has it. The console's tests take less CPU time with it. */
@@ -306,7 +309,7 @@ const steps: Readonly<Record<string, () => Promise<boolean>>> = {
   ...(isLong ? { DuckDB: () => fetchPython("python-duckdb", ["duckdb==2.0.0"]) } : {}),
   "pyiceberg, and DuckDB with its Iceberg extension": () => fetchPython("python-iceberg", icebergReaders),
   "kcat, Chromium, Kerberos and PostgreSQL": async () =>
-    (await fetchSystemPackages()) && (!needsImages || fetchDebian(run)),
+    (await fetchSystemPackages()) && (!needsImages || ((await fetchDebian(run)) && fetchMachineRoot(run))),
   ...(has("micromamba") ? { "MySQL, MinIO, Helm and the other programs of conda-forge": fetchFromCondaForge } : {}),
   ...(isLong ? { Keycloak: () => fetchKeycloak(run) } : {}),
   "npm clients": () => run(["npm", "ci", "--ignore-scripts", "--silent"], join(root, "compat-tests")),

@@ -77,6 +77,8 @@ const navigation: Manual["navigation"] = {
     "docs/connect-and-streams.md": "Java's Connect and Streams",
   },
   Deploy: {
+    "docs/production-cluster.md": "A production cluster",
+    "docs/certificates-and-tokens.md": "Certificates and tokens",
     "docs/sizing.md": "Sizing",
     "docs/clusters.md": "Clusters",
     "docs/containers.md": "Containers",

@@ -63,6 +63,7 @@ const long = [
   "tests/system/connect/opensearch/",
   // Each packs or installs the project again. CI does that once, in package.test.ts.
   "tests/docs/dockerfile.test.ts",
+  "tests/docs/production-cluster/",
   "tests/system/package/libraries.test.ts",
   "tests/system/shop/",
   // CI has a shorter test of the same area.

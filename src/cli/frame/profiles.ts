@@ -7,6 +7,8 @@ import { ToolError } from "./tool.ts";
 type Values = Readonly<Record<string, unknown>>;
 
 const SUFFIX = ".properties";
+/** `odradek init` and `join` link it to their node. It applies where nothing else names a cluster. */
+const NODE_PROFILE = "this-node";
 
 /**
  * The options with `--bootstrap-server` and `--command-config` filled in from a profile or the environment. Apache's
@@ -28,6 +30,9 @@ export function withConnectionDefaults<Options extends Values>(options: Options,
   // A profile's credentials are for its own cluster.
   if (chosen && namesCluster) return options;
   if (chosen) return { ...withProfile(options, chosen, false, context), ...(file && { "command-config": file }) };
+  const ofNode = hasAddress || file !== undefined || servers || defaultFile ? null : nodeProfilePath(context);
+  if (!context.isScript && ofNode !== null && existsSync(ofNode))
+    return withProfile(options, NODE_PROFILE, false, context);
   return {
     ...options,
     ...(servers && !namesCluster && { "bootstrap-server": servers }),
@@ -52,14 +57,24 @@ function profileFile(name: string, context: ToolContext): string {
   if (!/^\w[\w.-]{0,99}$/.test(name)) {
     throw new ToolError("A profile's name has letters, digits, '.', '_' and '-'; for a file use --command-config.");
   }
-  const { XDG_CONFIG_HOME, HOME } = context.io.env;
-  const base = XDG_CONFIG_HOME || (HOME && join(HOME, ".config"));
-  if (!base) throw new ToolError("Profiles need HOME or XDG_CONFIG_HOME.");
-  const directory = context.path(join(base, "odradek", "profiles"));
+  const directory = profilesDirectory(context);
+  if (directory === null) throw new ToolError("Profiles need HOME or XDG_CONFIG_HOME.");
   const file = join(directory, name + SUFFIX);
   if (existsSync(file)) return file;
   const files = existsSync(directory) ? readdirSync(directory).filter((each) => each.endsWith(SUFFIX)) : [];
   const others = files.map((each) => each.slice(0, -SUFFIX.length)).sort();
   const hint = others.length === 0 ? "" : ` The profiles are ${others.join(", ")}.`;
   throw new ToolError(`There is no profile ${name}: write its client properties to ${file}.${hint}`);
+}
+
+function profilesDirectory(context: ToolContext): string | null {
+  const { XDG_CONFIG_HOME, HOME } = context.io.env;
+  const base = XDG_CONFIG_HOME || (HOME && join(HOME, ".config"));
+  return base ? context.path(join(base, "odradek", "profiles")) : null;
+}
+
+/** Null for a user without a home. */
+export function nodeProfilePath(context: ToolContext): string | null {
+  const directory = profilesDirectory(context);
+  return directory === null ? null : join(directory, NODE_PROFILE + SUFFIX);
 }

@@ -10,4 +10,6 @@ export interface Terminal {
   onStopSignal(stop: (signal: string) => void): void;
   /** The time since the process started. */
   sinceBeginMs(): number;
+  /** Tells a service manager that waits for it that the node serves. */
+  notifyReady?(): void;
 }

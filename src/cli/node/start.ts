@@ -2,6 +2,7 @@
 
 import { ListenError, type Logger, type Ports } from "../../../base/ports.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
+import { refuseConfiguredDirectory } from "../../broker/identity/config-pointer.ts";
 import { allDirectories } from "../../broker/identity/data-location.ts";
 import { isEmptyDirectory, otherFilesIn } from "../../broker/identity/identity.ts";
 import { isLoopback } from "../../common/config/endpoints.ts";
@@ -48,6 +49,7 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     if (typeof cluster === "string") return 0;
     const { config } = cluster;
     leaveZooKeeper = cluster.leave ?? leaveZooKeeper;
+    if (args.file === null && container === null) refuseConfiguredDirectory(ports.disk, config.metadataLogDir);
     listeners = config.listeners;
     logWarnings(config, ports.logger);
     const options = { config, ports, clusterId: config.clusterId, onFatal, rereadSettings: settings.reread };
@@ -63,6 +65,7 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     if (container !== null && settings.config.zooKeeper !== null)
       ports.logger.info(`[KafkaServer id=${config.nodeId}] started`);
     terminal.print(formatted("info", startBlock(facts)));
+    terminal.notifyReady?.();
     const asked = await Promise.race([signal.promise, end.promise]);
     if (typeof asked === "number") return asked;
     ports.logger.info(`Shutting down on ${asked}`);

@@ -8,6 +8,7 @@ import type { Removal, StopCheck } from "../../services/balancer/results.ts";
 import { safeToStop } from "../../services/balancer/safe-to-stop.ts";
 import { counted } from "../../services/balancer/wording.ts";
 import { readVerdict } from "../../services/doctor/read-verdict.ts";
+import { lockOutRemoved } from "../../services/trust/client.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { Execution } from "../frame/partition-moves/execution.ts";
 import { moveOptions, waitOptions } from "../frame/partition-moves/options.ts";
@@ -78,7 +79,8 @@ const remove = tool({
   },
   async run(options, context) {
     const ids = idsOf(context);
-    return Execution.run(await context.connect(options), options, context, async (execution) => {
+    const client = await context.connect(options);
+    return Execution.run(client, options, context, async (execution) => {
       const { access } = execution;
       const said = new Set<string>();
       const warn = (message: string): void => {
@@ -101,6 +103,8 @@ const remove = tool({
         if (prepared !== null && !prepared.isIdle) await execution.start(prepared);
         removals = await poll(execution, options.wait, step, (all) => !all.some(({ next }) => next === "stop"));
       } while (options.wait && !execution.isOver && removals.some(({ next }) => next === "drain"));
+      const gone = removals.flatMap(({ id, next }) => (next === null ? id : []));
+      for (const id of await lockOutRemoved(client, gone)) execution.say(`The key of node ${id} is locked out.`);
       if (options.json) context.printJson(removals);
       if (removals.every(({ next }) => next === null)) return 0;
       if (options.wait) throw new Rejected("Stopped waiting before the nodes were unregistered.");

@@ -5,6 +5,7 @@ import {
   MASKING_RULE_PREFIX,
   SESSIONS_ENDED_PREFIX,
   TOPIC_POLICY_PREFIX,
+  TRUST_PREFIX,
 } from "../../broker/config/rows/own.ts";
 import type { ownTopicRows } from "../../broker/config/rows/own-topic.ts";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
@@ -52,6 +53,7 @@ export const metadataParts: MetadataParts = {
     [BROKER_HEALTH_PREFIX]: "local",
     [LEADER_PINS_PREFIX]: "local",
     [SESSIONS_ENDED_PREFIX]: "local",
+    [TRUST_PREFIX]: "local",
     [MIRROR_SOURCE_PREFIX]: "local",
     "odradek.balancer.growth.enable": "local",
     "odradek.default.replication.factor.min": "local",

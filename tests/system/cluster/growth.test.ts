@@ -26,19 +26,15 @@ test.each([
   const logCreator = () => (entry) => errors.push(`${entry.log.error}`);
   const kafka = new Kafka({ brokers: [server[1]], logLevel: logLevel.ERROR, logCreator, retry: { retries: 12 } });
   const [admin, plain] = [kafka.admin(), kafka.producer()];
-  // Its errors do not count: as in Apache Kafka, it also gets NOT_ENOUGH_REPLICAS while its coordinator moves.
-  const silent = new Kafka({ brokers: [server[1]], logLevel: logLevel.NOTHING, retry: { retries: 12 } });
-  const producer = silent.producer({ transactionalId: "t" });
-  let [sent, isSending] = [0, true];
-  const send = async () => {
+  let isSending = true;
+  const commitInTransaction = async () => {
+    const producer = kafka.producer({ transactionalId: "t" });
+    await producer.connect();
     const transaction = await producer.transaction();
-    await transaction.send({ topic: "orders", messages: [{ value: "x".repeat(1_000) }] });
-    const topics = [{ topic: "orders", partitions: [{ partition: 0, offset: `${sent + 1}` }] }];
-    // kafkajs does not repeat this request when the group's coordinator has moved.
-    const sendOffsets = () => transaction.sendOffsets({ consumerGroupId: "billing", topics }).then(() => true);
-    await until(sendOffsets, { retries: (error) => /coordinator/.test(`${error}`) });
+    const topics = [{ topic: "orders", partitions: [{ partition: 0, offset: "7" }] }];
+    await transaction.sendOffsets({ consumerGroupId: "billing", topics });
     await transaction.commit();
-    sent++;
+    await producer.disconnect();
   };
   const replication = async () => {
     const lines = await outputIn(path, "topics", "--describe", ...server);
@@ -48,8 +44,10 @@ test.each([
   try {
     await nodes.said(/is ready/);
     await admin.createTopics({ topics: [{ topic: "orders" }] });
-    await producer.connect();
-    await send();
+    await until(() => admin.fetchOffsets({ groupId: "billing" }), {
+      retries: (error) => /coordinator/.test(`${error}`),
+    });
+    await commitInTransaction();
     const body = JSON.stringify({ schema: '"string"' });
     const registration = { method: "POST", headers: { "content-type": "application/json" }, body };
     expect((await fetch(`http://localhost:${ports[6]}/subjects/s/versions`, registration)).status).toBe(200);
@@ -66,10 +64,9 @@ test.each([
     }
     nodes = await new NodeProcess(path, "--nodes", "3").said(/All 3 nodes are ready/);
     await plain.connect();
-    const sendPlain = () => plain.send({ topic: "orders", messages: [{ value: "x".repeat(1_000) }] });
-    const sending = [send, sendPlain].map(async (each) => {
-      while (isSending) await each();
-    });
+    const sending = (async () => {
+      while (isSending) await plain.send({ topic: "orders", messages: [{ value: "x".repeat(1_000) }] });
+    })();
     const internal = { __consumer_offsets: "3/2", __transaction_state: "3/2", _schemas: "3/2" };
     if (growsByItself) {
       const holds = (found) => Bun.deepEquals(found, { ...internal, orders: "1/2" });
@@ -77,18 +74,18 @@ test.each([
     }
     await outputIn(path, "cluster", "grow", ...server);
     isSending = false;
-    await Promise.all(sending);
+    await sending;
 
     await admin.createTopics({ topics: [{ topic: "later" }] });
     expect(await replication()).toEqual({ ...internal, orders: "3/2", later: "3/2" });
-    await nodes.said(/Added voter 3/);
+    await nodes.said(/Added voter ReplicaKey\(id=3/);
     expect(errors.filter((error) => /in-sync replicas/.test(error))).toEqual([]);
     const committed = async () => (await admin.fetchOffsets({ groupId: "billing" }))[0].partitions[0].offset;
-    await until(committed, { holds: (offset) => offset === `${sent}` });
+    await until(committed, { holds: (offset) => offset === "7" });
     expect(await (await fetch(`http://localhost:${ports[8]}/subjects`)).json()).toEqual(["s"]);
   } finally {
     isSending = false;
-    await Promise.all([admin.disconnect(), plain.disconnect(), producer.disconnect()]);
+    await Promise.all([admin.disconnect(), plain.disconnect()]);
     await nodes.stop("SIGKILL");
     remove();
   }

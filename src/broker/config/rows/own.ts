@@ -13,6 +13,8 @@ export const BROKER_HEALTH_PREFIX = "odradek.broker.health.";
  * Of those in which it records each broker's leader pins. Under the prefix above, so 0.8 does not mirror them either.
  */
 export const LEADER_PINS_PREFIX = `${BROKER_HEALTH_PREFIX}pins.`;
+/** Of the cluster-wide settings with the members, CAs and tokens of a cluster that `odradek init` has made. */
+export const TRUST_PREFIX = "odradek.trust.";
 export const SESSION_MS_MAX = 604_800_000;
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next
@@ -53,6 +55,12 @@ export const ownRows = [
   { name: "odradek.balancer.throttle.bytes.per.second", type: "long", default: 50_000_000, min: 0, importance: "medium",
     dynamic: "cluster-wide", status: "works",
     doc: "The rate at which each broker sends, and receives, the replicas that the balancer moves; 0 is no limit." },
+  { name: "odradek.certificates.dir", type: "string", default: "", importance: "medium", dynamic: "read-only",
+    status: "works",
+    doc: "The directory with this node's key, as odradek init or join made it. The node keeps the certificates and trust stores in it current. Empty if you manage them yourself." },
+  { name: "odradek.certificates.lifetime.ms", type: "long", default: 7_776_000_000, min: 30_000, max: 63_072_000_000,
+    importance: "low", dynamic: "read-only", status: "works",
+    doc: "With odradek.certificates.dir, how long this node's certificate for clients is valid. The node renews it after half of that." },
   { name: "odradek.cluster.name", type: "string", default: "", importance: "low", dynamic: "cluster-wide",
     status: "works",
     doc: "A name for people, such as production, which the console shows on every page and in the browser's tab." },
@@ -92,6 +100,9 @@ export const ownRows = [
   { name: "odradek.http.security.listener", type: "string", default: "", importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "The Kafka listener whose TLS and SASL settings the HTTP listener uses. By default it is the strictest broker listener." },
+  { name: "odradek.join.listener", type: "string", default: "", importance: "medium", dynamic: "read-only",
+    status: "works",
+    doc: "With odradek.certificates.dir, the HOST:PORT at which this node admits machines with a token, and sends the list of members to nodes that were down. An empty host binds all addresses." },
   { name: "odradek.journal.bytes", type: "long", default: 134217728, min: 0, importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "The size limit of each log directory's journal, which makes small appends to many partitions durable with one write; it grows only under load, and has at least 16 KiB. 0 turns it off: every partition is then fsynced by itself, and Apache Kafka can open the directory after a power loss without odradek recover." },

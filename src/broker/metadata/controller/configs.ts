@@ -19,6 +19,7 @@ import {
   MASKING_RULE_PREFIX,
   SESSIONS_ENDED_PREFIX,
   TOPIC_POLICY_PREFIX,
+  TRUST_PREFIX,
 } from "../../config/rows/own.ts";
 import { brokerConfigs, topicConfigs } from "../../config/table.ts";
 import { supports } from "../features.ts";
@@ -42,10 +43,10 @@ const VALUE_LENGTH_MAX = 32_767;
 const BALANCER_PREFIX = "odradek.balancer.";
 /** The state of a balancer job. AlterConfigs deletes the configs that a request omits, but keeps these. */
 const BALANCER_STATE = ["odradek.balancer.request", "odradek.balancer.status"];
-/** It also keeps the endings of console sessions, which would otherwise be valid again, policies, masks and health. */
+/** It also keeps policies, masks, health, the members, and the endings of console sessions. */
 const isState = (name: string): boolean =>
   BALANCER_STATE.includes(name) ||
-  [SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX, MASKING_RULE_PREFIX, BROKER_HEALTH_PREFIX].some((prefix) =>
+  [SESSIONS_ENDED_PREFIX, TOPIC_POLICY_PREFIX, MASKING_RULE_PREFIX, BROKER_HEALTH_PREFIX, TRUST_PREFIX].some((prefix) =>
     name.startsWith(prefix),
   );
 
@@ -256,6 +257,7 @@ function checkAltered(
       }
       if (value === null) reject("Cluster-level min.insync.replicas cannot be removed while ELR is enabled.");
     }
+    if (ofBroker && name.startsWith(TRUST_PREFIX)) reject("Only odradek invite, join and trust change these settings.");
     if (ofBroker && name === CORDONED) checkCordoned(view, value, before.get(name) ?? null);
     if (value !== null && value.length > VALUE_LENGTH_MAX) {
       reject(

@@ -1,0 +1,70 @@
+/** `odradek init` keeps the data of a single node that ran without security, such as that of `npm start`. */
+import { cpSync, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { messageOf } from "../../../../base/message-of.ts";
+import { LOCK_FILE } from "../../../../storage/log-dir/log-dir.ts";
+import { CONFIG_POINTER_FILE } from "../../../broker/identity/config-pointer.ts";
+import { makeDurableDirectory } from "../../../broker/identity/format.ts";
+import { META_PROPERTIES_FILE } from "../../../broker/identity/meta-properties.ts";
+import { readStoredMetadata } from "../../../broker/identity/repair/metadata-files.ts";
+import { isStateTopic } from "../../../broker/metadata/state-topics.ts";
+import { readIfPresent, syncPath } from "../../../services/trust/files.ts";
+import type { ToolContext } from "../../frame/context.ts";
+import { CommandFailed } from "../../frame/tool.ts";
+import { readingFiles } from "../controllers/node-files.ts";
+import { dataIn } from "./checks.ts";
+import type { NodeLayout } from "./layout.ts";
+
+export interface EarlierNode {
+  readonly clusterId: string;
+  readonly nodeId: number;
+  readonly topics: number;
+}
+
+/** Where earlier data would be: in the data directory, or in ./data while the service's default one is empty. */
+export function earlierDirectory(context: ToolContext, { dataDir }: NodeLayout): string {
+  const ofStart = context.path("data");
+  const isFree = !context.given.includes("data-dir") && dataIn(context, dataDir) === null;
+  return isFree && existsSync(`${ofStart}/${META_PROPERTIES_FILE}`) ? ofStart : dataDir;
+}
+
+/** Null for an empty directory. @throws CommandFailed if the data cannot be adopted */
+export function earlierNodeIn(context: ToolContext, directory: string): EarlierNode | null {
+  const found = dataIn(context, directory);
+  if (found === null) return null;
+  const refuse = (reason: string): never => {
+    throw new CommandFailed(`Cannot adopt ${directory}: ${reason} For a new cluster, choose another --data-dir.`);
+  };
+  const owner = readIfPresent(`${directory}/${CONFIG_POINTER_FILE}`)?.trim();
+  if (owner !== undefined && existsSync(owner)) refuse(`it is set up already, with --config-dir ${dirname(owner)}.`);
+  const { clusterId, nodeId } = found;
+  const { image, voters } = readingFiles(() => readStoredMetadata(context.io.ports.disk, directory));
+  if ([...image.brokers.values(), ...(voters ?? [])].some(({ id }) => id !== nodeId)) {
+    refuse("its cluster has other nodes.");
+  }
+  if (voters?.length !== 1) {
+    refuse("its quorum is static. Start it, and run odradek features upgrade --feature kraft.version=1.");
+  }
+  if ((image.brokers.get(nodeId)?.directories.length ?? 1) > 1) refuse("its node has other log directories.");
+  const topics = [...image.topicsByName.keys()].filter((topic) => !isStateTopic(image, topic)).length;
+  return { clusterId, nodeId, topics };
+}
+
+/** The copy appears under its name only when all of it is on disk. The original stays. @throws CommandFailed */
+export async function copyData({ io }: ToolContext, from: string, to: string): Promise<void> {
+  const partial = `${to}.partial`;
+  try {
+    await makeDurableDirectory(io.ports.disk, dirname(to));
+    rmSync(partial, { recursive: true, force: true });
+    // Closing the lock file would release this process's lock on it.
+    const filter = (path: string): boolean => basename(path) !== LOCK_FILE;
+    cpSync(`${from}/`, partial, { recursive: true, preserveTimestamps: true, filter });
+    for (const name of [...readdirSync(partial, { recursive: true }), "."]) await syncPath(`${partial}/${name}`);
+    renameSync(partial, to);
+    await syncPath(dirname(to));
+  } catch (cause) {
+    rmSync(partial, { recursive: true, force: true });
+    const remedy = `To use the data where it is, add --data-dir ${from}.`;
+    throw new CommandFailed(`Cannot copy ${from} to ${to}: ${messageOf(cause)}. ${remedy}`, { cause });
+  }
+}

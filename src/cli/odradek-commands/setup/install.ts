@@ -1,0 +1,111 @@
+/**
+ * The steps that `odradek init` and `join` share. server.properties is written last: without it, a repeated command
+ * takes every step again, and with it only `activate`.
+ */
+import { existsSync, lstatSync, mkdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
+import { dirname } from "node:path";
+import { CONFIG_POINTER_FILE } from "../../../broker/identity/config-pointer.ts";
+import { formatDirectories, makeDurableDirectory } from "../../../broker/identity/format.ts";
+import { randomDirectoryId } from "../../../broker/identity/identity.ts";
+import { bootstrapRecords } from "../../../broker/metadata/bootstrap.ts";
+import { supportedKraftVersions } from "../../../broker/raft/voters.ts";
+import { PRIVATE_MODE, PUBLIC_MODE, trustFiles, writeWithMode } from "../../../services/trust/files.ts";
+import type { KeyAndCertificate } from "../../../services/trust/identity.ts";
+import { newNodeIdentity } from "../../../services/trust/issuing.ts";
+import { LocalTrust, readIdentity } from "../../../services/trust/local-trust.ts";
+import { portOffsets, type TrustMember } from "../../../services/trust/state.ts";
+import type { ToolContext } from "../../frame/context.ts";
+import { thisInstallation } from "../../frame/installation.ts";
+import { nodeProfilePath } from "../../frame/profiles.ts";
+import { programName, shellWord } from "../../frame/program-name.ts";
+import { CommandFailed } from "../../frame/tool.ts";
+import { readNodeSettings } from "../controllers/node-files.ts";
+import { type NodeLayout, setupOptions } from "./layout.ts";
+import { commandProperties, serverProperties } from "./properties.ts";
+import { installService } from "./service.ts";
+
+/** The service's group may read it. An override can be a password. */
+const PROPERTIES_MODE = 0o640;
+
+/** How the user's shell runs this program. */
+export function programOf({ io }: ToolContext): string {
+  return programName(thisInstallation(), io.workingDirectory, io.env.PATH ?? "");
+}
+
+/** The node that an earlier run has set up; null if there is none. @throws CommandFailed for another node's file */
+export function finishedNode(context: ToolContext, { propertiesFile, certificatesDir }: NodeLayout): LocalTrust | null {
+  if (!existsSync(propertiesFile)) return null;
+  if (readIdentity(certificatesDir) === null) {
+    throw new CommandFailed(`${propertiesFile} exists already. Move it away, or choose another --config-dir.`);
+  }
+  const unused = context.given.filter((name) => name in setupOptions && !["service", "config-dir"].includes(name));
+  if (unused.length > 0) {
+    context.warn(`${propertiesFile} stays as it is, so these have no effect: --${[...new Set(unused)].join(", --")}.`);
+  }
+  return LocalTrust.open(certificatesDir);
+}
+
+export async function writeNewIdentity({ io }: ToolContext, layout: NodeLayout): Promise<KeyAndCertificate> {
+  const { certificatesDir, host } = layout;
+  const identity = await newNodeIdentity(host);
+  await makeDurableDirectory(io.ports.disk, certificatesDir);
+  await writeWithMode(`${certificatesDir}/${trustFiles.identity}`, identity.key + identity.certificate, PRIVATE_MODE);
+  return identity;
+}
+
+/** The first node is the only voter. Any other learns the voters from the cluster. */
+export async function formatData({ io }: ToolContext, layout: NodeLayout, local: LocalTrust, isFirst: boolean) {
+  const { disk, clock, random } = io.ports;
+  const { id, host, port } = local.member as TrustMember;
+  const directoryId = randomDirectoryId(random);
+  const endpoints = [{ name: "CONTROLLER", host, port: port + portOffsets.controller }];
+  await formatDirectories({
+    disk,
+    nowMs: clock.nowMs(),
+    clusterId: local.state.clusterId,
+    nodeId: id,
+    directories: [{ path: layout.dataDir, id: directoryId }],
+    metadataDirectory: layout.dataDir,
+    bootstrap: bootstrapRecords(),
+    voters: isFirst ? [{ id, directoryId, endpoints, kraftVersions: supportedKraftVersions }] : null,
+  });
+}
+
+export async function writeProperties({ io }: ToolContext, layout: NodeLayout, local: LocalTrust): Promise<void> {
+  const { dataDir, propertiesFile, profileFile } = layout;
+  const own = local.member as TrustMember;
+  const { members } = local.state;
+  io.ports.disk.makePrivate?.(dataDir);
+  await writeWithMode(`${dataDir}/${CONFIG_POINTER_FILE}`, `${propertiesFile}\n`, PUBLIC_MODE);
+  await writeWithMode(profileFile, commandProperties(layout, [...new Set([own, ...members])]), PUBLIC_MODE);
+  await writeWithMode(propertiesFile, serverProperties(layout, own.id, members), PROPERTIES_MODE);
+}
+
+/** Links the commands' profile, and starts the service or says how to start the node. @throws CommandFailed */
+export async function activate(context: ToolContext, layout: NodeLayout): Promise<void> {
+  const config = readNodeSettings(context, layout.propertiesFile);
+  if (!linkProfile(context, layout.profileFile)) {
+    context.print(`Commands reach this node with --command-config ${shellWord(layout.profileFile)}`);
+  }
+  if (!layout.isService) {
+    return context.print(`Start it with: ${programOf(context)} start ${shellWord(layout.propertiesFile)}`);
+  }
+  await context.io.flush();
+  await installService(context, layout, config);
+  context.print("The service odradek is running, and starts with the machine. Its log: journalctl -u odradek");
+}
+
+/** False if the user has no home, or has that profile for another node. */
+function linkProfile(context: ToolContext, file: string): boolean {
+  const link = nodeProfilePath(context);
+  if (link === null) return false;
+  try {
+    if (existsSync(link)) return lstatSync(link).isSymbolicLink() && readlinkSync(link) === file;
+    mkdirSync(dirname(link), { recursive: true });
+    rmSync(link, { force: true }); // its node's files are gone
+    symlinkSync(file, link);
+    return true;
+  } catch {
+    return false;
+  }
+}

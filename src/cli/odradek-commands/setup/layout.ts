@@ -1,0 +1,88 @@
+/** The options that `odradek init` and `join` share: where the node's files go, and at which address it is reached. */
+import { hostname } from "node:os";
+import * as v from "valibot";
+import { isLoopback } from "../../../common/config/endpoints.ts";
+import { parseOverride } from "../../../common/files/properties.ts";
+import { firstPortSchema, hostSchema } from "../../../services/trust/state.ts";
+import type { ToolContext } from "../../frame/context.ts";
+import { type OptionSpecs, type OptionValues, ToolError } from "../../frame/tool.ts";
+
+export const setupOptions = {
+  service: { help: "Install the systemd unit odradek, and start it. Needs root." },
+  host: {
+    value: "name",
+    help: "The name or address at which clients and nodes reach this machine. Default: its name.",
+  },
+  port: { value: "port", type: "int", default: 9092, help: "The port for clients. The nodes use the next three." },
+  "http-port": { value: "port", type: "int", default: 8092, help: "The port of the console and the schema registry." },
+  "config-dir": { value: "directory", help: "Default: ./odradek-config, or /etc/odradek with --service." },
+  "data-dir": { value: "directory", help: "Default: ./data, or /var/lib/odradek/data with --service." },
+  certificate: {
+    value: "file",
+    help: "Your own key and certificate chain for clients and browsers, in one PEM file. The node follows that file.",
+  },
+  override: {
+    value: "key=value",
+    repeatable: true,
+    help: "A further line for server.properties, such as broker.rack=a.",
+  },
+} as const satisfies OptionSpecs;
+
+export type SetupOptions = OptionValues<typeof setupOptions>;
+
+/** All paths are absolute. */
+export interface NodeLayout {
+  readonly isService: boolean;
+  readonly host: string;
+  /** "" binds all addresses. */
+  readonly bindHost: string;
+  readonly port: number;
+  readonly httpPort: number;
+  readonly configDir: string;
+  readonly propertiesFile: string;
+  readonly profileFile: string;
+  readonly certificatesDir: string;
+  readonly dataDir: string;
+  readonly ownCertificate: string | null;
+  readonly overrides: readonly (readonly [string, string])[];
+}
+
+/** @throws ToolError */
+export async function layoutOf(options: SetupOptions, context: ToolContext): Promise<NodeLayout> {
+  const { service: isService, port, "http-port": httpPort } = options;
+  const host = (options.host ?? (await ownName(context))).replace(/^\[(.*)\]$/, "$1").toLowerCase();
+  if (!v.is(hostSchema, host) || ["0.0.0.0", "::"].includes(host)) {
+    throw new ToolError("--host takes this machine's name or IP address, without a port.");
+  }
+  if (!v.is(firstPortSchema, port) || httpPort < 1 || httpPort > 65_535) throw new ToolError("A port is out of range.");
+  const pathOf = (given: string): string => {
+    const path = context.path(given);
+    // Lists of paths in server.properties and in the unit cannot escape these.
+    if (/[\p{Cc},:"\\$]/u.test(path))
+      throw new ToolError(`The path ${JSON.stringify(path)} must have none of , : " \\ $`);
+    return path;
+  };
+  const configDir = pathOf(options["config-dir"] ?? (isService ? "/etc/odradek" : "odradek-config"));
+  const dataDir = pathOf(options["data-dir"] ?? (isService ? "/var/lib/odradek/data" : "data"));
+  if (`${configDir}/`.startsWith(`${dataDir}/`)) throw new ToolError("--config-dir must be outside of --data-dir.");
+  return {
+    isService,
+    host,
+    bindHost: isLoopback(host) ? host : "",
+    port,
+    httpPort,
+    configDir,
+    propertiesFile: `${configDir}/server.properties`,
+    profileFile: `${configDir}/commands.properties`,
+    certificatesDir: `${configDir}/certificates`,
+    dataDir,
+    ownCertificate: options.certificate === undefined ? null : pathOf(options.certificate),
+    overrides: options.override.map(parseOverride),
+  };
+}
+
+/** Many machines map their own name to a loopback address, whose name is of no use to others. */
+async function ownName({ io }: ToolContext): Promise<string> {
+  const name = await io.ports.net.hostName().catch(() => null);
+  return name === null || isLoopback(name) || name.startsWith("localhost.") ? hostname() : name;
+}

@@ -1,0 +1,13 @@
+/** Passwords that the commands make up. */
+import type { Random } from "../../../../base/ports.ts";
+import type { ScramCredentialUpsertion } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
+import { newSalt } from "../../../common/security/sasl/salt.ts";
+import { saltedCredential } from "../../../common/security/sasl/salted-credential.ts";
+import { ITERATIONS_MIN } from "../../../common/security/sasl/scram.ts";
+import { MECHANISM } from "./properties.ts";
+
+/** Like a salt, it has 130 random bits as letters and digits, so it needs no escapes in any client's settings. */
+export function newPassword(user: string, random: Random): { password: string; credential: ScramCredentialUpsertion } {
+  const password = Buffer.from(newSalt(random)).toString();
+  return { password, credential: saltedCredential(user, MECHANISM, password, ITERATIONS_MIN, random) };
+}

@@ -1,0 +1,82 @@
+/** The systemd unit of `--service`. With the default paths it is deploy/systemd/odradek.service. */
+import { dirname, join } from "node:path";
+import type { Installation } from "../../frame/installation.ts";
+
+export const SERVICE_USER = "odradek";
+export const UNIT_HEADING = "# Written by odradek init or join. To change it, use systemctl edit odradek.\n";
+
+export interface UnitPaths {
+  readonly installation: Installation;
+  readonly propertiesFile: string;
+  readonly logDirs: readonly string[];
+  readonly certificatesDir: string;
+  /** Further files that the node reads. */
+  readonly readFiles: readonly string[];
+  readonly hasLowPort: boolean;
+}
+
+/** The unit hides these directories, so it has to mount what the node needs of them. */
+const isHidden = (path: string): boolean => /^\/(home|root|run\/user|tmp|var\/tmp)(\/|$)/.test(path);
+
+const word = (text: string): string => (/^[\w@+=./-]+$/.test(text) ? text : JSON.stringify(text).replaceAll("%", "%%"));
+
+const line = (name: string, words: readonly string[]): string =>
+  words.length === 0 ? "" : `${name}=${[...new Set(words)].map(word).join(" ")}\n`;
+
+export function unitText(paths: UnitPaths): string {
+  const { installation, propertiesFile, logDirs, certificatesDir, readFiles, hasLowPort } = paths;
+  const written = [...logDirs, certificatesDir];
+  // A file that is mounted by itself would not follow its replacement.
+  const read = [...programPaths(installation), ...[propertiesFile, ...readFiles].map(dirname)];
+  const mounts = line("BindReadOnlyPaths", read.filter(isHidden)) + line("BindPaths", written.filter(isHidden));
+  const capability = hasLowPort ? "CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE" : "";
+  return `[Unit]
+Description=Odradek
+Wants=network-online.target
+After=network-online.target
+${line("RequiresMountsFor", logDirs)}
+[Service]
+# systemctl start returns when the node serves, and fails if it does not start.
+Type=notify
+User=${SERVICE_USER}
+${line("ExecStart", [...startCommand(installation), "start", propertiesFile])}\
+Environment=BUN_CONFIG_DNS_TIME_TO_LIVE_SECONDS=1
+SyslogIdentifier=odradek
+StateDirectory=odradek
+WorkingDirectory=/var/lib/odradek
+Restart=on-failure
+RestartSec=5
+# Recovering large logs takes long, and the controlled shutdown moves leadership and closes the logs.
+TimeoutStartSec=infinity
+TimeoutStopSec=300
+LimitNOFILE=524288
+
+# No MemoryDenyWriteExecute: Bun compiles at run time. The binary needs a writable /tmp.
+CapabilityBoundingSet=${capability}
+NoNewPrivileges=true
+PrivateDevices=true
+PrivateTmp=true
+ProtectControlGroups=true
+ProtectHome=tmpfs
+ProtectKernelModules=true
+ProtectKernelTunables=true
+ProtectSystem=strict
+${line(
+  "ReadWritePaths",
+  written.map((path) => `-${path}`),
+)}${mounts}
+[Install]
+WantedBy=multi-user.target
+`;
+}
+
+/** It runs Bun itself, so that the service needs no Node, and systemd's signals reach the node directly. */
+function startCommand({ kind, path, command }: Installation): readonly string[] {
+  const isBundled = kind === "package" && command.at(-1) === join(path, "dist/main.js");
+  return isBundled ? command.with(-1, join(path, "dist/start.js")) : command;
+}
+
+/** A package's dependencies can be anywhere in the outermost node_modules. */
+function programPaths({ path, command }: Installation): string[] {
+  return [path, command[0] as string].map((each) => each.replace(/(\/node_modules)\/.*/, "$1"));
+}

@@ -1,0 +1,77 @@
+/** Starts a node that `odradek init` or `join` has set up: it keeps its certificates current, and admits new nodes. */
+import { type AnyApi, api } from "../broker/apis/handler/api.ts";
+import { apiByKey } from "../broker/apis/registry.ts";
+import { onCluster } from "../broker/apis/security/access.ts";
+import type { Reply } from "../client/network/json-message.ts";
+import { manageTrust, type TrustParts } from "../services/trust/administration.ts";
+import { serveJoins } from "../services/trust/join-server.ts";
+import { TrustKeeper } from "../services/trust/keeper.ts";
+import { LocalTrust } from "../services/trust/local-trust.ts";
+import { MemberNet } from "../services/trust/member-net.ts";
+import { ManageTrust, WriteTrust } from "../services/trust/messages.ts";
+import { trustSettings } from "../services/trust/settings.ts";
+import type { Broker, BrokerOptions } from "./broker.ts";
+import { loggingAs } from "./components.ts";
+
+const ownApi = {
+  versions: [0, 0],
+  advertised: false,
+  errorResponse: (_: unknown, errorCode: number, errorMessage: string | null): Reply => ({ errorCode, errorMessage }),
+} as const;
+
+export function withTrustApis(
+  apis: ReadonlyMap<number, AnyApi>,
+  parts: Omit<TrustParts, "services">,
+): ReadonlyMap<number, AnyApi> {
+  const write = api({
+    ...ownApi,
+    message: WriteTrust,
+    listeners: ["controller"],
+    access: [onCluster("CLUSTER_ACTION")],
+    handle: ({ controller }, request, context) => controller.send(WriteTrust, request, context),
+  });
+  const manage = api({
+    ...ownApi,
+    message: ManageTrust,
+    listeners: ["broker"],
+    access: [onCluster("ALTER")],
+    handle: async (services, command, { principal }): Promise<Reply> => ({
+      errorCode: 0,
+      result: await manageTrust({ ...parts, services }, command, principal),
+    }),
+  });
+  return new Map<number, AnyApi>([...apis, [WriteTrust.key, write], [ManageTrust.key, manage]]);
+}
+
+export async function startWithTrust(
+  options: BrokerOptions,
+  release: string,
+  start: (options: BrokerOptions) => Promise<Broker>,
+): Promise<Broker> {
+  const ports = loggingAs("security", options.ports);
+  const settings = trustSettings(options.config);
+  const local = LocalTrust.open(settings.directory);
+  const net = new MemberNet(ports.net, local);
+  const keeper = new TrustKeeper({ ports, settings, local, net });
+  // Before the listeners load their stores, so that a node returns by itself after its certificate has expired.
+  await keeper.refreshFiles(ports.clock.nowMs());
+  const broker = await start({
+    ...options,
+    ports: { ...options.ports, net },
+    apis: withTrustApis(options.apis ?? apiByKey, { settings, local, ports }),
+    attach: async (foundation, services, cleanup) => {
+      await options.attach?.(foundation, services, cleanup);
+      foundation.metadata.publisher.subscribe(({ after }) => keeper.follow(after, services.clusterClock.nowMs()));
+      cleanup.defer(keeper.start(services));
+      const listener = await serveJoins({ services, settings, local, ports }, release);
+      cleanup.defer(() => listener.close());
+    },
+  });
+  try {
+    await keeper.finishInit(broker.services);
+  } catch (failure) {
+    await broker.stop();
+    throw failure;
+  }
+  return broker;
+}

@@ -1,0 +1,32 @@
+import { expect, test } from "bun:test";
+import { admit } from "./admission.ts";
+
+const partitions = new Map([[0, { replicas: [1, 2], isr: [], elr: [2] }]]);
+const cluster = {
+  release: "0.9.0",
+  state: { clusterId: "c", lastNodeId: 7, members: [{ id: 3, host: "kafka3", port: 9092 }] },
+  image: {
+    brokers: new Map([1, 2, 3].map((id) => [id, { fenced: id > 1 }])),
+    controllers: new Map(),
+    topicsByName: new Map([["orders", { name: "orders", partitions }]]),
+  },
+};
+const ofNode2 = { data: { clusterId: "c", nodeId: 2 } };
+
+test.each([
+  [{}, {}, 8],
+  [{}, { release: "0.10.0" }, "the cluster runs 0.9.0"],
+  [{}, { host: "kafka3" }, "invite --replace 3"],
+  [{}, ofNode2, "belongs to node 2"],
+  [{ replaces: 2 }, { data: { clusterId: "d", nodeId: 2 } }, "another cluster"],
+  [{ replaces: 1 }, {}, "is running"],
+  [{ replaces: 3 }, { host: "kafka3" }, 3],
+  [{ replaces: 2 }, {}, "only complete copy of partitions of orders"],
+  [{ replaces: 2 }, ofNode2, 2],
+  [{ replaces: 2, acceptsDataLoss: true }, {}, 2],
+])("the token %j with the machine %j: %p", (token, machine, expected) => {
+  const application = { release: "0.9.3", host: "new", port: 9092, data: null, ...machine };
+  const decide = () => admit(cluster, { replaces: null, ...token }, application);
+  if (typeof expected === "number") expect(decide()).toBe(expected);
+  else expect(decide).toThrow(expected);
+});

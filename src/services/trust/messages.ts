@@ -1,0 +1,18 @@
+/** The APIs of a cluster that `odradek init` has made. Other nodes do not serve them. */
+import { TRUST_PREFIX } from "../../broker/config/rows/own.ts";
+import { jsonMessage } from "../../client/network/json-message.ts";
+
+/** The setting that changes with every change of the others. */
+export const TRUST_VERSION_SETTING = `${TRUST_PREFIX}version`;
+
+/** A `TrustCommand` from an administrator. */
+export const ManageTrust = jsonMessage(110, "ManageTrust", "broker");
+/** A `TrustWrite` from a node. The result is false if another change came first. */
+export const WriteTrust = jsonMessage(111, "WriteTrust", "controller");
+
+export interface TrustWrite {
+  /** Of the state that the node has read; 0 if there was none. */
+  readonly expectedVersion: number;
+  /** All settings under the prefix. */
+  readonly settings: Readonly<Record<string, string>>;
+}

@@ -1,0 +1,34 @@
+/** docs/production-cluster.md on four machines with real systemd, from the binary and from an npm install. */
+import { expect, test } from "bun:test";
+import { version } from "../../../package.json";
+import { buildBinary, hostTarget } from "../../../tools/build-binary.ts";
+import { hasMachines } from "../../harness/machines.ts";
+import { mayHaveOwnNetwork, runInOwnNetwork } from "../../harness/own-network.ts";
+import { apacheAvailable, available, has, root, temporary } from "../../harness/place.ts";
+import { run } from "../../harness/process.ts";
+import { LONG_TIMEOUT_MS } from "../../harness/wait.ts";
+
+const canRun = mayHaveOwnNetwork() && apacheAvailable() && available("systemd-nspawn", hasMachines() && has("kcat"));
+
+test.skipIf(!canRun)(
+  "one node grows to three, loses its first machine and restarts, and no record, offset or schema is lost",
+  async () => {
+    const { path, remove } = temporary("programs");
+    try {
+      await buildBinary(hostTarget, `${path}/odradek`);
+      const install = `npm install -g --ignore-scripts --prefix ${path}/npm ${path}/odradek-${version}.tgz`;
+      const packed = await run(["sh", "-c", `npm pack --pack-destination ${path} && ${install}`], {
+        cwd: root,
+        timeoutMs: 600_000,
+      });
+      expect(packed).toMatchObject({ exitCode: 0 });
+      const { acknowledged, ...found } = await runInOwnNetwork(`${import.meta.dir}/replay.ts`, [path]);
+      console.log(`${acknowledged} orders were acknowledged`);
+      const intact = { lost: [], isBilledOnce: true, early: ["early"], schemaVersions: [1] };
+      expect(found).toEqual({ ...intact, sectionsLeft: 0, brokenRestart: 1 });
+    } finally {
+      remove();
+    }
+  },
+  LONG_TIMEOUT_MS,
+);
