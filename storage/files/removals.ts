@@ -18,7 +18,7 @@ interface Removal {
 
 export class Removals {
   private readonly clock: Clock;
-  private readonly delayed = new Set<Cancel>();
+  private readonly delayed = new Map<Cancel, Removal>();
   private readonly due = new Set<Removal>();
   private running = false;
   private stopped = false;
@@ -36,7 +36,7 @@ export class Removals {
       this.due.add(removal);
       if (!this.running) void this.run();
     });
-    this.delayed.add(cancel);
+    this.delayed.set(cancel, removal);
     return () => {
       cancel();
       this.delayed.delete(cancel);
@@ -44,10 +44,20 @@ export class Removals {
     };
   }
 
+  /** Ends the delays, because the disk is short of space. A read that is under way keeps its file open. */
+  expedite(): void {
+    for (const [cancel, removal] of this.delayed) {
+      cancel();
+      this.due.add(removal);
+    }
+    this.delayed.clear();
+    if (!this.running) void this.run();
+  }
+
   /** Cancels all removals and ignores new ones. */
   stop(): void {
     this.stopped = true;
-    for (const cancel of this.delayed) cancel();
+    for (const cancel of this.delayed.keys()) cancel();
     this.delayed.clear();
     this.due.clear();
   }

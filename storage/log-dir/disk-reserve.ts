@@ -5,6 +5,7 @@
 import type { Clock, Logger } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import type { AppendOrigin } from "../producer-state/append-origin.ts";
+import type { DiskBudget } from "./disk-budget.ts";
 
 /** Other processes write to the disk too, so a measurement expires after this time. */
 const MEASURED_MS = 1000;
@@ -25,9 +26,12 @@ export interface DiskReserveOptions {
 }
 
 export class DiskReserve {
+  /** @internal The broker replaces it whenever it has measured the logs. */
+  budget: DiskBudget | null = null;
   private readonly options: DiskReserveOptions;
   private measuredMs = Number.NEGATIVE_INFINITY;
   private usableBytes = 0;
+  private totalBytes = 0;
   private reserveBytes = 0;
   /** Appended since the space was measured. */
   private takenBytes = 0;
@@ -52,12 +56,13 @@ export class DiskReserve {
    * Call before each append. Replication and coordinators may use half of the reserve, the metadata log all of it.
    * @throws KAFKA_STORAGE_ERROR, which clients retry.
    */
-  readonly admit = (bytes: number, origin: AppendOrigin): void => {
+  readonly admit = (bytes: number, origin: AppendOrigin, topic = ""): void => {
     if (origin === "raftLeader") return;
     this.refresh(bytes);
     if (origin === "client" ? this.full : !this.leavesHalf(bytes)) {
       throw new KafkaError("KAFKA_STORAGE_ERROR", `The disk of ${this.options.path} is full`);
     }
+    this.budget?.admit(bytes, origin, topic);
     this.takenBytes += bytes;
   };
 
@@ -83,6 +88,11 @@ export class DiskReserve {
   measured(): { readonly spareBytes: number; readonly totalBytes: number } {
     const totalBytes = this.measure(this.options.clock.ticksMs());
     return { spareBytes: this.spareBytes, totalBytes };
+  }
+
+  /** @internal As `measured`, without a system call. Null before the first measurement. */
+  get lastMeasured(): { readonly spareBytes: number; readonly totalBytes: number } | null {
+    return this.totalBytes > 0 ? { spareBytes: this.full ? 0 : this.spareBytes, totalBytes: this.totalBytes } : null;
   }
 
   /** Measures the free space, so that `isFull` is current in a directory that gets no appends. */
@@ -123,6 +133,7 @@ export class DiskReserve {
     const { totalBytes, usableBytes } = this.options.space();
     this.measuredMs = nowMs;
     this.usableBytes = usableBytes;
+    this.totalBytes = totalBytes;
     this.reserveBytes = Math.min(this.options.reserveBytes(), Math.floor(totalBytes / PARTS_OF_DISK));
     this.takenBytes = 0;
     return totalBytes;

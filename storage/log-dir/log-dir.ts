@@ -39,6 +39,7 @@ import { LogMaintenance } from "./log-maintenance.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
 import { ReadErrors } from "./read-errors.ts";
+import type { ReclaimEffort } from "./reclaim.ts";
 import { RepairManifests } from "./repair-manifests.ts";
 import { ReplacedLogs } from "./replaced-logs.ts";
 import { SalvagedLogs } from "./salvaged-logs.ts";
@@ -56,6 +57,8 @@ export class LogDirectory {
   readonly path: string;
   /** @internal Whether `a` and `A` name the same file here, as by default on macOS and Windows. */
   ignoresCase = false;
+  /** @internal How often the start offset of any log has advanced. */
+  logStartMoves = 0;
   private readonly corrupt = new Map<string, Error>();
   /** Logs that failed to load, with the reason. They stay offline until they are replaced or repaired. */
   readonly corruptLogs: ReadonlyMap<string, Error> = this.corrupt;
@@ -85,7 +88,8 @@ export class LogDirectory {
   /** By topic, so that its logs share one view of its configs. Removing any of them drops the entry. */
   private readonly settings = new NameMap<LogSettings>();
   private readonly checkpoints: LogCheckpoints;
-  private readonly removals: Removals;
+  /** @internal */
+  readonly removals: Removals;
   private readonly rounds: CommitRounds;
   private failure: DiskError | null = null;
   /**
@@ -355,6 +359,13 @@ export class LogDirectory {
     return this.maintenance.applyRetention(nowMs);
   }
 
+  /** @internal For a disk that is short of space: applies retention batch by batch, and deletes files without delay. */
+  async reclaimSpace(nowMs: number, effort: ReclaimEffort): Promise<void> {
+    await this.applyRetention(nowMs);
+    this.removals.expedite();
+    await this.maintenance.reclaim(nowMs, effort, () => this.removals.expedite());
+  }
+
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {
     return this.maintenance.expireProducers(nowMs, expired);
   }
@@ -369,7 +380,7 @@ export class LogDirectory {
   }
 
   sizeBytes(): number {
-    return [...this.open.values()].reduce((sum, log) => sum + log.sizeBytes, 0);
+    return this.open.list.reduce((sum, log) => sum + log.sizeBytes, 0);
   }
 
   space(): { totalBytes: number; usableBytes: number } {
@@ -529,6 +540,7 @@ export class LogDirectory {
       files: this.files,
       removals: this.removals,
       rounds: this.rounds,
+      onLogStartMoved: () => this.logStartMoves++,
       admit: this.reserve.admit,
       onDiskError: (error) => this.fail(error),
       isBadRange: this.readErrors.isBadRange,

@@ -5,6 +5,7 @@ import { inSlices, nextSlice } from "../../base/slices.ts";
 import type { Log } from "../log/log.ts";
 import type { CleanerState } from "./cleaner-state.ts";
 import type { OpenLogs } from "./open-logs.ts";
+import { type ReclaimEffort, reclaimLog } from "./reclaim.ts";
 
 const SEGMENTS_PER_SLICE = 16;
 
@@ -25,6 +26,16 @@ export class LogMaintenance {
 
   applyRetention(nowMs: number): Promise<void> {
     return this.retain(this.host.logs.list, nowMs, (log) => !log.compaction.settings.cleanupCompact);
+  }
+
+  /** Calls `freed` after each log, so that its space is there for the next one. */
+  reclaim(nowMs: number, effort: ReclaimEffort, freed: () => void): Promise<void> {
+    const { logs, cleaner } = this.host;
+    return this.eachLog(logs.list, async (log) => {
+      if (log.sizeBytes < effort.bytesMin || !cleaner.isFree(log.name)) return;
+      await cleaner.run(log.name, (isStopped) => reclaimLog(log, nowMs, effort, isStopped));
+      freed();
+    });
   }
 
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {

@@ -4,6 +4,7 @@ import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
   INDEX_SUFFIX,
+  indexName,
   LOG_SUFFIX,
   logName,
   offsetOf,
@@ -43,6 +44,37 @@ export function deletedByHand(names: readonly string[], fsyncedOffset: number): 
   );
   const withRecords = orphaned.filter((base) => base < endOffset);
   return withRecords.length === 0 ? null : Math.max(...withRecords);
+}
+
+/**
+ * Completes the step of a split (split-segment.ts) that a crash interrupted: the segment before the `.swap` file loses
+ * the batches that were copied. Its offset index is deleted, so that all its indexes are rebuilt.
+ */
+export async function finishSplit(disk: Disk, path: string, names: readonly string[]): Promise<void> {
+  const swap = names.find((name) => name.endsWith(LOG_SUFFIX + SWAP_SUFFIX));
+  if (swap === undefined || names.some((name) => name.endsWith(CLEANED_SUFFIX))) return;
+  const own = swap.slice(0, -SWAP_SUFFIX.length);
+  if (names.includes(own) || names.includes(own + DELETED_SUFFIX)) return; // compaction keeps the base offset
+  const before = names
+    .filter((name) => name.endsWith(LOG_SUFFIX) && name < own)
+    .sort()
+    .at(-1);
+  if (before === undefined) return;
+  const index = indexName(offsetOf(before) ?? 0);
+  if (names.includes(index)) disk.unlink(`${path}/${index}`);
+  await disk.syncDirectory(path);
+  const file = disk.open(`${path}/${before}`);
+  try {
+    const walk = new WholeWalk(disk, file, 0, disk.sizeBytes(file));
+    let end = 0;
+    while (walk.next() && lastOffsetOf(walk.bytes, walk.at) < (offsetOf(swap) ?? 0))
+      end = walk.position + walk.sizeBytes;
+    // Any other excess is corruption, which loading reports.
+    if (disk.sizeBytes(file) - end === disk.info(`${path}/${swap}`)?.sizeBytes) disk.truncate(file, end);
+    await disk.sync(file);
+  } finally {
+    disk.close(file);
+  }
 }
 
 /** `names` are the files of the log. Returns those that are left, or null if a compaction was interrupted. */

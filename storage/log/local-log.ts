@@ -39,6 +39,10 @@ export class LocalLog {
   highWatermark: number;
   truncating = false;
   truncationCount = 0;
+  /** A split is changing the first two segments, so retention must not delete them. */
+  isSplitting = false;
+  /** The size of the segments that were deleted since startup. */
+  deletedBytes = 0;
   startWatcher: { notify(): void } | null = null;
 
   constructor(options: LogOptions, pool: FilePool, loaded: LoadedLog) {
@@ -90,6 +94,7 @@ export class LocalLog {
     this.epochs.truncateFromStart(offset);
     this.producers.logStartMoved(offset);
     this.startWatcher?.notify();
+    this.options.onLogStartMoved?.();
     return true;
   }
 
@@ -133,6 +138,7 @@ export class LocalLog {
 
   /** Deletes the oldest segments that the rule selects, at most `countMax`. Returns how many. */
   deleteBy(rule: RetentionRule, countMax = Infinity): number {
+    if (this.isSplitting) return 0;
     return this.health.guard(() => {
       const found = deletable(this, rule, countMax);
       if (found.length === this.segments.count) unlessDiskFull(() => this.rollAt(this.logEndOffset));
@@ -157,6 +163,7 @@ export class LocalLog {
     const snapshots: string[] = [];
     for (const segment of segments) {
       this.segments.remove(segment);
+      this.deletedBytes += segment.sizeBytes;
       this.commit.forget(segment);
       const snapshot = this.producers.snapshots.markDeleted(segment.baseOffset);
       if (snapshot !== null) snapshots.push(snapshot);
@@ -183,4 +190,5 @@ const reasonText: Readonly<Record<LogStartReason, string>> = {
   leader: "leader offset increment",
   "remote deletion": "remote segment deletion",
   snapshot: "snapshot generated",
+  "disk budget": "the disk budget",
 };

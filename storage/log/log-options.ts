@@ -81,7 +81,9 @@ export interface LogOptions extends LogPlace {
   /** Called at most once, with the number of bytes that recovery has truncated. */
   readonly onRecoveryCut?: (bytes: number) => void;
   /** Called before each append; throws KAFKA_STORAGE_ERROR if the disk is too full. */
-  readonly admit?: (bytes: number, origin: AppendOrigin) => void;
+  readonly admit?: (bytes: number, origin: AppendOrigin, topic: string) => void;
+  /** @internal */
+  readonly onLogStartMoved?: () => void;
   /** Segments read so far and to read, during recovery. */
   readonly onProgress?: (recovered: number, total: number) => void;
 }

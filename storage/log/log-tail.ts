@@ -23,6 +23,7 @@ export class LogTail {
   readonly #settings: LogSettings;
   readonly #rounds: CommitRounds | undefined;
   readonly #admit: LogOptions["admit"];
+  readonly #topic: string;
   /** Null until the first append. */
   #segment: Segment | null = null;
   /** The time from which `segment.ms` counts; negative if the segment rolls by the clock. */
@@ -37,6 +38,7 @@ export class LogTail {
     this.#settings = log.options.settings;
     this.#rounds = log.options.rounds;
     this.#admit = log.options.admit;
+    this.#topic = log.options.topic;
   }
 
   /** After an append on the general path. */
@@ -53,7 +55,7 @@ export class LogTail {
     if (segment === null || !segment.grows || !log.health.isUsable || log.truncating) return false;
     const endOffset = this.#endOffsetAfter(segment, bytes, origin);
     if (endOffset < 0) return false;
-    this.#admit?.(bytes.length, origin);
+    this.#admit?.(bytes.length, origin, this.#topic);
     try {
       const gathered = mayWait ? (this.#rounds?.gather(this.#commit, bytes, lease) ?? null) : null;
       segment.append(gathered ?? bytes, endOffset - 1, gathered !== null);

@@ -14,6 +14,7 @@ import { LatestSearch } from "../segment/latest-search.ts";
 import { type AbortedTransaction, emptyRead, type LogRead, type ViewHolder } from "../segment/log-read.ts";
 import type { BatchPlace, Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
+import { SentRange } from "../segment/sent-range.ts";
 import type { LogPorts } from "../settings.ts";
 import type { LeaderEpochs } from "./leader-epochs.ts";
 import type { LogHealth } from "./log-health.ts";
@@ -127,6 +128,8 @@ export class Reads {
   sendTo(socket: number, { segment, position }: Range, at: number, length: number): number {
     const { id } = segment.file;
     assert(id !== null, "a view keeps its file open");
+    segment.sent ??= new SentRange();
+    segment.sent.note(position + at, position + at + length, this.deps.clock.ticksMs());
     return this.deps.disk.sendFile?.(id, position + at, length, socket) ?? 0;
   }
 

@@ -15,6 +15,7 @@ import {
   logName,
   offsetOf,
   SALVAGE_MARK_FILE,
+  SWAP_SUFFIX,
   snapshotName,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
@@ -36,7 +37,7 @@ import { SegmentStore } from "../segment/segment-store.ts";
 import type { BadRange } from "../segment/survey.ts";
 import { isCutShort, markCut } from "./cut-segment.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
-import { deletedByHand, fileNames, finishInterruptedWork } from "./interrupted-work.ts";
+import { deletedByHand, fileNames, finishInterruptedWork, finishSplit } from "./interrupted-work.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { checkBatches } from "./read-check.ts";
@@ -168,6 +169,7 @@ class Loader {
     // Apache's brokers can leave orphaned indexes behind.
     const deleted = this.options.gapsAreLosses === false ? null : deletedByHand(found, this.fsyncedOffset);
     if (deleted !== null && deleted >= this.logStart) throw new SegmentMissing(path, deleted);
+    if (found.some((name) => name.endsWith(SWAP_SUFFIX))) await finishSplit(disk, path, found);
     const left = finishInterruptedWork(disk, path, found);
     const names = left ?? fileNames(disk, path);
     await this.openSegments(names.sort());

@@ -5,7 +5,14 @@ import type { LogSettings } from "../settings.ts";
 
 /** Why the log start moved: each move is logged with its reason. */
 export type LogStartReason =
-  "retention time" | "retention size" | "log start" | "records deleted" | "leader" | "remote deletion" | "snapshot";
+  | "retention time"
+  | "retention size"
+  | "log start"
+  | "records deleted"
+  | "leader"
+  | "remote deletion"
+  | "snapshot"
+  | "disk budget";
 
 export interface RetentionView {
   readonly segments: SegmentList;
@@ -52,6 +59,28 @@ export function belowLogStart(logStartOffset: number, logEndOffset = Number.POSI
   return {
     reason: "log start",
     deletes: (_, next) => (next?.baseOffset ?? logEndOffset) <= logStartOffset,
+  };
+}
+
+/** The disk budget's rule: every group has read the segment's records, and they have reached the minimum age. */
+export function readByAll(view: RetentionView, readOffset: number, minAgeMs: number, nowMs: number): RetentionRule {
+  return {
+    reason: "disk budget",
+    deletes: (segment, next) =>
+      (next?.baseOffset ?? view.logEndOffset) <= readOffset && segment.isOlderThan(minAgeMs, nowMs),
+  };
+}
+
+/** Selects segments until they have that many bytes together. */
+export function oldestBytes(bytes: number): RetentionRule {
+  let leftBytes = bytes;
+  return {
+    reason: "disk budget",
+    deletes: (segment) => {
+      if (leftBytes <= 0) return false;
+      leftBytes -= segment.sizeBytes;
+      return true;
+    },
   };
 }
 

@@ -10,7 +10,7 @@ import type { Segment } from "../segment/segment.ts";
 import type { EpochEntry } from "./leader-epochs.ts";
 import type { LocalLog } from "./local-log.ts";
 import type { Reads } from "./reads.ts";
-import { copiedOnly, limitRules, type RetentionLimits } from "./retention.ts";
+import { copiedOnly, limitRules, oldestBytes, type RetentionLimits } from "./retention.ts";
 import { type LogHistory, startAfterHistory } from "./truncation.ts";
 
 export interface ClosedSegment {
@@ -115,6 +115,11 @@ export class TieredLog {
         if (make(local).deletes(active, undefined)) local.rollAt(local.logEndOffset);
       });
     }
+  }
+
+  /** Deletes the oldest segments below `copiedEndOffset` until that many bytes are gone, whatever their retention. */
+  evict(bytes: number, copiedEndOffset: number): void {
+    if (!this.local.truncating) this.local.deleteBy(copiedOnly(oldestBytes(bytes), copiedEndOffset));
   }
 
   private find({ baseOffset, sizeBytes }: ClosedSegment): Segment {

@@ -58,6 +58,14 @@ export class SegmentList {
     this.last = segment;
   }
 
+  /** Adds a segment that takes over the last batches of a sealed one. */
+  insertAfter(before: Segment, segment: Segment): void {
+    const at = this.floorIndex(segment.baseOffset);
+    assert(this.list[at] === before && before.baseOffset < segment.baseOffset, "base offsets ascend");
+    assert(before !== this.last, "the active segment is not split");
+    this.list.splice(at + 1, 0, segment);
+  }
+
   remove(segment: Segment): void {
     const at = this.list.indexOf(segment);
     assert(at >= 0, "a removed segment was in the log");

@@ -18,6 +18,7 @@ import { LatestSearch } from "./latest-search.ts";
 import type { LogRead } from "./log-read.ts";
 import { OffsetIndex, RELATIVE_OFFSET_MAX } from "./offset-index.ts";
 import { RecentBatches } from "./recent-batches.ts";
+import type { SentRange } from "./sent-range.ts";
 import type { BadRange } from "./survey.ts";
 import { TimeIndex, type TimestampOffset } from "./time-index.ts";
 import { TxnIndex } from "./txn-index.ts";
@@ -76,6 +77,8 @@ export class Segment {
   isSurveyed = false;
   /** @internal Producer state was built from its headers, without a check of their CRCs. */
   wasReplayed = false;
+  /** @internal Null until the first `sendfile`. */
+  sent: SentRange | null = null;
   /** Reads whose views are held, and where those end in the file. */
   private readonly viewEnds = new Map<LogRead, number>();
   private readonly recent = new RecentBatches();

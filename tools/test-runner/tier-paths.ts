@@ -36,6 +36,7 @@ const ci = [
   ...filesIn("src/connect/connectors/iceberg-sink/", "aging", "catalog/vendors", "key-order", "migration-model"),
   ...filesIn("src/connect/connectors/iceberg-sink/", "migrations", "model", "rollbacks", "upserts"),
   "storage/compaction/compaction.test.ts",
+  "storage/log-dir/space-model.test.ts",
   "storage/repair/model.test.ts",
   "tools/fuzz/",
   "tools/sim.test.ts",

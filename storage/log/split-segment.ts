@@ -1,0 +1,177 @@
+/**
+ * Frees the space of deleted records in a log's first segment, whose later records must stay. Those are copied into a
+ * new segment, and the old one is deleted. If the copy does not fit, it is made in pieces from the end, and the old
+ * file is truncated after each: 10 MB of free space are enough to keep 100 MB of a segment.
+ *
+ * A piece is written as `.cleaned` and renamed to `.swap`, as in compaction. It keeps that name until the old segment
+ * has durably lost the same batches. After a crash in between, `finishSplit` removes them from it.
+ */
+import { assert } from "../../base/assert.ts";
+import { sleep } from "../../base/sleep.ts";
+import { Slices } from "../../base/slices.ts";
+import { sizeBytes } from "../../protocol/records/batch.ts";
+import { CLEANED_SUFFIX, SWAP_SUFFIX } from "../files/names.ts";
+import { ignoreUnreadable } from "../files/unreadable.ts";
+import { lastOffsetOf } from "../segment/batch-facts.ts";
+import type { Segment } from "../segment/segment.ts";
+import { CompactionStopped } from "./compactable-log.ts";
+import type { Log } from "./log.ts";
+import { checkBatches } from "./read-check.ts";
+
+const COPY_BYTES = 256 << 10;
+const READERS_POLL_MS = 5;
+const READERS_WAIT_MS = 2_000;
+
+/** The position of the batch that has the offset, or the segment's size if it ends before. */
+export const positionOf = (segment: Segment, offset: number): number =>
+  segment.locate(offset)?.position ?? segment.sizeBytes;
+
+/** The lowest offset whose batch begins at or after the position. It is the end offset of the batch before. */
+export function offsetAtPosition(segment: Segment, position: number): number {
+  let low = segment.baseOffset;
+  let high = segment.readNextOffset();
+  while (low < high) {
+    const middle = low + Math.floor((high - low) / 2);
+    if (positionOf(segment, middle) >= position) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+export class SegmentSplit {
+  private readonly log: Log;
+  private readonly segment: Segment;
+  private readonly isStopped: () => boolean;
+
+  /** The caller keeps compaction, repairs and moves off the log, and makes a truncation wait until `run` has ended. */
+  constructor(log: Log, isStopped: () => boolean) {
+    this.log = log;
+    this.segment = log.local.segments.first;
+    this.isStopped = isStopped;
+  }
+
+  /** @throws CompactionStopped, KafkaError, DiskError. The log is then valid, and a later run goes on from there. */
+  async run(pieceBytesMax: () => number): Promise<void> {
+    const { log, segment } = this;
+    if (segment.grows) log.roll();
+    await log.sync(); // revokes the journal's entries, which name positions in the old file
+    this.ensureCurrent();
+    await log.compaction.completeAborted(log.compaction.endOffsetOf(segment));
+    for (;;) {
+      this.ensureCurrent();
+      const keptFrom = positionOf(segment, log.logStartOffset);
+      const baseOffset = offsetAtPosition(segment, Math.max(keptFrom, segment.sizeBytes - pieceBytesMax()));
+      const position = positionOf(segment, baseOffset);
+      if (position === 0 || position === segment.sizeBytes) return;
+      await this.movePiece(baseOffset, position, position === keptFrom);
+      if (position === keptFrom) return;
+    }
+  }
+
+  private async movePiece(baseOffset: number, position: number, isLast: boolean): Promise<void> {
+    const { log, segment } = this;
+    const { disk, clock, path } = log.local.options;
+    if (!isLast) this.ensureUnsent(position);
+    const piece = log.compaction.openCleaned(baseOffset);
+    try {
+      await this.copy(position, piece);
+      await disk.syncDirectory(path);
+      this.ensureCurrent();
+      piece.rename((name) => name.slice(0, -CLEANED_SUFFIX.length) + SWAP_SUFFIX);
+      await disk.syncDirectory(path);
+      // A read that is under way pins the file, and relies on where the segment ends.
+      for (let waitedMs = 0; segment.file.pins > 0; waitedMs += READERS_POLL_MS) {
+        if (waitedMs >= READERS_WAIT_MS || this.isStopped()) throw new CompactionStopped("the segment is being read");
+        await sleep(clock, READERS_POLL_MS);
+      }
+      this.ensureCurrent();
+      if (!isLast) this.ensureUnsent(position);
+    } catch (error) {
+      piece.unlink();
+      await disk.syncDirectory(path);
+      throw error;
+    }
+    await this.install(piece, isLast);
+  }
+
+  private async copy(from: number, piece: Segment): Promise<void> {
+    const { log, segment } = this;
+    const { disk, clock } = log.local.options;
+    const context = { epochs: log.epochs, endOffset: log.compaction.endOffsetOf(segment) };
+    const slices = new Slices(clock, "splitting a segment");
+    for (let position = from; position < segment.sizeBytes; ) {
+      const length = Math.min(COPY_BYTES, segment.sizeBytes - position);
+      if (!disk.cached(segment.file.get(), position, length))
+        await disk.load(segment.file.get(), position, length).catch(ignoreUnreadable);
+      this.ensureCurrent();
+      const end = checkBatches(segment, position, position + length, context);
+      const bytes = disk.read(segment.file.get(), position, end - position);
+      piece.append(bytes, lastOffsetIn(bytes));
+      position = end;
+      if (slices.isOver()) await slices.next();
+      this.ensureCurrent();
+    }
+    assert(piece.sizeBytes === segment.sizeBytes - from, "a piece has all batches up to the segment's end");
+    if (segment.aborted.isWritten) log.abortedTransactions(piece.baseOffset, context.endOffset); // validates the index
+    for (const aborted of segment.aborted.all()) {
+      // Apache's followers may record a later offset, which is valid only within one segment.
+      const lastStableOffset = Math.min(aborted.lastStableOffset, aborted.lastOffset + 1);
+      if (aborted.lastOffset >= piece.baseOffset) piece.aborted.append({ ...aborted, lastStableOffset });
+    }
+    piece.seal();
+    await piece.syncAll();
+    piece.setModified(segment.modifiedMs());
+  }
+
+  private async install(piece: Segment, isLast: boolean): Promise<void> {
+    const { segment } = this;
+    const { local } = this.log;
+    const { disk, path, logger } = local.options;
+    const syncDirectory = (): Promise<void> => local.commit.withSpace(() => disk.syncDirectory(path));
+    local.isSplitting = true;
+    local.truncationCount++;
+    try {
+      local.segments.insertAfter(segment, piece);
+      if (isLast) {
+        assert(piece.baseOffset <= local.logStartOffset, "a split deletes no record above the log start offset");
+        const freedBytes = segment.sizeBytes - piece.sizeBytes;
+        logger.info(`${local.name}: Split a segment at offset ${piece.baseOffset} to free ${freedBytes} bytes`);
+        local.deleteSegments([segment]);
+        local.deletedBytes -= piece.sizeBytes;
+        await syncDirectory();
+      } else {
+        const modifiedMs = segment.modifiedMs();
+        segment.reactivate();
+        await segment.truncateTo(piece.baseOffset);
+        segment.seal();
+        await local.commit.withSpace(() => segment.syncAll());
+        segment.setModified(modifiedMs);
+      }
+      piece.rename((name) => name.slice(0, -SWAP_SUFFIX.length));
+      await syncDirectory();
+    } catch (error) {
+      local.health.failed(error);
+      throw error;
+    } finally {
+      local.isSplitting = false;
+    }
+  }
+
+  private ensureUnsent(position: number): void {
+    if (this.segment.sent?.isHitByCut(position, this.log.local.options.clock.ticksMs()))
+      throw new CompactionStopped("a socket may still refer to the file's pages");
+  }
+
+  private ensureCurrent(): void {
+    const { local, tiered } = this.log;
+    local.health.ensureUsable();
+    const isChanged = local.truncating || local.segments.first !== this.segment || this.segment.grows;
+    if (this.isStopped() || isChanged || tiered.isEnabled) throw new CompactionStopped("the log has changed");
+  }
+}
+
+function lastOffsetIn(batches: Uint8Array): number {
+  let at = 0;
+  while (at + sizeBytes(batches, at) < batches.length) at += sizeBytes(batches, at);
+  return lastOffsetOf(batches, at);
+}
