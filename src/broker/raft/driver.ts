@@ -299,7 +299,8 @@ export class RaftDriver {
       throw new KafkaError("RECORD_LIST_TOO_LARGE");
     }
     if (!this.diskSpace.hasSpaceFor(bytes)) {
-      const error = isOnlyVoter(this.state) ? "KAFKA_STORAGE_ERROR" : "NOT_CONTROLLER"; // let another voter lead
+      const handsOver = !isOnlyVoter(this.state) && this.diskSpace.tryHandOver();
+      const error = handsOver ? "NOT_CONTROLLER" : "KAFKA_STORAGE_ERROR"; // the controller resigns after the first
       throw new KafkaError(error, "The disk of the metadata log is full.");
     }
     this.handle({ type: "append", epoch, records });

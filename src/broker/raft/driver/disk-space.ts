@@ -10,6 +10,7 @@ import { isDiskFull } from "../../../../storage/files/disk-full.ts";
 const RESERVED_BYTES = 1 << 20;
 /** The delay before retrying a quorum-state write that did not fit. */
 const RETRY_MS = 500;
+const HAND_OVER_INTERVAL_MS = 10_000;
 
 export interface LogDiskSpaceOptions {
   readonly disk: Disk;
@@ -23,6 +24,7 @@ export class LogDiskSpace {
   private full = false;
   private awaited = false;
   private hasWritten = false;
+  private handedOverMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LogDiskSpaceOptions) {
     this.options = options;
@@ -44,6 +46,17 @@ export class LogDiskSpace {
     const { disk, path } = this.options;
     this.update(disk.space(path).usableBytes >= bytes + RESERVED_BYTES);
     return !this.full;
+  }
+
+  /**
+   * Whether a leader without space should resign now. If it is elected again soon after, the other voters probably have
+   * no space either, and each election would only use up more of it.
+   */
+  tryHandOver(): boolean {
+    const nowMs = this.options.clock.ticksMs();
+    if (nowMs - this.handedOverMs < HAND_OVER_INTERVAL_MS) return false;
+    this.handedOverMs = nowMs;
+    return true;
   }
 
   /** Records whether the last write had enough space, and logs each change. */
