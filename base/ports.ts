@@ -144,6 +144,8 @@ export interface Listener {
 }
 
 export interface Link {
+  /** Set before `closed` if the connection has ended with an error, such as a reset by the peer. */
+  readonly wasReset?: boolean;
   readonly remote: Address;
   readonly local: Address;
   /** Only on an encrypted link. This process reads what it writes there, so that must never be a mapped view. */

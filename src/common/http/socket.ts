@@ -23,6 +23,11 @@ export interface SharedResources {
   readonly slices: TimeSlices;
 }
 
+export interface ResponseDelivery {
+  /** The connection failed before another request came. A peer that closes it with unread bytes causes that. */
+  wasReset: boolean;
+}
+
 export const socketOf = (message: IncomingMessage): LinkSocket => message.socket as unknown as LinkSocket;
 
 export class LinkSocket extends Duplex {
@@ -51,6 +56,7 @@ export class LinkSocket extends Duplex {
   #unreadBytes = 0;
   #waitsFor: "parser" | "body reader" | "time" | null = null;
   #isPaused = false;
+  #delivery: ResponseDelivery | null = null;
   #progressMs: number;
   #cancelTimer: Cancel = () => {};
 
@@ -81,6 +87,7 @@ export class LinkSocket extends Duplex {
   begin(request: IncomingMessage, response: ServerResponse, ended: () => void): void {
     this.#slices.charge(REQUEST_MS);
     this.#lastRequest = request;
+    this.#delivery = null;
     this.#headBytes = 0;
     this.#bodyBytes = Math.max(0, Number(request.headers["content-length"] ?? 0) - PIECE_BYTES);
     this.#unreadBytes = 0;
@@ -94,6 +101,12 @@ export class LinkSocket extends Duplex {
     this.#pending.add(done);
     if (this.destroyed) done();
     else response.once("close", done);
+  }
+
+  /** For the response that is about to be sent. The kernel may take all of it long before the peer does. */
+  watchDelivery(): ResponseDelivery {
+    this.#delivery ??= { wasReset: false };
+    return this.#delivery;
   }
 
   /** Restarts the idle limit. Single bytes do not, so a client that trickles a request cannot keep its connection. */
@@ -134,6 +147,7 @@ export class LinkSocket extends Duplex {
 
   /** After the last response of a connection, its "finish" event must come first: it says that all was sent. */
   #closed(): void {
+    if (this.#delivery !== null && this.link.wasReset === true) this.#delivery.wasReset = true;
     if (this.writableEnded && this.#unsent === null) this.#clock.turnEnd(() => this.destroy());
     else this.destroy();
   }

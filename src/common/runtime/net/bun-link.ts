@@ -11,7 +11,7 @@ export const handlers = {
   binaryType: "uint8array",
   data: (socket: Socket, bytes: Uint8Array) => socket.data?.events?.data(bytes),
   drain: (socket: Socket) => socket.data?.events?.drain(),
-  close: (socket: Socket) => socket.data?.ended(),
+  close: (socket: Socket, error?: Error) => socket.data?.ended(Boolean(error)),
   error: (_: Socket, failure: unknown) => failed(failure),
 } as const;
 
@@ -28,6 +28,7 @@ export class BunLink implements Link {
   remote: Address = { host: "", port: 0 };
   local: Address = { host: "", port: 0 };
   #socket: Socket | null = null;
+  wasReset = false;
   #closed = false;
   #isEnding = false;
   #isPaused = false;
@@ -108,8 +109,9 @@ export class BunLink implements Link {
     else if (!this.#closed) this.#socket.terminate();
   }
 
-  ended(): void {
+  ended(wasReset = false): void {
     if (this.#closed) return;
+    this.wasReset = wasReset;
     this.#closed = true;
     this.events?.closed();
   }

@@ -13,6 +13,7 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import { HttpError } from "../../../common/http/errors.ts";
 import { limits } from "../../../common/http/limits.ts";
 import { outOfMemory } from "../../../common/http/memory.ts";
+import type { ResponseDelivery } from "../../../common/http/socket.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
 import { EARLIEST, fetchRecords, LATEST, leaderOf, listOffsets } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
@@ -91,8 +92,10 @@ export class ConsumerRead {
   }
 
   /** After the response is sent. The partitions that were read take their next turn last. */
-  advance(): void {
+  advance(delivery: ResponseDelivery): void {
     const { partitions } = this.#consumer;
+    const offsets = new Map(Array.from(this.#nextOffsets.keys(), (state) => [state, state.feed.offset]));
+    if (this.#rendered.length > 0) this.#consumer.responseSent({ offsets, delivery });
     for (const [state, offset] of this.#nextOffsets) {
       state.seek(offset);
       if (this.#owns(state) && partitions.delete(partitionName(state))) partitions.set(partitionName(state), state);
@@ -166,9 +169,19 @@ export class ConsumerRead {
       if (!(records instanceof KafkaError))
         await this.#take(state, records).catch((failure: unknown) => this.#failed(failure));
       else if (records.error !== "OFFSET_OUT_OF_RANGE") this.#failed(records);
-      else if (!this.#nextOffsets.has(state)) state.seek(NO_OFFSET);
+      else if (!this.#nextOffsets.has(state)) this.#reset(state);
     }
     memory.set(memory.bytes - heldBytes);
+  }
+
+  /** The REST Proxy's response has no place for a warning. */
+  #reset(state: AssignedPartition): void {
+    const { groupId, settings } = this.#consumer;
+    this.#session.services.logger.warn(
+      `Offset ${state.feed.offset} of ${partitionName(state)} is not in the log: its records were deleted or lost. ` +
+        `A REST Proxy consumer of group ${groupId} applies auto.offset.reset=${settings.offsetReset}.`,
+    );
+    state.seek(NO_OFFSET);
   }
 
   async #take(state: AssignedPartition, records: FetchedRecords): Promise<void> {

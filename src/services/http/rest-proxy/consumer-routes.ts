@@ -7,6 +7,7 @@ import type { NextOffset } from "../../../client/requests/group-offsets.ts";
 import { readJson } from "../../../common/http/body.ts";
 import { unknownTopic } from "../../../common/http/errors.ts";
 import { limits } from "../../../common/http/limits.ts";
+import { socketOf } from "../../../common/http/socket.ts";
 import { compilePattern } from "../../../common/regex/patterns.ts";
 import type { TopicPartition } from "../api-types.ts";
 import { EARLIEST, LATEST, listOffsets } from "../kafka/partitions.ts";
@@ -159,6 +160,7 @@ export function consumerRoutes(app: FastifyInstance, gateway: ProxyParts): void 
       consumers().use(idIn(request), (consumer, removed) => {
         const { session, work } = request;
         const signal = AbortSignal.any([work.signal, removed]);
+        consumer.rewindIfLost();
         return run({ consumer, session, body: request.body as Body, signal, request, reply });
       }),
     );
@@ -246,8 +248,9 @@ async function read({ consumer, session, signal, request, reply }: Call): Promis
     reply.raw.once("finish", () => resolve(true));
     work.signal.addEventListener("abort", () => resolve(false));
   });
+  const delivery = socketOf(request.raw).watchDelivery();
   reply.type(type).send(records);
-  if (await isSent) reading.advance();
+  if (await isSent) reading.advance(delivery);
   return reply;
 }
 

@@ -21,6 +21,7 @@ import { ClientProperties } from "../../../client/properties.ts";
 import { type NextOffset, NO_MEMBER } from "../../../client/requests/group-offsets.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { Reservation } from "../../../common/http/memory.ts";
+import type { ResponseDelivery } from "../../../common/http/socket.ts";
 import type { TopicPartition } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
 import { errorCodes, ProxyError } from "./errors.ts";
@@ -49,6 +50,12 @@ export class AssignedPartition extends PartitionProgress {
   }
 }
 
+interface SentResponse {
+  /** The positions before it. */
+  readonly offsets: Map<AssignedPartition, number>;
+  readonly delivery: ResponseDelivery;
+}
+
 interface Member {
   readonly topics: Topics;
   readonly client: Client;
@@ -65,6 +72,8 @@ const INSTANCE_BYTES = 24 << 10;
 const PARTITION_BYTES = 1_000;
 const JOIN_WAIT_MS = 10_000;
 const JOIN_CHECK_MS = 20;
+/** Some proxies end every connection with a reset. Their clients must not get the same records for ever. */
+const REPEATS_MAX = 3;
 
 export class ConsumerInstance {
   readonly settings: ConsumerSettings;
@@ -82,6 +91,8 @@ export class ConsumerInstance {
   /** Resolved when the records of the last response are processed. */
   #processing: PromiseWithResolvers<void> | null = null;
   #revoking: Promise<void> | null = null;
+  #lastResponse: SentResponse | null = null;
+  #lostInARow = 0;
 
   /** @throws TooManyRequests */
   constructor(session: Session, groupId: string, settings: ConsumerSettings, memory: Reservation) {
@@ -106,6 +117,10 @@ export class ConsumerInstance {
     });
   }
 
+  get groupId(): string {
+    return this.#group.groupId;
+  }
+
   get subscribedTopics(): readonly string[] {
     const topics = this.#member?.topics ?? [];
     return "matches" in topics ? (this.#member as Member).subscription.names : topics;
@@ -125,6 +140,7 @@ export class ConsumerInstance {
 
   /** Also ends a manual assignment. @throws KafkaError if the automatic commit fails */
   async unsubscribe(): Promise<void> {
+    this.rewindIfLost();
     this.#markProcessed();
     try {
       await this.#commitAutomatically();
@@ -189,6 +205,20 @@ export class ConsumerInstance {
   /** Records are about to be sent. */
   markUnprocessed(): void {
     this.#processing ??= Promise.withResolvers();
+  }
+
+  responseSent(response: SentResponse): void {
+    this.#lastResponse = response;
+  }
+
+  /** Call before each request. If the last records have not reached the client, the positions go back. */
+  rewindIfLost(): void {
+    const response = this.#lastResponse;
+    if (response === null) return;
+    this.#lastResponse = null;
+    this.#lostInARow = response.delivery.wasReset ? this.#lostInARow + 1 : 0;
+    if (this.#lostInARow === 0 || this.#lostInARow > REPEATS_MAX) return;
+    for (const [state, offset] of response.offsets) state.seek(offset);
   }
 
   /** @throws ProxyError if a partition is not assigned; no position has changed then */
