@@ -1,5 +1,5 @@
 /** What a change of a setting would delete, by the rules of `odradek apply`. */
-import type { Purged } from "../../src/services/http/admin-types.ts";
+import type { Purged, RetentionPreview } from "../../src/services/http/admin-types.ts";
 import type { Page, Setting, TopicSummary } from "../../src/services/http/api-types.ts";
 import { EXPIRY_MARGIN_MS, type Threat, threatsOf } from "../../src/services/topic-policies/retention-threats.ts";
 import { request } from "./api.ts";
@@ -33,7 +33,25 @@ export async function lossBy(
   if (threat === undefined) return null;
   if (kind === "broker")
     return `When ${threat.cause}, every topic without a value of its own loses the records that this does not retain.`;
-  return topicLoss(path.replace(/\/settings$/, ""), threat, name === "retention.ms" ? Number(value) : null);
+  const topicPath = path.replace(/\/settings$/, "");
+  const loss = await topicLoss(topicPath, threat, name === "retention.ms" ? Number(value) : null);
+  if (loss === null || !name.startsWith("retention.")) return loss;
+  const query = `${name === "retention.ms" ? "retentionMs" : "retentionBytes"}=${Number(value)}`;
+  const preview = await request<RetentionPreview>("GET", `${topicPath}/retention-preview?${query}`).catch(() => null);
+  return `${loss} ${effectText(preview)}`;
+}
+
+const GROUPS_NAMED_MAX = 5;
+
+function effectText(preview: RetentionPreview | null): string {
+  if (preview === null) return "Whether groups would lose unread records could not be checked.";
+  const { groups, hasAllGroups } = preview;
+  const losses = groups
+    .slice(0, GROUPS_NAMED_MAX)
+    .map(({ id, records }) => `Group ${id} would lose ${plural(records, "unread record")}.`);
+  if (groups.length > losses.length) losses.push(`So would ${plural(groups.length - losses.length, "more group")}.`);
+  if (!hasAllGroups) losses.push("Not all groups could be checked.");
+  return `As of now, it frees up to ${bytes(preview.bytes)} on the brokers' disks. ${losses.join(" ") || "No group would lose unread records."}`;
 }
 
 async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: number | null): Promise<string | null> {

@@ -128,6 +128,29 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
+      - alert: OdradekDiskFullSoon
+        expr: odradek_log_space_full_seconds < 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "At this rate, {{ $labels.logDirectory }} on {{ $labels.instance }} rejects producers in {{ $value | humanizeDuration }}."
+      - alert: OdradekDiskBudgetBlocked
+        expr: odradek_log_budget_blocked == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is near its disk budget and may delete no more; odradek status says why."
+      - alert: OdradekUnreadRecordsExpiring
+        expr: sum by (job, group, topic) (odradek_group_unread_expiring_records) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Retention will soon delete {{ $value }} records of {{ $labels.topic }} that group {{ $labels.group }} has not read."
+      - alert: OdradekUnreadRecordsDeleted
+        expr: sum by (job, group, topic) (odradek_group_unread_deleted_records) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} records of {{ $labels.topic }} were deleted before group {{ $labels.group }} read them."
       - alert: OdradekDiskStalled
         expr: odradek_log_directory_state{state="stalled"} == 1
         for: 1m

@@ -29,6 +29,7 @@ import { prepareMirroring, withMirrorApis } from "./mirroring.ts";
 import { assembleNode, type Node } from "./node.ts";
 import { withOwnApis } from "./own-apis.ts";
 import { serverSettings } from "./settings.ts";
+import { keepSpace } from "./space.ts";
 import { serveStatus } from "./status.ts";
 import { unservedIn } from "./unserved.ts";
 
@@ -118,6 +119,7 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     if (tiering === null) rejectTieredLogs(node);
     const broker = serve(foundation, node, cleanup);
     tiering?.start();
+    if (config.static.isBroker) keepSpace(foundation, node, cleanup);
     startAudit(node.services, node.peers);
     startMirroring?.(cleanup);
     return broker;

@@ -18,6 +18,7 @@ import { isTurnedOff } from "../common/config/fail-closed.ts";
 import { restoreTopics } from "../services/backup/broker/api.ts";
 import { exportScramKeys } from "../services/backup/broker/scram-keys-api.ts";
 import { writeSchemas } from "../services/registry/write-api.ts";
+import { spaceApis } from "../services/space/apis.ts";
 import { readRange, salvageReplica } from "./salvage-apis.ts";
 
 const describeEventLoop = api({
@@ -83,6 +84,7 @@ export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<numb
     [DescribeEventLoop.key, describeEventLoop],
     [DescribeMaskedTopic.key, describeMaskedTopic],
     [CopyReplica.key, copyReplica],
+    ...spaceApis.map((each): [number, AnyApi] => [each.message.key, each]),
     [readRange.message.key, readRange],
     [salvageReplica.message.key, salvageReplica],
     [writeSchemas.message.key, writeSchemas],

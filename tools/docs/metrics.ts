@@ -91,6 +91,7 @@ function standIn(): Services {
       ],
       unreachable: [1],
     },
+    space: { report: { outlooks: [counters({ paths: ["/"] })], unread: [counters({ group: "g", topic: "t" })] } },
     certificates: () => [counters({ listener: "l" })],
     audit: { queue: counters({}) },
     mirrors: { health: () => [counters({ mirror: "m" })], lags: () => [counters({ mirror: "m", topic: "t" })] },

@@ -103,6 +103,7 @@ const navigation: Manual["navigation"] = {
     "docs/what-survives-what.md": "What survives what",
     "docs/status.md": "Status",
     "docs/monitoring.md": "Monitoring",
+    "docs/disk-space.md": "Disk space",
     "docs/balancing.md": "Balancing and restarts",
     "docs/backup.md": "Backup and restore",
     "docs/upgrade-and-recovery.md": "Upgrade and recovery",

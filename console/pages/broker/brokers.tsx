@@ -14,6 +14,7 @@ import { type Column, Table } from "../../ui/table.tsx";
 import { ClientsTable } from "../clients.tsx";
 import { overviewRequests as requests } from "../overview-requests.ts";
 import { brokerColumns, diskColumnsOf, loopDelay, Stalls } from "./columns.tsx";
+import { SpaceCard } from "./space.tsx";
 
 const tabs = ["settings", "disks", "clients"];
 
@@ -104,6 +105,7 @@ function Details({ broker }: { broker: BrokerInfo }): JSX.Element {
       <Tabs names={offered} current={tab} urlOf={(each) => withQuery(`/brokers/${id}`, { tab: each })} />
       {tab === "settings" && <SettingsTable path={`${API}/brokers/${id}/settings`} kind="broker" />}
       {tab === "clients" && <ClientsTable broker={id} />}
+      {tab === "disks" && <SpaceCard broker={id} />}
       {tab === "disks" && (
         <Card title="Log directories">
           <Loaded from={disks}>

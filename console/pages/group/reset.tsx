@@ -16,6 +16,7 @@ const targets = [
   ["timestamp", "A time"],
   ["offset", "An offset"],
   ["shift", "A relative position"],
+  ["previous", "Before the last reset (undo)"],
 ] as const;
 
 export function Reset({ group }: { group: Group }): JSX.Element {

@@ -2,10 +2,11 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ErrorBody } from "../../../src/common/http/error-body.ts";
-import type { StoredRecord } from "../../../src/services/http/api-types.ts";
+import type { DeletedRecords, StoredRecord } from "../../../src/services/http/api-types.ts";
 import type { SearchSummary } from "../../../src/services/search/types.ts";
 import { ApiError, topicPath } from "../../lib/api.ts";
 import { ROOT_URL } from "../../lib/base-path.ts";
+import { plural } from "../../lib/format.ts";
 import { generation } from "../../lib/resource.ts";
 import { withQuery } from "../../lib/router.ts";
 import { type Progress, search } from "../../lib/search.ts";
@@ -113,6 +114,12 @@ function tail(url: string, limit: number, events: TailEvents, signal: AbortSigna
     const isClosed = source.readyState === EventSource.CLOSED;
     events.onError(new Error(isClosed ? "The node refused the live tail." : "The live tail is reconnecting."));
   };
+  source.addEventListener("deleted", ({ data }) => {
+    const { partition, records }: DeletedRecords = JSON.parse(data);
+    events.onError(
+      new Error(`The live tail has missed ${plural(records, "deleted record")} of partition ${partition}.`),
+    );
+  });
   source.addEventListener("failure", ({ data }) => {
     const { error, message }: ErrorBody = JSON.parse(data);
     source.close();

@@ -14,6 +14,7 @@ import {
 } from "../../../protocol/generated/offset-commit.ts";
 import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
 import { CommitResponseBuilder, knownTopics } from "./groups/committed-topics.ts";
+import { commitOrReset } from "./groups/offset-resets.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -34,7 +35,7 @@ export const offsetCommit = api({
     })),
   }),
   handle: (services, request, context) =>
-    authorized(services, request, context, (allowed) => services.groups.commitOffsets(allowed, context)),
+    authorized(services, request, context, (allowed) => commitOrReset(services, allowed, context)),
   forward: authorized,
 });
 

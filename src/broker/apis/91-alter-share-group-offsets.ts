@@ -16,6 +16,7 @@ import {
   type AlterShareGroupOffsetsResponseTopic,
 } from "../../../protocol/generated/alter-share-group-offsets.ts";
 import { CONSUMER_OFFSETS } from "../metadata/topic-names.ts";
+import { resetShareGroup } from "./groups/offset-resets.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import { andThen, type MaybePromise, type Next } from "./handler/forwarding.ts";
 import type { Services } from "./handler/services.ts";
@@ -31,7 +32,7 @@ export const alterShareGroupOffsets = api({
   errorResponse: (_, errorCode, message) => ({ throttleTimeMs: 0, ...errorFields(errorCode, message), responses: [] }),
   handle(services, request, context) {
     requireShareGroups(services);
-    return authorized(services, request, context, (allowed) => services.groups.share.alterOffsets(allowed));
+    return authorized(services, request, context, (allowed) => resetShareGroup(services, allowed, context));
   },
   forward: authorized,
 });

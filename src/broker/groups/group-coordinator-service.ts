@@ -40,6 +40,7 @@ import { heartbeatError } from "./modern/requests.ts";
 import { commitOffsets, commitOffsetsInTransaction } from "./offsets/commit.ts";
 import { fetchOffsets } from "./offsets/fetch.ts";
 import { deleteOffsets } from "./offsets/remove.ts";
+import { OffsetResets } from "./offsets/resets.ts";
 import { commitError, fetchError } from "./offsets/responses.ts";
 import type { RecordedRebalance } from "./rebalance-history.ts";
 import type { GroupSettings } from "./settings.ts";
@@ -77,6 +78,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
   private readonly activity = new GroupActivity();
   readonly share: ShareGroupCoordinator;
   readonly streams: StreamsGroupRequests;
+  readonly resets: OffsetResets = new OffsetResets();
   /** 0 until the offsets topic exists. */
   private partitions = 0;
 

@@ -19,6 +19,7 @@ import type { SyncGroupRequest, SyncGroupResponse } from "../../../protocol/gene
 import type { TransactionalWriter, TransactionEnd } from "../coordinator/outcome.ts";
 import type { TopicCoordinator } from "../coordinator/topic-roles.ts";
 import type { MetadataImage } from "../metadata/image.ts";
+import type { OffsetResets } from "./offsets/resets.ts";
 import type { RecordedRebalance } from "./rebalance-history.ts";
 import type { ShareGroupRequests } from "./share/share-groups.ts";
 import type { GroupStatistics } from "./statistics.ts";
@@ -67,6 +68,7 @@ export interface GroupRequests {
 export interface GroupCoordinator extends GroupRequests, TopicCoordinator {
   readonly share: ShareGroupRequests;
   readonly streams: StreamsGroupRequests;
+  readonly resets: OffsetResets;
   /** The partition of `__consumer_offsets` that the group's records live in. */
   partitionFor(groupId: string): number;
   /** Commits or discards the transaction's pending offsets. Resolves with an error code. */

@@ -11,6 +11,8 @@ export class LogStart {
   private readonly replica: Replica;
   private readonly notifier: CommitNotifier;
   private persisting: Promise<void> | null = null;
+  /** By share group: the start offset that it had when the log start passed it. */
+  private skips: Map<string, number> | null = null;
 
   constructor(replica: Replica, notifier: CommitNotifier) {
     this.replica = replica;
@@ -61,6 +63,20 @@ export class LogStart {
       this.notifier.wakeFetches();
     }
     return bound;
+  }
+
+  /** The broker moves a share group past deleted records, so its stored offset does not show what it has missed. */
+  noteSkip(groupId: string, fromOffset: number): void {
+    this.skips ??= new Map();
+    if (!this.skips.has(groupId)) this.skips.set(groupId, fromOffset);
+  }
+
+  /** Returns that offset once, if it is below `startOffset`. */
+  takeSkip(groupId: string, startOffset: number): number | undefined {
+    const fromOffset = this.skips?.get(groupId);
+    if (fromOffset === undefined || fromOffset >= startOffset) return undefined;
+    this.skips?.delete(groupId);
+    return fromOffset;
   }
 
   /** Completes the deletions that the low watermark has passed. */

@@ -94,6 +94,8 @@ export interface RemoteTier {
    * they cannot wait for `remote.log.manager.task.interval.ms`.
    */
   keepUp(replica: Replica): void;
+  /** The disk is short of space: deletes local copies of about that many bytes, and starts the pending uploads. */
+  evict(replica: Replica, bytes: number): void;
   /** Whether segments that local retention would delete are waiting for their upload. */
   hasUploadBacklog(replica: Replica): boolean;
   /**

@@ -1,6 +1,5 @@
 /** What the parts of tiered storage share. */
 import type { Clock, Logger, Random } from "../../../base/ports.ts";
-import type { RetentionLimits } from "../../../storage/log/retention.ts";
 import type { LiveConfig } from "../config/live.ts";
 import { ReplicationQuota } from "../partition/replication-quota.ts";
 import type { MetadataTopic } from "./metadata/metadata-topic.ts";
@@ -41,14 +40,4 @@ export function fetchQuota({ clock, config }: TierContext): ReplicationQuota {
     windowMs: config.get("remote.log.manager.fetch.quota.window.size.seconds") * 1_000,
     windows: config.get("remote.log.manager.fetch.quota.window.num"),
   });
-}
-
-/** `local.retention.*`, where -2 stands for the total retention. */
-export function localRetentionOf(config: LiveConfig, topic: string): RetentionLimits {
-  const settings = config.topic(topic);
-  const [ms, bytes] = [settings.get("local.retention.ms"), settings.get("local.retention.bytes")];
-  return {
-    retentionMs: ms === -2 ? settings.get("retention.ms") : ms,
-    retentionBytes: bytes === -2 ? settings.get("retention.bytes") : bytes,
-  };
 }

@@ -4,8 +4,9 @@ import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import type { Limiter } from "../../../base/limiter.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
+import { localRetentionOf } from "../partition/configs/local-retention.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
-import { localRetentionOf, type TierContext } from "./context.ts";
+import type { TierContext } from "./context.ts";
 import { Copier, CopyCancelled } from "./copier.ts";
 import { applyTotalRetention, deleteObsolete } from "./expiration.ts";
 import type { RemoteLog } from "./remote-log.ts";
@@ -68,13 +69,13 @@ export class PartitionTasks {
   }
 
   /** It does not roll the active segment, which would make a tiny segment of each fetch of old records. */
-  keepUp(): void {
+  keepUp(evictedBytes = 0): void {
     const nowMs = this.context.clock.ticksMs();
     const { replica, id } = this.remote;
-    if (nowMs - this.keptUpMs < KEEP_UP_INTERVAL_MS) return;
+    if (nowMs - this.keptUpMs < KEEP_UP_INTERVAL_MS && evictedBytes <= 0) return;
     this.keptUpMs = nowMs;
     if (replica.log.tiered.closedSegmentAt(0) === null) return;
-    this.applyRetention(false);
+    this.applyRetention(false, evictedBytes);
     if (replica.isLeader && this.context.metadata.isLoaded(id)) this.copying.start();
   }
 
@@ -111,7 +112,7 @@ export class PartitionTasks {
     this.suspect = new Set(this.remote.recorded?.segments.keys());
   }
 
-  private applyRetention(mayRoll = true): void {
+  private applyRetention(mayRoll = true, evictedBytes = 0): void {
     const { config, clock, metadata, isStopped } = this.context;
     const { remote } = this;
     const { log, isLeader, isFollower, topic } = remote.replica;
@@ -130,6 +131,7 @@ export class PartitionTasks {
       if (config.topic(topic).get("remote.log.copy.disable")) return;
       // A segment that reaches beyond the high watermark may not be in this replica's lineage after an election.
       const copiedEndOffset = this.mayBeDeleting() ? 0 : remote.copiedEndOffset(log.highWatermark);
+      if (evictedBytes > 0) log.tiered.evict(evictedBytes, copiedEndOffset);
       log.tiered.applyLocalRetention(localRetentionOf(config, topic), copiedEndOffset, expiryTimeMs(clock), mayRoll);
     } catch (cause) {
       if (!(cause instanceof DiskError)) throw cause; // the log directory is offline now

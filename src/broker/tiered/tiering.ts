@@ -158,6 +158,10 @@ export class Tiering implements RemoteTier {
     if (this.state === "running" && replica.rules.mirror !== null) this.tasksOf(replica).keepUp();
   }
 
+  evict(replica: Replica, bytes: number): void {
+    if (this.state === "running") this.tasksOf(replica).keepUp(bytes);
+  }
+
   hasUploadBacklog(replica: Replica): boolean {
     return this.tasksOf(replica).copier.hasBacklog;
   }

@@ -80,6 +80,7 @@ function report(summary: SearchSummary, context: ToolContext): number {
   const warn = (message: string): void => context.warn(withoutControls(message));
   if (failed !== null) warn(`The filter has no result for ${counted(failed.records, "record")}. ${failed.reason}`);
   if (skipped !== null) warn(`Skipped ${counted(skipped.records, "record")}. ${skipped.reason}`);
+  if (summary.deletedRecords) warn(`Missed ${counted(summary.deletedRecords, "record")}, deleted during the search.`);
   for (const { partition, error, message } of unread)
     warn(`Partition ${partition} was not read: ${message} (${error})`);
   const endings = { end: "", limit: " Stopped at --max-messages.", cancelled: " Interrupted.", incomplete: "" };

@@ -34,7 +34,7 @@ function resultOf(response: OffsetFetchResponse): CommittedOffset[] | KafkaError
 /** One attempt, with a result for each group. `isStable`: an offset that an open transaction holds is an error. */
 export async function offsetsAtCoordinator(
   client: Client,
-  coordinator: ClusterNode,
+  coordinator: ClusterNode | number,
   groupIds: readonly string[],
   isStable: boolean,
 ): Promise<Map<string, CommittedOffset[] | KafkaError>> {

@@ -13,6 +13,7 @@ export type SpecialCheck =
   | "bootstrap-servers"
   | "throttled-replicas"
   | "offset-reset"
+  | "disk-budget"
   | "log-level";
 
 /** 2^63-1 as text: what DescribeConfigs shows; at run time it saturates to `Number.MAX_SAFE_INTEGER`. */

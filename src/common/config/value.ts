@@ -5,6 +5,7 @@
 
 import { ConfigError } from "../files/config-error.ts";
 import { javaDouble } from "../numbers/java.ts";
+import { BUDGET_FORMAT, parseBudget } from "./disk-budget.ts";
 import { parseBootstrapServer, parseVoter } from "./endpoints.ts";
 import type { AnyRow, ConfigType, ConfigValue, Definition } from "./row.ts";
 import { isOffsetReset } from "./special.ts";
@@ -183,6 +184,9 @@ function ensureSpecial(row: Definition, { value, text }: Parsed): void {
       if (replicas.join("") === "*" || replicas.every((replica) => /^([0-9]+:[0-9]+)?$/.test(replica))) break;
       throw invalid(row, `[${replicas.join(", ")}]`, `${row.name} ${THROTTLED_FORMAT}`);
     }
+    case "disk-budget":
+      if (value !== "" && parseBudget(value as string) === null) throw invalid(row, text, BUDGET_FORMAT);
+      break;
     case "offset-reset":
       if (!isOffsetReset(value as string)) {
         throw invalid(row, text, `Invalid value \`${text}\` for configuration ${row.name}. ${OFFSET_RESET_FORMAT}`);

@@ -46,7 +46,12 @@ export const metadataParts: MetadataParts = {
     clientMetrics: "subscription",
     brokerLogger: "local",
   },
-  ownTopicSettings: { "odradek.mirror": "local", "odradek.mirror.stopped": "local", "odradek.owner": "topicSetting" },
+  ownTopicSettings: {
+    "odradek.disk.budget.min.age.ms": "topicSetting",
+    "odradek.mirror": "local",
+    "odradek.mirror.stopped": "local",
+    "odradek.owner": "topicSetting",
+  },
   prefixes: {
     [TOPIC_POLICY_PREFIX]: "topicPolicy",
     [MASKING_RULE_PREFIX]: "maskingRule",

@@ -1,5 +1,6 @@
 /** The types of the routes for daily administration. They follow the rules of api-types.ts, which includes them. */
 import type { Preset } from "../../../protocol/acl-presets.ts";
+import type { SpaceOutlook } from "../../client/network/space-report.ts";
 import type { Acl, Page, PageQuery, Setting, TopicPartition, TotalLag } from "./api-types.ts";
 
 /** Averages of the last 15 seconds. */
@@ -54,6 +55,28 @@ export interface Purge {
   readonly beforeTimestamp?: number;
   /** Returns the plan and changes nothing. */
   readonly dryRun?: boolean;
+}
+
+export interface BrokerSpace extends Omit<SpaceOutlook, "blocked"> {
+  readonly isWarning: boolean;
+  /** The forecast, and what keeps the budget from freeing space, in words. */
+  readonly summary: string;
+}
+
+/** A limit that is missing or -1 deletes nothing. */
+export interface RetentionQuery {
+  readonly retentionMs?: number;
+  readonly retentionBytes?: number;
+}
+
+export interface RetentionPreview {
+  readonly records: number;
+  /** On the disks of all replicas together. */
+  readonly bytes: number;
+  /** How many of the records each group has not read, most first. */
+  readonly groups: readonly { readonly id: string; readonly records: number }[];
+  /** False if a coordinator did not respond, or the caller may not describe a group that is affected. */
+  readonly hasAllGroups: boolean;
 }
 
 export interface Purged {
@@ -232,6 +255,8 @@ export interface AdminRoutes {
   "GET /api/v1/topics/:topic/samples": { response: Samples };
   "GET /api/v1/cluster/stalled-groups": { query: PageQuery; response: Page<{ readonly id: string }> };
   "GET /api/v1/topics/:topic/groups": { query: PageQuery; response: Page<TopicGroup> };
+  "GET /api/v1/brokers/:broker/space": { response: { readonly items: readonly BrokerSpace[] } };
+  "GET /api/v1/topics/:topic/retention-preview": { query: RetentionQuery; response: RetentionPreview };
   "POST /api/v1/topics/:topic/purge": { body: Purge; response: Purged };
   "GET /api/v1/brokers/:broker/settings": { query: PageQuery; response: Page<Setting> };
   /** With `scope=cluster` it changes the default of all brokers. */

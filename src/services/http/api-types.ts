@@ -312,6 +312,14 @@ export interface Records {
   readonly scannedRecords: number;
   /** Offline partitions. With any, the end of the others is `incomplete`. */
   readonly unread?: readonly UnreadPartition[];
+  /** Where records after the cursor were deleted before this read. */
+  readonly deleted?: readonly DeletedRecords[];
+}
+
+export interface DeletedRecords {
+  readonly partition: number;
+  /** The distance from the position to the log start offset. */
+  readonly records: number;
 }
 
 export type GroupType = "classic" | "consumer" | "share" | "streams";
@@ -386,7 +394,8 @@ export interface GroupHistory {
 }
 
 export interface ResetOffsets {
-  readonly to: "earliest" | "latest" | "timestamp" | "offset" | "shift";
+  /** "previous": the offsets that the last reset replaced, as long as the coordinator remembers them. */
+  readonly to: "earliest" | "latest" | "timestamp" | "offset" | "shift" | "previous";
   /** The time, the offset or the signed distance. The result is kept within the log. */
   readonly value?: number;
   /** Default: the partitions for which the group has offsets. */

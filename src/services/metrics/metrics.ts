@@ -37,6 +37,7 @@ import { repairMetrics } from "./repair-metrics.ts";
 import { requestMetrics } from "./request-metrics.ts";
 import { responseMemoryMetrics } from "./response-memory-metrics.ts";
 import { shareMetrics } from "./share-metrics.ts";
+import { spaceMetrics } from "./space-metrics.ts";
 import { telemetryMetrics } from "./telemetry-metrics.ts";
 import { tierMetrics } from "./tier-metrics.ts";
 import { tlsMetrics } from "./tls-metrics.ts";
@@ -51,6 +52,7 @@ export function* readMetrics(services: Services): Steps<LazyFamily[]> {
     ...repairMetrics(services),
     ...directoryMetrics(services.replicas.directories),
     ...healthMetrics(services),
+    ...(isBroker ? spaceMetrics(services.space?.report) : []),
     ...(isBroker ? cordonMetrics(services) : []),
     ...(isController ? yield* controllerMetrics(services) : []),
     ...(isController ? balancerMetrics(services) : []),

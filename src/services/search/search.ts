@@ -40,6 +40,7 @@ export class Search {
   readonly #scans: PartitionScan[] = [];
   /** Of every partition that the query asks for. */
   readonly #origins = new Map<number, number>();
+  #deletedRecords = 0;
   readonly #unread = new Map<number, KafkaError>();
   readonly #reader: BoundedReader;
   /** False if it was cancelled before each partition had its offsets or its failure. */
@@ -111,8 +112,17 @@ export class Search {
     const early = this.#options.signal.aborted ? "cancelled" : "limit";
     const stopped = this.#isOpen && !this.#scans.some((scan) => this.#isActive(scan)) ? atEnd : early;
     const { cursor, origin, progress } = this;
+    const deletedRecords = this.#deletedRecords;
     const problems = { unread, skipped: this.#skipped, failed: this.#failed };
-    return { stopped, matches: this.#matches, ...progress, cursor, origin, ...problems };
+    return {
+      stopped,
+      matches: this.#matches,
+      ...progress,
+      cursor,
+      origin,
+      ...problems,
+      ...(deletedRecords > 0 && { deletedRecords }),
+    };
   }
 
   get #isStopped(): boolean {
@@ -168,6 +178,8 @@ export class Search {
           const [start, end] = bounds;
           const origin = Math.min(end, Math.max(start, this.#origins.get(partition) as number));
           const [low, high] = this.#isBackward ? [start, origin] : [origin, end];
+          if (cursor !== null && !this.#isBackward && query.since === undefined)
+            this.#deletedRecords += Math.max(0, start - cursor(partition));
           this.#origins.set(partition, origin);
           this.#totalOffsets += high - low;
           this.#scans.push(new PartitionScan(partition, low, high, this.#isBackward, count, bytes));
@@ -230,7 +242,9 @@ export class Search {
       if (!Array.isArray(bounds) || (request.from >= bounds[0] && request.from < bounds[1])) {
         return this.#onFailure(partition, step) ?? 0;
       }
+      const { unreadOffsets } = scan;
       scan.limitTo(...bounds);
+      this.#deletedRecords += unreadOffsets - scan.unreadOffsets;
       return 0;
     }
     this.#scannedRecords += step.records;

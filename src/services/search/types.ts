@@ -97,6 +97,8 @@ export interface SearchSummary extends SearchProgress {
   /** Where the search began. The other direction from there gives the previous page. */
   readonly origin: string;
   readonly unread: readonly UnreadPartition[];
+  /** Records after the cursor that were deleted before the search reached them. */
+  readonly deletedRecords?: number;
   /** Records beyond a limit, which may or may not match. */
   readonly skipped: Tally | null;
   /** Records for which the expression has no result, as when a field is missing. They do not match. */

@@ -157,6 +157,7 @@ const table = [
   { route: "GET /topics", wire: metadata(null), shows: "orders" },
   { route: "GET /cluster", wire: metadata(null), shows: /"partitions":[1-9]|orders/ },
   { route: "GET /topics/orders", wire: metadata([topic]) },
+  { route: "GET /topics/orders/retention-preview", wire: metadata([topic]) },
   { route: "GET /topics/orders/partitions", wire: metadata([topic]) },
   {
     route: "POST /topics",
@@ -297,6 +298,7 @@ const table = [
     wire: ["DescribeQuorum", 2, { topics: [{ topicName: "__cluster_metadata", partitions: [position] }] }],
   },
   { route: "GET /cluster/log-dirs", wire: logDirs },
+  { route: "GET /brokers/1/space", wire: logDirs },
   { route: "GET /cluster/traffic", wire: logDirs },
   { route: "GET //metrics", wire: logDirs },
 ];

@@ -131,7 +131,7 @@ const QUERIES = [
 const INCIDENTAL =
   /^(cursor|origin|id|topicId|guid|port|path|ts|.*(Ms|Seconds|PerSecond)|bytes|(size|log|total|usable)Bytes)$/;
 /** Their figures are measurements of the running node. */
-const MEASURED = /^GET \/(metrics|api\/v1\/(cluster\/(traffic|quorum)|clients))$/;
+const MEASURED = /^GET \/(metrics|api\/v1\/(cluster\/(traffic|quorum)|clients|brokers\/\{broker\}\/space))$/;
 
 async function responsesOf(cluster, routes) {
   const { clusterId, httpUrl } = cluster.nodes[0];

@@ -162,6 +162,13 @@ export function flows(site: () => Site, nodes: number): void {
       await submit(page, "Apply reset");
       expect(await committed()).toBe("10");
 
+      await button(page, "Reset offsets").click();
+      await field(page, "Move to").selectOption("previous");
+      await button(page, "Preview").click();
+      await sees(page, "7 records read again, 0 skipped");
+      await submit(page, "Apply reset");
+      expect(await committed()).toBe("3");
+
       await button(page, "Delete").click();
       await submit(page, "Delete group");
       expect(await committed()).toBeUndefined();

@@ -20,6 +20,7 @@ import type {
 import type { VoteRequest, VoteResponse } from "../../../../protocol/generated/vote.ts";
 import type { ChannelTraffic } from "../../../client/network/channel.ts";
 import type { RoutingFaults } from "../../../client/network/describe-event-loop.ts";
+import type { SpaceReport } from "../../../client/network/space-report.ts";
 import type { AuditTrail } from "../../../common/audit/trail.ts";
 import type { FailedLogins } from "../../../common/security/failed-logins.ts";
 import type { LiveConfig } from "../../config/live.ts";
@@ -184,6 +185,8 @@ export interface Services {
     /** Tries the way to every other broker now. Resolves when `faults` has the results, or after a short time. */
     check(): Promise<void>;
   };
+  /** Set once a broker serves. `report` is up to a minute old, and `describe` checks again. */
+  space?: { readonly report: SpaceReport; describe(): Promise<SpaceReport> };
   readonly fetchSessions: FetchSessions;
   /** The share partitions that this node leads. */
   readonly sharePartitions: LedPartitions;

@@ -8,9 +8,13 @@ export const RESTORE_PREFIX = "restore:";
 /** Before a mirror's name while a switch keeps the old primary's topic read-only, and nothing is copied into it yet. */
 export const SWITCH_PREFIX = "switch:";
 export const MIRROR_STOPPED_SETTING = "odradek.mirror.stopped";
+/** It has no broker default: if an Apache controller drops it from a snapshot, the topic only keeps more records. */
+export const BUDGET_AGE_SETTING = "odradek.disk.budget.min.age.ms";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next
 export const ownTopicRows = [
+  { name: BUDGET_AGE_SETTING, type: "long", default: -1, min: -1, importance: "medium", internal: true, status: "works",
+    doc: "Lets a broker that is near its odradek.disk.budget delete records before their retention, once every group has read them and they are this old. With -1 it deletes none." },
   { name: MIRROR_SETTING, type: "string", default: null, importance: "medium", internal: true, status: "works",
     doc: "The mirror that copies this topic from another cluster. The topic is read-only until it is promoted." },
   { name: MIRROR_STOPPED_SETTING, type: "boolean", default: false, importance: "low", internal: true, status: "works",

@@ -182,7 +182,10 @@ export class LedPartition {
 
   /** The state, after catching up with the log start offset. */
   private current(): SharePartition | null {
-    this.state?.logStartMoved(this.replica.log.logStartOffset);
+    const { logStartOffset } = this.replica.log;
+    if (this.state !== null && this.state.startOffset < logStartOffset)
+      this.replica.logStart.noteSkip(this.groupId, this.state.startOffset);
+    this.state?.logStartMoved(logStartOffset);
     return this.state;
   }
 

@@ -154,21 +154,27 @@ function streamsMembership({ topology, members }: StreamsGroup): Membership {
   };
 }
 
+/** A partition that has not started has offset -1. One with an error is left out, unless `isStrict`. @throws KafkaError */
+export async function shareOffsets(
+  session: Session,
+  { id, coordinator }: ListedGroup,
+  isStrict: boolean,
+): Promise<StoredOffset[]> {
+  const groups = [{ groupId: id, topics: null }];
+  const { topics } = checked((await session.client.send(coordinator, DescribeShareGroupOffsets, { groups })).groups[0]);
+  return topics.flatMap(({ topicName: topic, partitions }) =>
+    partitions
+      .filter((each) => (isStrict ? checked(each) : each).errorCode === 0)
+      .map(({ partitionIndex, startOffset, lag }) => {
+        return { topic, partition: partitionIndex, offset: startOffset, ...(lag >= 0 && { lag }) };
+      }),
+  );
+}
+
 /** Of the topics that the caller may describe. @throws KafkaError */
-export async function storedOffsets(session: Session, { id, type, coordinator }: ListedGroup): Promise<StoredOffset[]> {
-  if (type === "share") {
-    const groups = [{ groupId: id, topics: null }];
-    const { topics } = checked(
-      (await session.client.send(coordinator, DescribeShareGroupOffsets, { groups })).groups[0],
-    );
-    return topics.flatMap(({ topicName: topic, partitions }) =>
-      partitions
-        .filter(({ errorCode, startOffset }) => errorCode === 0 && startOffset >= 0)
-        .map(({ partitionIndex, startOffset, lag }) => {
-          return { topic, partition: partitionIndex, offset: startOffset, ...(lag >= 0 && { lag }) };
-        }),
-    );
-  }
+export async function storedOffsets(session: Session, group: ListedGroup): Promise<StoredOffset[]> {
+  const { id, type, coordinator } = group;
+  if (type === "share") return (await shareOffsets(session, group, false)).filter(({ offset }) => offset >= 0);
   const response = await session.client.send(coordinator, OffsetFetch, offsetFetchRequest(id, null, false), BY_NAME);
   checked(response.groups[0]);
   return fetchedOffsets(response).map(({ topic, partition, offset }) => ({ topic, partition, offset }));

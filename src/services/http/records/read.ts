@@ -34,6 +34,7 @@ export async function readRecords(scanner: Scanner, topic: string): Promise<Piec
     stopped: isIncomplete ? "incomplete" : stopped,
     scannedRecords: scanner.scannedRecords,
     ...(unread.length > 0 && { unread }),
+    ...(scanner.deleted.length > 0 && { deleted: scanner.deleted }),
   };
   return pageJson(records, rest, query.format);
 }

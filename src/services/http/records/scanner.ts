@@ -15,7 +15,7 @@ import { END, offsetsOf } from "../../search/cursor.ts";
 import { SchemaPending } from "../../search/decode/schemas.ts";
 import { RecordSkipped } from "../../search/limits.ts";
 import { transactionStates } from "../../search/transactions.ts";
-import type { RecordsQuery, TopicPartition } from "../api-types.ts";
+import type { DeletedRecords, RecordsQuery, TopicPartition } from "../api-types.ts";
 import {
   describeTopic,
   EARLIEST,
@@ -64,6 +64,8 @@ export class Scanner {
   readonly query: RecordsQuery;
   /** The partitions that `open` could not get the offsets of. Their ranges are empty. */
   readonly offline = new Map<number, KafkaError>();
+  /** What was deleted between a cursor and the start of its log. */
+  readonly deleted: DeletedRecords[] = [];
   /** Of the topic that `open` found. */
   topicId = "";
   scannedRecords = 0;
@@ -118,6 +120,8 @@ export class Scanner {
         const offset = cursor === undefined && query.from === "latest" ? END : given;
         return { ...each, start: offset, offset, end: offset };
       }
+      if (cursor !== undefined && given < whole.start)
+        this.deleted.push({ partition: each.partition, records: whole.start - given });
       const wanted = atTime === -1 ? whole.end : (atTime ?? given);
       return { ...whole, offset: Math.min(whole.end, Math.max(whole.start, wanted)) };
     });

@@ -5,6 +5,7 @@ import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { bodyOf, statusOf, TooManyRequests, unknownTopic } from "../../../common/http/errors.ts";
 import { type Pieces, write, writePieces } from "../../../common/http/response.ts";
 import { cursorOf, END } from "../../search/cursor.ts";
+import type { DeletedRecords } from "../api-types.ts";
 import { leaderOf, partitionsOf } from "../kafka/partitions.ts";
 import { type KeptRecord, recordJson } from "./codec.ts";
 import type { Range, Scanner } from "./scanner.ts";
@@ -58,6 +59,7 @@ export class Tail {
       "x-content-type-options": "nosniff",
       "x-accel-buffering": "no",
     });
+    for (const deleted of this.#scanner.deleted) await this.#sendDeleted(deleted);
     await this.#sendPosition();
     while (!signal.aborted) {
       try {
@@ -124,8 +126,15 @@ export class Tail {
     const logs = await this.#scanner.wholeRanges(this.#ranges);
     for (const [index, log] of logs.entries()) {
       const range = this.#ranges[index] as Range;
-      if (!(log instanceof KafkaError)) range.offset = Math.min(log.end, Math.max(log.start, range.offset));
+      if (log instanceof KafkaError) continue;
+      if (range.offset < log.start)
+        await this.#sendDeleted({ partition: range.partition, records: log.start - range.offset });
+      range.offset = Math.min(log.end, Math.max(log.start, range.offset));
     }
+  }
+
+  #sendDeleted(deleted: DeletedRecords): Promise<void> {
+    return this.#send(`event: deleted\ndata: ${JSON.stringify(deleted)}\n\n`);
   }
 
   /** An id without data is no event, but a client that reconnects resumes from it. */

@@ -111,6 +111,28 @@ export const adminResponses: {
   "GET /api/v1/topics/:topic/groups": page(
     object<Admin.TopicGroup>({ id: text, lag: nullable(integer), lagSeconds: rate, knownLag, verdict }, ["knownLag"]),
   ),
+  "GET /api/v1/brokers/:broker/space": object({
+    items: list(
+      object<Admin.BrokerSpace>({
+        paths: list(text),
+        logBytes: integer,
+        limitBytes: integer,
+        limitedBy: oneOf("disk", "budget"),
+        budgetBytes: nullable(integer),
+        fullInMs: nullable(number),
+        levelBytes: nullable(number),
+        largestTopics: list(object({ topic: text, bytes: integer })),
+        isWarning: flag,
+        summary: text,
+      }),
+    ),
+  }),
+  "GET /api/v1/topics/:topic/retention-preview": object<Admin.RetentionPreview>({
+    records: integer,
+    bytes: integer,
+    groups: list(object({ id: text, records: integer })),
+    hasAllGroups: flag,
+  }),
   "POST /api/v1/topics/:topic/purge": object({
     applied: flag,
     partitions: list(object({ partition: integer, startOffset: integer, records: integer })),

@@ -22,6 +22,7 @@ import { restProxy } from "./rest-proxy.ts";
 import type { Gateway } from "./route.ts";
 import { session } from "./session.ts";
 import { settings } from "./settings.ts";
+import { space } from "./space.ts";
 import { topics } from "./topics.ts";
 import { topologies } from "./topologies.ts";
 import { transactions } from "./transactions.ts";
@@ -31,6 +32,7 @@ export function registerRoutes(app: FastifyInstance, gateway: Gateway, isBroker:
   const ofBroker = [
     settings,
     purge,
+    space,
     users,
     quotas,
     clients,

@@ -4,9 +4,10 @@ import { compareText } from "../../../../base/compare-text.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { AlterShareGroupOffsets } from "../../../../protocol/generated/alter-share-group-offsets.ts";
 import { alterOffsets } from "../../../client/admin/groups.ts";
-import { planReset, type ResetTarget } from "../../../client/admin/offset-reset.ts";
+import { type PlannedReset, planReset, type ResetTarget } from "../../../client/admin/offset-reset.ts";
 import { byTopic, partitionName } from "../../../client/topic-partitions.ts";
 import { badRequest, checked } from "../../../common/http/errors.ts";
+import { DescribeLastReset, describeLastReset } from "../../space/apis.ts";
 import type { OffsetReset, ResetOffsets, TopicPartition } from "../api-types.ts";
 import { findGroup, type ListedGroup, storedOffsets } from "../kafka/groups.ts";
 import { describeTopic, type Position, partitionsOf } from "../kafka/partitions.ts";
@@ -15,7 +16,7 @@ import { flag, INT32_MAX, integer, name, object, oneOf } from "../requests/schem
 
 export const resetSchema = object(
   {
-    to: oneOf("earliest", "latest", "timestamp", "offset", "shift"),
+    to: oneOf("earliest", "latest", "timestamp", "offset", "shift", "previous"),
     value: integer(Number.MIN_SAFE_INTEGER),
     topic: name,
     partitions: { type: "array", items: integer(0, INT32_MAX), minItems: 1 },
@@ -27,7 +28,7 @@ export const resetSchema = object(
 /** A dry run needs only DESCRIBE, and works while the group has members. */
 export async function resetOffsets(session: Session, groupId: string, reset: ResetOffsets): Promise<OffsetReset> {
   const { to, value = 0, topic, dryRun = false } = reset;
-  if (to !== "earliest" && to !== "latest" && reset.value === undefined)
+  if (to !== "earliest" && to !== "latest" && to !== "previous" && reset.value === undefined)
     throw badRequest(`"to": "${to}" needs a value.`);
   if (to !== "shift" && value < 0) throw badRequest("The value must not be negative.");
   if (reset.partitions !== undefined && topic === undefined) throw badRequest("partitions needs a topic.");
@@ -39,7 +40,10 @@ export async function resetOffsets(session: Session, groupId: string, reset: Res
     topic === undefined
       ? stored.toSorted((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition)
       : partitionsOf(await describeTopic(session, topic), reset.partitions);
-  const planned = await planReset(session.client, partitions, previous, targetOf(to, value));
+  const planned =
+    to === "previous"
+      ? await planUndo(session, group, partitions, previous)
+      : await planReset(session.client, partitions, previous, targetOf(to, value));
   const offsets = planned.map((each) => {
     if (to === "shift" && each.previous === null) throw badRequest(`${partitionName(each)} has no offset to shift.`);
     const { partition, offset, endOffset } = each;
@@ -49,7 +53,31 @@ export async function resetOffsets(session: Session, groupId: string, reset: Res
   return { applied: !dryRun, offsets };
 }
 
-function targetOf(to: ResetOffsets["to"], value: number): ResetTarget {
+/** Of those partitions that the last reset has changed. */
+async function planUndo(
+  session: Session,
+  { id, coordinator }: ListedGroup,
+  partitions: readonly TopicPartition[],
+  current: ReadonlyMap<string, number>,
+): Promise<PlannedReset[]> {
+  const { services, peers, image } = session;
+  const { reset } =
+    coordinator === services.nodeId
+      ? describeLastReset(services, id)
+      : checked(await peers.send(coordinator, DescribeLastReset, id, 0));
+  if (reset === undefined) {
+    throw badRequest(
+      `Broker ${coordinator} knows of no reset of group ${id} since its startup. For an earlier one, search the brokers' logs for "former offsets".`,
+    );
+  }
+  const valid = reset.offsets.filter(({ topicId }) => image.topicsById.has(topicId));
+  const former = new Map(valid.map((each) => [partitionName(each), each.previous]));
+  const changed = partitions.filter((each) => former.has(partitionName(each)));
+  const planned = await planReset(session.client, changed, former, { to: "shift", by: 0n });
+  return planned.map((each) => ({ ...each, previous: current.get(partitionName(each)) ?? null }));
+}
+
+function targetOf(to: Exclude<ResetOffsets["to"], "previous">, value: number): ResetTarget {
   if (to === "timestamp") return { to, timestamp: value };
   if (to === "offset") return { to, offset: value };
   return to === "shift" ? { to, by: BigInt(value) } : { to };

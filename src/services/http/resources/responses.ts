@@ -171,14 +171,18 @@ const progress = {
   cursor: text,
   origin: text,
 };
-const searchSummary = object<SearchSummary>({
-  stopped: oneOf("end", "incomplete", "limit", "cancelled"),
-  matches: integer,
-  ...progress,
-  unread,
-  skipped: tally,
-  failed: tally,
-});
+const searchSummary = object<SearchSummary>(
+  {
+    stopped: oneOf("end", "incomplete", "limit", "cancelled"),
+    matches: integer,
+    ...progress,
+    unread,
+    skipped: tally,
+    failed: tally,
+    deletedRecords: integer,
+  },
+  ["deletedRecords"],
+);
 const searchEvents = [
   object({ record: object({ topic: text, ...recordFields }, Object.keys(annotations)) }),
   object({ progress: object(progress) }),
@@ -296,8 +300,9 @@ export const responses: { readonly [Key in keyof Api.Routes]: SchemaOf<Api.Route
       stopped: oneOf("end", "limit", "scan-limit", "incomplete"),
       scannedRecords: integer,
       unread,
+      deleted: list(object({ partition: integer, records: integer })),
     },
-    ["unread"],
+    ["unread", "deleted"],
   ),
   "GET /api/v1/topics/:topic/search": { json: { anyOf: searchEvents.map(({ json }) => json) } },
   "GET /api/v1/groups": page(object<Api.GroupSummary>({ ...group, members: knownInteger }, ["knownLag"])),

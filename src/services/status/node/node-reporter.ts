@@ -61,12 +61,13 @@ export class NodeReporter {
     const { services, history, startedMs } = this.#parts;
     const { clock, config, replicas, nodeId } = services;
     const { isBroker, interBrokerListenerName, controllerListenerNames } = config.static;
-    const [links, startupError, listing, groupCounts, digests] = await Promise.all([
+    const [links, startupError, listing, groupCounts, digests, space] = await Promise.all([
       this.#links.probe(freshness),
       this.#files.result(freshness),
       this.#listing.result(freshness),
       this.#groups.result(freshness),
       inSlices(clock, WORK, this.#digests.of(services.image(), history)),
+      freshness.isFresh ? services.space?.describe() : services.space?.report,
       freshness.isFresh ? services.routing?.check() : null,
     ]);
     const quorum = services.quorum();
@@ -79,6 +80,7 @@ export class NodeReporter {
       hasController: services.reachesController(),
       quorum: quorum.leaderId === nodeId ? progressOf(quorum) : undefined,
       disks: this.#disks(),
+      space,
       faults: faultsOf(services),
       leaderless: leaderlessReplicas(services),
       ...repairReport(services, () => true),

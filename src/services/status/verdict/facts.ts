@@ -8,6 +8,7 @@ import type { MissingSegments } from "../../../broker/partition/remote-tier.ts";
 import type { CertificateStatus } from "../../../broker/security/listener-tls.ts";
 import type { DescribeEventLoopResponse } from "../../../client/network/describe-event-loop.ts";
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { SpaceReport } from "../../../client/network/space-report.ts";
 import type { MirrorDescription } from "../../mirror/types.ts";
 
 export interface DiskFacts {
@@ -55,6 +56,7 @@ export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode">
   /** Only from the active controller. */
   readonly quorum?: QuorumProgress | undefined;
   readonly disks?: readonly DiskFacts[];
+  readonly space?: SpaceReport | undefined;
   readonly settings?: Readonly<Partial<Record<UsabilitySetting, number>>>;
   readonly certificates?: readonly (CertificateStatus & { readonly isBetweenNodes: boolean })[];
   readonly linkFailures?: readonly LinkFailure[];

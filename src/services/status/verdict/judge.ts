@@ -16,12 +16,14 @@ import { nodeRules, uncheckedRules } from "./node-rules.ts";
 import { nodeStatuses } from "./node-states.ts";
 import { redundancyRules } from "./redundancy-rules.ts";
 import { restartRules } from "./restart-rules.ts";
+import { spaceRules } from "./space-rules.ts";
 import { tierRules } from "./tier-rules.ts";
 import { counted, listed } from "./wording.ts";
 
 const rules: readonly Rule[] = [
   nodeRules,
   diskRules,
+  spaceRules,
   faultRules,
   settingRules,
   restartRules,

@@ -1,0 +1,12 @@
+/** Starts a broker's work on disk space. */
+import type { CleanupStack } from "../../base/cleanup-stack.ts";
+import { SpaceKeeper } from "../services/space/space-keeper.ts";
+import type { Foundation } from "./foundation.ts";
+import type { Node } from "./node.ts";
+
+export function keepSpace({ onFatal }: Foundation, { services, peers }: Node, cleanup: CleanupStack): void {
+  const keeper = new SpaceKeeper(services, peers, onFatal);
+  services.space = keeper;
+  keeper.start();
+  cleanup.defer(() => keeper.stop());
+}

@@ -1,0 +1,102 @@
+/** Two APIs of Odradek's own, with which the HTTP gateway asks other brokers. ApiVersions does not list them. */
+import type { Message } from "../../../protocol/message.ts";
+import type { RetentionLimits } from "../../../storage/log/retention.ts";
+import { type AnyApi, api } from "../../broker/apis/handler/api.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+import { onCluster } from "../../broker/apis/security/access.ts";
+import type { RecordedReset } from "../../broker/groups/offsets/resets.ts";
+import { OWN_KEYS_FROM } from "../../client/network/api-versions.ts";
+import type { SpaceOutlook } from "../../client/network/space-report.ts";
+import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
+
+/** Without a topic, the response has only the outlooks. */
+export interface SpaceRequest extends RetentionLimits {
+  readonly topic: string | null;
+}
+
+/** What the limits would delete of a partition that the broker leads. */
+export interface RetentionCut {
+  readonly partition: number;
+  readonly fromOffset: number;
+  readonly toOffset: number;
+  /** On the disks of all its replicas. */
+  readonly bytes: number;
+}
+
+export interface SpaceResponse {
+  readonly errorCode: number;
+  readonly outlooks?: readonly SpaceOutlook[];
+  readonly cuts?: readonly RetentionCut[];
+}
+
+export interface LastResetResponse {
+  readonly errorCode: number;
+  readonly reset?: RecordedReset | undefined;
+}
+
+function withJsonResponse<Request, Response>(
+  own: Pick<Message<Request, Response>, "key" | "name" | "readRequest" | "writeRequest">,
+): Message<Request, Response> {
+  return {
+    ...own,
+    versions: [0, 0],
+    flexibleFrom: 1,
+    latestVersionUnstable: false,
+    listeners: ["broker"],
+    readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
+    writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
+  };
+}
+
+export const DescribeSpace: Message<SpaceRequest, SpaceResponse> = withJsonResponse<SpaceRequest, SpaceResponse>({
+  key: OWN_KEYS_FROM + 130,
+  name: "DescribeSpace",
+  readRequest: (from) => ({
+    topic: from.compactNullableString(),
+    retentionMs: from.int64(),
+    retentionBytes: from.int64(),
+  }),
+  writeRequest(to, { topic, retentionMs, retentionBytes }) {
+    to.compactNullableString(topic);
+    to.int64(retentionMs);
+    to.int64(retentionBytes);
+  },
+});
+
+export const DescribeLastReset: Message<string, LastResetResponse> = withJsonResponse<string, LastResetResponse>({
+  key: OWN_KEYS_FROM + 131,
+  name: "DescribeLastReset",
+  readRequest: (from) => from.compactString(),
+  writeRequest: (to, groupId) => to.compactString(groupId),
+});
+
+export async function describeSpace(services: Services, request: SpaceRequest): Promise<SpaceResponse> {
+  if (request.topic === null) return { errorCode: 0, outlooks: (await services.space?.describe())?.outlooks ?? [] };
+  const led = [...services.replicas.all()].filter(({ topic, isLeader }) => topic === request.topic && isLeader);
+  const cuts: RetentionCut[] = [];
+  await forEachReplica(services, led, async (replica) => {
+    const { log, partition, replicaIds } = replica;
+    const fromOffset = log.logStartOffset;
+    const toOffset = await firstRetained(services, replica, request);
+    const bytes = (localBytesFrom(log, fromOffset) - localBytesFrom(log, toOffset)) * replicaIds.length;
+    cuts.push({ partition, fromOffset, toOffset, bytes });
+  });
+  return { errorCode: 0, cuts };
+}
+
+export function describeLastReset({ groups }: Services, groupId: string): LastResetResponse {
+  return { errorCode: 0, reset: groups.resets.last.get(groupId) };
+}
+
+const betweenBrokers = {
+  versions: [0, 0],
+  listeners: ["broker"],
+  advertised: false,
+  access: [onCluster("CLUSTER_ACTION")],
+  errorResponse: (_: unknown, errorCode: number) => ({ errorCode }),
+} as const;
+
+export const spaceApis: readonly AnyApi[] = [
+  api<SpaceRequest, SpaceResponse>({ ...betweenBrokers, message: DescribeSpace, handle: describeSpace }),
+  api<string, LastResetResponse>({ ...betweenBrokers, message: DescribeLastReset, handle: describeLastReset }),
+];

@@ -1,0 +1,84 @@
+/** Measures how fast a broker's logs grow, and tells where that leads. */
+import { NameMap } from "../../../base/name-map.ts";
+import type { Log } from "../../../storage/log/log.ts";
+import type { RetentionLimits } from "../../../storage/log/retention.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+import { localRetentionOf } from "../../broker/partition/configs/local-retention.ts";
+import type { Replica } from "../../broker/partition/replica.ts";
+import type { SpaceOutlook } from "../../client/network/space-report.ts";
+import { minAgeOf } from "./budget.ts";
+import { forecast, type LogGrowth, WriteRate } from "./forecast.ts";
+import { TIGHT_SHARE } from "./pool.ts";
+import { forEachReplica } from "./replicas.ts";
+
+/** A shorter burst is extrapolated only if the logs have used half of their space. */
+const WATCHED_MS_MIN = 900_000;
+const TOPICS_MAX = 3;
+
+export type SpaceUse = Omit<SpaceOutlook, "fullInMs" | "levelBytes" | "largestTopics">;
+
+export class GrowthWatch {
+  readonly #services: Services;
+  readonly #startedMs: number;
+  readonly #rates = new WeakMap<Log, WriteRate>();
+
+  constructor(services: Services) {
+    this.#services = services;
+    this.#startedMs = services.clock.ticksMs();
+    for (const { log } of services.replicas.all())
+      this.#rates.set(log, new WriteRate(this.#startedMs, writtenBytes(log)));
+  }
+
+  async outlook(use: SpaceUse, replicas: readonly Replica[]): Promise<SpaceOutlook> {
+    const nowMs = this.#services.clock.ticksMs();
+    const growths: LogGrowth[] = [];
+    const byTopic = new NameMap<number>();
+    let needsBudget = false;
+    await forEachReplica(this.#services, replicas, (replica) => {
+      const { log, topic } = replica;
+      const { sizeBytes } = log;
+      if (sizeBytes > 0) byTopic.set(topic, (byTopic.get(topic) ?? 0) + sizeBytes);
+      // A new log was empty before. A replica that has just been copied here must not set the rate by its first minute.
+      const rate = this.#rates.get(log) ?? new WriteRate(Math.max(this.#startedMs, nowMs - WATCHED_MS_MIN), 0);
+      this.#rates.set(log, rate);
+      const bytesPerMs = rate.bytesPerMs(nowMs, writtenBytes(log));
+      const limits = this.#limitsOf(replica);
+      const keptMs =
+        use.budgetBytes === null || use.blocked !== null || use.budgetBytes * TIGHT_SHARE > use.limitBytes
+          ? null
+          : this.#keptByBudgetMs(replica);
+      needsBudget ||= keptMs !== null && bytesPerMs > 0;
+      const retentionMs =
+        keptMs !== null && (limits.retentionMs < 0 || keptMs < limits.retentionMs) ? keptMs : limits.retentionMs;
+      growths.push({ sizeBytes, bytesPerMs, retentionBytes: limits.retentionBytes, retentionMs });
+    });
+    const largestTopics = Array.from(byTopic, ([topic, bytes]) => ({ topic, bytes }))
+      .sort((a, b) => b.bytes - a.bytes)
+      .slice(0, TOPICS_MAX);
+    const isKnown = nowMs - this.#startedMs >= WATCHED_MS_MIN || use.logBytes >= use.limitBytes / 2;
+    if (!isKnown) return { ...use, largestTopics, fullInMs: null, levelBytes: null };
+    const { fullInMs, levelBytes } = forecast(growths, use.limitBytes - use.logBytes);
+    const budgetLevel = needsBudget ? (use.budgetBytes ?? 0) * TIGHT_SHARE : 0;
+    return {
+      ...use,
+      largestTopics,
+      fullInMs,
+      levelBytes: levelBytes === null ? null : Math.max(levelBytes, budgetLevel),
+    };
+  }
+
+  #keptByBudgetMs(replica: Replica): number | null {
+    return replica.log.compaction.settings.tiering === "copy" ? 0 : minAgeOf(this.#services, replica);
+  }
+
+  #limitsOf({ log, topic }: Replica): RetentionLimits {
+    const { settings } = log.compaction;
+    if (settings.tiering === "copy") return localRetentionOf(this.#services.config, topic);
+    // The cleaner keeps the coordinators' logs short.
+    if (settings.isReplayed === true) return { retentionMs: 0, retentionBytes: -1 };
+    return settings.cleanupDelete ? settings : { retentionMs: -1, retentionBytes: -1 };
+  }
+}
+
+/** Without what compaction has removed. */
+const writtenBytes = (log: Log): number => log.sizeBytes + log.local.deletedBytes;

@@ -1,0 +1,54 @@
+/** Reads the sizes and the retention of a broker's replicas. */
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
+import { inParallelSlices } from "../../../base/parallel.ts";
+import { offsetKeeping } from "../../../storage/log/exact-retention.ts";
+import type { Log } from "../../../storage/log/log.ts";
+import type { RetentionLimits } from "../../../storage/log/retention.ts";
+import { unlessLogFails } from "../../../storage/log-dir/reclaim.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+import type { Replica } from "../../broker/partition/replica.ts";
+
+const REMOTE_LOOKUP_MS = 5_000;
+
+/** In slices. A replica whose log is closed or fails is skipped. */
+export function forEachReplica(
+  { clock }: Services,
+  replicas: readonly Replica[],
+  use: (replica: Replica) => unknown,
+): Promise<void> {
+  return inParallelSlices(replicas, 1, clock, (replica) => unlessLogFails(replica.log, () => use(replica)));
+}
+
+export function localBytesFrom(log: Log, offset: number): number {
+  const from = Math.max(offset, log.localLogStartOffset);
+  return from >= log.logEndOffset ? 0 : log.bytesBetween(from, log.logEndOffset);
+}
+
+/** The first offset that these limits would keep now. */
+export async function firstRetained(
+  { clusterClock }: Services,
+  replica: Replica,
+  { retentionMs, retentionBytes }: RetentionLimits,
+): Promise<number> {
+  const { log, tier } = replica;
+  let offset = log.logStartOffset;
+  if (retentionMs >= 0) {
+    const timestamp = Math.max(0, Math.floor(expiryTimeMs(clusterClock) - retentionMs));
+    await log.prepareTimestampLookup(timestamp)?.();
+    const found = await (tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
+      log.offsetForTimestamp(timestamp));
+    offset = Math.max(offset, found?.offset ?? log.highWatermark);
+  }
+  if (retentionBytes >= 0) offset = Math.max(offset, firstWithin(replica, retentionBytes));
+  return Math.min(offset, log.highWatermark);
+}
+
+/** In the remote tier, this assumes that all records have the same size. */
+function firstWithin(replica: Replica, bytes: number): number {
+  const { log, tier, topicId, partition } = replica;
+  if (log.sizeBytes > bytes) return log.local.health.guardRead(() => offsetKeeping(log.local, bytes));
+  const copiedEnd = tier?.copiedEndOffset(replica) ?? null;
+  if (tier === null || copiedEnd === null) return log.logStartOffset;
+  const keptShare = (bytes - localBytesFrom(log, copiedEnd)) / Math.max(1, tier.sizeOf(topicId, partition).bytes);
+  return Math.floor(copiedEnd - Math.min(1, keptShare) * (copiedEnd - log.logStartOffset));
+}

@@ -1,0 +1,248 @@
+/** Tight disks, the disk budget and unread records, on a whole node in memory. */
+import { afterEach, expect, spyOn, test } from "bun:test";
+import { Prng } from "../../../base/prng.ts";
+import { seedCount } from "../../../base/testing/long.ts";
+import { MemoryStore } from "../../../base/testing/memory-store.ts";
+import { code } from "../../../protocol/errors.ts";
+import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
+import { asNode, nodeClient } from "../../../src/broker/internode/node-client.ts";
+import { alterOffsets } from "../../../src/client/admin/groups.ts";
+import { alterShareGroupOffsets } from "../../../src/client/admin/share-groups.ts";
+import { metricsOf } from "../../../src/services/metrics/metrics.ts";
+import { spaceRules } from "../../../src/services/status/verdict/space-rules.ts";
+import { alterCluster, alterTopic, createTopic, deleteRecords, fetch, produce, record } from "./support/admin.ts";
+import { MemoryNode } from "./support/memory-node.ts";
+import { readAll, start as startTiered } from "./support/tiered-node.ts";
+
+const AGE = "odradek.disk.budget.min.age.ms";
+const SMALL = {
+  "offsets.topic.num.partitions": "3",
+  "share.coordinator.state.topic.num.partitions": "1",
+  "share.coordinator.state.topic.replication.factor": "1",
+  "share.coordinator.state.topic.min.isr": "1",
+};
+const BUDGET = { ...SMALL, "odradek.disk.budget": "2MB" };
+
+let node = null;
+afterEach(async () => {
+  expect(node.fatal).toBeNull();
+  await node.stop();
+});
+
+const logOf = (topic) => node.broker.services.replicas.get(topic, 0).log;
+const wait = (ms) => node.clock.run(ms, 50);
+
+async function send(topic, bytes = 20_000) {
+  const key = Buffer.from(String(logOf(topic).logEndOffset));
+  return (await produce(node, topic, { records: [{ ...record(node, bytes), key }] })).error === "NONE";
+}
+
+async function fill(topic, bytes = 20_000) {
+  while (await send(topic, bytes)) await wait(100);
+  return logOf(topic).logEndOffset;
+}
+
+function commit(group, topic, offset) {
+  const client = nodeClient({ ...asNode(node.broker.services, "test"), peers: null });
+  const alter = group === "queue" ? alterShareGroupOffsets : alterOffsets;
+  return node.until(alter(client, group, [{ topic, partition: 0, offset }]));
+}
+
+async function findings(mayDescribe = () => true) {
+  const space = await node.until(node.broker.services.space.describe());
+  const found = spaceRules({ nodes: [{ id: 1, report: { space } }], mayDescribe });
+  return found.map((each) => `${each.severity} ${each.code}: ${each.message}`).join("\n");
+}
+
+test.each([
+  ["DeleteRecords", (end) => deleteRecords(node, "t", end - 15), 15],
+  ["retention.bytes", () => alterTopic(node, "t", { "retention.bytes": "10000000" }), 40],
+  ["retention.ms", () => alterTopic(node, "t", { "retention.ms": "60000" }), 10],
+])("%s frees a full disk whose records are all in the active segment", async (_, giveUp, keptMin) => {
+  node = await MemoryNode.start();
+  await createTopic(node, "t");
+  node.disk.capacityBytes -= node.disk.space("/data").usableBytes - 30e6;
+  await wait(1_000);
+  for (let n = 0; n < 70; n++) await send("t", 250_000);
+  await wait(61_000);
+  expect(await findings()).toMatch(/^risk disk-filling: .* rejected in 1 minute\. Largest topics: t \(17.5 MB\)/);
+  expect(node.lines.join("\n")).toContain("producers will be rejected in");
+  const end = await fill("t", 250_000);
+  const last = await fetch(node, "t", end - 1);
+  await giveUp(end);
+  await wait(15_000);
+  expect(await fetch(node, "t", end - 1)).toEqual(last);
+  expect(logOf("t").logStartOffset).toBeLessThanOrEqual(end - keptMin);
+  for (let n = 0; n < 40; n++) expect(await send("t", 250_000)).toBe(true);
+});
+
+const seeds = Array.from({ length: seedCount(3, 40) }, (_, n) => n + 1);
+
+// The model: a record may go once it has the minimum age and every group of its topic has passed it.
+test.each(seeds)("seed %d: the budget deletes only what the model allows, and enough of it", async (seed) => {
+  const random = new Prng(seed);
+  node = await MemoryNode.start(BUDGET);
+  const topics = [
+    { name: "a", configs: { [AGE]: "0" }, offsets: { one: 0, two: 0 }, minAgeMs: 0 },
+    { name: "b", configs: { [AGE]: "20000" }, offsets: { one: 0, queue: 0 }, minAgeMs: 20_000 },
+    { name: "no-group", configs: { [AGE]: "0" }, offsets: {} },
+    { name: "not-opted-in", configs: {}, offsets: { one: 0 } },
+    { name: "compacted", configs: { [AGE]: "0", "cleanup.policy": "compact,delete" }, offsets: { one: 0 } },
+    { name: "protected", configs: { [AGE]: "0" }, offsets: { one: 0 } },
+  ].map((each) => ({ minAgeMs: Infinity, ...each, times: [], mayStartAt: 0 }));
+  const move = async (topic, group, offset) => {
+    await commit(group, topic.name, offset);
+    topic.offsets[group] = offset;
+  };
+  const write = async ({ name, times }) => {
+    const nowMs = node.clock.nowMs();
+    if (await send(name)) times.push(nowMs);
+  };
+  const check = () => {
+    for (const topic of topics) {
+      const old = topic.times.filter((timeMs) => node.clock.nowMs() - timeMs >= topic.minAgeMs).length;
+      topic.mayStartAt = Math.max(topic.mayStartAt, Math.min(old, ...Object.values(topic.offsets)));
+      expect(logOf(topic.name).logStartOffset, topic.name).toBeLessThanOrEqual(topic.mayStartAt);
+    }
+    expect(topics.reduce((sum, { name }) => sum + logOf(name).sizeBytes, 0)).toBeLessThan(2_021_000);
+  };
+  for (const topic of topics) {
+    await createTopic(node, topic.name, topic.configs);
+    for (let n = 0; n < 3; n++) await write(topic);
+    for (const group of Object.keys(topic.offsets)) await move(topic, group, 3);
+  }
+  await alterCluster(node, { "odradek.topic.policy.keep": JSON.stringify({ topics: "protected", protect: true }) });
+  for (let step = 0; step < 80; step++) {
+    const topic = topics[random.below(2)];
+    for (let n = random.below(12); n > 0; n--) await write(topic);
+    check();
+    await move(topic, Object.keys(topic.offsets)[random.below(2)], Math.max(0, topic.times.length - random.below(20)));
+    await wait(random.below(1_500));
+    check();
+  }
+  for (const topic of topics)
+    for (const group of Object.keys(topic.offsets)) await move(topic, group, topic.times.length);
+  await wait(30_000);
+  check();
+  expect(topics[0].times.length + topics[1].times.length).toBeGreaterThan(150);
+  for (let n = 0; n < 15; n++) expect(await send("a")).toBe(true);
+});
+
+async function withReader(settings = BUDGET) {
+  node = await MemoryNode.start(settings);
+  await createTopic(node, "t", { [AGE]: "0" });
+  await commit("billing", "t", 0);
+}
+
+test("a stopped group is named before writes are rejected, and they go on when it returns", async () => {
+  await withReader();
+  for (let n = 0; n < 85; n++) await send("t");
+  await wait(2_000);
+  expect(await findings()).toMatch(/^risk budget-filling: .*Group billing has not read 1.7 MB/);
+  expect(await findings(() => false)).not.toMatch(/billing|Largest/);
+  const end = await fill("t");
+  expect(await findings()).toStartWith("problem budget-reached");
+  await commit("billing", "t", end);
+  await wait(2_000);
+  expect(await send("t")).toBe(true);
+  expect(await findings()).not.toMatch(/risk|problem/);
+});
+
+test.each([
+  [
+    "a coordinator is loading",
+    () =>
+      spyOn(node.broker.services.groups, "listGroups").mockReturnValue({
+        errorCode: code("COORDINATOR_LOAD_IN_PROGRESS"),
+        groups: [],
+      }),
+  ],
+  [
+    "a group's partition is not served",
+    async () => {
+      const { groups } = node.broker.services;
+      const other = ["x", "y"].find((id) => groups.partitionFor(id) !== groups.partitionFor("billing"));
+      await commit(other, "t", 0);
+      groups.onResignation(groups.partitionFor(other), null);
+    },
+  ],
+  [
+    "a member has not committed yet",
+    () =>
+      node.call(ConsumerGroupHeartbeat, 0, {
+        groupId: "new",
+        memberId: "",
+        memberEpoch: 0,
+        instanceId: null,
+        rackId: null,
+        rebalanceTimeoutMs: 60_000,
+        subscribedTopicNames: ["t"],
+        subscribedTopicRegex: null,
+        serverAssignor: null,
+        topicPartitions: [],
+      }),
+  ],
+  ["an offset is beyond the log's end", () => commit("other", "t", 1_000_000)],
+])("the budget deletes nothing while %s", async (_, arrange) => {
+  await withReader();
+  const end = await fill("t");
+  await arrange();
+  await commit("billing", "t", end);
+  await wait(10_000);
+  expect([logOf("t").logStartOffset, await send("t")]).toEqual([0, false]);
+});
+
+test("another program that fills the disk makes the budget delete nothing", async () => {
+  await withReader({ ...SMALL, "odradek.disk.budget": "50%" });
+  for (let n = 0; n < 50; n++) await send("t");
+  await commit("billing", "t", 50);
+  spyOn(node.disk, "space").mockReturnValue({ totalBytes: 100e6, usableBytes: 3e6 });
+  await wait(20_000);
+  expect([logOf("t").logStartOffset, await send("t")]).toEqual([0, false]);
+});
+
+test("local copies of remote segments go before read records", async () => {
+  node = await startTiered(new MemoryStore(), undefined, BUDGET);
+  await createTopic(node, "read", { [AGE]: "0" });
+  await createTopic(node, "t", { "remote.storage.enable": "true" });
+  for (let n = 0; n < 20; n++) await send("read");
+  await commit("billing", "read", 20);
+  await wait(5_000);
+  for (let n = 0; n < 200; n++) {
+    expect(await send("t")).toBe(true);
+    await wait(100);
+  }
+  expect(logOf("read").logStartOffset).toBe(0);
+  expect((await readAll(node)).length).toBeGreaterThan(200 * 20_000);
+});
+
+test.each(["billing", "queue"])(
+  "records that group %s has not read are reported before and after their deletion",
+  async (group) => {
+    node = await MemoryNode.start({ ...SMALL, "log.retention.check.interval.ms": "1000" });
+    await createTopic(node, "t", { "retention.ms": "50000" });
+    for (let n = 0; n < 10; n++) await send("t");
+    await commit(group, "t", 3);
+    await commit("done", "t", 10);
+    expect(await findings()).toBe("");
+    await wait(42_000);
+    expect(await findings()).toBe(
+      `risk unread-expiring: Retention will soon delete 7 records of topic t that group ${group} has not read.`,
+    );
+    await wait(15_000);
+    const lost = `Group ${group} has lost 7 records of topic t`;
+    expect(node.lines.filter((line) => line.includes(lost))).toHaveLength(1);
+    expect(await findings()).toStartWith(`risk unread-deleted: ${lost}`);
+    const metric = metricsOf(node.broker.services).find(({ name }) => name === "odradek_group_unread_deleted_records");
+    expect(metric.samples).toMatchObject([{ value: 7 }]);
+    await commit(group, "t", 10);
+    expect(await findings()).toStartWith(`note unread-deleted: ${lost}`);
+    expect(node.lines.join("\n")).toContain(`group ${group} from outside the group. The former offsets were: t,0,3`);
+  },
+);
+
+test("a consumer that assigns its own partitions does not fill the log with resets", async () => {
+  await withReader();
+  for (let offset = 1; offset < 50; offset++) await commit("billing", "t", offset);
+  expect(node.lines.filter((line) => line.includes("former offsets"))).toHaveLength(9);
+});
