@@ -12,7 +12,8 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 export function startupError({ ports, config }: Foundation, rereadSettings: () => StaticConfig): string | null {
   try {
     const [running, next] = [config.static, rereadSettings()];
-    if (next.nodeId !== running.nodeId && next.metadataLogDir === running.metadataLogDir) {
+    // With zookeeper.connect, a broker may get its id from the cluster.
+    if (next.zooKeeper === null && next.nodeId !== running.nodeId && next.metadataLogDir === running.metadataLogDir) {
       return `Its file has node.id=${next.nodeId}, but its directories belong to node ${running.nodeId}.`;
     }
     // This loads and checks every key store and trust store.

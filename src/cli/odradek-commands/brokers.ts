@@ -123,8 +123,10 @@ const safe = tool({
     const client = await context.connect(options);
     return Execution.run(client, options, context, async (execution) => {
       const verdictOptions = { connection: connectionFlags(options, context), waitMs: VERDICT_WAIT_MS };
-      const findings = async () => (await readVerdict(client, verdictOptions)).findings;
       const said = new Set<string>();
+      // A long wait must not repeat the costly checks every second.
+      const findings = async () =>
+        (await readVerdict(client, { ...verdictOptions, isFresh: said.size === 0 })).findings;
       const attempt = async (): Promise<StopCheck> => {
         const check = await safeToStop(execution.access, id, findings);
         for (const reason of options.wait ? check.reasons : []) {

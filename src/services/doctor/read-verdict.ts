@@ -15,6 +15,8 @@ export interface VerdictOptions {
   /** The flags with which the printed commands reach the cluster. */
   readonly connection: string;
   readonly waitMs: number;
+  /** Default: true. */
+  readonly isFresh?: boolean;
 }
 
 /** A broker that takes longer to identify itself is asked only if no other gives a verdict. */
@@ -61,7 +63,7 @@ async function* candidates(client: Client, ids: number[], reachable?: Address): 
 async function ask(client: Client, target: number | Address, options: VerdictOptions): Promise<ClusterVerdict | null> {
   try {
     const sendOptions = { purpose: "status", timeoutMs: 2 * options.waitMs + client.requestTimeoutMs };
-    const response = await client.send(target, DescribeStatus, { ...options, isFresh: true }, sendOptions);
+    const response = await client.send(target, DescribeStatus, { isFresh: true, ...options }, sendOptions);
     check(response);
     return response.verdict ?? null;
   } catch (failure) {

@@ -301,23 +301,24 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
     const limitOf = (pod) => pod.spec.containers[0].resources.limits?.memory;
 
     /** As Argo CD does it: the hooks before an upgrade by their weights, the rest, and later the other hooks. */
-    async function applyRendered(flags: string[]): Promise<boolean> {
+    async function applyRendered(flags: string[]): Promise<void> {
       const objects = Bun.YAML.parse(await ok(api.helm("template", "odradek", CHART, ...flags))).filter(Boolean);
       const file = join(sandbox.place.path, "manifest.json");
       const hookOf = ({ metadata }, suffix = "") => metadata.annotations?.[`helm.sh/hook${suffix}`] ?? "";
-      const runHooks = async (event: string): Promise<boolean> => {
+      const runHooks = async (event: string): Promise<void> => {
         const hooks = objects.filter((each) => hookOf(each).includes(event));
         for (const hook of hooks.sort((a, b) => hookOf(a, "-weight") - hookOf(b, "-weight"))) {
           writeFileSync(file, JSON.stringify(hook));
           await ok(kubectl("replace", "--force", "-f", file));
           if (hook.kind !== "Job") continue;
           const job = () => api.request("GET", `/apis/batch/v1/namespaces/${namespace}/jobs/${hook.metadata.name}`);
-          await untilPods(async () => (await job()).status.conditions);
-          if (!(await job()).status.succeeded) return false;
+          const result = async () =>
+            (await job()).status.conditions?.find(({ type }) => /^(Complete|Failed)$/.test(type));
+          await untilPods(result);
+          expect((await result()).type, sandbox.log(hook.metadata.name)).toBe("Complete");
         }
-        return true;
       };
-      if (!(await runHooks("pre-upgrade"))) return false;
+      await runHooks("pre-upgrade");
       const items = objects.filter((each) => hookOf(each) === "");
       writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
       await ok(kubectl("apply", "-f", file));
@@ -325,13 +326,12 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
       return runHooks("post-upgrade");
     }
 
-    async function deploy(memory: string): Promise<boolean> {
+    async function deploy(memory: string): Promise<void> {
       const values = `image=odradek:1,safeToStop.beforeUpgrade=false,brokers.resources.limits.memory=${memory}`;
       const flags = ["-n", namespace, `--set=${values}`];
       if (verb === "template") return applyRendered([...flags, "--kube-version=1.30.0"]);
       await ok(api.helm("upgrade", "--install", "odradek", CHART, ...flags));
       await untilPods(() => isRolledOut(namespace));
-      return true;
     }
 
     async function crash(names: string[]): Promise<void> {
@@ -348,7 +348,7 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
 
     beforeAll(async () => {
       await api.addNamespace(namespace);
-      expect(await deploy("4Gi")).toBe(true);
+      await deploy("4Gi");
       await ok(inPod(brokers[0], "topics --create --topic orders --partitions 3"));
     }, TIMEOUT_MS);
     afterAll(async () => {
@@ -368,8 +368,7 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
           expect(healthy.filter(({ pod }) => pod.metadata.deletionTimestamp).length).toBe(0);
           return false;
         };
-        const [isDeployed] = await Promise.all([deploy("5Gi"), untilPods(isFixed)]);
-        expect(isDeployed).toBe(true);
+        await Promise.all([deploy("5Gi"), untilPods(isFixed)]);
         expect(brokers.map((name) => limitOf(runner.pods.get(name).pod))).toEqual(["5Gi", "5Gi", "5Gi"]);
         await expectWhole();
       },
@@ -381,7 +380,7 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
       async () => {
         runner.crashes = (pod) => limitOf(pod) === "5Gi";
         await crash(brokers);
-        expect(await deploy("6Gi")).toBe(true);
+        await deploy("6Gi");
         await expectWhole();
       },
       TIMEOUT_MS,

@@ -73,6 +73,8 @@ test("the command, the health route and a metric say which release each node run
   expect(
     stdout.match(new RegExp(`^\\d +up +broker, controller.* ${version} +\\d+ \\w+ +\\d+ % of `, "gm")),
   ).toHaveLength(3);
+  const [titles, row] = stdout.split("\n").slice(-5);
+  expect(row.indexOf(version)).toBe(titles.indexOf("RELEASE"));
   const releases = async () => JSON.parse((await http("/api/v1/cluster")).text).health.verdict.nodes;
   await until(releases, { holds: (nodes) => nodes.every(({ release }) => release === version) });
   expect((await http("/metrics")).text).toContain(`odradek_build_info{version="${version}"} 1\n`);

@@ -92,7 +92,7 @@ function nodeLines(nodes: readonly NodeStatus[], showsAll: boolean): string[] {
   const troubledFirst = nodes.toSorted((a, b) => Number(a.state === "up") - Number(b.state === "up"));
   const shown = showsAll || nodes.length <= NODES_MAX ? nodes : troubledFirst.slice(0, NODES_MAX);
   const table = formatTable(
-    columns.map((column) => ({ ...column, grows: true })),
+    columns.map((column) => ({ ...column, width: column.title.length, grows: true })),
     shown,
     "  ",
   );

@@ -54,6 +54,11 @@ test("a topic with three replicas is only as safe as the topics that it depends 
   expect(findings).toMatchObject([{ message, commands: ["odradek cluster grow --internal-only --profile p"] }]);
 });
 
+test("no command that moves replicas is printed while a node is down", () => {
+  const [, { code, commands, fix }] = verdictOf([topic("t", [1])], [{}, {}, down]).findings;
+  expect([code, commands, fix]).toEqual(["one-replica", undefined, expect.stringContaining("node 3 back first")]);
+});
+
 test.each([
   ["no-report", { report: null }],
   ["other-release", { report: {} }],

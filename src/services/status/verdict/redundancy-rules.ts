@@ -11,6 +11,7 @@ import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from ".
 import type { StatusFacts, TopicFacts } from "./facts.ts";
 import { racksOf } from "./losses.ts";
 import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
+import { nodesIn } from "./node-states.ts";
 
 /** With more topics, one command for all of them replaces the list. */
 const TOPICS_IN_COMMAND = 10;
@@ -81,13 +82,14 @@ function explain(facts: StatusFacts, weakness: Weakness, exposed: Exposed): Risk
   const racks = racksOf(facts);
   const names = racks.filter((each) => each.nodes.some((id) => nodes.includes(id))).map(({ rack }) => `${rack}`);
   const message = `Losing rack ${listed(names, "or")} ${stop}: too many replicas of a partition are in that rack.`;
+  const withBrokers = racks.filter(({ rack }) => facts.nodes.some((node) => node.isBroker && node.rack === rack));
   const hasEnoughRacks = topics.every(({ partitions, minIsr }) => {
     const [first] = partitions.values();
     const factor = first === undefined ? 0 : targetOf(first).length;
-    return factor - Math.ceil(factor / racks.length) >= minIsr;
+    return factor - Math.ceil(factor / withBrokers.length) >= minIsr;
   });
   return hasEnoughRacks
-    ? { nodes, message, commands: [commandLine(facts, "balance --execute --wait")] }
+    ? { nodes, message, ...moves(facts, ["balance --execute --wait"]) }
     : { nodes, message, fix: "Add a broker in a further rack (broker.rack), and then balance the cluster." };
 }
 
@@ -98,10 +100,18 @@ function growth(facts: StatusFacts, topics: readonly TopicFacts[]): Advice {
     ...(names.length < topics.length ? [" --internal-only"] : []),
     ...(names.length > 0 ? [` ${names.join(" ")}`] : []),
   ];
-  const commands = (names.length > TOPICS_IN_COMMAND ? [""] : selections).map((selection) =>
-    commandLine(facts, `cluster grow${selection}`),
+  const chosen = names.length > TOPICS_IN_COMMAND ? [""] : selections;
+  return moves(
+    facts,
+    chosen.map((selection) => `cluster grow${selection}`),
   );
-  return { commands };
+}
+
+/** A printed command must work, and one that moves replicas may need every broker. */
+function moves(facts: StatusFacts, commands: readonly string[]): Advice {
+  const absent = nodesIn(facts, "down", "fenced");
+  if (absent.length > 0) return { fix: `Bring ${nodesText(absent)} back first. This finding then has a command.` };
+  return { commands: commands.map((words) => commandLine(facts, words)) };
 }
 
 function quorumRisks(facts: StatusFacts): StatusFinding[] {
