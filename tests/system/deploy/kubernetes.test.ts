@@ -48,7 +48,9 @@ async function untilPods(holds: () => unknown): Promise<void> {
     if (!seen && runner.failures.length > 0) throw runner.failures[0];
     return seen;
   };
-  const logs = () => [...runner.pods.keys()].map((name) => `== ${name}\n${sandbox.log(name).slice(-2500)}`);
+  const started = () => [...runner.pods].filter(([, { container }]) => container !== undefined);
+  const names = () => started().map(([name, { pod }]) => pod.metadata.labels["job-name"] ?? name);
+  const logs = () => names().map((name) => `== ${name}\n${sandbox.log(name).slice(-2500)}`);
   await until(observe, { what: String(holds), details: () => logs().join("\n"), intervalMs: 1000 });
 }
 
