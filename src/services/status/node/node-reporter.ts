@@ -90,6 +90,9 @@ export class NodeReporter {
         ...each,
         isBetweenNodes: [interBrokerListenerName, ...controllerListenerNames].includes(each.listener),
       })),
+      ...(config.get("odradek.certificates.dir") && {
+        certificateLifetimeMs: config.get("odradek.certificates.lifetime.ms"),
+      }),
       linkFailures: links.failures,
       startupError,
       digests,

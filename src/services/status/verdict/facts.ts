@@ -59,6 +59,8 @@ export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode">
   readonly space?: SpaceReport | undefined;
   readonly settings?: Readonly<Partial<Record<UsabilitySetting, number>>>;
   readonly certificates?: readonly (CertificateStatus & { readonly isBetweenNodes: boolean })[];
+  /** Only from a node of `odradek init` or `join`, which renews its certificate after half of this time. */
+  readonly certificateLifetimeMs?: number;
   readonly linkFailures?: readonly LinkFailure[];
   /** Why the node would not start with its files as they are now. */
   readonly startupError?: string | null | undefined;

@@ -71,6 +71,14 @@ test.each([
   });
 });
 
+test("a certificate that renews itself is a risk only when that is overdue", () => {
+  const stateWith = (leftMs) => {
+    const certificates = [{ listener: "CLIENTS", keyStoreMs: NOW_MS + leftMs }];
+    return verdictOf([], [{}, {}, reporting({ certificates, certificateLifetimeMs: 100_000 })]).state;
+  };
+  expect([50_000, 20_000, 0].map(stateWith)).toEqual(["ok", "risk", "problem"]);
+});
+
 test("a metadata change that has not reached a node yet is no difference", () => {
   const at = (hash, fromOffset, toOffset) => reporting({ digests: [{ part: "ACLs", hash, fromOffset, toOffset }] });
   expect(verdictOf([], [at(2, 10, 11), at(2, 10, 10), at(1, 3, 9)]).findings).toEqual([]);

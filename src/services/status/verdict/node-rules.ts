@@ -37,9 +37,16 @@ function downFinding(facts: StatusFacts, nodes: number[], symptoms: StatusFindin
     message: `${subject(nodes, "is", "are")} down.`,
     sinceMs: times.length === nodes.length ? Math.max(...times) : undefined,
     effect: hasLeader ? undefined : `${WITHOUT_QUORUM} Writes that need a replica on a missing node fail.`,
-    fix: `Start ${nodesText(nodes)}. If ${nodes.length === 1 ? "it" : "one"} runs or does not start, its log says why. If its disk is lost, see ${hasLeader ? "Replace a dead broker in docs/clusters.md" : "Lost controller majority in docs/upgrade-and-recovery.md"}.`,
+    fix: `Start ${nodesText(nodes)}. If ${nodes.length === 1 ? "it" : "one"} runs or does not start, its log says why. If its disk is lost, ${lostDiskAdvice(facts, nodes)}.`,
     symptoms,
   };
+}
+
+function lostDiskAdvice(facts: StatusFacts, [first]: readonly number[]): string {
+  if (!facts.quorum.hasLeader) return "see Lost controller majority in docs/upgrade-and-recovery.md";
+  const takesInvitations = reportsIn(facts).some(({ certificateLifetimeMs }) => certificateLifetimeMs !== undefined);
+  if (takesInvitations) return `replace it with \`odradek invite --replace ${first}\``;
+  return "see Replace a dead broker in docs/clusters.md";
 }
 
 function fencedFinding(facts: StatusFacts, id: number): StatusFinding {

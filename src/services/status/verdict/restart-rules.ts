@@ -34,12 +34,14 @@ function allExcept({ nodes }: StatusFacts, culprits: readonly number[]): number[
 }
 
 function certificateFindings(facts: StatusFacts): StatusFinding[] {
-  const ends = reportsIn(facts).flatMap(({ broker, certificates = [] }) =>
+  const ends = reportsIn(facts).flatMap(({ broker, certificates = [], certificateLifetimeMs = Infinity }) =>
     certificates.flatMap((each) =>
       stores.flatMap((store) => {
         const endMs = each[store.end] ?? Infinity;
         const isBetweenNodes = each.isBetweenNodes && facts.nodes.length > 1;
-        const isNear = endMs - facts.nowMs < EXPIRING_DAYS * DAY_MS;
+        // A short certificate that renews itself is a risk only when its renewal is overdue.
+        const overdueMs = store.end === "keyStoreMs" ? certificateLifetimeMs / 4 : Infinity;
+        const isNear = endMs - facts.nowMs < Math.min(EXPIRING_DAYS * DAY_MS, overdueMs);
         return isNear ? { ...each, isBetweenNodes, broker, store, endMs, isOver: endMs <= facts.nowMs } : [];
       }),
     ),
