@@ -1,3 +1,4 @@
+/** Whether a node can stop without taking a partition below its minimum ISR, or the quorum below its majority. */
 import type { StatusFinding } from "../../client/network/describe-status.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { type ClusterAccess, type PartitionState, Rejected, targetOf } from "./cluster/access.ts";

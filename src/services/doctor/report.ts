@@ -14,8 +14,10 @@ import { settledQuorum } from "./quorum.ts";
 const LEFT_OUT = "(left out)";
 const NUMBER_OR_FLAG = /^(-?[\d.]+|true|false)$/;
 const SECRET_NAME = /password|secret|jaas|credential|user\.info|\.key$/;
-const HARMLESS_NAME =
-  /(listeners|listener\.names?|protocol\.map|\.roles|\.dirs?|\.rack|\.type|\.policy|\.mechanisms|client\.auth|quorum\.(voters|bootstrap\.servers))$/;
+const HARMLESS_NAMES = [
+  /(listeners|listener\.names?|protocol\.map|quorum\.voters|quorum\.bootstrap\.servers)$/,
+  /\.(roles|dirs?|rack|type|policy|mechanisms|client\.auth)$/,
+];
 /** These findings can quote a line of a node's file, the fields of a record, or a person's entry in a directory. */
 const QUOTING_CODE = /^(node-file-invalid|setting-overridden|mask|ldap)/;
 const TOPIC_SOURCE = 1;
@@ -47,7 +49,7 @@ const orError = (part: Promise<unknown>): Promise<unknown> =>
 function settingsOf(entries: readonly ConfigEntry[] = []): Record<string, string> {
   const shown = ({ name, value, isSensitive }: ConfigEntry): string => {
     if (value === null || isSensitive || SECRET_NAME.test(name)) return LEFT_OUT;
-    return NUMBER_OR_FLAG.test(value) || HARMLESS_NAME.test(name) ? value : LEFT_OUT;
+    return NUMBER_OR_FLAG.test(value) || HARMLESS_NAMES.some((each) => each.test(name)) ? value : LEFT_OUT;
   };
   return Object.fromEntries(entries.map((each) => [each.name, shown(each)]));
 }

@@ -1,4 +1,4 @@
-// Makes an update reach broken pods first. Kubernetes begins at the highest ordinal, whether that pod is healthy or not,
+// Makes an update reach broken pods first. Kubernetes begins at the highest ordinal, even if that pod is healthy,
 // and never gets past a pod that is not ready. The image has no HTTP client but the Bun inside its executable.
 import { readFileSync } from "node:fs";
 
