@@ -9,7 +9,7 @@ import { isStateTopic } from "../../broker/metadata/state-topics.ts";
 import { policiesFor } from "../../broker/metadata/topic-policies.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { BlockedBudget } from "../../client/network/space-report.ts";
-import type { TopicReader, TopicReaders } from "./readers.ts";
+import type { TopicReader, TopicReaders } from "../http/kafka/readers.ts";
 import { forEachReplica, localBytesFrom } from "./replicas.ts";
 
 /** Under a budget, a log has about this many segments, so that its oldest records can go without a copy of the rest. */

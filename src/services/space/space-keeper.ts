@@ -3,7 +3,6 @@ import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import { DiskBudget } from "../../../storage/log-dir/disk-budget.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
-import type { Peers } from "../../broker/internode/peers.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
 import { CONSUMER_OFFSETS } from "../../broker/metadata/topic-names.ts";
 import { localRetentionOf } from "../../broker/partition/configs/local-retention.ts";
@@ -11,11 +10,11 @@ import { PeriodicTasks } from "../../broker/partition/periodic-tasks.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { BlockedBudget, SpaceOutlook, SpaceReport } from "../../client/network/space-report.ts";
 import { parseBudget } from "../../common/config/disk-budget.ts";
+import type { TopicReaders } from "../http/kafka/readers.ts";
 import { deleteRead, evictRemoteCopies, rollForBudget } from "./budget.ts";
 import { GrowthWatch } from "./outlook.ts";
 import { PacedJob } from "./paced-job.ts";
 import { type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
-import type { TopicReaders } from "./readers.ts";
 import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
 import { UnreadWatch } from "./unread.ts";
 import { needsWarning, outlookText } from "./wording.ts";
@@ -32,11 +31,11 @@ const TARGET_SHARE = 0.7;
 /** A split must free at least a ten-thousandth of the logs' space, or this much. */
 const SPLIT_BYTES = 1 << 20;
 
-const loadReaders = (): typeof import("./readers.ts") => require("./readers.ts");
+type ReaderSource = (withMembers: boolean) => Promise<TopicReaders>;
 
 export class SpaceKeeper {
   readonly #services: Services;
-  readonly #peers: Peers;
+  readonly #readers: ReaderSource;
   readonly #tasks: PeriodicTasks;
   readonly #growth: GrowthWatch;
   readonly #unread: UnreadWatch;
@@ -49,9 +48,9 @@ export class SpaceKeeper {
   #unreadFailure: string | null = null;
   #checkedMoves = 0;
 
-  constructor(services: Services, peers: Peers, onFatal: (error: unknown) => void) {
+  constructor(services: Services, readers: ReaderSource, onFatal: (error: unknown) => void) {
     this.#services = services;
-    this.#peers = peers;
+    this.#readers = readers;
     this.#tasks = new PeriodicTasks(services.clock);
     this.#growth = new GrowthWatch(services);
     this.#unread = new UnreadWatch(services);
@@ -134,7 +133,7 @@ export class SpaceKeeper {
 
   async #findReaders(withMembers: boolean): Promise<TopicReaders> {
     if (!this.#services.image().topicsByName.has(CONSUMER_OFFSETS)) return new Map();
-    return loadReaders().findReaders(this.#services, this.#peers, withMembers);
+    return this.#readers(withMembers);
   }
 
   async #applyBudgets(): Promise<void> {

@@ -4,7 +4,7 @@ import type { Services } from "../../broker/apis/handler/services.ts";
 import { TRANSACTION_STATE } from "../../broker/metadata/topic-names.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { UnreadRecords } from "../../client/network/space-report.ts";
-import type { TopicReader, TopicReaders } from "./readers.ts";
+import type { TopicReader, TopicReaders } from "../http/kafka/readers.ts";
 import { firstRetained, forEachReplica } from "./replicas.ts";
 import { deletedText, expiringText } from "./wording.ts";
 

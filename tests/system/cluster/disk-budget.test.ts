@@ -9,7 +9,7 @@ import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 
 const DISK_BYTES = isLong ? 1e9 : 1e8;
-const RECORD_BYTES = DISK_BYTES / 10_000;
+const RECORD_BYTES = 100_000;
 const PARTITIONS = 50;
 const WAIT = { timeoutMs: 120_000 };
 

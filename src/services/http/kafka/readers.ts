@@ -1,16 +1,16 @@
 /** Finds every group that reads a topic, with its offsets. It fails rather than leave a group out. */
 
-import { NameMap } from "../../../base/name-map.ts";
-import { inParallel } from "../../../base/parallel.ts";
-import { Slices } from "../../../base/slices.ts";
-import { KafkaError } from "../../../protocol/errors.ts";
-import type { Services } from "../../broker/apis/handler/services.ts";
-import type { Peers } from "../../broker/internode/peers.ts";
-import { NO_LEADER } from "../../broker/metadata/image.ts";
-import { CONSUMER_OFFSETS } from "../../broker/metadata/topic-names.ts";
-import { offsetsAtCoordinator } from "../../client/admin/many-groups.ts";
-import { type ListedGroup, listGroupsAt, membershipOf, type StoredOffset, shareOffsets } from "../http/kafka/groups.ts";
-import { Session } from "../http/kafka/session.ts";
+import { NameMap } from "../../../../base/name-map.ts";
+import { inParallel } from "../../../../base/parallel.ts";
+import { Slices } from "../../../../base/slices.ts";
+import { KafkaError } from "../../../../protocol/errors.ts";
+import type { Services } from "../../../broker/apis/handler/services.ts";
+import type { Peers } from "../../../broker/internode/peers.ts";
+import { NO_LEADER } from "../../../broker/metadata/image.ts";
+import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
+import { offsetsAtCoordinator } from "../../../client/admin/many-groups.ts";
+import { type ListedGroup, listGroupsAt, membershipOf, type StoredOffset, shareOffsets } from "./groups.ts";
+import { Session } from "./session.ts";
 
 const GROUPS_AT_ONCE = 16;
 
