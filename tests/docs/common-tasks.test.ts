@@ -68,7 +68,7 @@ const results: Record<string, RegExp | ((output: string) => unknown)> = {
   },
   "Delete a single message or key": () => shows("odradek search --topic customers", /"key":"anna".*"value":null/),
   "Delete a topic": () => shows("odradek topics --list", /^(?!.*orders)/s),
-  "List the brokers, and check that the cluster is running": /\n3 .*No problem found/s,
+  "List the brokers, and check that the cluster is running": /\n3 .*RISK .* have one replica.*\n1 risk found/s,
   "Scale down: remove a broker": /^$/,
   "Find the cluster id and the active controller": /ClusterId: +\S+\nLeaderId: +[123]/,
   "Show the version": new RegExp(`^${version}\n.*metadata.version`, "s"),
