@@ -22,6 +22,7 @@ test.if(apacheAvailable())(
       for (let n = 0; n < 3; n++) await transaction.send({ topic: "t", messages });
       await transaction[outcome]();
     }
+    await admin.fetchTopicOffsets("t"); // kafkajs deletes only from topics whose metadata it has
     await admin.deleteTopicRecords({ topic: "t", partitions: [{ partition: 0, offset: "2" }] });
     await Promise.all([admin.disconnect(), producer.disconnect()]);
     await until(() => node.output.includes("Split a segment at offset 2"));
