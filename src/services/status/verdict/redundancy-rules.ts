@@ -10,8 +10,8 @@ import { obstaclesAfterLoss } from "./client-rules.ts";
 import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
 import type { StatusFacts, TopicFacts } from "./facts.ts";
 import { racksOf } from "./losses.ts";
-import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
 import { nodesIn } from "./node-states.ts";
+import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
 
 /** With more topics, one command for all of them replaces the list. */
 const TOPICS_IN_COMMAND = 10;

@@ -63,7 +63,13 @@ export class ControlPlane {
       `--root-ca-file=${file("apiserver.crt")}`,
     );
     spawn("kube-scheduler", ...common);
-    spawn("kubectl", `--kubeconfig=${file("config")}`, "proxy", `--unix-socket=${file("socket")}`);
+    spawn(
+      "kubectl",
+      `--kubeconfig=${file("config")}`,
+      `--cache-dir=${file("cache")}`,
+      "proxy",
+      `--unix-socket=${file("socket")}`,
+    );
     // The socket's file exists from bind(), before the proxy listens.
     await until(async () => (await this.request("GET", "/version").catch(() => null)) !== null);
     for (let index = 0; index < NODES; index++) {
@@ -100,7 +106,7 @@ export class ControlPlane {
   }
 
   private client(name: string, args: readonly string[]): Promise<Finished> {
-    const env = { KUBECONFIG: this.file("config"), HOME: this.file(""), KUBECACHEDIR: this.file("cache") };
+    const env = { KUBECONFIG: this.file("config"), HOME: this.file("") };
     return run(this.sandbox.inHub([program(name), ...args]), { env, timeoutMs: 330_000 });
   }
 }
