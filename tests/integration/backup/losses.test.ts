@@ -349,7 +349,7 @@ test("a restore names a node that has no restore API, before it creates anything
 
 /** Resolves with the commands for a topic of its own in a new bucket. */
 async function inBucket(name: string, rules: BucketRules) {
-  const { url } = await serve([bucketMock(rules).handler]);
+  const { url } = await serve([bucketMock(Object.assign(rules, { matchesBareEtags: true })).handler]);
   cleanups.push(isolateAws(url, KEYS));
   await newTopic(client, name);
   await write(client, name, ["a"]);

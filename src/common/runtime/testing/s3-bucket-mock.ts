@@ -9,6 +9,8 @@ export interface BucketRules {
   /** A bucket policy that demands this encryption header. */
   needsEncryption?: string;
   conditions?: "ignored" | "notImplemented";
+  /** As Ceph: `If-Match` holds only for an ETag without its quotes. */
+  matchesBareEtags?: boolean;
   deniesDeletes?: boolean;
   /** This many more PUTs arrive with a flipped byte. */
   flips?: number;
@@ -20,6 +22,7 @@ type Reply = readonly [status: number, body?: string | Uint8Array, headers?: Rec
 
 const failure = (status: number, code: string): Reply => [status, `<Error><Code>${code}</Code></Error>`];
 const md5 = (bytes: Uint8Array): string => createHash("md5").update(bytes).digest("base64");
+const etagOf = (bytes: Uint8Array): string => `"${md5(bytes)}"`;
 
 /** For path-style requests, without multipart uploads. A test may change the rules at any time. */
 export function bucketMock(rules: BucketRules = {}): { handler: Handler; objects: Map<string, Uint8Array> } {
@@ -39,12 +42,16 @@ export function bucketMock(rules: BucketRules = {}): { handler: Handler; objects
       if (rules.conditions === "notImplemented") return failure(501, "NotImplemented");
       if (objects.has(key)) return failure(412, "PreconditionFailed");
     }
+    const before = objects.get(key);
+    const matching = before && (rules.matchesBareEtags ? md5(before) : etagOf(before));
+    if ((headers["if-match"] ?? matching) !== matching) return failure(412, "PreconditionFailed");
     objects.set(key, body);
-    return [200, "", { etag: '"1"', ...(encryption && { "x-amz-server-side-encryption": String(encryption) }) }];
+    return [200, "", { etag: etagOf(body), ...(encryption && { "x-amz-server-side-encryption": String(encryption) }) }];
   };
   const get = (key: string, { headers }: IncomingMessage): Reply => {
     const bytes = objects.get(key);
     if (bytes === undefined) return failure(404, "NoSuchKey");
+    if (headers.range === undefined) return [200, bytes, { etag: etagOf(bytes) }];
     const [from = 0, to = 0] = (headers.range?.match(/\d+/g) ?? []).map(Number);
     const part = bytes.subarray(from, to + 1);
     return [206, part, { "content-range": `bytes ${from}-${from + part.length - 1}/${bytes.length}` }];

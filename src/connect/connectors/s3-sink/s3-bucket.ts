@@ -40,6 +40,8 @@ export class S3Bucket implements Bucket {
   private readonly config: S3Config;
   private readonly location: S3Location;
   private readonly client: RetryingClient;
+  /** Ceph and DigitalOcean Spaces send an ETag with quotes, but may match it only without them. */
+  private omitsQuotes = false;
 
   /** Sends no request. */
   static async open(config: S3Config, prefix: string): Promise<S3Bucket> {
@@ -62,7 +64,18 @@ export class S3Bucket implements Bucket {
     });
   }
 
-  replace(key: string, Body: string, version: string | null): Promise<string | null> {
+  async replace(key: string, text: string, version: string | null): Promise<string | null> {
+    const bare = version?.replace(/^"(.*)"$/, "$1") ?? null;
+    const { omitsQuotes } = this;
+    const written = await this.putIf(key, text, omitsQuotes ? bare : version);
+    if (written !== null || bare === version || (await this.read(key))?.version !== version) return written;
+    // The object is unchanged, so the server may want the other spelling. That is the same condition.
+    const retried = await this.putIf(key, text, omitsQuotes ? version : bare);
+    if (retried !== null) this.omitsQuotes = !omitsQuotes;
+    return retried;
+  }
+
+  private putIf(key: string, Body: string, version: string | null): Promise<string | null> {
     const { encryption } = this.location;
     const condition = version === null ? { IfNoneMatch: "*" } : { IfMatch: version };
     const input = {

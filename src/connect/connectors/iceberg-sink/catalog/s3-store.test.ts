@@ -11,7 +11,9 @@ test.each([
   [{ "s3.sse.type": "s3" }, "AES256", undefined],
   [{ "s3.sse.type": "KMS", "s3.sse.key": "alias/k" }, "aws:kms", "alias/k"],
 ])("%j writes to a bucket that demands encryption and checksums", async (properties, needsEncryption, key) => {
-  const { url, requests } = await serve([bucketMock({ needsEncryption, needsChecksum: true, slowDowns: 1 }).handler]);
+  const { url, requests } = await serve([
+    bucketMock({ needsEncryption, needsChecksum: true, slowDowns: 1, matchesBareEtags: true }).handler,
+  ]);
   cleanups.push(isolateAws(url, KEYS));
   const store = await openBucket("bucket", { "s3.endpoint": url, ...properties });
   cleanups.push(() => store.close());
