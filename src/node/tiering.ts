@@ -18,7 +18,7 @@ export async function createTiering(
   cleanup: CleanupStack,
 ): Promise<Tiering> {
   const { config, identity, metadata } = foundation;
-  const { nodeId } = identity;
+  const { nodeId, clusterId } = identity;
   const ports = loggingAs("tiered", { ...foundation.peerPorts, clock: foundation.clusterClock });
   const location = storeLocation((name) => config.get(name));
   if (ports.openStore === undefined) throw new Error("Tiered storage needs ports with an object store");
@@ -30,7 +30,7 @@ export async function createTiering(
   const properties = new ClientProperties([["request.timeout.ms", String(config.get("request.timeout.ms"))]]);
   const client = nodeClient({ ...asNode(services, `__remote_log_metadata_client_${nodeId}`), peers, properties });
   const controller = metadata.channel;
-  const tiering = new Tiering({ ...ports, nodeId, config, store, replicas, image, controller, client });
+  const tiering = new Tiering({ ...ports, nodeId, clusterId, config, store, replicas, image, controller, client });
   replicas.useTier(tiering);
   metadata.publisher.subscribe((changes) => {
     current = changes.after;

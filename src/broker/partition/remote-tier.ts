@@ -44,6 +44,8 @@ export interface StoreStatus {
   readonly location: string;
   /** Why the last request failed; null if it succeeded. */
   readonly error: string | null;
+  /** Only if the error is that a copy of this node uses the store too. */
+  readonly hasTwin?: true;
 }
 
 export interface TierCounters {

@@ -14,6 +14,8 @@ export interface TierContext {
   readonly config: LiveConfig;
   readonly store: MonitoredStore;
   readonly metadata: MetadataTopic;
+  /** False while a copy of this node may be running: see twin-watch.ts. */
+  readonly mayDelete: () => boolean;
   readonly isStopped: () => boolean;
 }
 

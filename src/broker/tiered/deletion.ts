@@ -28,7 +28,7 @@ export async function deleteSegments(
   // Oldest first: after a failure, the remaining segments have no gap.
   const sorted = segments.toSorted((a, b) => a.endOffset - b.endOffset);
   for (let at = 0; at < sorted.length; at += SEGMENTS_PER_WRITE) {
-    if (!isWanted()) return at;
+    if (!isWanted() || !context.mayDelete()) return at;
     const some = sorted.slice(at, at + SEGMENTS_PER_WRITE);
     await record(some, states.deleteStarted);
     for (const segment of some) await deleteObjects(context, segment);

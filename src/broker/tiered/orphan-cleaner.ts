@@ -40,10 +40,11 @@ export class OrphanCleaner {
     const { metadata, nodeId, logger } = this.context;
     for (const recorded of [...metadata.catalog.all()]) {
       const { id, segments } = recorded;
-      if (!metadata.isLoaded(id)) continue;
+      if (!metadata.isLoaded(id) || !this.context.mayDelete()) continue;
       const isResponsible = metadata.leaderFor(id) === nodeId;
       if (isResponsible && segments.size > 0 && this.isDeleted(recorded)) {
-        await deleteSegments(this.context, [...segments.values()]);
+        const all = [...segments.values()];
+        if ((await deleteSegments(this.context, all)) < all.length) continue;
         logger.info(`Deleted the remote segments of deleted partition ${id.topic}-${id.partition}`);
       }
       await this.sweep(recorded, isResponsible);

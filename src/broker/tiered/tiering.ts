@@ -39,11 +39,13 @@ import { RemoteReader } from "./read/remote-reader.ts";
 import { RemoteLog } from "./remote-log.ts";
 import { RetryingTask } from "./retrying-task.ts";
 import { planRewind } from "./rewind.ts";
+import { TwinWatch } from "./twin-watch.ts";
 
 const LISTINGS_AT_ONCE = 8;
 const SECOND_LISTING_AFTER_MS = 500;
 
 export interface TieringOptions extends Pick<TierContext, "nodeId" | "clock" | "random" | "logger" | "config"> {
+  readonly clusterId: string;
   readonly store: ObjectStore;
   readonly replicas: ReplicaManager;
   readonly image: () => MetadataImage;
@@ -57,6 +59,8 @@ export class Tiering implements RemoteTier {
   private readonly reader: RemoteReader;
   private readonly orphans: OrphanCleaner;
   private readonly creation: RetryingTask;
+  private readonly twins: TwinWatch;
+  private readonly watching: RetryingTask;
   private readonly limits: TaskLimits;
   private readonly partitions = new Map<Replica, PartitionTasks>();
   private state: "new" | "running" | "stopped" = "new";
@@ -68,7 +72,10 @@ export class Tiering implements RemoteTier {
     this.options = options;
     const store = new MonitoredStore(options.store, config.get("odradek.remote.storage.url"), options);
     const metadata = new MetadataTopic({ ...options, onLoaded: () => this.runSoon() });
-    this.context = { ...options, store, metadata, isStopped: () => this.state === "stopped" };
+    this.twins = new TwinWatch(options);
+    const mayDelete = (): boolean => this.twins.mayDelete;
+    this.context = { ...options, store, metadata, mayDelete, isStopped: () => this.state === "stopped" };
+    this.watching = new RetryingTask(this.context, "Cannot check for a copy of this node", () => this.twins.check());
     this.reader = new RemoteReader(this.context);
     this.orphans = new OrphanCleaner(this.context, image);
     this.creation = new RetryingTask(this.context, `Cannot create ${METADATA_TOPIC}`, () => this.createMetadataTopic());
@@ -90,7 +97,7 @@ export class Tiering implements RemoteTier {
   stop(): void {
     this.state = "stopped";
     this.cancelTimer();
-    for (const task of [this.creation, this.orphans.task, ...this.partitions.values()]) task.cancel();
+    for (const task of [this.creation, this.watching, this.orphans.task, ...this.partitions.values()]) task.cancel();
     this.context.metadata.stop();
     this.context.store.close();
   }
@@ -101,7 +108,11 @@ export class Tiering implements RemoteTier {
   }
 
   get status(): StoreStatus {
-    return { location: this.options.config.get("odradek.remote.storage.url"), error: this.context.store.error };
+    const location = this.options.config.get("odradek.remote.storage.url");
+    const { problem } = this.twins;
+    return problem === null
+      ? { location, error: this.context.store.error }
+      : { location, error: problem, hasTwin: true };
   }
 
   get counters(): Readonly<TierCounters> {
@@ -229,6 +240,7 @@ export class Tiering implements RemoteTier {
     this.dueMs = Number.POSITIVE_INFINITY;
     this.schedule(config.get("remote.log.manager.task.interval.ms"));
     metadata.followLeaders();
+    if (metadata.topic !== undefined) this.watching.start();
     for (const [replica, tasks] of this.partitions) {
       if (replica.isLeader || replica.isFollower) continue;
       tasks.cancel();

@@ -37,6 +37,10 @@ import {
 } from "./support/tiered-node.ts";
 import { TransactionalClient } from "./support/transactional-client.ts";
 
+/** False for the object in which the node looks for a copy of itself. */
+const isOfSegment = (key) => !key.startsWith("odradek-nodes/");
+const objectCount = ({ objects }) => [...objects.keys()].filter(isOfSegment).length;
+
 describe("reads across both tiers", () => {
   test("return the bytes that were written, from every offset, also after a restart", async () => {
     const { node, store, written } = await tiered();
@@ -153,7 +157,7 @@ describe("deletion", () => {
     await until(node, () => logsIn(store).length === 3);
     expect(await startOffset(node, "t")).toBe(18);
     await alterTopic(node, "t", { "retention.ms": "1000" });
-    await until(node, () => store.objects.size === 0 && logOf(node).logStartOffset === 40);
+    await until(node, () => objectCount(store) === 0 && logOf(node).logStartOffset === 40);
   });
 
   test("a deleted topic's objects go, once the store is back", async () => {
@@ -162,7 +166,7 @@ describe("deletion", () => {
     await node.call(DeleteTopics, 5, { topics: [], topicNames: ["t"], timeoutMs: 1000 });
     await until(node, () => tierOf(node).counters.deleteErrors > 0);
     store.before = () => {};
-    await until(node, () => store.objects.size === 0);
+    await until(node, () => objectCount(store) === 0);
   });
 
   test("remote.log.copy.disable keeps remote records readable; turning tiering off deletes them", async () => {
@@ -173,7 +177,7 @@ describe("deletion", () => {
     expect([logsIn(store).length, logOf(node).localLogStartOffset]).toEqual([6, 30]);
     expect((await readAll(node)).subarray(0, written.length).equals(written)).toBe(true);
     await alterTopic(node, "t", { "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" });
-    await until(node, () => store.objects.size === 0);
+    await until(node, () => objectCount(store) === 0);
     expect(await startOffset(node, "t")).toBe(30);
   });
 
@@ -192,7 +196,7 @@ describe("deletion", () => {
       options.ports.random.bytes(7); // or it would draw the ids of the first run again
       return startBroker({ ...options, ports: { ...options.ports, openStore: async () => store } });
     });
-    await until(again, () => store.objects.size === 5 && !store.objects.has(unfinished[0]));
+    await until(again, () => objectCount(store) === 5 && !store.objects.has(unfinished[0]));
   });
 });
 
@@ -302,6 +306,7 @@ describe("settings", () => {
     let held: string[] = [];
     let gate = Promise.withResolvers<void>();
     store.before = (_, key) => {
+      if (!isOfSegment(key)) return;
       held.push(key);
       return gate.promise;
     };
@@ -335,7 +340,7 @@ describe("settings", () => {
 
     await alterTopic(node, "t", { "retention.ms": "1" });
     expect((await release()).partitions).toBe(1);
-    expect(store.objects.size).toBe(0);
+    expect(objectCount(store)).toBe(0);
   });
 
   test("failed uploads are retried with exponential backoff", async () => {
@@ -348,8 +353,8 @@ describe("settings", () => {
     await createTopic(node, "t", TIERED);
     await node.clock.run(1000);
     const times: number[] = [];
-    store.before = () => {
-      times.push(node.clock.ticksMs());
+    store.before = (_, key) => {
+      if (isOfSegment(key)) times.push(node.clock.ticksMs());
       fail();
     };
     await fill(node, 7);

@@ -38,6 +38,8 @@ export interface MetadataDigest {
 }
 
 export interface RemoteTierFacts {
+  /** The error is that a copy of the node uses the store too. */
+  readonly hasTwin?: true;
   readonly location: string;
   readonly error: string | null;
   readonly missing: readonly MissingSegments[];

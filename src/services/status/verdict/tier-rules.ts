@@ -25,7 +25,18 @@ export function tierRules(facts: StatusFacts): StatusFinding[] {
       fix: "Put the objects back. Check that odradek.remote.storage.url names the same store on every broker, and that no lifecycle rule deletes from it. To give the records up, delete those offsets with odradek delete-records.",
     });
   }
-  const failing = tiers.filter(({ broker, error }) => error !== null && !lacking.includes(broker));
+  const copied = tiers.flatMap(({ broker, hasTwin }) => (hasTwin ? broker : []));
+  if (copied.length > 0) {
+    findings.push({
+      severity: "problem",
+      code: "remote-tier-shared",
+      nodes: copied,
+      message: `A second process uses tiered storage as ${nodesText(copied)}. One was started from a copy of the other's files.`,
+      effect: "Neither deletes remote segments, so the store grows.",
+      fix: "Stop the copy. If this finding stays at the original, restart that node.",
+    });
+  }
+  const failing = tiers.filter(({ broker, error, hasTwin }) => error !== null && !hasTwin && !lacking.includes(broker));
   if (failing.length > 0) {
     const nodes = failing.map(({ broker }) => broker);
     const failure = `${capitalized(nodesText(nodes))} cannot use tiered storage`;
