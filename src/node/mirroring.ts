@@ -13,6 +13,8 @@ import type { Node } from "./node.ts";
 
 /** Synchronous, so that a simulated run does not depend on the time that loading takes. */
 const load = (): typeof import("../services/mirror/service.ts") => require("../services/mirror/service.ts");
+const loadPoints = (): typeof import("../services/mirror/recovery-points/serve.ts") =>
+  require("../services/mirror/recovery-points/serve.ts");
 
 export function withMirrorApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<number, AnyApi> {
   return new Map([...apis, ...mirrorApis.map((api) => [api.message.key, api] as const)]);
@@ -38,7 +40,13 @@ export function prepareMirroring(
   };
   services.mirrors = {
     command: async (command) => started().command(command),
-    fromPeer: async (request) => started().fromPeer(request),
+    recoveryPoint: (request, mayDescribe) => loadPoints().servePoint(services, peers, request, mayDescribe),
+    async fromPeer(request) {
+      const { holdsTransactions } = (request ?? {}) as { readonly holdsTransactions?: unknown };
+      if (holdsTransactions === undefined) return started().fromPeer(request);
+      const { hold } = services.transactions;
+      return holdsTransactions ? hold.begin(services.config.get("odradek.recovery.point.hold.ms")) : hold.end();
+    },
     lags: () => service?.lags() ?? [],
     health: () => service?.health() ?? [],
   };

@@ -45,7 +45,7 @@ export function isDue({ log, overdue, cleanableBytes, totalBytes, ratio }: Clean
 /** Open transactions, the active segment and segments within `min.compaction.lag.ms` are not compacted. */
 function firstUncleanable(log: Log, firstDirtyOffset: number, nowMs: number): number {
   const { compaction, lastStableOffset } = log;
-  const bound = Math.min(lastStableOffset, compaction.active.baseOffset);
+  const bound = Math.min(lastStableOffset, compaction.compactsBelow, compaction.active.baseOffset);
   const lagMs = compaction.settings.minCompactionLagMs;
   if (lagMs <= 0) return bound;
   const young = compaction.sealedFrom(firstDirtyOffset).find((segment) => segment.largestTimestamp() > nowMs - lagMs);

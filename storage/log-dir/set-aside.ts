@@ -125,15 +125,16 @@ export class SetAside {
 
   private async keepNow(log: Log, request: SetAsideRequest): Promise<void> {
     const { logger, path, clock } = this.options;
-    const { kind } = request;
+    const { kind, purpose } = request;
     const from = Math.max(request.offset, log.localLogStartOffset);
     const sizeBytes = log.bytesBetween(from, log.logEndOffset);
     if (sizeBytes === 0) return;
     // A copy that is repeated after a crash gets the same name. A topic that was created again has another id.
     const topicId = (log.topicId ?? "").replaceAll("-", "_");
     const id = [from, log.logEndOffset, log.epochs.epochFor(log.logEndOffset - 1) ?? 0, topicId].join("_");
-    const name = keptName(log.topic, log.partition, kind, id);
-    const records = `${log.name}: The leader lacks this replica's ${kind} records at offsets ${from} to ${log.logEndOffset - 1}`;
+    const name = keptName(log.topic, log.partition, kind, purpose?.id ?? id);
+    const cause = purpose?.text ?? `The leader lacks this replica's ${kind} records`;
+    const records = `${log.name}: ${cause} at offsets ${from} to ${log.logEndOffset - 1}`;
     const level = kind === "committed" ? "error" : "info";
     if (this.kept.has(name)) await this.delete(name, { why: "unfinished" });
     if ((await this.makeRoom(sizeBytes, kind)) && (await this.copy(log, from, name, request))) {
@@ -146,6 +147,7 @@ export class SetAside {
     await this.delete(name, { why: "unfinished" });
     if (!request.isWanted()) return;
     const noRoom = `${records}, and there is no room to set ${sizeBytes} bytes aside (odradek.set.aside.bytes)`;
+    if (purpose !== undefined) throw new KafkaError("KAFKA_STORAGE_ERROR", noRoom);
     if (kind === "unconfirmed" || this.limitBytes === 0) {
       this.blocked.delete(log.name);
       return logger[kind === "committed" ? "error" : "warn"](`${noRoom}. They are deleted`);

@@ -24,6 +24,7 @@ export interface LogParts {
   readonly producers: ProducerState;
   logStartOffset(): number;
   keepsTombstonesFrom(): number;
+  compactsBelow(): number;
   completeAborted(from: number, upTo: number): Steps;
   /** Throws if the log is closed or offline. A DiskError from `use` takes it offline. */
   guard<T>(use: () => T): T;
@@ -57,6 +58,11 @@ export class CompactableLog {
   /** @internal See `LogOwner`. */
   get keepsTombstonesFrom(): number {
     return this.log.keepsTombstonesFrom();
+  }
+
+  /** @internal See `LogOwner`. */
+  get compactsBelow(): number {
+    return this.log.compactsBelow();
   }
 
   /** From the segment that holds `from` on, those that begin below `to`. */

@@ -19,6 +19,8 @@ export type SetAsideKind = "committed" | "unconfirmed";
 export interface SetAsideRequest {
   readonly offset: number;
   readonly kind: SetAsideKind;
+  /** Unless a follower truncates them: the id in the copy's name, and the start of the log line. */
+  readonly purpose?: { readonly id: string; readonly text: string };
   /** Once false, the copy is given up. Until then, nothing else appends to the log or truncates it. */
   isWanted(): boolean;
 }
@@ -29,6 +31,8 @@ export interface LogOwner {
   corruptionFound(error: CorruptLog): void;
   /** Compaction keeps the tombstones and transaction markers from this offset on, however old they are. */
   keepsTombstonesFrom(): number;
+  /** Compaction does not read the records from this offset on, because they may still be undone. */
+  compactsBelow?(): number;
 }
 
 export interface LogOptions extends LogPlace {

@@ -103,6 +103,7 @@ export class Log {
       logStartOffset: () => local.logStartOffset,
       completeAborted: (from, upTo) => this.reads.completion(from, upTo),
       keepsTombstonesFrom: () => health.owner?.keepsTombstonesFrom() ?? Infinity,
+      compactsBelow: () => health.owner?.compactsBelow?.() ?? Infinity,
       guard: (use) => health.guard(use),
       failed,
     });

@@ -113,6 +113,7 @@ const navigation: Manual["navigation"] = {
     "docs/compatibility.md": "Compatibility",
     "docs/migration.md": "Migrating node by node",
     "docs/mirroring.md": "Mirroring",
+    "docs/failover.md": "Failing over",
     "docs/zookeeper.md": "ZooKeeper and old clients",
   },
   "Look up": {

@@ -75,7 +75,7 @@ const long = [
   ...filesIn("tests/system/connect/postgres/", "failover", "incremental", "migration", "verified"),
   ...filesIn("tests/system/ldap/", "clients", "console", "directories"),
   ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "site/site"),
-  ...filesIn("tests/system/", "test-kit/options", "transactions/kills"),
+  ...filesIn("tests/system/", "mirror/exactly-once", "test-kit/options", "transactions/kills"),
 ];
 
 export const PATHS_BY_TIER: Readonly<Record<Tier, readonly string[]>> = { quick, ci, long };

@@ -176,6 +176,12 @@ export function Resume({ mirror, topic }: Selection): JSX.Element {
       onInput={(form) => setTruncates("truncate" in form)}
     >
       <p>{pause?.message ?? "The copy continues where it stopped."}</p>
+      {mirror.lostHistory !== undefined && (
+        <Check
+          name="force"
+          label="Follow the source although it has lost its history, and remove the users and ACLs that it lacks"
+        />
+      )}
       {pause !== null && (
         <>
           <ul>
@@ -207,20 +213,31 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
   const isPlanned = action === "promote";
   const [typed, setTyped] = useState<string | undefined>();
   const submit = async (form: FormValues): Promise<null> => {
-    const body = { topics: form.topics || undefined, force: "force" in form || undefined };
+    const body = {
+      topics: form.topics || undefined,
+      force: "force" in form || undefined,
+      consistent: "consistent" in form || undefined,
+    };
     const {
       topics,
       warnings,
+      recovery,
       differences = [],
     } = await request<Promotion>("POST", `${mirrorPath(name)}/${action}`, body);
     refreshAll();
     openDialog(
       <Dialog title={`Made ${plural(topics.length, "topic")} writable`}>
-        {warnings.map((warning) => (
+        {[...(recovery?.problems ?? []), ...warnings].map((warning) => (
           <Notice key={warning} tone="warn" title="Warning.">
             {warning}
           </Notice>
         ))}
+        {recovery && (
+          <p>
+            Groups continue at the recovery point of {dateTime(recovery.timeMs)}. Later transactions were undone in{" "}
+            {plural(recovery.undone.length, "partition")}, and their records set aside.
+          </p>
+        )}
         <Table rows={topics} columns={promotedColumns} keyOf={({ topic }) => topic} />
         <Differences differences={differences} />
         <p class="muted">What the source accepted after it was last seen is not here.</p>
@@ -247,7 +264,13 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
       {isPlanned ? (
         <Check name="force" label="Also while the source is being written" />
       ) : (
-        <Input label="Type its name to confirm" name="name" placeholder={name} />
+        <>
+          <Check
+            name="consistent"
+            label="Undo the transactions after the last recovery point, so that exactly-once applications stay exact"
+          />
+          <Input label="Type its name to confirm" name="name" placeholder={name} />
+        </>
       )}
     </FormDialog>
   );

@@ -1,7 +1,7 @@
 /** The mirrors of this cluster, and one mirror's topics. */
 
 import type { JSX } from "preact";
-import { isCancellable, switchText } from "../../../src/services/mirror/switch-text.ts";
+import { isCancellable, pointText, switchText } from "../../../src/services/mirror/switch-text.ts";
 import type { MirrorDescription, TopicDescription } from "../../../src/services/mirror/types.ts";
 import { byteRate, count, seconds, words } from "../../lib/format.ts";
 import { May } from "../../lib/permissions.tsx";
@@ -170,6 +170,7 @@ export function MirrorPage({ name }: { name: string }): JSX.Element {
             <p class="muted">
               Topics that match <code>{mirror.settings.topics}</code>, from {mirror.bootstrapServers}
             </p>
+            {mirror.recoveryPoint && <p class="muted">Recovery point: {pointText(mirror.recoveryPoint)}</p>}
             <Card>
               <Table
                 rows={mirror.topics}

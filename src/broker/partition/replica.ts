@@ -16,6 +16,7 @@ import type { Log } from "../../../storage/log/log.ts";
 import type { LogOwner } from "../../../storage/log/log-options.ts";
 import { noTransaction, type TransactionFacts } from "../../../storage/producer-state/verification.ts";
 import type { CorruptLog } from "../../../storage/segment/corrupt-log.ts";
+import { RESTORE_PREFIX } from "../config/rows/own-topic.ts";
 import { NO_LEADER, RECOVERING } from "../metadata/image.ts";
 import { ChangeWatchers } from "./change-watchers.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
@@ -46,6 +47,8 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   readonly partition: number;
   /** "orders-0" */
   readonly name: string;
+  /** In a mirror topic: a consistent failover may undo the records from here on. 0 until the mirror has set it. */
+  undoableFrom = 0;
   /** AlterReplicaLogDirs may replace it with a copy in another log directory. */
   log: Log;
   readonly produces = new OffsetQueue();
@@ -176,6 +179,11 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     error.isReplicated =
       this.role.replicas.length > 1 || error.segmentOffset <= (this.tier?.lastCopiedOffset(this) ?? -1);
     if (this.failure === null) this.shared.ranges?.check(this);
+  }
+
+  compactsBelow(): number {
+    const { mirror } = this.rules;
+    return mirror === null || mirror.startsWith(RESTORE_PREFIX) ? Infinity : this.undoableFrom;
   }
 
   keepsTombstonesFrom(): number {

@@ -19,6 +19,7 @@ import type { PartitionWriter } from "../coordinator/partition-writer.ts";
 import { CoordinatorRuntime } from "../coordinator/runtime.ts";
 import { describedTransaction, listedTransactions, undescribed } from "./describe.ts";
 import type { EndTransaction } from "./end.ts";
+import { TransactionHold } from "./hold.ts";
 import { type InitProducer, needsProducerId } from "./init-producer.ts";
 import { type MarkerOptions, Markers } from "./markers.ts";
 import type { TransactionSettings } from "./settings.ts";
@@ -56,6 +57,7 @@ const accepted = ({ producerId, producerEpoch }: Producer): ProducerResult => ({
 });
 
 export class TransactionCoordinatorService implements TransactionCoordinator {
+  readonly hold: TransactionHold;
   private readonly options: TransactionCoordinatorOptions;
   private readonly runtime: CoordinatorRuntime<TransactionState, TransactionEvent, TransactionShard>;
   private readonly markers: Markers;
@@ -66,6 +68,7 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
   constructor(options: TransactionCoordinatorOptions) {
     this.options = options;
     const { settings, writer, clock, logger } = options;
+    this.hold = new TransactionHold(clock);
     this.markers = new Markers({
       clock,
       logger,
@@ -112,6 +115,7 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
 
   close(): void {
     this.closed = true;
+    this.hold.end();
     this.markers.close();
     this.runtime.close();
   }
@@ -269,6 +273,8 @@ export class TransactionCoordinatorService implements TransactionCoordinator {
     run: () => MaybePromise<Response>,
     errorOf: (response: Response) => ErrorName,
   ): MaybePromise<Response> {
+    const { released } = this.hold;
+    if (released !== null) return released.then(() => this.retryAfterMarkers(transactionalId, run, errorOf));
     const orLater = (response: Response): MaybePromise<Response> => {
       if (errorOf(response) !== "CONCURRENT_TRANSACTIONS") return response;
       const over = this.markers.awaitMarkers(this.partitionFor(transactionalId), transactionalId);

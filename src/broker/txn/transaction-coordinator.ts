@@ -9,6 +9,7 @@ import type {
 import type { TransactionEnd } from "../coordinator/outcome.ts";
 import type { TopicCoordinator } from "../coordinator/topic-roles.ts";
 import type { EndTransaction } from "./end.ts";
+import type { TransactionHold } from "./hold.ts";
 import type { InitProducer } from "./init-producer.ts";
 import type { AddPartitions, Producer } from "./shard.ts";
 
@@ -23,6 +24,7 @@ export interface ProducerResult extends Producer {
 export interface TransactionCoordinator extends TopicCoordinator {
   /** How long the recent loads of its partitions took. */
   readonly loadMs: RecentValues;
+  readonly hold: TransactionHold;
   initProducer(request: Omit<InitProducer, "freshProducerId">): MaybePromise<ProducerResult>;
   addPartitions(request: AddPartitions): MaybePromise<ErrorName>;
   /** Checks that partitions are in the producer's open transaction. Returns a lookup of each one's error. */

@@ -11,11 +11,14 @@ export function mirrorMetrics(mirrors: Mirrors | undefined): Family[] {
 
 function coordinatorMetrics(all: readonly MirrorHealth[]): Family[] {
   if (all.length === 0) return [];
-  const gauge = (name: string, help: string, value: (health: MirrorHealth) => number): Family => ({
+  const gauge = (name: string, help: string, value: (health: MirrorHealth) => number | null): Family => ({
     name: `odradek_mirror_${name}`,
     type: "gauge",
     help,
-    samples: all.map((health) => sample(value(health), { mirror: health.mirror })),
+    samples: all.flatMap((health) => {
+      const known = value(health);
+      return known === null ? [] : [sample(known, { mirror: health.mirror })];
+    }),
   });
   return [
     gauge(
@@ -32,6 +35,16 @@ function coordinatorMetrics(all: readonly MirrorHealth[]): Family[] {
       "errors",
       "Failures of the last round to follow topics, settings, offsets, ACLs, users or quotas.",
       (each) => each.errors,
+    ),
+    gauge(
+      "recovery_point_age_seconds",
+      "Age of the last recovery point that this cluster has whole; -1 without one.",
+      (each) => each.recoveryPointAgeSeconds ?? -1,
+    ),
+    gauge(
+      "certificate_expiry_timestamp_seconds",
+      "When the mirror's client certificate, or its last CA for the source, expires.",
+      (each) => each.certificateEndMs && each.certificateEndMs / 1_000,
     ),
   ];
 }

@@ -4,7 +4,7 @@ import type { Message } from "../../../protocol/message.ts";
 import { type AnyApi, type Api, api } from "../../broker/apis/handler/api.ts";
 import type { Mirrors } from "../../broker/apis/handler/mirrors.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
-import { onCluster } from "../../broker/apis/security/access.ts";
+import { allows, onCluster } from "../../broker/apis/security/access.ts";
 import { AlterMirrorMetadata, AlterMirrors, DescribeMirrors, isReadOnly, MirrorPeer, type Reply } from "./messages.ts";
 
 type MirrorApi = Api<unknown, Reply>;
@@ -33,7 +33,12 @@ function mirrorsOf({ mirrors }: Services): Mirrors {
 
 const succeeded = (result: unknown): Reply => ({ errorCode: 0, result });
 
-export const describeMirrors = mirrorApi(DescribeMirrors, "DESCRIBE", (services, command) => {
+export const describeMirrors = mirrorApi(DescribeMirrors, "DESCRIBE", (services, command, context) => {
+  if ((command as { readonly action?: unknown } | null)?.action === "recoveryPoint") {
+    return mirrorsOf(services)
+      .recoveryPoint(command, (resource, name) => allows(services, context, "DESCRIBE", resource, name, true))
+      .then(succeeded);
+  }
   if (!isReadOnly(command)) throw new KafkaError("INVALID_REQUEST", "DescribeMirrors only lists and describes.");
   return mirrorsOf(services).command(command).then(succeeded);
 });

@@ -9,6 +9,7 @@ import { type ControllerChannel, ownContext } from "../../broker/metadata/contro
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import type { ReplicaManager } from "../../broker/partition/replica-manager.ts";
 import type { Client } from "../../client/client.ts";
+import type { ClusterVerdict } from "../../client/network/describe-status.ts";
 import type { SendChange } from "../cluster-state/entries.ts";
 import type { MetadataChange } from "./controller.ts";
 import { AlterMirrorMetadata, resultOf } from "./messages.ts";
@@ -27,6 +28,8 @@ export interface MirrorContext {
   /** A client of this cluster, as this node. It is closed at shutdown. */
   readonly client: Client;
   readonly state: MirrorState;
+  /** The verdict on this cluster, without its mirrors. */
+  verdict(): Promise<ClusterVerdict> | undefined;
   image(): MetadataImage;
 }
 

@@ -4,7 +4,7 @@ import { jsonMessage, resultOf as resultOfReply } from "../../client/network/jso
 export type { Reply } from "../../client/network/json-message.ts";
 export const resultOf: typeof resultOfReply = resultOfReply;
 
-/** A `MirrorCommand` that changes nothing. */
+/** A `MirrorCommand` that changes nothing, or the request for a recovery point. */
 export const DescribeMirrors = jsonMessage(30, "DescribeMirrors", "broker");
 /** Any `MirrorCommand`. */
 export const AlterMirrors = jsonMessage(31, "AlterMirrors", "broker");

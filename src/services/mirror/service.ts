@@ -28,7 +28,7 @@ const COORDINATOR_TIMEOUT_MS = 15_000;
 /** What a forwarded command may take beyond its own timeout. */
 const FORWARDING_MS = 120_000;
 
-export class MirrorService implements Mirrors {
+export class MirrorService implements Omit<Mirrors, "recoveryPoint"> {
   readonly #context: MirrorContext;
   readonly #leaders: MirrorLeaders;
   #coordinator: MirrorCoordinator | null = null;
@@ -42,7 +42,9 @@ export class MirrorService implements Mirrors {
     const state = new MirrorState(
       new TopicTable({ nodeId, client: writer, logger: ports.logger, name: MIRROR_STATE, metadata }),
     );
-    const own = { client: clientOf(services), hasAuthorizer: services.authorizer !== null };
+    const verdict = () =>
+      services.status?.verdict({ isFresh: true, waitMs: 5_000, connection: "", skipsMirrors: true });
+    const own = { client: clientOf(services), verdict, hasAuthorizer: services.authorizer !== null };
     this.#context = { nodeId, clusterId, ports, config, replicas, controller, peers, state, image, ...own };
     this.#leaders = new MirrorLeaders(this.#context);
     void this.#run();

@@ -2,7 +2,9 @@
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { Acl } from "../../client/admin/acls.ts";
 import type { Change, Rows, TopicTable } from "../../client/table/topic-table.ts";
-import type { FollowedName, MirrorSettings, Pause, Promotion } from "./types.ts";
+import type { GroupEntry } from "../cluster-state/offsets.ts";
+import type { UndoneTail } from "./leader/requests.ts";
+import type { FollowedName, MirrorSettings, Pause, Promotion, Recovery } from "./types.ts";
 
 export interface MirrorRow {
   readonly settings: MirrorSettings;
@@ -17,6 +19,28 @@ export interface MirrorRow {
   readonly switchStage?: "demoting" | "promoting" | undefined;
   /** At both sites: the last run of a switch that has asked for a demotion. */
   readonly switchAttempt?: number | undefined;
+  /** The mirror has paused itself because of this evidence. */
+  readonly lostHistory?: string | undefined;
+}
+
+/** What the source was last seen to have. */
+export interface SourceHistory {
+  readonly topics: readonly (readonly [name: string, topicId: string])[];
+  /** The high watermark of its metadata log; 0 if it does not say. */
+  readonly metadataOffset: number;
+  readonly timeMs: number;
+}
+
+/** See stored-point.ts. */
+export interface PointRow {
+  readonly timeMs: number;
+  readonly slot: number;
+  readonly partCount: number;
+}
+
+/** A consistent failover has begun. */
+export interface RollbackRow extends Pick<Recovery, "timeMs" | "problems"> {
+  readonly stage: "keeping" | "undoing" | "done";
 }
 
 /** The settings that a row of 0.6 or 0.7 lacks. */
@@ -87,6 +111,15 @@ interface RowTypes extends Record<Exclude<FollowedName, "acl">, string> {
   readonly uncopied: string;
   /** By group: it has to be moved back, because these partitions were truncated. */
   readonly rewind: { readonly isShare: boolean; readonly partitions: Readonly<Record<string, LostOffsets>> };
+  /** The ids of these three are empty. */
+  readonly history: SourceHistory;
+  readonly point: PointRow;
+  readonly rollback: RollbackRow;
+  /** Under "SLOT.INDEX". */
+  readonly pointPart: string;
+  /** The plan of a consistent failover: under "TOPIC_ID PARTITION", and by group. */
+  readonly tail: UndoneTail;
+  readonly groupAtPoint: GroupEntry;
   /** What a switch has to report, for a repetition of the command. Its id is empty. */
   readonly report: Required<Pick<Promotion, "warnings" | "differences">>;
   /** By name, and without a mirror: a promoted mirror that was deleted. Its other rows are under `formerName`. */

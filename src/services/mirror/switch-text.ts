@@ -1,5 +1,7 @@
 /** How the command and the console show a switch, and the differences between two clusters. */
-import type { StateDifference, SwitchDescription, SwitchStage } from "./types.ts";
+
+import { isoTime } from "../../common/json/iso-time.ts";
+import type { RecoveryPointStatus, StateDifference, SwitchDescription, SwitchStage } from "./types.ts";
 
 const stages: Readonly<Record<SwitchStage, string>> = {
   checking: "waiting for the copy, for open transactions and for groups. The source is still writable",
@@ -19,3 +21,8 @@ export const differenceStates: Readonly<Record<StateDifference["state"], string>
   different: "differs",
   unknown: "not compared",
 };
+
+export function pointText({ timeMs, ageSeconds, problem }: RecoveryPointStatus): string {
+  const point = timeMs === null ? "none yet" : `${isoTime(timeMs)}, ${ageSeconds} s old`;
+  return problem === null ? point : `${point}. ${problem}`;
+}

@@ -22,6 +22,8 @@ export interface MirrorSettings {
   readonly policies: boolean;
   /** What a partition does when the source has deleted records before they were copied. */
   readonly onGap: "continue" | "pause";
+  /** How long the copy keeps records that the source has deleted. Absent for 0. */
+  readonly deleteDelayMs?: number;
   /** Bytes per second for each target broker; 0 is unlimited. */
   readonly throttle: number;
   /** Of the topics that the mirror creates. */
@@ -105,7 +107,38 @@ export interface StateDifference {
   readonly follows: boolean;
 }
 
+/** The last recovery point that this cluster has whole. Without one, the time and the age are null. */
+export interface RecoveryPointStatus {
+  readonly timeMs: number | null;
+  readonly ageSeconds: number | null;
+  /** Why there is no newer one. */
+  readonly problem: string | null;
+}
+
+/** The transactions that committed at the offsets from `from` up to, but without, `to` are aborted. */
+export interface UndoneRange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** What a consistent failover has done, or would do. */
+export interface Recovery {
+  /** Of the recovery point. */
+  readonly timeMs: number;
+  readonly undone: readonly UndoneRange[];
+  /** They continue at their offsets of that time. */
+  readonly groups: readonly string[];
+  /** They had no offset in some partition then, so `auto.offset.reset` decides there. */
+  readonly unstartedGroups: readonly string[];
+  /** Why the result is not exact. */
+  readonly problems: readonly string[];
+}
+
 export interface DryRun {
+  /** Only before the failover of a whole mirror: what `consistent` would do, or why it would be refused. */
+  readonly consistent?: Recovery | { readonly obstacles: readonly string[] };
   readonly name: string;
   readonly differences: readonly StateDifference[];
   /** The command would be refused if these stay. */
@@ -141,7 +174,7 @@ export type MirrorCommand =
   | ({ readonly action: "pause" } & Selection)
   | ({ readonly action: "resume" } & Selection & Optional<{ truncate: boolean; force: boolean }>)
   | ({ readonly action: "promote" } & Selection & Optional<{ force: boolean; timeoutMs: number }>)
-  | ({ readonly action: "failover" } & Selection & Optional<{ timeoutMs: number }>)
+  | ({ readonly action: "failover" } & Selection & Optional<{ consistent: boolean; timeoutMs: number }>)
   | ({ readonly action: "delete"; readonly name: string } & Optional<{ force: boolean }>);
 
 export interface MirrorResults {
@@ -226,6 +259,14 @@ export interface MirrorDescription {
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
   readonly topics: readonly TopicDescription[];
+  /** Absent once it is promoted, and from a broker of 0.8. */
+  readonly recoveryPoint?: RecoveryPointStatus;
+  /** Only while it is paused because the source seems to have lost its history: the evidence. */
+  readonly lostHistory?: string;
+  /** Only if this cluster has a lower level of some features: their levels on the source. */
+  readonly lowerFeatures?: Readonly<Record<string, number>>;
+  /** Only with TLS: when the certificates for the source expire. */
+  readonly certificateEndMs?: number;
   /** Only while a switch to this cluster runs, or is unfinished. */
   readonly switch?: SwitchDescription;
   /** Only in the response to a failback: how the clusters differed before it. */
@@ -241,7 +282,7 @@ export interface PromotedPartition {
 
 export interface PromotedTopic {
   readonly topic: string;
-  /** Offsets that the source was seen to have and that were not copied; null if it was never seen. */
+  /** Offsets that the source was seen to have and that were not copied; null if that is unknown. */
   readonly missingRecords: number | null;
   /** When the source was last seen. What it accepted later is missing too. */
   readonly sourceSeenMs: number | null;
@@ -253,6 +294,8 @@ export interface Promotion {
   readonly name: string;
   readonly topics: readonly PromotedTopic[];
   readonly warnings: readonly string[];
+  /** Only of a consistent failover. */
+  readonly recovery?: Recovery;
   /** What it leaves behind. Absent from a broker of 0.7. */
   readonly differences?: readonly StateDifference[];
 }

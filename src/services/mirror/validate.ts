@@ -5,6 +5,7 @@ import { droppedJaasOptions } from "../../common/config/jaas-options.ts";
 import { mskRegionOf, usesMskIam } from "../../common/config/msk-iam.ts";
 import { providersIn } from "../../common/config/providers.ts";
 import { compilePattern, type Pattern } from "../../common/regex/patterns.ts";
+import type { PointScope } from "./recovery-points/point.ts";
 import type { MirrorCommand, SourceConfig } from "./types.ts";
 
 /** A JVM's `cacerts` takes about 250,000 characters. */
@@ -118,10 +119,13 @@ const settingChecks = {
   replicationFactor: integer(1, 32_767),
 };
 
+const deleteDelayMs = integer(0, Number.MAX_SAFE_INTEGER);
+
 const settings: Check = (value) => {
   // A cluster of 0.7 does not send `policies`.
   const given: Record<string, unknown> = { policies: false, ...(isObject(value) && value) };
   for (const [field, check] of Object.entries(settingChecks)) check(given[field], field);
+  deleteDelayMs(given.deleteDelayMs ?? 0, "deleteDelayMs");
 };
 
 const before: Check = (value, field) => {
@@ -130,7 +134,7 @@ const before: Check = (value, field) => {
 };
 
 const attempt = integer(0, Number.MAX_SAFE_INTEGER);
-const changes = { name, source: newSource, failback: flag, startAt, ...settingChecks };
+const changes = { name, source: newSource, failback: flag, startAt, deleteDelayMs, ...settingChecks };
 const timeoutMs = integer(1, TIMEOUT_MS_MAX);
 
 const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, Check>>>> = {
@@ -141,7 +145,7 @@ const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, C
   pause: { name, topics: pattern },
   resume: { name, topics: pattern, truncate: flag, force: flag },
   promote: { name, topics: pattern, force: flag, timeoutMs },
-  failover: { name, topics: pattern, timeoutMs },
+  failover: { name, topics: pattern, consistent: flag, timeoutMs },
   delete: { name, force: flag },
   switch: { name, reverse: newSource, source: newSource, timeoutMs },
   demote: { name, source: newSource, sourceClusterId: text, settings, topicNames: texts, timeoutMs, attempt },
@@ -178,6 +182,8 @@ export function validated(command: unknown): MirrorCommand {
     if (value !== undefined) checks[field]?.(value, field);
   }
   if (given.truncate === true && given.force === true) throw invalid("Give either truncate or force, not both.");
+  if (given.consistent === true && given.topics !== undefined)
+    throw invalid("A recovery point is of the whole mirror, so consistent cannot be given with topics.");
   if (action === "alter" && given.startAt !== undefined && given.topics === undefined)
     throw invalid("startAt applies to the topics that a command adds, so it needs topics.");
   return command as MirrorCommand;
@@ -188,3 +194,12 @@ export const needsMirror = (command: MirrorCommand): boolean =>
   command.action === "check"
     ? command.before !== "failback"
     : !["create", "demote", "undemote"].includes(command.action);
+
+/** For the request for a recovery point. @throws INVALID_REQUEST */
+export function checkedScope(request: unknown): PointScope {
+  const { topics, topicNames, groups } = request as PointScope;
+  pattern(topics, "topics");
+  texts(topicNames, "topicNames");
+  pattern(groups, "groups");
+  return { topics, topicNames, groups };
+}

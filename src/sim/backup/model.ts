@@ -49,7 +49,9 @@ export const backupModel: Model<Setup, Step> = {
   generate,
   run({ setup, steps }, context) {
     const world = new World(context.seed);
-    const sites = new Sites(world, { sizes: [setup.nodes, 1], settings: SETTINGS });
+    // Most sources hold no transactions, like Apache Kafka, so that a busy one gets a cut for each producer.
+    const a = { ...SETTINGS.a, ...(context.seed % 3 !== 0 && { "odradek.recovery.point.hold.ms": "0" }) };
+    const sites = new Sites(world, { sizes: [setup.nodes, 1], settings: { ...SETTINGS, a } });
     for (const [n, node] of sites.a.nodes.entries()) node.wall.jump(n * setup.skewMs);
     let failure: unknown;
     sites.run(() =>

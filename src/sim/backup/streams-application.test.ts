@@ -20,14 +20,22 @@ const ADVICE = expect.stringMatching(/odradek streams-application-reset --applic
 const TIMEOUT_MS = 120_000;
 
 /** For each thread: the last transaction in the restored changelog, and the one that the restored offset is of. */
-function backUpAndRestore(seed: number, { distanceMs = 0, pauseMs = 8, isOld = false, isBetween = false } = {}) {
+function backUpAndRestore(
+  seed: number,
+  { distanceMs = 0, pauseMs = 8, isOld = false, isBetween = false, helps = false } = {},
+) {
   const world = new World(seed);
-  const sites = new Sites(world, { sizes: [1, 1], settings: { a: {}, b: {} } });
+  const sites = new Sites(world, {
+    sizes: [1, 1],
+    settings: { a: {}, b: {} },
+  });
   const store = new MemoryStore();
   let count = 0;
   const start = (site: Site, options = {}) => new CommandProcess(site, ++count, store, options);
   const result = { state: [] as unknown[], offsets: [] as unknown[], problems: [] as readonly string[] };
   const run = async () => {
+    const { mirrors } = sites.a.nodes[0].current.broker.services;
+    if (!helps) mirrors.recoveryPoint = mirrors.command; // as 0.8, it rejects the command as unknown
     for (const name of [INPUT, CHANGELOG]) await sites.a.createTopic(name, THREADS.length, {});
     const topics = [{ name: CHANGELOG, topicId: "", partitions: THREADS.length, deletedMs: Infinity }];
     const threads = THREADS.map((partition) => {
@@ -89,5 +97,15 @@ test.each([
 ])(
   "a restore asks for a reset after %s",
   (_, options) => expect(backUpAndRestore(1, options).problems).toContainEqual(ADVICE),
+  TIMEOUT_MS,
+);
+
+test(
+  "a source that holds its transactions gives an exact backup of an application that never pauses",
+  () => {
+    const { state, offsets, problems } = backUpAndRestore(1, { distanceMs: 40, pauseMs: 0, helps: true });
+    expect(state).not.toContain(undefined);
+    expect({ offsets, problems }).toEqual({ offsets: state, problems: [] });
+  },
   TIMEOUT_MS,
 );

@@ -5,6 +5,7 @@ import type { World } from "../world.ts";
 import { Site } from "./site.ts";
 // A broker loads this with its first mirror. Loading it here lets a mutant replace its files.
 import "../../services/mirror/service.ts";
+import "../../services/mirror/recovery-points/serve.ts";
 
 const PROGRESS_MS = 120_000;
 const SCRIPT_MS_MAX = 3_600_000;

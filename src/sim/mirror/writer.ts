@@ -1,10 +1,15 @@
 /** An idempotent or transactional producer that sends one batch at a time. */
+
+import { ZERO_UUID } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { AddOffsetsToTxn } from "../../../protocol/generated/add-offsets-to-txn.ts";
 import { AddPartitionsToTxn } from "../../../protocol/generated/add-partitions-to-txn.ts";
 import { EndTxn } from "../../../protocol/generated/end-txn.ts";
 import { InitProducerId } from "../../../protocol/generated/init-producer-id.ts";
+import { TxnOffsetCommit } from "../../../protocol/generated/txn-offset-commit.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
 import type { Codec } from "../../../protocol/records/codecs.ts";
+import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import type { Client, ClusterNode } from "../../client/client.ts";
 import { check, isRetriable } from "../../client/errors.ts";
 import { findLeaders } from "../../client/partition-leaders.ts";
@@ -82,6 +87,24 @@ export class Writer {
     });
     this.#sequences.set(name, baseSequence + entries.length);
     return offset;
+  }
+
+  /** Makes a group's offset a part of the open transaction. */
+  async sendOffset(groupId: string, { topic, partition }: TopicPartition, committedOffset: number): Promise<void> {
+    const client = this.#client;
+    const producer = { producerId: this.producerId, producerEpoch: this.#producerEpoch };
+    const adding = { transactionalId: this.#transactionalId as string, ...producer, groupId };
+    const partitions = [
+      { partitionIndex: partition, committedOffset, committedLeaderEpoch: -1, committedMetadata: "" },
+    ];
+    const member = { generationIdOrMemberEpoch: -1, memberId: "", groupInstanceId: null };
+    const request = { ...adding, ...member, topics: [{ name: topic, topicId: ZERO_UUID, partitions }] };
+    await this.#retry(async () => {
+      const coordinator = await client.coordinator("group", groupId);
+      check(await client.send(await this.#coordinator(), AddOffsetsToTxn, adding, BEFORE_KIP_890));
+      const response = await client.send(coordinator, TxnOffsetCommit, request, BEFORE_KIP_890);
+      response.topics[0]?.partitions.forEach(check);
+    });
   }
 
   end(committed: boolean): Promise<void> {

@@ -199,7 +199,11 @@ test("--until leaves out a bad write and the transaction that was open, and has 
   await succeeds(backup("until"));
   const both = (topic) => Promise.all([0, 1].map((n) => valuesOf(client, topic, n)));
   expect(await both(await restoreCopy("until", "--until", time))).toEqual([["first"], ["first"]]);
-  const copy = await restoreCopy("until", "--until", good);
+  const copy = "between";
+  expect(await restore("until", "--until", good, "--rename", `until=${copy}`)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining(`transactions: then. For an exact restore, use --until ${time} or`),
+  });
   expect(await both(copy)).toEqual([
     ["first", "second"],
     ["first", "second"],

@@ -8,10 +8,12 @@ import { ListTransactions } from "../../../protocol/generated/list-transactions.
 import type { Message } from "../../../protocol/message.ts";
 import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { createPartitions, deleteTopics, listTopics } from "../../../src/client/admin/topics.ts";
+import { describeTransaction } from "../../../src/client/admin/transactions.ts";
 import { Archive } from "../../../src/services/backup/archive/archive.ts";
 import { backUp } from "../../../src/services/backup/copy/backup.ts";
 import { restore } from "../../../src/services/backup/restore/restore.ts";
 import { MemoryStore, quietTransfer } from "../../../src/services/backup/testing/memory-archive.ts";
+import { DescribeMirrors } from "../../../src/services/mirror/messages.ts";
 import { temporary } from "../../harness/place.ts";
 import { connect, newTopic, readPartition, recordOf, transactor, valuesOf, write } from "../../harness/topics.ts";
 import { until } from "../../harness/wait.ts";
@@ -51,6 +53,16 @@ async function backUpWith(name: string, hook: Hook, store = new MemoryStore(), p
   return { manifest, problems };
 }
 
+/** The cluster gives no recovery point, so the backup needs a cut for each producer. */
+const withoutPoint =
+  (hook: Hook): Hook =>
+  (message, response, request) => {
+    if (message === DescribeMirrors) response.errorCode = code("CLUSTER_AUTHORIZATION_FAILED");
+    if (message === DescribeTransactions && request.transactionalIds[0] === "__odradek_recovery_point")
+      response.transactionStates[0].errorCode = code("TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
+    return hook(message, response, request);
+  };
+
 const asksEnds = (message: unknown, request, topic: string): boolean =>
   message === ListOffsets &&
   request(7).topics.some(({ name, partitions }) => name === topic && partitions[0].timestamp === -1);
@@ -62,15 +74,33 @@ test("a reading that splits a commit is repeated for that producer", async () =>
   using producer = await transactor(source.bootstrap, "split");
   await producer.send("split", "whole");
   let isSplit = false;
-  const { manifest, problems } = await backUpWith("split", async (message, response, request) => {
-    if (isSplit || !asksEnds(message, request, "split")) return;
-    isSplit = true;
-    await producer.end(true);
-    await until(async () => (await both("split")).flat().length === 2);
-    response.topics[0].partitions[0].offset++;
-  });
+  const { manifest, problems } = await backUpWith(
+    "split",
+    withoutPoint(async (message, response, request) => {
+      if (isSplit || !asksEnds(message, request, "split")) return;
+      isSplit = true;
+      await producer.end(true);
+      await until(async () => (await both("split")).flat().length === 2);
+      response.topics[0].partitions[0].offset++;
+    }),
+  );
   expect(manifest.laterCuts).toEqual([{ producerIds: [expect.any(Number)], ends: { "split-1": 2 } }]);
   expect([problems, await both("copy-split")]).toEqual([[], [["whole"], ["whole"]]]);
+});
+
+test("a reading that splits a commit is no recovery point, and the next one is", async () => {
+  await newTopic(client, "point", 2);
+  using producer = await transactor(source.bootstrap, "point");
+  await producer.send("point", "whole");
+  let isSplit = false;
+  const { manifest, problems } = await backUpWith("point", async (message, response, request) => {
+    if (isSplit || !asksEnds(message, request, "point") || request(7).isolationLevel === 1) return;
+    isSplit = true;
+    await producer.end(true);
+    await until(async () => (await describeTransaction(client, "point")).transactionState === "CompleteCommit");
+    response.topics[0].partitions[0].offset++;
+  });
+  expect([manifest.isRecoveryPoint, problems, await both("copy-point")]).toEqual([true, [], [["whole"], ["whole"]]]);
 });
 
 test("a producer that commits during every reading is cut at the start of a transaction", async () => {
@@ -78,13 +108,16 @@ test("a producer that commits during every reading is cut at the start of a tran
   using producer = await transactor(source.bootstrap, "fast");
   let count = 0;
   await producer.send("fast", "0");
-  const { manifest, problems } = await backUpWith("fast", async (message, _, request) => {
-    if (!asksEnds(message, request, "fast")) return;
-    await producer.end(true);
-    await Bun.sleep(2); // so that two transactions do not begin in one millisecond
-    await producer.send("fast", String(++count));
-    await Bun.sleep(2);
-  });
+  const { manifest, problems } = await backUpWith(
+    "fast",
+    withoutPoint(async (message, _, request) => {
+      if (!asksEnds(message, request, "fast")) return;
+      await producer.end(true);
+      await Bun.sleep(2); // so that two transactions do not begin in one millisecond
+      await producer.send("fast", String(++count));
+      await Bun.sleep(2);
+    }),
+  );
   await producer.end(false);
   const [first, second] = await both("copy-fast");
   expect([manifest.transactionStarts.length, problems, first]).toEqual([20, [], second]);
@@ -105,7 +138,7 @@ test.each([
       Object.assign(state, { transactionState: "PrepareCommit", topics: [{ topic: waitsFor, partitions: [0] }] });
   };
   const properties = waitsFor === name ? { "default.api.timeout.ms": "300", "request.timeout.ms": "60000" } : {};
-  const { manifest } = await backUpWith(name, stall, undefined, properties);
+  const { manifest } = await backUpWith(name, withoutPoint(stall), undefined, properties);
   await producer.end(false);
   const problem = expect.stringContaining(`transactional id ${name} did not complete`);
   expect(manifest.problems).toEqual(waitsFor === name ? [problem] : []);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../../src/cli/testing/run.ts";
+import { Authority } from "../../../src/common/security/testing/certificates.ts";
 import { AlterMirrors, DescribeMirrors, MirrorPeer } from "../../../src/services/mirror/messages.ts";
 import { generateCertificates } from "../../../src/test-broker/server/certificates.ts";
 import { basic, passwordOf, startHttpCluster, withUsers } from "../../harness/http.ts";
@@ -206,4 +207,38 @@ test("the registry serves a mirrored _schemas, and takes changes after its promo
   expect((await register(target, "second", "int")).text).toContain("the mirror schemas");
   await call("POST /mirrors/schemas/failover", {});
   expect((await register(target, "second", "int")).body).toMatchObject({ id: 2 });
+});
+
+test("a stored client certificate is reported before it expires, until the mirror gets the renewed one", async () => {
+  const authority = new Authority();
+  const issue = (days) => {
+    const { key, certificate } = authority.issue({ subject: [{ name: "commonName", value: "mirror" }], days });
+    file("client.pem", key + certificate);
+  };
+  const keyStore = "ssl.keystore.type=PEM\nssl.keystore.location=client.pem\n";
+  const properties = file("expiring", sourceConfig(loginOf("reader")) + keyStore);
+  const warns = async () => /client certificate .* is valid until/.test((await mirror("describe", "tls")).stdout);
+  issue(0.5);
+  await mirror("create", "tls", "--topics", "none", "--source-config", properties, "--delete-delay-ms", "5");
+  await until(warns, 200);
+  const { findings } = await target.nodes[0].services.status.verdict({ isFresh: true, waitMs: 60_000, connection: "" });
+  expect(findings.map(({ code }) => code)).toContain("mirror-certificate");
+  expect((await call("GET /mirrors/tls")).body.settings.deleteDelayMs).toBe(5);
+  issue(90);
+  await mirror("alter", "tls", "--source-config", properties);
+  await until(async () => !(await warns()), 200);
+  // This principal may describe neither the transactional ids nor the cluster.
+  await until(async () => (await mirror("describe", "tls")).stdout.includes("none yet. Recovery points need Describe"));
+  await mirror("delete", "tls");
+});
+
+test("a recovery point has only what its caller may describe", async () => {
+  for (const name of ["seen", "hidden"]) await call("POST /topics", { name });
+  await allow(target, "viewer", "DESCRIBE", "TOPIC", "seen");
+  const request = { action: "recoveryPoint", topics: ".*", topicNames: ["hidden"], groups: ".*" };
+  const viewer = await target.client("viewer");
+  const point = await until(async () => (await viewer.sendToAny(DescribeMirrors, request)).result);
+  expect(point.topics.map(({ name }) => name)).toEqual(["seen"]);
+  expect((await viewer.sendToAny(DescribeMirrors, { ...request, topics: "(" })).errorCode).toBe(42);
+  expect((await (await target.client("nobody")).sendToAny(DescribeMirrors, request)).errorCode).toBe(31);
 });

@@ -24,12 +24,20 @@ export interface MirrorHealth {
   readonly unfollowedGroups: number;
   /** Of the last round. */
   readonly errors: number;
+  /** Of the last recovery point that this cluster has whole; null without one. */
+  readonly recoveryPointAgeSeconds: number | null;
+  /** When the certificates for the source expire; null without TLS. */
+  readonly certificateEndMs: number | null;
 }
+
+export type MayDescribe = (resource: "TOPIC" | "GROUP", name: string) => boolean;
 
 /** A broker's mirroring, as handlers and metrics see it. */
 export interface Mirrors {
   /** Validates the command, and runs it at the coordinator. @throws KafkaError */
   command(command: unknown): Promise<unknown>;
+  /** Takes a recovery point of this cluster, for a mirror elsewhere or a backup. @throws KafkaError */
+  recoveryPoint(request: unknown, mayDescribe: MayDescribe): Promise<unknown>;
   /** A request of another broker. @throws KafkaError */
   fromPeer(request: unknown): Promise<unknown>;
   /** Empty, and loads nothing, on a cluster without mirrors. */

@@ -41,6 +41,11 @@ const settings = {
     value: "continue|pause",
     help: "When the source has deleted records before they were copied. At first: continue.",
   },
+  "delete-delay-ms": {
+    value: "ms",
+    type: "long",
+    help: "Follow the deletion of records, and a shorter retention, only after this long. At first: 0.",
+  },
   "start-at": {
     value: "earliest|latest|time",
     help: "Where the copies that this command adds begin. A time is ISO 8601, or seconds or ms since 1970. Default: earliest.",
@@ -116,6 +121,7 @@ function changesOf(options: OptionValues<typeof settings>, context: ToolContext)
     quotas: flagOf("quotas"),
     policies: flagOf("policies"),
     onGap,
+    deleteDelayMs: options["delete-delay-ms"] === undefined ? undefined : Number(options["delete-delay-ms"]),
     startAt: start === "earliest" || start === "latest" ? start : timeOf("start-at", start),
     throttle: throttle === undefined ? undefined : Number(throttle),
     replicationFactor: options["replication-factor"],
@@ -228,7 +234,9 @@ export const command: ToolGroup = {
         ...common,
         ...selection,
         truncate: { conflicts: ["force"], help: "Remove the records that describe lists for each paused topic." },
-        force: { help: "Continue a compacted topic although tombstones may be missing." },
+        force: {
+          help: "Continue a compacted topic although tombstones may be missing, or follow a source that has lost its history.",
+        },
       },
       async run(options, context) {
         const { topics, truncate, force } = options;
@@ -294,11 +302,22 @@ export const command: ToolGroup = {
     failover: tool({
       summary: "Make the topics writable without the source, and report what is known to be missing.",
       operands,
-      options: { ...common, ...selection, ...timeout, ...dryRun },
+      options: {
+        ...common,
+        ...selection,
+        ...timeout,
+        ...dryRun,
+        consistent: {
+          conflicts: ["topics"],
+          help: "Go to the last recovery point, and undo later transactions. Exactly-once applications stay exact.",
+        },
+      },
       async run(options, context) {
         const { topics, "timeout-ms": timeoutMs } = options;
-        if (options["dry-run"]) await checking(options, context, { before: "failover", topics });
-        else await promoting(options, context, { action: "failover", name: nameOf(context), topics, timeoutMs });
+        if (options["dry-run"]) return checking(options, context, { before: "failover", topics });
+        const consistent = options.consistent || undefined; // a broker of 0.8 rejects the field
+        const command = { action: "failover", name: nameOf(context), topics, consistent, timeoutMs } as const;
+        return (await promoting(options, context, command)).recovery?.problems.length ? 1 : 0;
       },
     }),
     delete: tool({

@@ -1,10 +1,12 @@
 /** The text output of `odradek mirror`. */
 
-import { differenceStates, isCancellable, switchText } from "../../../services/mirror/switch-text.ts";
+import { listed } from "../../../services/cluster-state/wording.ts";
+import { differenceStates, isCancellable, pointText, switchText } from "../../../services/mirror/switch-text.ts";
 import type {
   DryRun,
   MirrorDescription,
   Promotion,
+  Recovery,
   StateDifference,
   TopicDescription,
 } from "../../../services/mirror/types.ts";
@@ -85,11 +87,35 @@ function differenceLines(differences: readonly StateDifference[] = []): string[]
   });
 }
 
-export function dryRunLines({ differences, obstacles, warnings }: DryRun): string[] {
+function recoveryLines({ timeMs, undone, groups, unstartedGroups, problems }: Recovery): string[] {
+  const unstarted = `WARN auto.offset.reset decides where these groups had no offset yet: ${listed(unstartedGroups)}.`;
+  return [
+    `Recovery point: ${new Date(timeMs).toISOString()}. ${undone.length === 0 ? "This cluster has no later commit." : "Later transactions are aborted, and their records set aside:"}`,
+    ...undone.map(
+      ({ topic, partition, from, to }) => `  ${topic}-${partition}: commits at offsets ${from} to ${to - 1}`,
+    ),
+    ...(groups.length === 0 ? [] : [`These groups continue at their offsets of that time: ${listed(groups)}.`]),
+    ...(unstartedGroups.length === 0 ? [] : [unstarted]),
+    ...problems.map((problem) => `NOT EXACT ${problem}`),
+  ];
+}
+
+function choiceLines(consistent: DryRun["consistent"]): string[] {
+  if (consistent === undefined) return [];
+  const plain = "A plain failover keeps every copied commit, but transactions and group offsets may not match.";
+  const exact =
+    "obstacles" in consistent
+      ? ["A failover with --consistent would be refused:", ...consistent.obstacles.map((each) => `  ${each}`)]
+      : ["A failover with --consistent keeps all records outside transactions.", ...recoveryLines(consistent)];
+  return ["", plain, ...exact, ""];
+}
+
+export function dryRunLines({ differences, obstacles, warnings, consistent }: DryRun): string[] {
   return [
     ...(differences.length === 0 ? ["The two clusters have the same state."] : [...differenceLines(differences), ""]),
     ...obstacles.map((obstacle) => `ERROR ${obstacle}`),
     ...warnings.map((warning) => `WARN ${warning}`),
+    ...choiceLines(consistent),
     `Nothing was changed.${obstacles.length === 0 ? "" : " The switch is refused if these errors stay."}`,
   ];
 }
@@ -102,6 +128,7 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
     settings.quotas && "  Quotas: copied",
     settings.policies && "  Policies: copied",
     settings.onGap === "pause" && "  On a gap: pause",
+    settings.deleteDelayMs && `  Deletions: after ${settings.deleteDelayMs} ms`,
   ];
   const cancel = mirror.switch && isCancellable(mirror.switch) ? ` To cancel it: odradek mirror cancel ${name}` : "";
   const problems = [
@@ -120,6 +147,7 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
   return [
     `Mirror ${name} is ${state}. Source: ${bootstrapServers} (cluster ${sourceClusterId})`,
     `Topics: ${settings.topics}  Groups: ${settings.groups}  ACLs: ${settings.acls ? "copied" : "not copied"}  Throttle: ${throttle}${extras.filter(Boolean).join("")}`,
+    ...(mirror.recoveryPoint ? [`Recovery point: ${pointText(mirror.recoveryPoint)}`] : []),
     ...(topics.length === 0 ? [] : ["", ...rows]),
     ...(mirror.differences?.length ? ["", ...differenceLines(mirror.differences)] : []),
     ...(problems.length === 0 ? [] : ["", ...problems]),
@@ -127,13 +155,16 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
 }
 
 export function promotionLines(
-  { name, topics, warnings, differences }: Promotion,
+  { name, topics, warnings, differences, recovery }: Promotion,
   action: "switch" | "promote" | "failover" | "delete",
 ): string[] {
   if (topics.length === 0 && action === "delete") return [];
   const rows = table(topics, {
     TOPIC: ({ topic }) => topic,
-    "MISSING-RECORDS": ({ missingRecords }) => missingRecords ?? "unknown",
+    "MISSING-RECORDS": ({ missingRecords }) =>
+      missingRecords === 0 && (action === "failover" || action === "delete")
+        ? "none seen"
+        : (missingRecords ?? "unknown"),
     "ABORTED-TRANSACTIONS": ({ abortedTransactions }) => abortedTransactions,
     "SOURCE-LAST-SEEN": ({ sourceSeenMs }) => (sourceSeenMs === null ? "never" : new Date(sourceSeenMs).toISOString()),
   });
@@ -150,6 +181,7 @@ export function promotionLines(
     ...(topics.length === 0 ? [] : [...rows, ""]),
     ...(differences?.length ? [...differenceLines(differences), ""] : []),
     ...missing,
+    ...(recovery ? recoveryLines(recovery) : []),
     ...warnings.map((warning) => `WARN ${warning}`),
     action === "switch"
       ? `This cluster is the primary.${warnings.length === 0 ? ` ${mirroredBack}` : ""}`

@@ -161,6 +161,9 @@ export const manifestSchema = v.object({
   /** A phrase for each kind of state that the cluster had, and that the backup was not asked or able to keep. */
   leftOut: v.optional(v.array(v.string())),
   ...producerCuts.entries,
+  /** The offsets of all `groups` match the transactions (ADR 88). Absent in backups up to 0.8, like `features`. */
+  isRecoveryPoint: v.optional(v.boolean()),
+  features: v.optional(v.record(v.string(), count)),
   /** Of a few topics that are not in the backup. Absent in backups of 0.4, like `losses`. */
   otherTopicIds: v.optional(v.array(v.string())),
   /** Those whose last good backup the location still had, oldest first. A checkpoint lists none. */

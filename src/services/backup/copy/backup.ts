@@ -213,6 +213,7 @@ class Round {
       groups: isComplete ? groups : [],
       shareGroups: isComplete ? shareGroups : [],
       ...cut.producers,
+      isRecoveryPoint: cut.groups !== undefined,
       ...state,
       losses,
       problems: [...new Set(isComplete ? [...stillGone, ...problems, ...cut.problems] : problems)],

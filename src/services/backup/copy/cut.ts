@@ -1,5 +1,7 @@
 /**
  * Finds where a backup ends, so that a restore has each transaction completely or not at all (ADR 47).
+ * It ends at a recovery point if it gets one (../../mirror/recovery-points/). The rest of this file is for a
+ * cluster that is too busy for that, and does not help.
  *
  * A "reading" is the end offsets of all partitions. No request reads them at one instant, and a transaction's markers
  * reach its partitions one by one. So a reading may "split" a transaction: it includes some markers and not the others.
@@ -31,7 +33,7 @@
  * A Streams application needs more: one cut for all its producers, and its group's offsets as of that cut. So its
  * offsets are read together with the first reading, which is repeated until none of its producers commits during it.
  */
-import { assert } from "../../../../base/assert.ts";
+import { AssertionError, assert } from "../../../../base/assert.ts";
 import type { TransactionState } from "../../../../protocol/generated/describe-transactions.ts";
 import type { TopicPartition } from "../../../../protocol/topic-partition.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
@@ -40,6 +42,8 @@ import type { Client } from "../../../client/client.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { describeTransactions, listAllTransactions } from "../../cluster-state/coordinators.ts";
 import { listed } from "../../cluster-state/wording.ts";
+import { transactionFingerprint } from "../../mirror/recovery-points/point.ts";
+import { PointReader } from "../../mirror/recovery-points/reader.ts";
 import type { GroupState, ProducerCuts, TransactionStart } from "../archive/format.ts";
 import { BackupError } from "../errors.ts";
 import { belongsTo } from "../streams-applications.ts";
@@ -72,6 +76,8 @@ export interface Cut {
   readonly producers: ProducerCuts;
   /** By group id: the offsets of the Streams applications that committed nothing during the first reading. */
   readonly applications: ReadonlyMap<string, GroupState>;
+  /** Only at a recovery point: the offsets of all groups, which match the transactions. */
+  readonly groups?: GroupState[];
   /** Messages about transactions that a restore may lack, although they were committed before the backup. */
   readonly problems: readonly string[];
 }
@@ -110,13 +116,13 @@ type Described = TransactionState | "expired" | undefined;
  */
 function fingerprintOf(state: Described, partitions: Offsets): string | null {
   if (state === undefined || state === "expired") return state ?? null;
-  const { producerId, producerEpoch, transactionStartTimeMs, transactionState, topics } = state;
+  const { transactionState, topics } = state;
   // While a commit is under way, the coordinator lists the partitions that still lack their marker.
   const lacksMarker = topics.some(({ topic, partitions: indexes }) =>
     indexes.some((partition) => partitions.has(partitionName({ topic, partition }))),
   );
   if (transactionState === "PrepareCommit" && lacksMarker) return null;
-  return `${producerId} ${producerEpoch} ${transactionStartTimeMs} ${transactionState}`;
+  return transactionFingerprint(state);
 }
 
 async function readOffsets(client: Client, partitions: readonly TopicPartition[], time: number): Promise<Offsets> {
@@ -255,6 +261,38 @@ class CutReader {
   }
 }
 
+/** Null if the cluster gives no recovery point, or one that lacks a partition. */
+async function cutAtPoint(
+  client: Client,
+  partitions: readonly TopicPartition[],
+  logStarts: Offsets,
+): Promise<Cut | null> {
+  const topicNames = [...new Set(partitions.map(({ topic }) => topic))];
+  const point = await new PointReader().read(client, { topics: "", topicNames, groups: "(?s).*" }).catch((cause) => {
+    if (cause instanceof AssertionError) throw cause;
+    return null; // a failure that lasts also stops the readings that follow
+  });
+  const ends = new Map(
+    point?.topics.flatMap(({ name: topic, endOffsets }) =>
+      endOffsets.map((offset, partition) => [partitionName({ topic, partition }), offset] as const),
+    ),
+  );
+  if (point === null || ends.size !== partitions.length || !partitions.every((each) => ends.has(partitionName(each))))
+    return null;
+  return {
+    timeMs: client.ports.clock.nowMs(),
+    logStarts,
+    firstEnds: ends,
+    copyEnds: ends,
+    producers: { settledProducers: [...point.producerIds], laterCuts: [], transactionStarts: [] },
+    applications: new Map(),
+    groups: point.groups
+      .map(({ groupId, offsets }) => ({ groupId, offsets, matchesChangelogs: true }))
+      .sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
+    problems: [],
+  };
+}
+
 /** Every transaction that was committed before the call is below its producer's cut. */
 export async function readCut(
   client: Client,
@@ -263,6 +301,8 @@ export async function readCut(
 ): Promise<Cut> {
   const { clock } = client.ports;
   const logStarts = await readOffsets(client, partitions, offsetTimes.earliest);
+  const exact = await cutAtPoint(client, partitions, logStarts);
+  if (exact !== null) return exact;
   const attempt = async (): Promise<{ reader: CutReader; first: FirstReading }> => {
     const reader = new CutReader(client, partitions);
     return { reader, first: await reader.readFirst(applicationIds) };

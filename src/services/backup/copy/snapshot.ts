@@ -8,6 +8,7 @@ import type { Pattern } from "../../../common/regex/patterns.ts";
 import { groupConfigKind } from "../../cluster-state/configs.ts";
 import { awaitAcknowledgedCommits } from "../../cluster-state/coordinators.ts";
 import { isDenied, isRejected } from "../../cluster-state/entries.ts";
+import { readFeatureLevels } from "../../cluster-state/features.ts";
 import { inventoryOf } from "../../cluster-state/inventory.ts";
 import { KIND_NAMES, stateKinds } from "../../cluster-state/kinds.ts";
 import { userKind } from "../../cluster-state/users.ts";
@@ -42,7 +43,15 @@ export interface Extras {
 
 type ClusterState = Pick<
   Manifest,
-  "acls" | "quotas" | "topicPolicies" | "users" | "dynamicSettings" | "beingRestored" | "groupConfigs" | "leftOut"
+  | "acls"
+  | "quotas"
+  | "topicPolicies"
+  | "users"
+  | "dynamicSettings"
+  | "beingRestored"
+  | "groupConfigs"
+  | "leftOut"
+  | "features"
 >;
 
 interface TopicShape extends Pick<TopicState, "name" | "topicId" | "replicationFactor"> {
@@ -112,6 +121,7 @@ async function readExtras(client: Client, { users, hasDynamicSettings }: Extras,
     (kind) => !isAsked[stateKinds[kind].backup] || (kind === "groupConfig" && !groupConfigs),
   );
   return {
+    features: await readFeatureLevels(client),
     groupConfigs: groupConfigs ?? [],
     leftOut: await inventoryOf(client, others, "counts"),
     ...(users && { users: await (users === "credentials" ? readUsersWithKeys(client) : userKind.read(client)) }),
@@ -147,7 +157,7 @@ async function readOnce(client: Client, found: ClusterTopics, extras: Extras, pr
   );
   const groupIds = earlier.map(({ groupId }) => groupId);
   const cut = await readCut(client, partitions, applicationsAmong(groupIds, names));
-  const groups = earlier.map((group) => cut.applications.get(group.groupId) ?? group);
+  const groups = cut.groups ?? earlier.map((group) => cut.applications.get(group.groupId) ?? group);
   return { ...found, state, topics, groups, shareGroups, metadata, cut };
 }
 

@@ -4,6 +4,7 @@ import { isMembership } from "../../../broker/metadata/acl-groups.ts";
 import type { Client } from "../../../client/client.ts";
 import { brokerSettingEntries } from "../../cluster-state/configs.ts";
 import { compareEntries, entryOf, isDenied } from "../../cluster-state/entries.ts";
+import { lowerFeatures, readFeatureLevels } from "../../cluster-state/features.ts";
 import { kindsByName, phraseOf } from "../../cluster-state/inventory.ts";
 import { type CarriedBy, stateKinds } from "../../cluster-state/kinds.ts";
 import { listed } from "../../cluster-state/wording.ts";
@@ -51,6 +52,8 @@ export async function leftBehind(client: Client, { before, after }: RestorePoint
     const reason = isAsked ? "because this cluster has its own" : why;
     found.push(...phraseOf(kind, left.map(entryOf)).map((phrase) => `${phrase}, ${reason}`));
   }
+  const lower = lowerFeatures(await readFeatureLevels(client), backup.features ?? {});
+  found.push(...lower.map((text) => `a feature level, so applications may behave differently: ${text}`));
   const known = new Set(groupsIn(before).map(({ groupId }) => groupId));
   const later = groupsIn(before && after)
     .filter(({ groupId, offsets }) => !known.has(groupId) && offsets.some(({ topic }) => isWanted(topic, wanted)))

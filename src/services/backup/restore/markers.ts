@@ -2,24 +2,13 @@
 
 import { free } from "../../../../base/free-buffer.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
-import { controlTypes } from "../../../../protocol/records/builder.ts";
-import { RecordCursor } from "../../../../protocol/records/cursor.ts";
 import { leaderEpochOf } from "../../../../storage/segment/batch-facts.ts";
+import { abortIfCommit, isCommitMarker, markerAt } from "../../mirror/recovery-points/markers.ts";
 import type { OpenTransaction, Segment } from "../archive/format.ts";
 import { byProducer, followTransaction, isTransactional } from "../copy/segment-buffer.ts";
 import type { PartitionPlan } from "./plan.ts";
 import type { SegmentReader } from "./segment-reader.ts";
 import type { TransactionPart } from "./split-transactions.ts";
-
-/** Null if compaction has emptied the control batch. */
-function markerAt(bytes: Uint8Array, at: number): { typeAt: number; coordinatorEpoch: number } | null {
-  const cursor = new RecordCursor();
-  cursor.open(bytes, at);
-  if (!cursor.next() || cursor.keyLength < 4) return null;
-  // The key and the value both begin with a version of two bytes.
-  const coordinatorEpoch = cursor.valueLength >= 6 ? batch.int32(bytes, cursor.valueAt + 2) : -1;
-  return { typeAt: cursor.keyAt + 2, coordinatorEpoch };
-}
 
 /** Turns each producer's markers from its offset on into ABORT markers. */
 export function abortMarkers(bytes: Uint8Array, abortsFrom: ReadonlyMap<number, number>): void {
@@ -27,10 +16,7 @@ export function abortMarkers(bytes: Uint8Array, abortsFrom: ReadonlyMap<number, 
   for (let at = 0; at < bytes.length; at += batch.sizeBytes(bytes, at)) {
     if (!isTransactional(bytes, at) || !batch.isControl(bytes, at)) continue;
     if (batch.baseOffset(bytes, at) < (abortsFrom.get(batch.producerId(bytes, at)) ?? Infinity)) continue;
-    const marker = markerAt(bytes, at);
-    if (marker === null) continue;
-    batch.putInt16(bytes, marker.typeAt, controlTypes.ABORT);
-    batch.writeCrc(bytes, at);
+    abortIfCommit(bytes, at);
   }
 }
 
@@ -72,7 +58,7 @@ export async function scanParts(
       const ended = followTransaction(open, bytes, at);
       if (ended === undefined) continue;
       const marker = markerAt(bytes, at);
-      const isCommit = marker !== null && batch.int16(bytes, marker.typeAt) === controlTypes.COMMIT;
+      const isCommit = isCommitMarker(bytes, at);
       const markerMs = Math.max(brokerMs, lastMarkerMs.get(producerId) ?? -Infinity);
       lastMarkerMs.set(producerId, markerMs);
       visit(producerId, {

@@ -20,6 +20,7 @@ import { wholeBackupText } from "../unfinished.ts";
 import { restoreUsers } from "../users.ts";
 import { groupsIn, restoreAccess, restoredGroups, restoreGroups, withoutCommitted } from "./cluster-state.ts";
 import { type ExtrasPlan, planExtras } from "./extras.ts";
+import { inexactGroupsNotice } from "./inexact-groups.ts";
 import { leftBehind } from "./left-behind.ts";
 import { type RestoreContext, restorePartition, segmentsToRestore } from "./partition-restore.ts";
 import { type PartitionPlan, planRestore, type RestorePoint, type TopicPlan } from "./plan.ts";
@@ -186,6 +187,8 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   if (lacking.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(lacking)}.`);
   checkTime(point, plan.topics, options, problems);
   problems.push(...applicationsToReset(point.before?.groups ?? [], plan.topics, point.after === null));
+  const inexact = inexactGroupsNotice(point, plan.topics);
+  if (inexact !== null) notice(inexact);
   noteLosses(point, options);
   const extras = await planExtras(client, backup, options, { hasOtherTopics, problems, notice });
   const clusterDefaults = unchangedDefaults(await sharedTopicDefaults(client), extras.dynamicSettings);

@@ -71,21 +71,26 @@ const mirror = object<Mirror.MirrorDescription>(
         quotas: flag,
         policies: flag,
         onGap: oneOf("continue", "pause"),
+        deleteDelayMs: integer,
         throttle: integer,
         replicationFactor: integer,
       },
-      ["policies"],
+      ["policies", "deleteDelayMs"],
     ),
     errors: list(text),
     warnings: list(text),
     topics: list(topic),
+    recoveryPoint: object<Mirror.RecoveryPointStatus>({ timeMs: known, ageSeconds: known, problem: nullable(text) }),
+    lostHistory: text,
+    certificateEndMs: integer,
+    lowerFeatures: { json: { type: "object", additionalProperties: integer.json } },
     switch: object<Mirror.SwitchDescription>({
       stage: oneOf("checking", "demoting", "promoting", "reversing"),
       isRunning: flag,
     }),
     differences,
   },
-  ["switch", "differences"],
+  ["recoveryPoint", "lostHistory", "certificateEndMs", "lowerFeatures", "switch", "differences"],
 );
 
 const promotion = object<Mirror.Promotion>(
@@ -104,8 +109,15 @@ const promotion = object<Mirror.Promotion>(
       }),
     ),
     differences,
+    recovery: object<Mirror.Recovery>({
+      timeMs: integer,
+      undone: list(object<Mirror.UndoneRange>({ topic: text, partition: integer, from: integer, to: integer })),
+      groups: list(text),
+      unstartedGroups: list(text),
+      problems: list(text),
+    }),
   },
-  ["differences"],
+  ["differences", "recovery"],
 );
 
 export const mirrorResponses: { readonly [Key in keyof MirrorRoutes]: SchemaOf<MirrorRoutes[Key]["response"]> } = {

@@ -22,6 +22,7 @@ const changes = {
   onGap: { type: "string", enum: ["continue", "pause"] },
   startAt: { anyOf: [{ type: "string", enum: ["earliest", "latest"] }, integer(0)] },
   failback: flag,
+  deleteDelayMs: integer(0),
   throttle: integer(0),
   replicationFactor: integer(1),
 };
@@ -127,7 +128,7 @@ export const mirrors: Resource = async (app) => {
 
   const failover = {
     summary: "Make topics writable without the source",
-    body: object({ topics, timeoutMs }),
+    body: object({ topics, consistent: flag, timeoutMs }),
     authorize,
   };
   route(app, "POST /api/v1/mirrors/:mirror/failover", failover, (call) =>

@@ -6,6 +6,7 @@ import type { Client } from "../../../client/client.ts";
 import { readAllAcls } from "../../cluster-state/acls.ts";
 import { maskingRuleKind } from "../../cluster-state/configs.ts";
 import { compareEntries, type EntryChange, entryOf, entryText, type StateKind } from "../../cluster-state/entries.ts";
+import { lowerFeatures, readFeatureLevels } from "../../cluster-state/features.ts";
 import { kindsByName } from "../../cluster-state/inventory.ts";
 import { isMirrored, KIND_NAMES, type KindName, stateKinds } from "../../cluster-state/kinds.ts";
 import { offsetsKind, offsetsWithin } from "../../cluster-state/offsets.ts";
@@ -130,7 +131,10 @@ export async function compareSites(
       };
     }),
   );
-  return (await Promise.all(found)).flat();
+  const differences = (await Promise.all(found)).flat();
+  for (const name of lowerFeatures(await readFeatureLevels(context.client), await readFeatureLevels(source)))
+    differences.push({ kind: "features", name, state: "different", follows: false });
+  return differences;
 }
 
 /** For a failover, which cannot ask the source: the kinds that no round has copied. */

@@ -9,6 +9,7 @@ import { hasTopicsOf, isStopped } from "../controller.ts";
 import type { MirrorLeaders } from "../leader/leaders.ts";
 import { storeSource } from "../source.ts";
 import { row } from "../state.ts";
+import { usablePoint } from "../stored-point.ts";
 import type { MirrorCommand, MirrorDescription, MirrorResults, Promotion } from "../types.ts";
 import { needsMirror } from "../validate.ts";
 import { checkMasks } from "./comparison.ts";
@@ -25,8 +26,10 @@ import { handoverOf } from "./handover.ts";
 import { Interrupted, isVerified, Mirror, type Step } from "./mirror.ts";
 import { pause, recordProgress, resume } from "./pauses.ts";
 import { promote } from "./promotion.ts";
+import { checkCertificates, checkFeatures } from "./readiness.ts";
 import { applyRewinds } from "./rewinds.ts";
 import { followSettings } from "./settings.ts";
+import { checkHistory } from "./source-history.ts";
 import { lateStarts } from "./starts.ts";
 import { cancelSwitch, checkCancellable, switchOver } from "./switch.ts";
 import { followTopics, readEnds } from "./topics.ts";
@@ -63,12 +66,16 @@ export class MirrorCoordinator {
 
   health(): MirrorHealth[] {
     const nowMs = this.#context.ports.clock.ticksMs();
-    return [...this.#running].map(({ name, followedGroupsMs, unfollowedGroups, errors, topicErrors }) => ({
-      mirror: name,
-      offsetsLagSeconds: Math.floor((nowMs - followedGroupsMs) / 1_000),
-      unfollowedGroups: unfollowedGroups.size,
-      errors: errors.size + topicErrors.size,
-    }));
+    return [...this.#running].map(
+      ({ name, followedGroupsMs, unfollowedGroups, errors, topicErrors, points, certificateEndMs }) => ({
+        mirror: name,
+        offsetsLagSeconds: Math.floor((nowMs - followedGroupsMs) / 1_000),
+        unfollowedGroups: unfollowedGroups.size,
+        errors: errors.size + topicErrors.size,
+        recoveryPointAgeSeconds: points.ageSeconds(usablePoint(this.#context.state, name)),
+        certificateEndMs,
+      }),
+    );
   }
 
   async command(command: MirrorCommand): Promise<unknown> {
@@ -114,10 +121,15 @@ export class MirrorCoordinator {
   ): Promise<MirrorResults[keyof MirrorResults]> {
     const { name } = mirror;
     const { state, switchStep, demotedMs } = this.#context.state.get("mirror", name) ?? {};
-    const isRepeated = command.action === "switch" && switchStep === "done";
+    const isRepeated =
+      (command.action === "switch" && switchStep === "done") ||
+      (command.action === "failover" && command.consistent === true && mirror.rollback !== undefined);
     if (state === "promoted" && !isRepeated && command.action !== "delete" && needsMirror(command)) {
       throw policyViolation(`Mirror ${name} has been promoted already; it can only be deleted.`);
     }
+    const endsMirror = command.action === "delete" || (command.action === "failover" && command.topics === undefined);
+    if (state !== "promoted" && mirror.rollback !== undefined && !endsMirror)
+      throw policyViolation(`A consistent failover of mirror ${name} has begun. Run it again to complete it.`);
     switch (command.action) {
       case "switch":
         return this.#ended(mirror, await switchOver(mirror, command), true);
@@ -164,6 +176,7 @@ export class MirrorCoordinator {
     if (before !== undefined)
       await state.write([row("mirror", mirror.name, "", { ...before, state: "promoted", demotedMs: undefined })]);
     await storeSource(this.#context, mirror.name, null);
+    await mirror.points.discard();
     mirror.forget();
     return promotion;
   }
@@ -178,7 +191,8 @@ export class MirrorCoordinator {
       );
     }
     const { state } = this.#context;
-    const promotion = names === "" ? { name, topics: [], warnings: [] } : await failOver(mirror, { name });
+    const promotion = names === "" ? { name, topics: [], warnings: [] } : await failOver(mirror, { name }, true);
+    await mirror.points.discard();
     await storeSource(this.#context, name, null);
     const hasPromoted = state
       .all("topic", name)
@@ -226,15 +240,23 @@ export class MirrorCoordinator {
   async #round(mirror: Mirror): Promise<void> {
     // The source may be following this cluster already.
     if (mirror.row.switchStep !== undefined) return;
+    if (mirror.rollback !== undefined) {
+      await this.#ended(mirror, await failOver(mirror, { name: mirror.name, consistent: true }), true);
+      return;
+    }
     const isRunning = mirror.row.state === "running";
     const atSource = (step: Step, work: Parameters<Mirror["withSource"]>[0]): Promise<boolean> =>
       this.#step(mirror, step, () => mirror.withSource(work));
     const isReached = await atSource("source", async (client) => {
+      await checkCertificates(mirror, client);
+      if (mirror.row.demotedMs === undefined)
+        await Promise.all([checkHistory(mirror, client), checkFeatures(mirror, client)]);
       if (isRunning) await followTopics(mirror, client);
       await readEnds(mirror, client, mirror.topics());
     });
     const survey = await mirror.survey();
     await recordProgress(mirror, survey);
+    await mirror.points.advance(survey);
     await this.#step(mirror, "rewinds", () => applyRewinds(mirror));
     if (isReached && isRunning) {
       // Only a verified copy gets the source's retention and offsets.
@@ -246,6 +268,7 @@ export class MirrorCoordinator {
       for (const kind of Object.values(followedKinds))
         if (mirror.isDue(kind.name)) await atSource(kind.name, (client) => followKind(mirror, client, kind));
       if (mirror.isDue("masks")) await atSource("masks", (client) => checkMasks(mirror, client));
+      await mirror.withSource(async (client) => void mirror.points.take(client, survey));
     }
     const stopped = mirror.topics().filter(({ name }) => isStopped(this.#context.image(), name));
     if (stopped.length > 0) await finish(mirror, stopped, 1_000);

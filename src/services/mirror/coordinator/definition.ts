@@ -55,7 +55,9 @@ function settingsOf(
   const replicationFactor = changes.replicationFactor ?? before?.replicationFactor ?? byDefault;
   if (replicationFactor > brokerCount)
     throw invalid(`A replication factor of ${replicationFactor} needs more than ${brokerCount} brokers.`);
+  const deleteDelayMs = changes.deleteDelayMs ?? before?.deleteDelayMs ?? 0;
   return {
+    ...(deleteDelayMs > 0 && { deleteDelayMs }),
     topics: (changes.topics ?? before?.topics) as string,
     groups: changes.groups ?? before?.groups ?? ".*",
     acls: changes.acls ?? before?.acls ?? false,

@@ -70,7 +70,7 @@ export function pauseOf(statuses: Statuses): Pause | null {
   return { reason: first.reason, message, partitions };
 }
 
-function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statuses): TopicDescription {
+export function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statuses): TopicDescription {
   const { context } = mirror;
   const row = mirror.rowOf(topic);
   const { sourceEndOffsets, caughtUpMs, missed } = progressOf(mirror, topic, statuses);
@@ -130,7 +130,7 @@ function switchWarnings({ name, switchCount, row: { demotedMs, switchStep, state
 
 export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
   const { name, context } = mirror;
-  const { state, sourceClusterId, bootstrapServers, settings } = mirror.row;
+  const { state, sourceClusterId, bootstrapServers, settings, lostHistory } = mirror.row;
   const bare = { lagRecords: null, lagSeconds: null, missedRecords: 0, pause: null, error: null, partitions: [] };
   const topics = new Map<string, TopicDescription>();
   for (const [topic, error] of mirror.topicErrors) topics.set(topic, { topic, state: "failed", ...bare, error });
@@ -145,6 +145,10 @@ export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
     name,
     state,
     ...(switching && { switch: switching }),
+    ...(state !== "promoted" && { recoveryPoint: mirror.points.status(survey) }),
+    ...(state === "paused" && lostHistory !== undefined && { lostHistory }),
+    ...(Object.keys(mirror.lowerFeatures).length > 0 && { lowerFeatures: mirror.lowerFeatures }),
+    ...(mirror.certificateEndMs !== null && { certificateEndMs: mirror.certificateEndMs }),
     sourceClusterId,
     bootstrapServers,
     settings,

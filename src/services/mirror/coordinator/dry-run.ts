@@ -11,14 +11,18 @@ import { patternOf } from "../validate.ts";
 import { compareSites, uncopiedKinds } from "./comparison.ts";
 import { planFailback } from "./definition.ts";
 import { describe } from "./describe.ts";
-import { failoverWarnings } from "./failover.ts";
+import { failoverWarnings, haltedCopies, inexactWarnings } from "./failover.ts";
 import { hasMembers, membersProblem } from "./groups.ts";
-import type { Mirror } from "./mirror.ts";
+import type { Mirror, Survey } from "./mirror.ts";
 import { skipProblem, transactionProblem } from "./obstacles.ts";
 import { selected } from "./pauses.ts";
 import { rewindProblem } from "./rewinds.ts";
+import { noPointText } from "./rollback.ts";
+import { planRollback, recoveryOf } from "./rollback-plan.ts";
 import { checkCanSwitch } from "./switch.ts";
 import { sourceOffsets } from "./topics.ts";
+
+const LEADERS_MS = 3_000;
 
 type Check = Extract<MirrorCommand, { action: "check" }>;
 
@@ -58,16 +62,49 @@ async function examineSource(mirror: Mirror, command: Check): Promise<Omit<DryRu
   }
 }
 
+async function previewRollback(mirror: Mirror, survey: Survey): Promise<NonNullable<DryRun["consistent"]>> {
+  const point = mirror.points.latest(survey);
+  if (point === null) return { obstacles: [noPointText(mirror.points.status(survey).problem)] };
+  try {
+    const { obstacles, ...plan } = await planRollback(mirror, point, { isFinal: false, timeoutMs: LEADERS_MS });
+    return obstacles.length > 0 ? { obstacles } : recoveryOf(mirror, point.timeMs, plan);
+  } catch (cause) {
+    return { obstacles: [messageOf(cause)] };
+  }
+}
+
+/** What `odradek status` finds in this cluster, which is about to get the applications or their copy. */
+async function verdictWarnings({ context }: Mirror): Promise<string[]> {
+  try {
+    const findings = (await context.verdict())?.findings ?? [];
+    return findings
+      .filter(({ severity }) => severity !== "note")
+      .map(({ message, effect, fix, commands = [] }) =>
+        ["In this cluster:", message, effect, fix, ...commands.map((each) => `Run: ${each}`)].filter(Boolean).join(" "),
+      );
+  } catch (cause) {
+    return [`This cluster's status could not be checked: ${messageOf(cause)}`];
+  }
+}
+
 export async function dryRun(mirror: Mirror, command: Check): Promise<DryRun> {
+  const [found, own] = await Promise.all([examineMirror(mirror, command), verdictWarnings(mirror)]);
+  return { ...found, warnings: [...found.warnings, ...own] };
+}
+
+async function examineMirror(mirror: Mirror, command: Check): Promise<DryRun> {
   const { name } = mirror;
   if (command.before === "failback") {
     const { differences, warnings } = await planFailback(mirror, command);
     return { name, differences, obstacles: [], warnings };
   }
   if (mirror.row.state === "promoted") throw policyViolation(`Mirror ${name} has been promoted already.`);
-  const { state, topics, errors, warnings } = describe(mirror, await mirror.survey());
+  const survey = await mirror.survey();
+  const { state, topics, errors, warnings } = describe(mirror, survey);
   if (command.before === "failover") {
-    const chosen = new Set(selected(mirror, command.topics).map((topic) => topic.name));
+    const isWhole = command.topics === undefined;
+    const copies = selected(mirror, command.topics);
+    const chosen = new Set(copies.map((topic) => topic.name));
     const missing = new Map(
       topics.filter(({ topic }) => chosen.has(topic)).map((each) => [each.topic, each.lagRecords]),
     );
@@ -80,7 +117,15 @@ export async function dryRun(mirror: Mirror, command: Check): Promise<DryRun> {
       name,
       differences: found.differences.map((each) => ({ ...each, follows: false })),
       obstacles: [],
-      warnings: [...new Set([...found.obstacles, ...failoverWarnings(mirror, missing, command.topics === undefined)])],
+      warnings: [
+        ...new Set([
+          ...found.obstacles,
+          ...failoverWarnings(mirror, missing, isWhole),
+          ...haltedCopies(mirror, copies, survey).warnings,
+          ...(await inexactWarnings(mirror, copies, survey)),
+        ]),
+      ],
+      ...(isWhole && { consistent: await previewRollback(mirror, survey) }),
     };
   }
   const found = await examineSource(mirror, command);

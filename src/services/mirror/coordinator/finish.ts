@@ -8,6 +8,7 @@ import type { PromotedTopic } from "../types.ts";
 import { progressOf } from "./describe.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 import { ownProducerIds } from "./producer-ids.ts";
+import { continueRollback } from "./rollback.ts";
 
 /** Once the copy has stopped, the last steps get at least this long. */
 export const FINISH_MS = 15_000;
@@ -23,7 +24,6 @@ export async function finish(
   afterStop?: () => Promise<void>,
 ): Promise<PromotedTopic[]> {
   const { context, name } = mirror;
-  const deadlineMs = context.ports.clock.ticksMs() + timeoutMs;
   await inParallelUntilFailure(topics, LOCAL_REQUESTS, ({ id: topicId }) =>
     changeMetadata(context, { change: "stop", mirror: name, topicId }),
   );
@@ -32,13 +32,19 @@ export async function finish(
   );
   await afterStop?.().catch(() => {}); // the report has the time at which the source was last seen
   const survey = await mirror.survey();
+  await continueRollback(mirror, timeoutMs);
   const sealed = new Map<string, SealedPartition>();
   const promoted = new Map<string, PromotedTopic>();
-  await waitFor(context, deadlineMs - context.ports.clock.ticksMs(), async () => {
+  await waitFor(context, timeoutMs, async () => {
     const left = topics
       .filter((topic) => !promoted.has(topic.name))
       .flatMap(({ id }) => context.image().topicsById.get(id) ?? []);
-    const request = { request: "seal", topicIds: left.map(({ id }) => id), ownIds: ownProducerIds(context) } as const;
+    const request = {
+      request: "seal",
+      topicIds: left.map(({ id }) => id),
+      ownIds: ownProducerIds(context),
+      isAtPoint: mirror.rollback !== undefined,
+    } as const;
     for (const [, each] of await mirror.askLeaders<SealedPartition>(left, request))
       sealed.set(`${each.topicId} ${each.partition}`, each);
     await inParallelUntilFailure(left, LOCAL_REQUESTS, async (topic) => {
@@ -66,7 +72,7 @@ async function release(
   const { sourceEndOffsets, sourceSeenMs, missed } = progressOf(mirror, topic, survey.get(topic.name));
   const partitions = sealed.map(({ partition, endOffset }) => ({
     partition,
-    endOffset,
+    endOffset: context.state.get("tail", name, `${topic.id} ${partition}`)?.to ?? endOffset,
     sourceEndOffset: sourceEndOffsets[partition] ?? null,
   }));
   const missing = partitions.reduce(
@@ -81,7 +87,7 @@ async function release(
   await changeMetadata(context, { change: "release", mirror: name, topicId: topic.id });
   const missingRecords = sourceSeenMs === null && missing === 0 ? null : missing;
   context.ports.logger.info(
-    `Mirror ${name} promoted topic ${topic.name}: ${missingRecords ?? "an unknown number of"} records are known to be missing, ` +
+    `Mirror ${name} promoted topic ${topic.name}: ${missingRecords ?? "an unknown number of"} records were missing when the source was last seen, ` +
       `and ${abortedTransactions} open transactions were aborted`,
   );
   return { topic: topic.name, missingRecords, sourceSeenMs, abortedTransactions, partitions };

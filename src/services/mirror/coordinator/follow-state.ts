@@ -26,6 +26,7 @@ import type { FollowedName } from "../types.ts";
 import { patternOf } from "../validate.ts";
 import { type FollowedKind, followedKinds, type MirrorScope, ownAcls } from "./followed-kinds.ts";
 import type { Mirror } from "./mirror.ts";
+import { checkHistory } from "./source-history.ts";
 import { isPromoted } from "./topics.ts";
 
 const PUBLISHED_MS = 15_000;
@@ -133,6 +134,7 @@ function uncopiedRows<Entry>(
 async function follow<Entry>(
   mirror: Mirror,
   kind: FollowedKind<Entry>,
+  source: Client,
   onSource: readonly Entry[],
   adopts: boolean,
 ): Promise<void> {
@@ -145,6 +147,12 @@ async function follow<Entry>(
     changes.values().every(({ id, own }) => own === undefined || before.has(id)),
     "a mirror changes only its copies",
   );
+  // The source may have been replaced since the round began.
+  if (changes.size > 0) await checkHistory(mirror, source);
+  for (const { own } of changes.values().filter(({ wanted }) => wanted === undefined)) {
+    const entry = `${stateKinds[kind.name].plural}: ${entryText(kind, own as Entry)}`;
+    context.ports.logger.warn(`Mirror ${name} removes what the source no longer has, from the ${entry}`);
+  }
   const rejections = await applyChanges(mirror, kind, [...changes]);
   // These keep their rows, so that later rounds and a failback know that they were copies.
   const revoked = new Map(
@@ -221,7 +229,7 @@ export async function followKind(
       await mirror.context.state.write([row("uncopied", mirror.name, kind.name, null)]);
     return;
   }
-  await follow(mirror, kind, onSource, adopts);
+  await follow(mirror, kind, source, onSource, adopts);
   if (kind.name === "acl") await checkGroupDenials(mirror, source, onSource as Acl[]);
 }
 

@@ -3,14 +3,16 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { SocketClient } from "../../../client/client.ts";
+import type { FeatureLevels } from "../../cluster-state/features.ts";
 import type { MirrorContext } from "../context.ts";
 import { demotedBy, mirrorOf } from "../controller.ts";
 import type { MirrorLeaders } from "../leader/leaders.ts";
 import type { LeaderRequest, PartitionStatus } from "../leader/requests.ts";
 import { MirrorPeer, resultOf } from "../messages.ts";
 import { SourceConnection } from "../source.ts";
-import { type MirrorRow, row, type TopicRow } from "../state.ts";
+import { type MirrorRow, type RollbackRow, row, type TopicRow } from "../state.ts";
 import type { FollowedName, SourceConfig } from "../types.ts";
+import { RecoveryPoints } from "./recovery-points.ts";
 
 const LEADER_TIMEOUT_MS = 5_000;
 const POSTPONED_MS = 600_000;
@@ -24,7 +26,17 @@ export interface SourceEnds {
   readonly timeMs: number;
 }
 
-export type Step = "source" | "settings" | "groups" | "rewinds" | "masks" | "state" | FollowedName;
+export type Step =
+  | "source"
+  | "settings"
+  | "groups"
+  | "rewinds"
+  | "masks"
+  | "state"
+  | "quorum"
+  | "features"
+  | "certificates"
+  | FollowedName;
 
 export class Interrupted extends KafkaError {
   constructor() {
@@ -36,6 +48,7 @@ export class Mirror {
   readonly context: MirrorContext;
   readonly name: string;
   readonly source: SourceConnection;
+  readonly points: RecoveryPoints = new RecoveryPoints(this);
   readonly errors = new Map<Step, string>();
   readonly warnings = new Map<Step, readonly string[]>();
   /** The matching topics of the source that could not be added or grown, and why. */
@@ -56,6 +69,13 @@ export class Mirror {
   isSwitchCommitted = false;
   /** At the old primary: the last attempt that was taken back. Its `demote` may still be on its way. */
   undoneAttempt = -1;
+  /** Since when the source's metadata log has been shorter than it was. */
+  doubtedSinceMs: number | null = null;
+  certificateEndMs: number | null = null;
+  /** Their levels on the source. */
+  lowerFeatures: FeatureLevels = {};
+  /** By topic: the source's settings that `deleteDelayMs` holds back. */
+  readonly delayedSettings = new Map<string, { readonly text: string; readonly sinceMs: number }>();
   readonly #dueMs = new Map<Step, number>();
   readonly #leaders: MirrorLeaders;
   /** Commands that wait, and for which work at the source is given up. */
@@ -73,6 +93,10 @@ export class Mirror {
   /** @throws RESOURCE_NOT_FOUND */
   get row(): MirrorRow {
     return this.context.state.mirror(this.name);
+  }
+
+  get rollback(): RollbackRow | undefined {
+    return this.context.state.get("rollback", this.name);
   }
 
   /** Rounds and commands run one at a time, each on rows that have every earlier write. */
@@ -140,6 +164,10 @@ export class Mirror {
     this.unfollowedGroups = new Set();
     this.deletedAtSource = new Set();
     this.switchSource = undefined;
+    this.doubtedSinceMs = null;
+    this.certificateEndMs = null;
+    this.lowerFeatures = {};
+    this.delayedSettings.clear();
     this.comparedGroupsMs = Number.NEGATIVE_INFINITY;
     for (const each of [this.errors, this.warnings, this.sourceEnds, this.checkpointedMs, this.#dueMs]) each.clear();
   }

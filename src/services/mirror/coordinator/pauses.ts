@@ -15,6 +15,7 @@ import { invalid, patternOf } from "../validate.ts";
 import { missedIn, pauseOf, progressOf } from "./describe.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 import { applyRewinds, noteRewinds } from "./rewinds.ts";
+import { acceptHistory, lostHistoryText } from "./source-history.ts";
 import { deleteCopies, followTopics, sourceOffsets } from "./topics.ts";
 
 const LEADERS_TIMEOUT_MS = 20_000;
@@ -87,6 +88,9 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
   const { topics: pattern, truncate = false, force = false } = command;
   if (pattern !== undefined && mirror.row.state === "paused")
     throw policyViolation(`Mirror ${name} is paused as a whole; resume it first.`);
+  const { lostHistory } = mirror.row;
+  if (lostHistory !== undefined && !force) throw policyViolation(lostHistoryText(name, lostHistory));
+  if (lostHistory !== undefined) await acceptHistory(mirror);
   const topics = selected(mirror, pattern).filter((topic) => !isStopped(context.image(), topic.name));
   await recordProgress(mirror, await mirror.survey());
   const reasonOf = (topic: TopicImage) => mirror.rowOf(topic)?.pause?.reason;
@@ -207,6 +211,7 @@ async function discard(mirror: Mirror, client: Client, topics: readonly TopicIma
     }
     result.set(topic.name, startOffsets);
   }
+  if (topics.length > 0) await mirror.points.discard();
   await noteRewinds(mirror, lost);
   await inParallelUntilFailure(truncations, LOCAL_REQUESTS, (request) => truncateAtLeader(mirror, request));
   await applyRewinds(mirror);

@@ -18,6 +18,7 @@ import { changeConfigs, RESOURCES_PER_REQUEST } from "../../cluster-state/config
 import { INHERITED, INHERITED_IF_TIERED, isOfRunningWork, isOverride } from "../../cluster-state/topics.ts";
 import { firstNames, LOCAL_REQUESTS, toController } from "../context.ts";
 import type { MirrorSettings } from "../types.ts";
+import { delayWarnings, dueChanges } from "./delayed-settings.ts";
 import type { Mirror } from "./mirror.ts";
 
 /** Where replicas and segments are kept is each cluster's own decision, except for `whileTiered`. */
@@ -179,7 +180,7 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
       const tiers = settings.followed.has(TIERED);
       if (settings.isTiered && !tiers) untiered.push(topic);
       const own = configOf(context.image(), configResourceTypes.topic, topic);
-      const changes = [...new Set([...own.keys(), ...settings.followed.keys()])]
+      const wanted = [...new Set([...own.keys(), ...settings.followed.keys()])]
         .filter(
           (name) =>
             (followsSetting(mirror.row.settings, name, own.get(name), settings.followed.get(name)) ||
@@ -188,7 +189,8 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
             !settings.skipped.includes(name),
         )
         .map((name) => [name, settings.followed.get(name) ?? null] as const);
-      if (!tiers) changes.push(...shortenedLocalRetention(own, settings.followed));
+      const changes = dueChanges(mirror, topic, wanted);
+      if (!tiers && changes.length === wanted.length) changes.push(...shortenedLocalRetention(own, settings.followed));
       await changeConfigs(toController(context), "topic", topic, changes);
     } catch (cause) {
       failures.push(`${topic}: ${messageOf(cause)}`);
@@ -205,6 +207,6 @@ export async function followSettings(mirror: Mirror, client: Client, topics: rea
       `The source tiers ${firstNames(untiered)}. Tiered storage is off here, so the whole copy is on local disks.`,
     );
   }
-  mirror.warnings.set("settings", warnings);
+  mirror.warnings.set("settings", [...warnings, ...delayWarnings(mirror)]);
   if (failures.length > 0) throw new Error(`Cannot copy the settings of ${failures[0]}`);
 }

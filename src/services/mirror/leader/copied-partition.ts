@@ -13,6 +13,7 @@ import type { MirrorContext } from "../context.ts";
 import type { TopicRow } from "../state.ts";
 import type { PausedPartition, PauseReason } from "../types.ts";
 import { hasWholeBatch, inspect, isSameBatch, lastBatch, lastEpoch } from "./batches.ts";
+import { DelayedStart } from "./delayed-start.ts";
 import { Gaps } from "./gaps.ts";
 import type { PartitionStatus } from "./requests.ts";
 import { rewrite } from "./truncation.ts";
@@ -45,6 +46,9 @@ export class CopiedPartition {
   row: TopicRow;
   isPaused = false;
   pausesAtGap = false;
+  deleteDelayMs = 0;
+  /** After a consistent failover a group would read from here, so the log start stays at or below it. */
+  neededFrom = Infinity;
   readonly gaps: Gaps = new Gaps();
   /** Null until the source's metadata has been read, and again after each failure. */
   source: SourceLeader | null = null;
@@ -62,6 +66,9 @@ export class CopiedPartition {
   readonly #context: MirrorContext;
   readonly #mirror: string;
   readonly #leadsSince: number;
+  readonly #delayedStart = new DelayedStart();
+  #dueStartOffset = 0;
+  #uncompactedFrom: number;
   /** The timestamp of the last batch when this leader started. */
   readonly #lastTimestamp: number | null;
   /** The log is being restarted, or its last batch downloaded. */
@@ -82,6 +89,7 @@ export class CopiedPartition {
     this.replica = replica;
     this.row = row;
     this.#leadsSince = replica.leadsSince;
+    this.#uncompactedFrom = replica.logEndOffset;
     const last = row.addedMs === null ? lastBatch(replica.log) : null;
     this.#lastTimestamp = last === null ? null : maxTimestampOf(last, 0);
   }
@@ -102,6 +110,11 @@ export class CopiedPartition {
 
   get isActive(): boolean {
     return this.isLed && !this.isPaused && this.halt === null && !this.replica.rules.isMirrorStopped;
+  }
+
+  get hasTransactions(): boolean {
+    const producers = this.replica.log.producers.active();
+    return producers.some((each) => each.coordinatorEpoch >= 0 || each.currentTxnStartOffset >= 0);
   }
 
   get needsEpoch(): boolean {
@@ -201,8 +214,9 @@ export class CopiedPartition {
     const keepsHistory = log.logEndOffset > log.logStartOffset && !this.#isDeletion(startOffset);
     if (this.#mayHaveOwnRecords || keepsHistory) {
       this.stop("deleted", `${gap} This cluster may have records that the source never had.`, log.logStartOffset);
-    } else if (this.pausesAtGap) this.stop("deleted", gap, log.logStartOffset);
-    else {
+    } else if (this.pausesAtGap || (this.deleteDelayMs > 0 && log.logEndOffset > log.logStartOffset)) {
+      this.stop("deleted", gap, log.logStartOffset);
+    } else {
       void this.#restartAt(startOffset, () => {
         const { clock, logger } = this.#context.ports;
         this.gaps.add(position, startOffset);
@@ -264,9 +278,17 @@ export class CopiedPartition {
     }
     if (bytes !== null) this.#append(bytes);
     if (this.source === null) return;
-    const start = this.#isDeletion(logStartOffset) ? Math.min(logStartOffset, log.highWatermark) : 0;
-    if (start > log.logStartOffset && log.advanceLogStart(start, "leader")) this.replica.mirrorMoved();
+    const due = this.#delayedStart.follow(logStartOffset, this.#context.ports.clock.ticksMs(), this.deleteDelayMs);
+    this.#dueStartOffset = this.#isDeletion(due) ? due : 0;
+    this.followLogStart(this.neededFrom);
     this.error = null;
+  }
+
+  /** Deletes what the source has deleted, except the records from `keptFrom` on. */
+  followLogStart(keptFrom: number): void {
+    const { log } = this.replica;
+    const start = Math.min(this.#dueStartOffset, keptFrom, log.highWatermark);
+    if (start > log.logStartOffset && log.advanceLogStart(start, "leader")) this.replica.mirrorMoved();
   }
 
   /** Whether the source's first batch is the last one here, or follows it because compaction has removed that. */
@@ -314,6 +336,8 @@ export class CopiedPartition {
         `The source no longer has the marker of a transaction that is open at offset ${log.logEndOffset}.`,
       );
     } finally {
+      const isAccepted = endOffset < (this.row.acceptedOffsets[this.partition] ?? 0);
+      if (facts.holeAt !== null || isAccepted) this.#uncompactedFrom = log.logEndOffset;
       if (log.logEndOffset > endOffset) {
         const sizeBytes = log.sizeBytes - sizeBefore;
         this.copiedBytes += sizeBytes;
@@ -410,6 +434,7 @@ export class CopiedPartition {
       caughtUpMs,
       lagSinceMs,
       missed: this.gaps.addedTo(row.missed?.[partition]),
+      uncompactedFrom: this.replica.rules.compacted ? this.#uncompactedFrom : 0,
       startOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
       endOffset: log.logEndOffset,

@@ -6,6 +6,7 @@ import type { Replica } from "../../../broker/partition/replica.ts";
 import { changeMetadata, type MirrorContext } from "../context.ts";
 import { SourceConnection } from "../source.ts";
 import type { MirrorRow } from "../state.ts";
+import { needsOf, storedPoint } from "../stored-point.ts";
 import { CopiedPartition } from "./copied-partition.ts";
 import { SourceReader } from "./source-reader.ts";
 import { Throttle } from "./throttle.ts";
@@ -37,6 +38,7 @@ export class Copier {
   /** `led`: the replicas that this broker leads and whose topic names the mirror. */
   update(mirror: MirrorRow, led: readonly Replica[]): void {
     this.#throttle.limit(mirror.settings.throttle);
+    const point = storedPoint(this.#context.state, this.#name);
     const kept = new Set<Replica>();
     for (const replica of led) {
       const row = this.#context.state.get("topic", this.#name, replica.topic);
@@ -49,6 +51,8 @@ export class Copier {
       }
       copied.row = row;
       copied.pausesAtGap = mirror.settings.onGap === "pause";
+      copied.deleteDelayMs = mirror.settings.deleteDelayMs ?? 0;
+      copied.neededFrom = needsOf(point, replica.topic, replica.partition).startOffset;
       copied.isPaused = mirror.state !== "running" || row.pause !== null;
       if (copied.isPaused) copied.source = null;
       kept.add(replica);

@@ -6,29 +6,37 @@ import { partitionOf } from "../../../broker/metadata/image.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import type { MirrorContext } from "../context.ts";
 import { demotedBy, isStopped, mirrorOf } from "../controller.ts";
+import { needsOf, storedPoint } from "../stored-point.ts";
 import type { CopiedPartition } from "./copied-partition.ts";
 import { Copier } from "./copier.ts";
 import type { DrainedPartition, IdRanges, LeaderRequest, PartitionStatus, SealedPartition } from "./requests.ts";
 import { isReplicated, seal } from "./seal.ts";
 import { StatelessTopics } from "./stateless.ts";
 import { rewrite, truncateBothTiers } from "./truncation.ts";
+import { TransactionUndo } from "./undo.ts";
 
 export class MirrorLeaders {
   readonly #context: MirrorContext;
   readonly #copiers = new Map<string, Copier>();
   readonly #stateless: StatelessTopics;
+  readonly #undo: TransactionUndo;
   readonly #truncating = new Set<Replica>();
   #mirrorTopics: { readonly from: unknown; readonly names: readonly string[] } = { from: null, names: [] };
 
   constructor(context: MirrorContext) {
     this.#context = context;
     this.#stateless = new StatelessTopics(context);
+    this.#undo = new TransactionUndo(context);
   }
 
   /** Follows the leaderships and the state. */
   update(): void {
     const { state, client } = this.#context;
     if (client.isClosed) return;
+    for (const [name, replicas] of Map.groupBy(state.isLoaded ? this.#replicas() : [], ({ rules }) => rules.mirror)) {
+      const point = storedPoint(state, name as string);
+      for (const each of replicas) each.undoableFrom = needsOf(point, each.topic, each.partition).stableOffset;
+    }
     const byMirror = Map.groupBy(this.#led(), ({ rules }) => rules.mirror as string);
     for (const [name, copier] of this.#copiers) {
       if (byMirror.has(name) && state.get("mirror", name) !== undefined) continue;
@@ -52,12 +60,17 @@ export class MirrorLeaders {
   }
 
   async respond(request: LeaderRequest): Promise<unknown> {
+    // These come once for each partition, and need no update of all the others.
+    if (request.request === "findCommit") return this.#undo.findCommit(request);
+    if (request.request === "keepTail" || request.request === "undoTail") return this.#undo.poll(request);
     this.update();
     switch (request.request) {
+      case "transactional":
+        return this.#copied(request.mirror).flatMap(({ topic, hasTransactions }) => (hasTransactions ? topic : []));
       case "status":
         return this.#status(request.mirror, new Set(request.recheck));
       case "seal":
-        return this.#seal(new Set(request.topicIds), request.ownIds);
+        return this.#seal(new Set(request.topicIds), request.ownIds, request.isAtPoint === true);
       case "drained":
         return this.#drained(request.mirror);
       case "writable":
@@ -111,6 +124,10 @@ export class MirrorLeaders {
   }
 
   #led(): Replica[] {
+    return this.#replicas().filter(({ isLeader }) => isLeader);
+  }
+
+  #replicas(): Replica[] {
     const image = this.#context.image();
     if (this.#mirrorTopics.from !== image.configs) {
       const names = [...image.topicsByName.keys()].filter((topic) => mirrorOf(image, topic) !== null);
@@ -119,7 +136,7 @@ export class MirrorLeaders {
     return this.#mirrorTopics.names.flatMap((topic) =>
       [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])].flatMap((partition) => {
         const replica = this.#context.replicas.get(topic, partition);
-        return replica?.isLeader === true && replica.rules.mirror !== null ? replica : [];
+        return replica?.rules.mirror ? replica : [];
       }),
     );
   }
@@ -133,7 +150,7 @@ export class MirrorLeaders {
       .map(({ topicId, partition, logEndOffset }) => ({ topicId, partition, endOffset: logEndOffset }));
   }
 
-  async #seal(topicIds: ReadonlySet<string>, ownIds: IdRanges): Promise<SealedPartition[]> {
+  async #seal(topicIds: ReadonlySet<string>, ownIds: IdRanges, isAtPoint: boolean): Promise<SealedPartition[]> {
     const { replicas, ports } = this.#context;
     let sealed: SealedPartition[] = [];
     // No truncation runs meanwhile, and the roles of the promotion are applied.
@@ -144,7 +161,11 @@ export class MirrorLeaders {
         .filter(
           ({ topic, partition, leaderEpoch }) => partitionOf(image, topic, partition)?.leaderEpoch === leaderEpoch,
         )
-        .flatMap((replica) => seal(replica, ownIds, ports.clock.nowMs()) ?? []);
+        .flatMap((replica) => {
+          const mirror = replica.rules.mirror as string;
+          if (!isAtPoint) this.#copiers.get(mirror)?.partitions.get(replica)?.followLogStart(Infinity);
+          return seal(replica, ownIds, ports.clock.nowMs()) ?? [];
+        });
     });
     return sealed;
   }

@@ -17,6 +17,8 @@ export interface PartitionStatus {
   readonly lagSinceMs: number;
   /** Absent from a leader of 0.6. */
   readonly missed?: Missed;
+  /** From here on, the source had compacted nothing when it was copied. Absent from a leader of 0.8. */
+  readonly uncompactedFrom?: number;
   readonly isPaused: boolean;
   /** The source says that the topic does not exist. */
   readonly isMissing: boolean;
@@ -40,11 +42,47 @@ export type DrainedPartition = Omit<SealedPartition, "abortedTransactions">;
 /** Ranges of producer ids, each without its end. */
 export type IdRanges = readonly (readonly [from: number, to: number])[];
 
+/** The end of a log that a consistent failover writes again. */
+export interface UndoneTail {
+  readonly topicId: string;
+  readonly partition: number;
+  /** No undone transaction has records below this offset. */
+  readonly stableOffset: number;
+  /** The first COMMIT marker after the recovery point, and the end of the copy. */
+  readonly from: number;
+  readonly to: number;
+  /** The leader epoch of the last copied batch. */
+  readonly sourceEpoch: number;
+}
+
+export interface CommitSearch {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  /** The search goes on here, if that is below the end. */
+  readonly nextOffset: number;
+  readonly commit: { readonly tail: UndoneTail; readonly timeMs: number; readonly obstacle: string | null } | null;
+}
+
 export type LeaderRequest =
+  /** Results in a `CommitSearch` from `offset` on, or in null. `isFinal`: only once the log can no longer change. */
+  | ({ readonly request: "findCommit"; readonly offset: number; readonly isFinal: boolean } & Pick<
+      UndoneTail,
+      "topicId" | "partition" | "stableOffset"
+    >)
+  /** These result in whether the step is complete. Followers get `keepTail` too. */
+  | { readonly request: "keepTail" | "undoTail"; readonly tail: UndoneTail }
+  /** Results in the names of the mirror's topics that transactional producers have written to. */
+  | { readonly request: "transactional"; readonly mirror: string }
   /** Results in `PartitionStatus[]`. The topics in `recheck` are not verified until they were compared again. */
   | { readonly request: "status"; readonly mirror: string; readonly recheck?: readonly string[] }
   /** Results in the `SealedPartition[]` that the whole ISR has. */
-  | { readonly request: "seal"; readonly topicIds: readonly string[]; readonly ownIds: IdRanges }
+  | {
+      readonly request: "seal";
+      readonly topicIds: readonly string[];
+      readonly ownIds: IdRanges;
+      /** Otherwise the deletions that the recovery point has held back are followed first. */
+      readonly isAtPoint?: boolean;
+    }
   /** Results in the `DrainedPartition[]` of a switch: read-only, without an open transaction, and on the whole ISR. */
   | { readonly request: "drained"; readonly mirror: string }
   /** Results in whether the broker has seen the promotion of all these topics. */

@@ -17,6 +17,7 @@ import { nodeStatuses } from "./node-states.ts";
 import { redundancyRules } from "./redundancy-rules.ts";
 import { restartRules } from "./restart-rules.ts";
 import { spaceRules } from "./space-rules.ts";
+import { standbyRules } from "./standby-rules.ts";
 import { tierRules } from "./tier-rules.ts";
 import { counted, listed } from "./wording.ts";
 
@@ -33,6 +34,7 @@ const rules: readonly Rule[] = [
   auditRules,
   tierRules,
   mirrorRules,
+  standbyRules,
   redundancyRules,
   uncheckedRules,
 ];

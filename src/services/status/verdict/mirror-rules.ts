@@ -8,7 +8,10 @@ const LAG_SECONDS_MAX = 300;
 const FALLS_BEHIND = "A failover would lack what the source has received since.";
 
 export function mirrorRules(facts: StatusFacts): StatusFinding[] {
-  return facts.mirrors.filter(({ state }) => state !== "promoted").flatMap((mirror) => findingsOf(facts, mirror));
+  // standby-rules.ts reports a source that has lost its history.
+  return facts.mirrors
+    .filter(({ state, lostHistory }) => state !== "promoted" && lostHistory === undefined)
+    .flatMap((mirror) => findingsOf(facts, mirror));
 }
 
 function troubleOf({ state, pause, error, lagSeconds }: TopicDescription): "failed" | "paused" | "lagging" | "none" {

@@ -1,0 +1,192 @@
+/**
+ * Undoes the transactions that a partition has committed after a recovery point (ADR 88).
+ *
+ *     offset   7   8          9      10   11         12
+ *     before   a   COMMIT a   note   b    COMMIT b   note      the point ends at 9
+ *     after    a   COMMIT a   note   b    ABORT b    note      11 and 12 have this cluster's leader epoch
+ *
+ * Every in-sync replica first sets the log's tail aside. The leader then truncates at the first such marker, and
+ * appends the tail again from that copy. The new epoch shows followers and a failback where the logs part. After a
+ * crash, the next leader continues from its own copy.
+ */
+import { assert } from "../../../../base/assert.ts";
+import { messageOf } from "../../../../base/message-of.ts";
+import { Slices } from "../../../../base/slices.ts";
+import * as batch from "../../../../protocol/records/batch.ts";
+import { keptName } from "../../../../storage/log-dir/kept-logs.ts";
+import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
+import { batchesSetAside } from "../../../../storage/log-dir/set-aside.ts";
+import { isIntact, lastOffsetOf } from "../../../../storage/segment/batch-facts.ts";
+import { partitionOf } from "../../../broker/metadata/image.ts";
+import { appendFetched } from "../../../broker/partition/follower/append.ts";
+import { readBatch } from "../../../broker/partition/log-reader.ts";
+import { isRemote } from "../../../broker/partition/remote-tier.ts";
+import type { Replica } from "../../../broker/partition/replica.ts";
+import { type MirrorContext, policyViolation } from "../context.ts";
+import { isStopped } from "../controller.ts";
+import { abortIfCommit, isCommitMarker } from "../recovery-points/markers.ts";
+import { hasWholeBatch, lastEpoch } from "./batches.ts";
+import type { CommitSearch, LeaderRequest, UndoneTail } from "./requests.ts";
+import { isReplicated } from "./seal.ts";
+import { rewrite } from "./truncation.ts";
+
+const READ_BYTES = 1 << 20;
+/** How long one request searches. The coordinator's next request continues. */
+const SEARCH_MS = 50;
+const WORK = "undoing transactions";
+
+const keptIdOf = ({ from, to, topicId }: UndoneTail): string => `undone_${from}_${to}_${topicId.replaceAll("-", "_")}`;
+
+export class TransactionUndo {
+  readonly #context: MirrorContext;
+  /** The steps take longer than a request may, so the coordinator polls for their results. */
+  readonly #tasks = new WeakMap<Replica, { readonly key: string; result?: boolean | Error }>();
+
+  constructor(context: MirrorContext) {
+    this.#context = context;
+  }
+
+  /** Null while this broker cannot say. */
+  async findCommit(request: Extract<LeaderRequest, { request: "findCommit" }>): Promise<CommitSearch | null> {
+    const { topicId, partition, stableOffset, isFinal } = request;
+    const replica = this.#replicaOf(request);
+    if (!replica?.isLeader || (isFinal && !(this.#isStopped(replica) && isReplicated(replica)))) return null;
+    const { log, highWatermark: to } = replica;
+    const { clock } = this.#context.ports;
+    const slices = new Slices(clock, WORK);
+    const deadlineMs = clock.ticksMs() + SEARCH_MS;
+    const range = { startOffset: log.logStartOffset, endOffset: to };
+    let offset = Math.max(request.offset, log.logStartOffset);
+    while (offset < to && clock.ticksMs() < deadlineMs) {
+      const bytes = isRemote(replica, offset)
+        ? await readBatch(replica, offset)
+        : log.readCopy(offset, READ_BYTES, to, true);
+      if (!hasWholeBatch(bytes, 0)) offset = to;
+      for (let at = 0; hasWholeBatch(bytes, at); at += batch.sizeBytes(bytes, at)) {
+        offset = lastOffsetOf(bytes, at) + 1;
+        if (!isCommitMarker(bytes, at)) continue;
+        const from = batch.baseOffset(bytes, at);
+        const tail = { topicId, partition, stableOffset, from, to, sourceEpoch: lastEpoch(log) };
+        const commit = { tail, timeMs: batch.maxTimestamp(bytes, at), obstacle: this.#obstacle(replica, tail) };
+        return { ...range, nextOffset: to, commit };
+      }
+      await slices.next();
+    }
+    return { ...range, nextOffset: offset, commit: null };
+  }
+
+  /** Starts the step unless one runs, and returns whether it is complete. @throws POLICY_VIOLATION if it has failed */
+  poll({ request, tail }: Extract<LeaderRequest, { request: "keepTail" | "undoTail" }>): boolean {
+    const replica = this.#replicaOf(tail);
+    if (replica === undefined || !this.#isStopped(replica)) return false;
+    const key = `${request} ${replica.leaderEpoch} ${keptIdOf(tail)}`;
+    const last = this.#tasks.get(replica);
+    if (last !== undefined && last.result === undefined) return false;
+    this.#tasks.delete(replica);
+    if (last?.key === key && last.result instanceof Error) throw last.result;
+    if (last?.key === key && last.result === true) return true;
+    const task: { readonly key: string; result?: boolean | Error } = { key };
+    this.#tasks.set(replica, task);
+    void (request === "keepTail" ? this.#keep(replica, tail) : this.#undo(replica, tail))
+      .catch((cause) => policyViolation(`${replica.name} on broker ${this.#context.nodeId}: ${messageOf(cause)}`))
+      .then((result) => {
+        task.result = result;
+      });
+    return false;
+  }
+
+  #replicaOf({ topicId, partition }: Pick<UndoneTail, "topicId" | "partition">): Replica | undefined {
+    const { image, replicas } = this.#context;
+    return replicas.get(image().topicsById.get(topicId)?.name ?? "", partition) ?? undefined;
+  }
+
+  /** Nothing more is copied, and the replica has the leader epoch of the promotion. */
+  #isStopped({ topic, partition, leaderEpoch }: Replica): boolean {
+    const image = this.#context.image();
+    return isStopped(image, topic) && partitionOf(image, topic, partition)?.leaderEpoch === leaderEpoch;
+  }
+
+  #directoryOf({ topic, partition, log }: Replica): LogDirectory {
+    const directory = this.#context.replicas.directories.find((each) => each.log(topic, partition) === log);
+    if (directory === undefined) throw new Error("Its log directory is offline.");
+    return directory;
+  }
+
+  /** A follower truncates an uploaded segment as a whole, and may become the leader before it has fetched it again. */
+  #lowestTruncation(replica: Replica, { from }: UndoneTail): number {
+    return Math.max(replica.log.logStartOffset, replica.tier?.keptEndOffset(replica, from) ?? from);
+  }
+
+  #obstacle(replica: Replica, tail: UndoneTail): string | null {
+    const { log } = replica;
+    if (this.#lowestTruncation(replica, tail) < log.localLogStartOffset)
+      return `The commit at offset ${tail.from} is only in tiered storage.`;
+    const cleanedTo = this.#directoryOf(replica).cleaner.cleanedTo(log.name) ?? 0;
+    return cleanedTo > Math.max(tail.stableOffset, log.logStartOffset)
+      ? "Compaction has passed the recovery point, and may have removed its values."
+      : null;
+  }
+
+  async #keep(replica: Replica, tail: UndoneTail): Promise<boolean> {
+    const { log } = replica;
+    const isWanted = (): boolean =>
+      replica.log === log && log.logEndOffset === tail.to && lastEpoch(log) <= tail.sourceEpoch;
+    if (!isWanted()) return false;
+    const obstacle = this.#obstacle(replica, tail);
+    if (obstacle !== null) throw new Error(obstacle);
+    const offset = Math.min(tail.stableOffset, this.#lowestTruncation(replica, tail));
+    const purpose = { id: keptIdOf(tail), text: "A consistent failover undoes the transactions among the records" };
+    await log.setAside({ offset, kind: "committed", isWanted, purpose });
+    if (await this.#hasWholeCopy(replica, tail)) return true;
+    throw new Error("Its last records are corrupt, or have changed while they were set aside.");
+  }
+
+  #keptBatches(replica: Replica, tail: UndoneTail): Iterable<Uint8Array | null> {
+    const { disk } = this.#context.ports;
+    const name = keptName(replica.topic, replica.partition, "committed", keptIdOf(tail));
+    const path = `${this.#directoryOf(replica).path}/${name}`;
+    return disk.info(path) === null ? [] : batchesSetAside(disk, path);
+  }
+
+  async #hasWholeCopy(replica: Replica, tail: UndoneTail): Promise<boolean> {
+    const slices = new Slices(this.#context.ports.clock, WORK);
+    let endOffset = -1;
+    for (const bytes of this.#keptBatches(replica, tail)) {
+      if (bytes === null || !isIntact(bytes, 0)) return false;
+      endOffset = lastOffsetOf(bytes, 0) + 1;
+      if (slices.isOver()) await slices.next();
+    }
+    return endOffset === tail.to;
+  }
+
+  /** Resolves with false while it waits for the followers. */
+  async #undo(replica: Replica, tail: UndoneTail): Promise<boolean> {
+    const { log, leaderEpoch } = replica;
+    const isLed = (): boolean => replica.isLeader && replica.leaderEpoch === leaderEpoch && replica.log === log;
+    const isRewritten = lastEpoch(log) > tail.sourceEpoch;
+    if (!isLed()) return false;
+    if (isRewritten && log.logEndOffset >= tail.to) return isReplicated(replica);
+    if (!(await this.#hasWholeCopy(replica, tail)) && !(await this.#keep(replica, tail)))
+      throw new Error("This broker lacks the records that were set aside. Move the leadership to one that has them.");
+    if (!isRewritten && log.logEndOffset > tail.from)
+      await rewrite(this.#context, replica, async () => isLed() && log.truncateTo(tail.from));
+    // Until a follower has truncated too, its old position would count as an acknowledgement of the new batches.
+    if (!isRewritten && !isReplicated(replica)) return false;
+    assert(leaderEpoch > tail.sourceEpoch, "the promotion's leader epoch is above those of the source");
+    const slices = new Slices(this.#context.ports.clock, WORK);
+    for (const kept of this.#keptBatches(replica, tail)) {
+      if (slices.isOver()) await slices.next().then(() => this.#context.replicas.pressure.relief());
+      if (!isLed() || kept === null) return false;
+      if (lastOffsetOf(kept, 0) < log.logEndOffset) continue;
+      const bytes = new Uint8Array(kept);
+      if (batch.baseOffset(bytes, 0) >= tail.from && batch.magic(bytes, 0) >= 2) {
+        abortIfCommit(bytes, 0);
+        batch.setPartitionLeaderEpoch(bytes, 0, leaderEpoch);
+      }
+      replica.mirrored(appendFetched(log, bytes, leaderEpoch));
+    }
+    assert(log.logEndOffset === tail.to, "every record is at its offset again");
+    await log.sync();
+    return isLed() && isReplicated(replica);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Takes a recovery point of this cluster for a mirror or a backup. If transactions get in the way, it asks every broker
+ * to hold them for a moment. That only makes an attempt succeed: `tryReadPoint` proves each point by itself.
+ */
+import type { MayDescribe } from "../../../broker/apis/handler/mirrors.ts";
+import type { Services } from "../../../broker/apis/handler/services.ts";
+import { asNode, nodeClient } from "../../../broker/internode/node-client.ts";
+import type { Peers } from "../../../broker/internode/peers.ts";
+import { unfencedBrokerIds } from "../../../broker/metadata/topic-view.ts";
+import type { Client } from "../../../client/client.ts";
+import { ClientProperties } from "../../../client/properties.ts";
+import { offsetsWithin } from "../../cluster-state/offsets.ts";
+import { MirrorPeer } from "../messages.ts";
+import { checkedScope } from "../validate.ts";
+import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint } from "./point.ts";
+
+const TIMEOUT_MS = 2_000;
+
+async function readWhileHolding(
+  services: Services,
+  peers: Peers,
+  client: Client,
+  scope: PointScope,
+): Promise<RecoveryPoint | null> {
+  const { nodeId, clock, config, image, transactions } = services;
+  const limitMs = config.get("odradek.recovery.point.hold.ms");
+  if (!transactions.hold.begin(limitMs)) return null;
+  const deadlineMs = clock.ticksMs() + limitMs;
+  const others = unfencedBrokerIds(image()).filter((id) => id !== nodeId);
+  const options = { clientId: `broker-${nodeId}-transaction-hold`, timeoutMs: TIMEOUT_MS };
+  const send = (holdsTransactions: boolean): Promise<unknown> =>
+    Promise.allSettled(others.map((id) => peers.send(id, MirrorPeer, { holdsTransactions }, 0, options)));
+  try {
+    await send(true);
+    let point: RecoveryPoint | null = null;
+    while (point === null && clock.ticksMs() < deadlineMs) point = await tryReadPoint(client, scope);
+    return point;
+  } finally {
+    transactions.hold.end();
+    void send(false);
+  }
+}
+
+/** The result has only the topics and groups that the caller may describe. @throws KafkaError */
+export async function servePoint(
+  services: Services,
+  peers: Peers,
+  request: unknown,
+  mayDescribe: MayDescribe,
+): Promise<RecoveryPoint | null> {
+  const scope = checkedScope(request);
+  const properties = new ClientProperties([["default.api.timeout.ms", String(TIMEOUT_MS)]]);
+  const client = nodeClient({ ...asNode(services, `broker-${services.nodeId}-recovery-point`), peers, properties });
+  try {
+    await checkSeesTransactions(client);
+    const point = (await tryReadPoint(client, scope)) ?? (await readWhileHolding(services, peers, client, scope));
+    if (point === null) return null;
+    const topics = point.topics.filter(({ name }) => mayDescribe("TOPIC", name));
+    const groups = point.groups.filter(({ groupId }) => mayDescribe("GROUP", groupId));
+    return { ...point, topics, groups: offsetsWithin(groups, new Set(topics.map(({ name }) => name))) };
+  } finally {
+    client.close();
+  }
+}
