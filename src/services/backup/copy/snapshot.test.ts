@@ -35,6 +35,7 @@ test("groups are read after acknowledged commits have their markers, and end off
     retry: (attempt) => attempt(),
     sleep: () => Bun.sleep(5),
     metadata: async () => ({ clusterId: "c", brokers: [], topics: [] }),
+    sendToAny: async () => ({ finalizedFeatures: [] }),
   };
   await readSnapshot(client, { topics: null }, []);
   expect(events).toEqual(["list", "list", "list", "groups", "end offsets"]);
