@@ -65,10 +65,11 @@ export class Machine {
       echo ${crypto.randomUUID().replaceAll("-", "")} > ${root}/etc/machine-id
       ip netns add ${name}; ip link add ${name} type veth peer name eth0 netns ${name}
       ip link set ${name} master hub up
-      ip -n ${name} address add 10.77.0.${this.#number}/24 dev eth0; ip -n ${name} link set eth0 up`);
+      ip -n ${name} address add 10.77.0.${this.#number}/24 dev eth0; ip -n ${name} link set eth0 up
+      ip -n ${name} link set lo up`);
     for (const path of this.#cgroups) mkdirSync(path);
     const enter = this.#cgroups.map((path) => `echo $$ > ${path}/cgroup.procs;`).join(" ");
-    const flags = "-b --register=no --keep-unit --link-journal=no --resolv-conf=off --console=passive".split(" ");
+    const flags = "-qb --register=no --keep-unit --link-journal=no --resolv-conf=off --console=passive".split(" ");
     const own = [
       "-D",
       root,

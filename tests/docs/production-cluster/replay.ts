@@ -102,7 +102,7 @@ async function read(topic: string, format: string): Promise<string[]> {
 
 try {
   await boot();
-  await kafka1.output(`odradek start > log & until grep -q 'is ready' log; do sleep 0.2; done
+  await kafka1.output(`odradek start > log & until grep -q 'is ready' log; do sleep 0.2; kill -0 $! || exit; done
     echo early | odradek console-producer --topic shop.early && kill $! && wait`);
   const initial = await section("Set up the first node");
   assert.match(initial, /Adopted \/root\/data, with 1 topic/);
