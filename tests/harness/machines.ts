@@ -38,7 +38,7 @@ async function shell(script: string): Promise<void> {
 export async function createBridge(directory: string): Promise<void> {
   const names = Array.from({ length: 9 }, (_, index) => `10.77.0.${index + 1} kafka${index + 1}\n`);
   writeFileSync(`${directory}/hosts`, `127.0.0.1 localhost\n${names.join("")}`);
-  await shell(`mount --bind ${directory}/hosts /etc/hosts
+  await shell(`mount --bind ${directory}/hosts /etc/hosts; mkdir -p /run/systemd; mount -t tmpfs none /run/systemd
     ip link add hub address 02:00:00:00:00:01 type bridge; ip address add 10.77.0.100/24 dev hub; ip link set hub up`);
 }
 

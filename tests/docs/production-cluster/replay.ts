@@ -119,7 +119,7 @@ try {
   assert.equal((await https(`https://kafka1:${versions}`, shop, { schema: '"string"' })).status, 200);
   await bothProgress();
 
-  assert.equal((await section("Add two machines")).match(/running, voter/g)?.length, 3);
+  assert.match(await section("Add two machines"), /(running, voter\n.*){3}survives the loss of any node/s);
   fs.writeFileSync("java.properties", blocks[1].replace("kafka1:9092", "kafka1:9092,kafka2:9092,kafka3:9092"));
   await bothProgress();
 
