@@ -19,7 +19,8 @@ const notAdministrative = `
   .split(/\s+/);
 
 test("every API that changes something has an audit event", () => {
-  const names = [...withMirrorApis(withOwnApis(withTrustApis(apiByKey, {}))).values()].map(({ message }) => message.name);
+  const apis = withMirrorApis(withOwnApis(withTrustApis(apiByKey, {})));
+  const names = [...apis.values()].map(({ message }) => message.name);
   const changing = names.filter((name) => !onlyReads.test(name) && !notAdministrative.includes(name));
   expect(changing.sort()).toEqual([...allChanges.keys()].sort());
 });

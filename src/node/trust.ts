@@ -10,6 +10,7 @@ import { LocalTrust } from "../services/trust/local-trust.ts";
 import { MemberNet } from "../services/trust/member-net.ts";
 import { ManageTrust, WriteTrust } from "../services/trust/messages.ts";
 import { trustSettings } from "../services/trust/settings.ts";
+import { refusal, stateIn } from "../services/trust/state.ts";
 import type { Broker, BrokerOptions } from "./broker.ts";
 import { loggingAs } from "./components.ts";
 
@@ -28,7 +29,12 @@ export function withTrustApis(
     message: WriteTrust,
     listeners: ["controller"],
     access: [onCluster("CLUSTER_ACTION")],
-    handle: ({ controller }, request, context) => controller.send(WriteTrust, request, context),
+    handle: ({ controller }, request, context) => {
+      // A state that the nodes cannot read would block every later lock-out.
+      const settings = Object.entries<string>(Object(request).settings ?? {});
+      if (stateIn(new Map(settings)) === null) throw refusal("The list of members is not valid.");
+      return controller.send(WriteTrust, request, context);
+    },
   });
   const manage = api({
     ...ownApi,

@@ -142,7 +142,16 @@ export class ListenerCertificates {
     };
   }
 
-  #settingsOf(listener: string, texts = this.#config.texts): StaticGetter {
+  /** Other stores would let a key in that is no member, and that no lock-out removes. */
+  #isPinned(listener: string): boolean {
+    return this.#config.get("odradek.certificates.dir") !== "" && this.#isBetweenNodes(listener);
+  }
+
+  #textsFor(listener: string): ReadonlyMap<string, string> {
+    return this.#isPinned(listener) ? this.#config.static.originals : this.#config.texts;
+  }
+
+  #settingsOf(listener: string, texts = this.#textsFor(listener)): StaticGetter {
     const get = listenerConfig(texts, listener);
     if (this.#mayRequestCertificate(listener, texts)) return get;
     return (name) => (name === "ssl.client.auth" ? ("none" as never) : get(name));
@@ -189,6 +198,9 @@ export class ListenerCertificates {
     for (const [name, { settings }] of this.#loaded) {
       const get = this.#settingsOf(name, texts);
       if (settingsOf(get) === settings) continue;
+      if (this.#isPinned(name)) {
+        throw new ConfigError(`With odradek.certificates.dir, listener ${name} takes no dynamic TLS settings.`);
+      }
       try {
         this.#checked.set(name, this.#replacement(name, get));
       } catch (error) {

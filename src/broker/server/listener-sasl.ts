@@ -20,6 +20,7 @@ import { unsignedTokenReader } from "../../common/security/sasl/unsigned-token.t
 import type { Services } from "../apis/handler/services.ts";
 import { listenerConfig } from "../config/listener-config.ts";
 import type { LiveConfig } from "../config/live.ts";
+import { NODE_USER } from "../config/rows/own.ts";
 import { asksForLogin, enabledMechanisms, loginOf, plainPasswords } from "../config/sasl.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import { scramKey } from "../metadata/image.ts";
@@ -27,7 +28,10 @@ import { kerberosExchanges } from "./listener-kerberos.ts";
 import type { LoginRules } from "./login.ts";
 
 type SaslPorts = Pick<Ports, "clock" | "disk" | "logger" | "net" | "random">;
-type Credentials = Pick<Services, "image" | "tokenSecrets" | "clusterId" | "directory" | "clock" | "clusterClock">;
+type Credentials = Pick<
+  Services,
+  "config" | "image" | "tokenSecrets" | "clusterId" | "directory" | "clock" | "clusterClock"
+>;
 
 /**
  * Undefined for a listener without SASL. As in Apache, a listener keeps the settings that it had at startup. Its rules
@@ -104,13 +108,18 @@ function unsignedTokenCheck(config: StaticConfig, listener: string, ports: SaslP
 }
 
 function scram(mechanism: ScramName, services: Credentials, random: Random): ServerExchange {
+  // Only a node's key makes a node. A password would outlive that node's lock-out.
+  const isNodes = (user: string): boolean =>
+    user === NODE_USER && services.config.get("odradek.certificates.dir") !== "";
   return scramServer({
     mechanism,
-    keysOf: (user) => services.image().scramCredentials.get(scramKey(scramFacts[mechanism].id, user)),
+    keysOf: (user) =>
+      isNodes(user) ? undefined : services.image().scramCredentials.get(scramKey(scramFacts[mechanism].id, user)),
     tokenOf: async (tokenId) => {
       const { tokenSecrets, clusterId } = services;
       const token = services.image().delegationTokens.get(tokenId);
-      if (tokenSecrets === null || token === undefined) return undefined;
+      if (tokenSecrets === null || token === undefined || isNodes(principalOf(token.owner).principalName))
+        return undefined;
       const keys = await tokenSecrets.keysOf(tokenId, mechanism, clusterId);
       // A session ends by this node's clock, and the token has the cluster's time.
       const expiresAtMs = token.expirationTimestamp + services.clock.nowMs() - services.clusterClock.nowMs();

@@ -72,6 +72,11 @@ export async function manageTrust(parts: TrustParts, command: unknown, principal
   if (command.action !== "describe" && !services.reachesController()) {
     throw new KafkaError("NOT_CONTROLLER", "The cluster has no active controller. See odradek status.");
   }
+  // This node may accept a key on a peer's word, which must not be enough to make a token.
+  const committed = committedState(services).members.map(({ certificate }) => certificate);
+  if (command.action === "invite" && parts.local.members.trusted !== committed.join("")) {
+    throw refusal("This node is catching up with a change of the members. Try again in a minute.");
+  }
   switch (command.action) {
     case "describe":
       return describe(parts, committedState(services));

@@ -46,7 +46,7 @@ export function invitationFor({ invitations }: TrustState, secret: string, nowMs
   return invitations.find(({ hash, expiresMs }) => hash === wanted && expiresMs > nowMs);
 }
 
-/** Uses the invitation up. `own` is this node's identity, which opens the CAs' keys. */
+/** Uses the invitation up, and locks out a node that is replaced. `own` is this node's identity, which opens the CAs' keys. */
 export async function withMember(
   state: TrustState,
   invitation: Invitation,
@@ -56,16 +56,16 @@ export async function withMember(
   assert(state.invitations.includes(invitation), "a member is admitted with an open invitation");
   const { id, certificate } = newcomer;
   assert(id === invitation.replaces || id > state.lastNodeId, "only a replacement gets an id that was in use");
-  const others = state.members.filter((each) => each.id !== id);
-  if (others.length >= MEMBERS_MAX) throw refusal(`The cluster has the limit of ${MEMBERS_MAX} nodes.`);
+  const rest = state.members.some((each) => each.id === id) ? withoutMember(state, id) : state;
+  if (rest.members.length >= MEMBERS_MAX) throw refusal(`The cluster has the limit of ${MEMBERS_MAX} nodes.`);
   if (state.members.some((each) => subjectOf(each.certificate) === subjectOf(certificate))) {
     throw refusal("A node has this key already. Each node needs its own directory of certificates.");
   }
-  const caKeys = await Promise.all((await caKeysOf(state, own)).map((key) => sealFor(certificate, key)));
+  const caKeys = await Promise.all((await caKeysOf(rest, own)).map((key) => sealFor(certificate, key)));
   // A second token for the same place would push this node out again.
-  const invitations = state.invitations.filter((each) => each !== invitation && each.replaces !== id);
-  const members = [...others, { ...newcomer, caKeys }].sort((a, b) => a.id - b.id);
-  return { ...state, members, invitations, lastNodeId: Math.max(state.lastNodeId, id) };
+  const invitations = rest.invitations.filter((each) => each !== invitation && each.replaces !== id);
+  const members = [...rest.members, { ...newcomer, caKeys }].sort((a, b) => a.id - b.id);
+  return { ...rest, members, invitations, lastNodeId: Math.max(state.lastNodeId, id) };
 }
 
 /** The open tokens go too: that node may have made them, and they may pin it. */
@@ -100,15 +100,21 @@ export function caKeysOf(state: TrustState, own: KeyAndCertificate): Promise<str
   return Promise.all(member.caKeys.map((sealed) => unseal(own.key, sealed)));
 }
 
+/** What another member says of the committed state. */
+export interface PeerState {
+  readonly from: TrustMember;
+  readonly state: TrustState;
+}
+
 /**
- * The latest of the states that other members have sent, if it is later than `known`. A machine that was locked out
- * while this node was down can send anything, so a state does not count if another later one lacks its sender.
+ * The certificates to accept while this node's committed state may be behind that of its peers. A machine that was
+ * locked out meanwhile can send anything. So one peer is enough to suspend a member, and a suspended one adds none.
  */
-export function latestCredible(
-  known: TrustState,
-  responses: readonly { readonly from: TrustMember; readonly state: TrustState }[],
-): TrustState | null {
-  const later = responses.filter(({ state }) => state.version > known.version && state.clusterId === known.clusterId);
-  const credible = later.filter(({ from }) => later.every(({ state }) => memberWith(state, from.certificate)));
-  return credible.sort((a, b) => b.state.version - a.state.version)[0]?.state ?? null;
+export function provisionalCertificates(known: TrustState, own: string, peers: readonly PeerState[]): string[] {
+  const later = peers.filter(({ from, state }) => state.version > known.version && memberWith(known, from.certificate));
+  const stays = ({ certificate }: TrustMember): boolean =>
+    certificate === own || later.every(({ state }) => memberWith(state, certificate));
+  const [latest] = later.filter(({ from }) => stays(from)).sort((a, b) => b.state.version - a.state.version);
+  const added = (latest?.state.members ?? []).filter(({ certificate }) => !memberWith(known, certificate));
+  return [...known.members.filter(stays), ...added].map(({ certificate }) => certificate);
 }

@@ -11,13 +11,17 @@ import { TRUST_VERSION_SETTING, type TrustWrite } from "./messages.ts";
 
 /** A ConfigRecord holds 32,767 bytes, and a character can take three. */
 const VALUE_LENGTH_MAX = 10_000;
+/** Later than any clock. Above it a version rises only by one, so that no node can use the versions up. */
+const TIME_MS_MAX = 2 ** 48;
 
 export function writeTrust({ image }: Pick<ControllerState, "image">, request: unknown): ControllerResult<Reply> {
   const { expectedVersion, settings }: TrustWrite = Object(request);
   const after = new Map(Object.entries(settings ?? {}));
   const isValid = ([name, value]: [string, unknown]): boolean =>
     name.startsWith(TRUST_PREFIX) && typeof value === "string" && name.length + value.length <= VALUE_LENGTH_MAX;
-  if (![...after].every(isValid) || !(Number(after.get(TRUST_VERSION_SETTING)) > expectedVersion)) {
+  const version = Number(after.get(TRUST_VERSION_SETTING));
+  const rises = version > expectedVersion && version <= Math.max(expectedVersion + 1, TIME_MS_MAX);
+  if (![...after].every(isValid) || !rises) {
     throw new KafkaError("INVALID_REQUEST", "The change of the cluster's members is not valid.");
   }
   const before = configOf(image, configResourceTypes.broker, "");

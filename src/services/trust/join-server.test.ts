@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { latestCredible } from "./changes.ts";
+import { provisionalCertificates } from "./changes.ts";
+import { writeTrust } from "./controller.ts";
 import { askPinned } from "./exchange.ts";
 import { newNodeIdentity } from "./issuing.ts";
 import { JoinClient } from "./join-client.ts";
@@ -56,10 +57,30 @@ test("a token that was cut or mistyped is none, and one that was wrapped is", as
   expect(parseToken(`${text.slice(0, 70)}\r\n  ${text.slice(70)}\n`).secret).toBe(secret);
 });
 
-test("a node that was down ignores the state of a member that another has locked out", () => {
-  const [own, honest, stolen] = ["a", "b", "c"].map((certificate) => ({ certificate }));
-  const known = { version: 1, members: [own, honest, stolen] };
-  const current = { from: honest, state: { version: 2, members: [own, honest] } };
-  expect(latestCredible(known, [{ from: stolen, state: { ...known, version: 9 } }, current])).toBe(current.state);
-  expect(latestCredible(current.state, [{ from: honest, state: known }])).toBeNull();
+test.each([
+  ["a new member is accepted", "abc", { b: "abcd" }, "abcd"],
+  ["a suspended member adds none", "abc", { b: "ab", c: "abcx" }, "ab"],
+  ["two that suspend each other are both out", "abc", { b: "ab", c: "acx" }, "a"],
+  ["a committed lock-out ends what that peer has said", "ab", { c: "acx" }, "ab"],
+])("on the word of peers, %s", (_, known, said, expected) => {
+  const stateOf = (version, keys) => ({ version, members: [...keys].map((certificate) => ({ certificate })) });
+  const peers = Object.entries(said).map(([certificate, keys], n) => ({
+    from: { certificate },
+    state: stateOf(2 + n, keys),
+  }));
+  expect(provisionalCertificates(stateOf(1, known), "a", peers).join("")).toBe(expected);
+});
+
+test("a replacement withdraws the tokens and the next CA, which the old machine knows", async () => {
+  using cluster = await trustCluster();
+  await cluster.join(await cluster.invite());
+  await cluster.manage({ action: "add-ca" });
+  await cluster.invite();
+  await cluster.join(await cluster.invite({ replaces: 2 }));
+  expect(cluster.state()).toMatchObject({ cas: [cluster.ca.certificate], invitations: [] });
+});
+
+test("no node can use the versions up", () => {
+  const settings = { "odradek.trust.version": `${Number.MAX_SAFE_INTEGER}` };
+  expect(() => writeTrust({}, { expectedVersion: 1, settings })).toThrow("not valid");
 });

@@ -122,8 +122,8 @@ class JoinServer {
       if (local.members.subjects.has(link.tls?.subject ?? "")) return local.state;
       throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
     }
-    const invitation = this.#authenticate(request.secret, link.remote.host);
     if (!services.reachesController()) throw new KafkaError("NOT_CONTROLLER", "The cluster has no active controller.");
+    const invitation = this.#authenticate(request.secret, link.remote.host);
     return request.action === "check"
       ? this.#check(request, invitation, request.nonce)
       : this.#join(request, invitation, request.certificate, link.remote.host);
@@ -169,17 +169,23 @@ class JoinServer {
     const { host, port, secret } = application;
     const certificate = checkedNodeCertificate(pem);
     if (certificate === null) throw refusal("The certificate is not one that odradek join makes.");
+    const actor = { principal: invitation.principal, host: from, interface: "kafka", listener: "JOIN" } as const;
+    const details = `${host} with token ${tokenIdOf(invitation)}`;
+    const audit = (resource: string, result: string): void =>
+      services.audit?.changed(actor, "JoinCluster", [{ resourceType: "trust", resource, details, result }]);
     const joined = await changeTrust(services, (state) => {
       const open = invitationFor(state, secret, services.clusterClock.nowMs());
       if (open === undefined && memberWith(state, certificate) !== undefined) return state; // a response was lost
       if (open === undefined) throw refusal(INVALID_TOKEN);
       const id = admit({ state, image: services.image(), release: this.#release }, open, application);
       return withMember(state, open, { id, host, port, certificate }, local.identity);
+    }).catch((failure) => {
+      // After anything but a refusal, the change may have been committed.
+      const isRefused = failure instanceof KafkaError && failure.error === "INVALID_REQUEST";
+      audit("node", isRefused ? "INVALID_REQUEST" : "REQUEST_TIMED_OUT");
+      throw failure;
     });
-    const actor = { principal: invitation.principal, host: from, interface: "kafka", listener: "JOIN" } as const;
-    const resource = `node ${memberWith(joined, certificate)?.id}`;
-    const details = `${host} with token ${tokenIdOf(invitation)}`;
-    services.audit?.changed(actor, "JoinCluster", [{ resourceType: "trust", resource, details, result: OK }]);
+    audit(`node ${memberWith(joined, certificate)?.id}`, OK);
     return { ...joined, invitations: [] };
   }
 }

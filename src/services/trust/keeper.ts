@@ -9,7 +9,7 @@ import { ownContext } from "../../broker/metadata/controller/channel.ts";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import { check } from "../../client/errors.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
-import { latestCredible, memberWith } from "./changes.ts";
+import { memberWith } from "./changes.ts";
 import { committedOrNull, committedVersion, replaceTrust } from "./committed.ts";
 import { syncPath, trustFiles } from "./files.ts";
 import { readFirstAdmin } from "./first-admin.ts";
@@ -28,7 +28,7 @@ export interface KeeperParts {
 
 const CHECK_MS = 2_000;
 const FILES_CHECK_MS_MAX = 20_000;
-/** A node that has served with a leader for this long has the current metadata, whatever the versions say. */
+/** A node that has served with a leader for this long has the current metadata, whatever its peers have said. */
 const CAUGHT_UP_MS = 30_000;
 const FILES_FAILING = "Failed to update the certificates";
 const LOCKED_OUT = "This node has been locked out of its cluster. To bring it back, see odradek invite --replace.";
@@ -101,10 +101,13 @@ export class TrustKeeper {
   async finishInit(services: Services): Promise<void> {
     const { local, settings } = this.#parts;
     const admin = readFirstAdmin(settings.directory);
-    const committed = committedOrNull(services.image());
-    if (committed === null || (admin !== null && memberWith(committed, local.identity.certificate) === undefined)) {
-      await replaceTrust(services, () => local.state);
-    }
+    // Recovering a quorum or salvaging a log can lose the last changes, and must not undo a lock-out.
+    const currentOrNull = (): TrustState | null => {
+      const committed = committedOrNull(services.image());
+      if (committed === null || committed.version < local.state.version) return null;
+      return admin === null || memberWith(committed, local.identity.certificate) ? committed : null;
+    };
+    if (currentOrNull() === null) await replaceTrust(services, () => currentOrNull() ?? local.state);
     if (admin !== null) {
       const request = { deletions: [], upsertions: [admin] };
       (await services.controller.send(AlterUserScramCredentials, request, ownContext(0))).results.forEach(check);
@@ -116,30 +119,25 @@ export class TrustKeeper {
     this.follow(services.image(), services.clusterClock.nowMs());
   }
 
-  async #check({ reachesController, image, clusterClock }: Services): Promise<void> {
+  async #check({ reachesController, clusterClock }: Services): Promise<void> {
     const { ports, local, net } = this.#parts;
     const ticksMs = ports.clock.ticksMs();
-    net.closeLockedOut();
     if (!reachesController() || !this.#hasStarted) this.#leaderlessMs = ticksMs;
-    if (!reachesController()) {
-      const responses = await statesOfOthers(ports, local.state.members, local.identity);
-      // The members may have changed meanwhile.
-      const ofMembers = responses.filter(({ from }) => memberWith(local.state, from.certificate));
-      this.#adopt(latestCredible(local.state, ofMembers), clusterClock.nowMs());
-    } else if (ticksMs - this.#leaderlessMs > CAUGHT_UP_MS && committedVersion(image()) !== local.state.version) {
-      this.#adopt(committedOrNull(image()), clusterClock.nowMs());
-    }
+    if (ticksMs - this.#leaderlessMs > CAUGHT_UP_MS) local.consider([]);
+    else if (ticksMs === this.#leaderlessMs)
+      local.consider(await statesOfOthers(ports, local.state.members, local.identity));
+    net.closeLockedOut();
     if (ticksMs >= this.#nextFilesCheckMs) await this.refreshFiles(clusterClock.nowMs());
   }
 
   #adopt(state: TrustState | null, nowMs: number): void {
     const { local, net, ports } = this.#parts;
     const before = local.state;
-    if (state === null) return;
     try {
+      if (state === null) throw new Error("it cannot be parsed");
       local.adopt(state);
     } catch (failure) {
-      ports.logger.error(`Ignoring a list of members with an invalid certificate: ${messageOf(failure)}`);
+      ports.logger.error(`Ignoring the list of members in the metadata: ${messageOf(failure)}`);
       return;
     }
     for (const { id, host, certificate } of before.members) {

@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import * as v from "valibot";
 import type { TlsSettings } from "../../../base/ports.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
-import { caKeysOf, memberWith } from "./changes.ts";
+import { caKeysOf, memberWith, type PeerState, provisionalCertificates } from "./changes.ts";
 import { PRIVATE_MODE, PUBLIC_MODE, readIfPresent, trustFiles, writeWithMode } from "./files.ts";
 import { fingerprintOf, type KeyAndCertificate, sha256Hex, subjectOf } from "./identity.ts";
 import type { TrustSettings } from "./settings.ts";
@@ -43,6 +43,7 @@ export class LocalTrust {
   readonly identity: KeyAndCertificate;
   readonly #directory: string;
   #state: TrustState;
+  #peers: readonly PeerState[] = [];
   #members: MemberTrust;
 
   /** @throws ConfigError */
@@ -58,7 +59,7 @@ export class LocalTrust {
     this.#directory = directory;
     this.identity = identity;
     this.#state = { ...state, invitations: [] };
-    this.#members = memberTrustOf(state);
+    this.#members = memberTrustOf(certificatesOf(state));
   }
 
   /** Without the tokens, which count only in the committed metadata. */
@@ -75,18 +76,25 @@ export class LocalTrust {
     return memberWith(this.#state, this.identity.certificate);
   }
 
-  /** It applies at once, also if the disk is full. @throws if a certificate cannot be parsed */
+  /** Takes a committed state. It applies at once, also if the disk is full. @throws for an invalid certificate */
   adopt(state: TrustState): void {
-    const members = memberTrustOf(state);
-    if (members.trusted !== this.#members.trusted) this.#members = members;
+    const certificates = provisionalCertificates(state, this.identity.certificate, this.#peers);
+    if (certificates.join("") !== this.#members.trusted) this.#members = memberTrustOf(certificates);
     this.#state = { ...state, invitations: [] };
+  }
+
+  /** Replaces what the peers have said. That is neither saved nor passed on, because a peer may be locked out. */
+  consider(peers: readonly PeerState[]): void {
+    if (peers.length === 0 && this.#peers.length === 0) return;
+    this.#peers = peers;
+    this.adopt(this.#state);
   }
 
   /** Writes the files that differ from the state. @throws DiskError */
   async save(): Promise<void> {
     const files = [
       [trustFiles.state, `${JSON.stringify(this.#state, null, 2)}\n`, PRIVATE_MODE],
-      [trustFiles.members, this.#members.trusted, PUBLIC_MODE],
+      [trustFiles.members, certificatesOf(this.#state).join(""), PUBLIC_MODE],
       [trustFiles.cas, this.#state.cas.join(""), PUBLIC_MODE],
     ] as const;
     for (const [name, text, mode] of files) {
@@ -111,8 +119,9 @@ export class LocalTrust {
   }
 }
 
-function memberTrustOf({ members }: TrustState): MemberTrust {
-  const certificates = members.map(({ certificate }) => certificate);
+const certificatesOf = ({ members }: TrustState): string[] => members.map(({ certificate }) => certificate);
+
+function memberTrustOf(certificates: readonly string[]): MemberTrust {
   const fingerprints = new Set(certificates.map(fingerprintOf));
   return {
     trusted: certificates.join(""),

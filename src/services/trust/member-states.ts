@@ -1,5 +1,6 @@
 /** Asks other members for their copies of the trust state. It works without a quorum. */
 import * as v from "valibot";
+import type { PeerState } from "./changes.ts";
 import { askPinned, type ExchangePorts } from "./exchange.ts";
 import type { KeyAndCertificate } from "./identity.ts";
 import { stateSchema, type TrustMember, type TrustState } from "./state.ts";
@@ -23,7 +24,7 @@ export async function statesOfOthers(
   ports: ExchangePorts,
   members: readonly TrustMember[],
   identity: KeyAndCertificate,
-): Promise<{ from: TrustMember; state: TrustState }[]> {
+): Promise<PeerState[]> {
   const others = members.filter(({ certificate }) => certificate !== identity.certificate);
   const responses = others.map(async (from) => {
     const state = await stateAt(ports, pinned(from), identity);

@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { TRUST_PREFIX } from "../../broker/config/rows/own.ts";
+import { checkedNodeCertificate } from "./identity.ts";
 import { TRUST_VERSION_SETTING } from "./messages.ts";
 
 /** A node's listeners are on consecutive ports. */
@@ -21,7 +22,10 @@ const memberSchema = v.object({
   /** The first of its ports. */
   port: firstPortSchema,
   /** Self-signed, as PEM. */
-  certificate: v.string(),
+  certificate: v.pipe(
+    v.string(),
+    v.check((text) => checkedNodeCertificate(text) === text),
+  ),
   /** The key of each CA, in their order, encrypted for this member. */
   caKeys: v.array(v.string()),
 });

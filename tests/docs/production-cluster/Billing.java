@@ -17,6 +17,8 @@ public class Billing {
             settings.load(new FileReader(args[0]));
             settings.put("group.id", "shop.billing");
             settings.put("transactional.id", "shop.billing");
+            settings.put("request.timeout.ms", "3000");
+            settings.put("socket.connection.setup.timeout.ms", "2000");
             settings.put("enable.auto.commit", "false");
             settings.put("auto.offset.reset", "earliest");
             try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());

@@ -70,7 +70,7 @@ let billing: Bun.Subprocess | null = null;
 
 async function sendOrders(kafka: Kafka): Promise<void> {
   kafka.logger().setLogLevel(logLevel.NOTHING);
-  const producer = kafka.producer();
+  const producer = kafka.producer({ metadataMaxAge: 3_000 });
   await producer.connect();
   for (let number = 0; isLoading; number++) {
     const [sent] = await producer.send({ topic: "shop.orders", messages: [{ value: `${number}` }] }).catch(() => []);
@@ -111,7 +111,9 @@ try {
   fs.copyFileSync(`${kafka1.root}/root/ca.pem`, "ca.pem");
   fs.writeFileSync("java.properties", blocks[1]);
   fs.writeFileSync("kcat.conf", blocks[2].replace(/^[A-Z].*/gm, ""));
-  const loading = sendOrders(new Function("Kafka", "fs", `return (${blocks[0]})`)(Kafka, fs));
+  // With the settings for a fast failover, to which the page refers.
+  const kafkajs = blocks[0].replace("({", "({ requestTimeout: 3000,");
+  const loading = sendOrders(new Function("Kafka", "fs", `return (${kafkajs})`)(Kafka, fs));
   billing = Bun.spawn([...java(`${import.meta.dir}/Billing.java`), "java.properties"], { stdout: "pipe" });
   void billing.stdout.pipeTo(new WritableStream({ write: () => void commits++ }));
   const versions = "8092/subjects/shop.orders-value/versions";

@@ -71,6 +71,11 @@ test("an application works with its printed settings, and no setting admits a no
   expect(await refusal(1, "invite --command-config shop.properties")).toContain("CLUSTER_AUTHORIZATION_FAILED");
   const alter = "configs --alter --entity-type brokers --entity-default --add-config odradek.trust.node.9=x";
   expect(await refusal(1, alter)).toContain("Only odradek invite");
+  const otherStore = `listener.name.nodes.ssl.truststore.location=${config(1, "certificates/node.pem")}`;
+  expect(await refusal(1, `configs --alter --broker 1 --add-config ${otherStore}`)).toContain("no dynamic TLS");
+  await ok(1, `configs --alter --user odradek-node --add-config SCRAM-SHA-512=[password=${user.password}]`);
+  fs.writeFileSync(`${home(1)}/node.properties`, user.java.replace('"shop"', '"odradek-node"'));
+  expect(await refusal(1, "topics --list --command-config node.properties")).toMatch(/authentication/i);
 });
 
 test("a join that fails or is killed can be repeated, and the third node brings three voters", async () => {
@@ -129,3 +134,12 @@ longOnly(test)(
     expect(await ok(5, "get-offsets --topic orders")).toBe("orders:0:1\n");
   },
 );
+
+longOnly(test)("a node whose metadata has lost a change writes its own copy back", async () => {
+  await running.get(3).stop();
+  const file = config(3, "certificates/trust.json");
+  const state = JSON.parse(fs.readFileSync(file, "utf8"));
+  fs.writeFileSync(file, JSON.stringify({ ...state, version: state.version + 1, lastNodeId: 40 }));
+  await start(3);
+  await until(() => JSON.parse(fs.readFileSync(config(5, "certificates/trust.json"), "utf8")).lastNodeId === 40);
+});

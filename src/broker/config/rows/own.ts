@@ -15,6 +15,8 @@ export const BROKER_HEALTH_PREFIX = "odradek.broker.health.";
 export const LEADER_PINS_PREFIX = `${BROKER_HEALTH_PREFIX}pins.`;
 /** Of the cluster-wide settings with the members, CAs and tokens of a cluster that `odradek init` has made. */
 export const TRUST_PREFIX = "odradek.trust.";
+/** The user of every node in such a cluster. */
+export const NODE_USER = "odradek-node";
 export const SESSION_MS_MAX = 604_800_000;
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

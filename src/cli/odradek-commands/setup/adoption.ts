@@ -24,8 +24,10 @@ export interface EarlierNode {
 /** Where earlier data would be: in the data directory, or in ./data while the service's default one is empty. */
 export function earlierDirectory(context: ToolContext, { dataDir }: NodeLayout): string {
   const ofStart = context.path("data");
-  const isFree = !context.given.includes("data-dir") && dataIn(context, dataDir) === null;
-  return isFree && existsSync(`${ofStart}/${META_PROPERTIES_FILE}`) ? ofStart : dataDir;
+  if (context.given.includes("data-dir") || !existsSync(`${ofStart}/${META_PROPERTIES_FILE}`)) return dataDir;
+  if (ofStart === dataDir || dataIn(context, dataDir) === null) return ofStart;
+  context.warn(`Using ${dataDir}, which has data already. What was written to ${ofStart} since a copy is not in it.`);
+  return dataDir;
 }
 
 /** Null for an empty directory. @throws CommandFailed if the data cannot be adopted */
@@ -39,7 +41,9 @@ export function earlierNodeIn(context: ToolContext, directory: string): EarlierN
   if (owner !== undefined && existsSync(owner)) refuse(`it is set up already, with --config-dir ${dirname(owner)}.`);
   const { clusterId, nodeId } = found;
   const { image, voters } = readingFiles(() => readStoredMetadata(context.io.ports.disk, directory));
-  if ([...image.brokers.values(), ...(voters ?? [])].some(({ id }) => id !== nodeId)) {
+  // The only voter of a secured cluster has no other way back after it has lost its key.
+  const brokers = owner === undefined ? image.brokers.values() : [];
+  if ([...brokers, ...(voters ?? [])].some(({ id }) => id !== nodeId)) {
     refuse("its cluster has other nodes.");
   }
   if (voters?.length !== 1) {

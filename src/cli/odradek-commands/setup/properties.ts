@@ -1,4 +1,6 @@
 /** The texts of a new node's server.properties, and of the profile with which commands reach it. */
+
+import { NODE_USER } from "../../../broker/config/rows/own.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { formatProperties } from "../../../common/files/properties.ts";
 import { trustFiles } from "../../../services/trust/files.ts";
@@ -7,7 +9,6 @@ import { ToolError } from "../../frame/tool.ts";
 import type { NodeLayout } from "./layout.ts";
 
 export const ADMIN_USER = "admin";
-export const NODE_USER = "odradek-node";
 export const MECHANISM = "SCRAM-SHA-512";
 export const SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule";
 

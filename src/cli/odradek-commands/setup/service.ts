@@ -1,6 +1,7 @@
 /** `--service`: creates the service's user, gives it the node's files, and installs and starts the systemd unit. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync, realpathSync } from "node:fs";
+import { dirname } from "node:path";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories } from "../../../broker/identity/data-location.ts";
 import { httpSettings } from "../../../services/http/settings.ts";
@@ -51,7 +52,8 @@ export async function installService(context: ToolContext, layout: NodeLayout, c
   }
   const isActive = attempt("systemctl", "is-active", "odradek").isOk;
   // A running node owns its files already, and deletes some at any time.
-  if (!isActive) run("chown", "-R", `${SERVICE_USER}:`, ...[certificatesDir, ...logDirs].map((path) => `${path}/`));
+  if (!isActive)
+    run("chown", "-R", "--no-dereference", `${SERVICE_USER}:`, ...[certificatesDir, ...logDirs].map(throughRootsLinks));
   run("chown", `root:${run("id", "-g", SERVICE_USER)}`, propertiesFile);
   const ports = [...config.listeners, httpSettings(config, false)?.address ?? []].flat().map(({ port }) => port);
   const stores = [...config.originals].flatMap(([name, path]) => (name.endsWith("store.location") ? path : []));
@@ -70,6 +72,20 @@ export async function installService(context: ToolContext, layout: NodeLayout, c
   if (attempt("systemctl", "start", "odradek").isOk) return;
   const log = attempt("journalctl", "--unit=odradek", "--lines=12", "--output=cat", "--no-pager").output;
   throw new CommandFailed(`The node did not start. Fix the cause, and run this command again. Its log ends:\n${log}`);
+}
+
+/** Another user's link could lead anywhere, and would make root give that place away. @throws CommandFailed */
+function throughRootsLinks(path: string): string {
+  if (!existsSync(path)) throw new CommandFailed(`${path} does not exist. If its disk is not mounted, mount it.`);
+  let hasLink = false;
+  for (let part = path; part !== "/"; part = dirname(part)) {
+    const info = lstatSync(part);
+    if (!info.isSymbolicLink()) continue;
+    if (info.uid !== 0)
+      throw new CommandFailed(`${part} is a link that root does not own. Use the path of its target.`);
+    hasLink = true;
+  }
+  return hasLink ? realpathSync(path) : path;
 }
 
 function attempt(program: string, ...args: string[]): { readonly isOk: boolean; readonly output: string } {

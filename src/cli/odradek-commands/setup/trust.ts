@@ -8,7 +8,7 @@ import { connectionOptions, jsonOption, ToolError, type ToolGroup, tool } from "
 async function send(options: ConnectionValues, context: ToolContext, command: TrustCommand): Promise<TrustReport> {
   const report = await sendTrustCommand(await context.connect(options), command);
   for (const id of report.pending ?? []) {
-    context.warn(`Node ${id} is down or behind. It applies this change once it reaches another node.`);
+    context.warn(`Node ${id} is down or behind. It applies this change once it has caught up.`);
   }
   return report;
 }

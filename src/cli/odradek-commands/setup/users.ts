@@ -2,6 +2,7 @@
 import { grantsOf, type Preset, presetNames, presetWarnings } from "../../../../protocol/acl-presets.ts";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
 import { AlterUserScramCredentials } from "../../../../protocol/generated/alter-user-scram-credentials.ts";
+import { NODE_USER } from "../../../broker/config/rows/own.ts";
 import type { Acl } from "../../../client/admin/acls.ts";
 import { askAny, describeCluster } from "../../../client/admin/cluster.ts";
 import { describeCredentials } from "../../../client/admin/scram.ts";
@@ -14,7 +15,7 @@ import type { ConnectionValues, ToolContext } from "../../frame/context.ts";
 import { CommandFailed, connectionOptions, jsonOption, ToolError, type ToolGroup, tool } from "../../frame/tool.ts";
 import { type ApplicationLogin, clientSettings } from "./client-settings.ts";
 import { newPassword } from "./passwords.ts";
-import { ADMIN_USER, MECHANISM, NODE_USER } from "./properties.ts";
+import { ADMIN_USER, MECHANISM } from "./properties.ts";
 
 const common = { ...connectionOptions, ...jsonOption() } as const;
 
