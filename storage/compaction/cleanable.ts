@@ -25,7 +25,8 @@ export function cleanableOf(log: Log, cleanedTo: number | undefined, nowMs: numb
   const checkpointed = cleanedTo ?? logStartOffset;
   const checkpointInvalid = checkpointed < logStartOffset || checkpointed > logEndOffset;
   const firstDirtyOffset = checkpointInvalid ? logStartOffset : checkpointed;
-  const uncleanable = Math.max(firstDirtyOffset, firstUncleanable(log, firstDirtyOffset, nowMs));
+  const limit = Math.min(compaction.compactsBelow, firstUncleanable(log, firstDirtyOffset, nowMs));
+  const uncleanable = Math.max(firstDirtyOffset, limit);
   const bound = compaction.sealedFrom(uncleanable)[0] ?? compaction.active;
   const upperBoundOffset = bound.baseOffset;
   const dirty = compaction.segmentsBetween(Math.min(firstDirtyOffset, upperBoundOffset), upperBoundOffset);
@@ -45,7 +46,7 @@ export function isDue({ log, overdue, cleanableBytes, totalBytes, ratio }: Clean
 /** Open transactions, the active segment and segments within `min.compaction.lag.ms` are not compacted. */
 function firstUncleanable(log: Log, firstDirtyOffset: number, nowMs: number): number {
   const { compaction, lastStableOffset } = log;
-  const bound = Math.min(lastStableOffset, compaction.compactsBelow, compaction.active.baseOffset);
+  const bound = Math.min(lastStableOffset, compaction.active.baseOffset);
   const lagMs = compaction.settings.minCompactionLagMs;
   if (lagMs <= 0) return bound;
   const young = compaction.sealedFrom(firstDirtyOffset).find((segment) => segment.largestTimestamp() > nowMs - lagMs);
