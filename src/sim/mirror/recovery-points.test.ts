@@ -48,9 +48,14 @@ async function killWhileUndoing({ b, world }, isOver) {
 }
 
 function sameLogs(sites, replicasOf) {
-  const shape = (replica) => String(batchesOf(replica).map(fingerprint));
+  const areEqual = (replicas) => {
+    // The old primary may have deleted credits that the standby has kept for its recovery point.
+    const from = Math.max(...replicas.map(({ log }) => log.logStartOffset));
+    const shape = (replica) => String([replica.logEndOffset, batchesOf(replica, from).map(fingerprint)]);
+    return new Set(replicas.map(shape)).size === 1;
+  };
   return sites.until("all replicas are equal", () =>
-    TOPICS.every((topic) => topic === "count" || new Set(replicasOf(topic).map(shape)).size === 1),
+    TOPICS.every((topic) => topic === "count" || areEqual(replicasOf(topic))),
   );
 }
 
