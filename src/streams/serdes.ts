@@ -185,8 +185,25 @@ function rejectLossy(key: string, value: unknown): unknown {
   throw new TypeError(`JSON cannot represent ${found}${key === "" ? "" : ` (field ${key})`}.`);
 }
 
+type BuiltInFormat = "String" | "Long" | "Integer" | "Double" | "Json" | "SchemaRegistry";
+
+const formats = new WeakMap<object, BuiltInFormat>([
+  [stringSerde, "String"],
+  [longSerde, "Long"],
+  [bigIntSerde, "Long"],
+  [integerSerde, "Integer"],
+  [doubleSerde, "Double"],
+]);
+
+export const builtInFormatOf = (serde: Serde<unknown>): BuiltInFormat | null => formats.get(serde) ?? null;
+
+function withFormat<T>(format: BuiltInFormat, serde: Serde<T>): Serde<T> {
+  formats.set(serde, format);
+  return serde;
+}
+
 function jsonSerde<T>(validate?: (parsed: unknown) => T): Serde<T> {
-  return {
+  return withFormat("Json", {
     serialize(value) {
       const text = JSON.stringify(value);
       if (text === undefined) throw wrongType("Json", value);
@@ -197,7 +214,7 @@ function jsonSerde<T>(validate?: (parsed: unknown) => T): Serde<T> {
       const parsed: unknown = JSON.parse(strictDecoder.decode(bytes));
       return validate === undefined ? (parsed as T) : validate(parsed);
     },
-  };
+  });
 }
 
 /** The built-in serdes, which convert keys and values to bytes and back. */
@@ -220,7 +237,7 @@ export const Serdes = {
   SchemaRegistry<T>(options: RegistrySerdeOptions): Serde<T> {
     // tsc does not rewrite the extension in a `require`, and Bun finds the source by this name too.
     const { RegistrySerde }: typeof import("./registry-serde.ts") = require("./registry-serde.js");
-    return new RegistrySerde<T>(options);
+    return withFormat("SchemaRegistry", new RegistrySerde<T>(options));
   },
 } as const;
 

@@ -54,6 +54,8 @@ export interface Settings {
   /** `application.server` */
   readonly server: HostInfo | null;
   readonly applicationId: string;
+  /** `odradek.discarded.stores` */
+  readonly discardedStores: readonly string[];
   readonly stateDirectory: string;
   readonly isExactlyOnce: boolean;
   readonly commitIntervalMs: number;
@@ -142,6 +144,7 @@ function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, 
     standbyReplicas: all.int("num.standby.replicas", 0),
     server,
     applicationId: requireLegalName("application.id", applicationId),
+    discardedStores: all.string("odradek.discarded.stores")?.match(/[^\s,]+/g) ?? [],
     stateDirectory: resolve(all.string("state.dir") ?? join(tmpdir(), "kafka-streams")),
     isExactlyOnce,
     commitIntervalMs,

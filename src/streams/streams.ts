@@ -64,6 +64,9 @@ const RESTORE_LOG_INTERVAL_MS = 5_000;
 /** For `odradek streams run`, which closes them on a signal. */
 export const runningApplications = new Set<Streams>();
 
+/** `odradek streams compare` sets it to get a file's applications, whose `start` and `cleanUp` then do nothing. */
+export const inspection: { onStart: ((plan: Plan, settings: Settings) => void) | null } = { onStart: null };
+
 /** One instance of an application, which runs a topology. Instances with the same `application.id` share the work. */
 export class Streams {
   readonly #plan: Plan;
@@ -108,6 +111,10 @@ export class Streams {
   /** Starts the instance. Resolves when it has joined the group, and its tasks are restored and running. */
   start(): Promise<void> {
     if (this.#state !== "CREATED") return Promise.reject(new StreamsError("An instance can be started only once."));
+    if (inspection.onStart !== null) {
+      inspection.onStart(this.#plan, this.#settings);
+      return this.#started.promise;
+    }
     this.#become("REBALANCING");
     runningApplications.add(this);
     this.#ended = this.#cleaned
@@ -145,6 +152,7 @@ export class Streams {
     if (!["CREATED", "NOT_RUNNING", "ERROR"].includes(this.#state)) {
       throw new StreamsError("cleanUp can be called only before start or after close.");
     }
+    if (inspection.onStart !== null) return this.#cleaned;
     const { stateDirectory, applicationId } = this.#settings;
     this.#cleaned = this.#cleaned.then(() => StateDirectory.cleanUp(stateDirectory, applicationId));
     return this.#cleaned;

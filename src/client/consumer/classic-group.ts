@@ -75,10 +75,10 @@ export class ClassicGroup {
     return "fenced";
   }
 
-  /** A static member stays in the group until its session ends, as in Java. */
-  async leave(reason: string, options: CoordinatorOptions): Promise<void> {
+  /** A static member stays in the group until its session ends, as in Java, unless it leaves `forGood`. */
+  async leave(reason: string, options: CoordinatorOptions, forGood = false): Promise<void> {
     const { groupId, memberId, groupInstanceId } = this.#identity();
-    if (memberId === "" || groupInstanceId !== null) return;
+    if (memberId === "" || (groupInstanceId !== null && !forGood)) return;
     const members = [{ memberId, groupInstanceId, reason }];
     await this.#coordinator.send(
       LeaveGroup,

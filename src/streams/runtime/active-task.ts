@@ -4,6 +4,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { fetchCommitted } from "../../client/consumer/committed-offsets.ts";
 import type { CoordinatorConnection } from "../../client/coordinator-connection.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
+import { markStores } from "../deploy/store-shapes.ts";
 import { openPair } from "../serdes.ts";
 import type { Settings } from "../settings.ts";
 import type { StateDirectory } from "../state/state-directory.ts";
@@ -93,6 +94,7 @@ export class ActiveTask {
     this.state = "running";
     this.#adoption.apply();
     this.#adoption = null;
+    markStores(this.task.marks, this.#subtopology.stores);
     this.task.start();
     return true;
   }
@@ -131,12 +133,22 @@ export class ActiveTask {
     );
   }
 
+  /** A task writes no state before it has committed offsets. State without them shows that they were lost. */
+  get awaitsFirstCommit(): boolean {
+    return this.task.stores.size > 0 && this.#inputs.every(({ committed }) => committed < 0);
+  }
+
   /** An input has started at the end of its log. Until that is committed, the next owner would choose a later one. */
   get hasUncommittedStart(): boolean {
+    const isFirst = this.awaitsFirstCommit;
     const { topics } = this.#context.reader.metadata;
     return this.#inputs.some(
       ({ topic, read, committed }) =>
-        committed < 0 && read !== null && read.position >= 0 && read.feed.reset !== "earliest" && topics.has(topic),
+        committed < 0 &&
+        read !== null &&
+        read.position >= 0 &&
+        (isFirst || read.feed.reset !== "earliest") &&
+        topics.has(topic),
     );
   }
 

@@ -47,6 +47,15 @@ export function fingerprintOf({ subtopologies }: Plan): string {
   return createHash("sha256").update(JSON.stringify(shape)).digest("base64");
 }
 
+/** Null for a member that shows no subscription of this library. */
+export function fingerprintIn(subscription: Uint8Array): string | null {
+  try {
+    return fromUserData<Subscription>(subscriptionUserData(subscription))?.fingerprint ?? null;
+  } catch {
+    return null;
+  }
+}
+
 const otherTopology: Status = {
   statusCode: statusCodes.otherTopology,
   statusDetail: "its other instances have another topology. Stop them first, or use a new application.id.",
@@ -62,7 +71,7 @@ export function assignAsLeader(
     .map(({ memberId, metadata }) => ({ memberId, ...(fromUserData(subscriptionUserData(metadata)) as Subscription) }))
     .sort((left, right) => (left.memberId < right.memberId ? -1 : 1));
   const alike = members.filter((each) => each.fingerprint === fingerprint);
-  // The tasks of another topology can read the same partitions. Its members stop, and the group rebalances again.
+  // The tasks of another topology can read the same partitions. Its members leave, and the group rebalances again.
   const isOccupied = members.some((each) => each.fingerprint !== fingerprint && each.active.length > 0);
   const tasks = (isOccupied ? [] : plan.subtopologies).flatMap(({ id, stores }) => {
     const length = Math.max(0, ...Object.values(inputs[id] ?? {}));

@@ -56,6 +56,11 @@ export class ClassicProtocol implements GroupProtocol {
     await this.#group.leave("the instance is being closed", LEAVE_LIMITS);
   }
 
+  /** If this fails, the member's session ends instead. */
+  async giveWay(): Promise<void> {
+    await this.#group.leave("the group has another topology", LEAVE_LIMITS, true).catch(() => {});
+  }
+
   async #rebalance(): Promise<void> {
     const member = this.#member;
     const { options, epoch: lastGeneration } = member;
@@ -64,7 +69,7 @@ export class ClassicProtocol implements GroupProtocol {
     const synced = await this.#group.rebalance(protocols, async (joined, isLeader) => {
       member.hasJoined = true;
       // In a generation that this member has missed, its tasks may have had other owners.
-      if (joined.generationId > lastGeneration + 1) member.lose();
+      if (lastGeneration !== NO_GENERATION && joined.generationId > lastGeneration + 1) member.lose();
       layout = isLeader ? await prepareTopics(options) : null;
       return layout === null || joined.skipAssignment ? [] : assignAsLeader(options, layout, joined.members);
     });

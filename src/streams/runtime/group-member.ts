@@ -31,6 +31,8 @@ export interface MemberOptions {
   readonly processId: string;
   /** The ids of the tasks that have files in the state directory. */
   storedTasks(): readonly string[];
+  /** By task: the sum of the changelog offsets up to which its stores have got, in memory or in their files. */
+  storedOffsets(): ReadonlyMap<string, number>;
   wake(): void;
   warn(message: string): void;
 }
@@ -75,8 +77,10 @@ const patienceMs: Readonly<Record<number, number>> = {
   [statusCodes.shutdownApplication]: 0,
   [statusCodes.assignmentDelayed]: Infinity,
   [statusCodes.noMatchingTopic]: Infinity,
-  [statusCodes.otherTopology]: 0,
 };
+
+/** The group runs another topology than this instance. */
+export class OtherTopology extends Error {}
 
 export class GroupMember {
   /** The tasks to run; null until the group is ready. */
@@ -162,6 +166,7 @@ export class GroupMember {
     const nowMs = performance.now();
     const sinceMs = new Map<number, number>();
     for (const { statusCode, statusDetail } of status) {
+      if (statusCode === statusCodes.otherTopology) throw new OtherTopology();
       const startMs = this.#statusSinceMs.get(statusCode) ?? nowMs;
       const limitMs = patienceMs[statusCode];
       if (limitMs !== undefined) sinceMs.set(statusCode, startMs);

@@ -18,6 +18,7 @@ import { hasPatterns, type Plan } from "../topology/plan.ts";
 import { isAsync } from "../topology/stages.ts";
 import { ChangelogWatch } from "./changelog-watch.ts";
 import { connect, isRecoverable, isTransactionLost, isUnavailable } from "./connection.ts";
+import { prepareDeployment } from "./deployment.ts";
 import type { HostTasks } from "./group-member.ts";
 import { groupTopology } from "./group-topology.ts";
 import { sampleKeys } from "./key-samples.ts";
@@ -26,6 +27,7 @@ import { Reader } from "./reader.ts";
 import { needsCheckpoint, Restoration, type RestoreContext, type RestoreProgress } from "./restore.ts";
 import { CHECKPOINT_INTERVAL_MS, Session } from "./session.ts";
 import { Signal } from "./signal.ts";
+import { StoredOffsets } from "./stored-offsets.ts";
 import { Writer } from "./writer.ts";
 
 export interface InstanceEvents {
@@ -115,17 +117,23 @@ export class Instance {
         await openSerdes(this.#plan, applicationId, await existing());
         await sampleKeys(this.#plan, context, () => this.#waitForFetch());
       };
+      // Before the serdes register their schemas, and before the group creates topics.
+      await this.#untilStopped(
+        prepareDeployment({ client, plan: this.#plan, settings: this.#settings, warn: this.#warn }),
+      );
       await this.#untilStopped(this.#waitForRegistry(client, prepareSerdes));
       if (this.#isStopping) return;
       await this.#loadGlobals(context, directory);
       if (this.#isStopping) return;
       const { processId } = directory;
       if (topology.subtopologies.length === 0) return await this.#followGlobals(context, () => false, true);
+      const stored = await StoredOffsets.read(this.#plan, directory);
       const membership = new Membership({
         client,
         settings: this.#settings,
         processId,
         plan: this.#plan,
+        storedOffsets: () => stored.current(this.session),
         storedTasks: () => directory.tasks(),
         wake,
         warn: this.#warn,

@@ -13,7 +13,14 @@ function memberOn(transport) {
   const properties = new ClientProperties([["retry.backoff.ms", "1"]]);
   const client = new Client({ ports: { clock: new BunClock(), random: new Prng(1) }, properties }, () => transport);
   const settings = settingsOf({ "application.id": "app" });
-  return new Membership({ client, settings, plan: { subtopologies: [] }, wake() {}, warn() {} });
+  return new Membership({
+    client,
+    settings,
+    plan: { subtopologies: [] },
+    storedOffsets: () => [],
+    wake() {},
+    warn() {},
+  });
 }
 
 const sendToAny = async () => ({ coordinators: [{ errorCode: 0, nodeId: 1, host: "coordinator", port: 1 }] });

@@ -10,11 +10,23 @@ import { ChannelError } from "../../client/network/channel-error.ts";
 import { StreamsError } from "../errors.ts";
 import { hasPatterns } from "../topology/plan.ts";
 import { ClassicProtocol } from "./classic-protocol.ts";
-import { GroupMember, type GroupProtocol, type MemberOptions } from "./group-member.ts";
+import { prepareDeployment } from "./deployment.ts";
+import {
+  type Assignment,
+  GroupMember,
+  type GroupProtocol,
+  type MemberOptions,
+  noTasks,
+  OtherTopology,
+} from "./group-member.ts";
+import { forgetTopology, isClassicGroupOccupied, isStreamsGroupOccupied } from "./handover.ts";
 import { StreamsProtocol } from "./streams-protocol.ts";
 
 /** Without a join in between. Two instances can change an empty group in turn, but not for long. */
 const SWITCHES_MAX = 3;
+const HANDOVERS_MAX = 100;
+const TURN_CHECK_MS = 500;
+const idle: Assignment = { ...noTasks, matched: {} };
 
 function isUnsupported(failure: unknown): boolean {
   const cause = failure instanceof ClientError ? failure.cause : failure;
@@ -30,6 +42,8 @@ export class Membership extends GroupMember {
   #switches = 0;
   #hasEverJoined = false;
   #hasLeft = false;
+  #awaitsTurn = false;
+  #handovers = 0;
 
   constructor(options: MemberOptions) {
     super(options);
@@ -46,10 +60,12 @@ export class Membership extends GroupMember {
   async run(): Promise<void> {
     while (!this.#hasLeft) {
       try {
-        await this.#protocol.step();
+        if (this.#awaitsTurn) await this.#takeTurn();
+        if (!this.#hasLeft) await this.#protocol.step();
       } catch (failure) {
         if (this.#hasLeft) return;
-        this.#failed(failure);
+        if (failure instanceof OtherTopology) this.#awaitsTurn = true;
+        else this.#failed(failure);
       }
     }
   }
@@ -58,6 +74,37 @@ export class Membership extends GroupMember {
     this.#hasLeft = true;
     this.signal.notify();
     if (this.hasJoined) await this.#protocol.leave();
+  }
+
+  /** Returns when a join may succeed. A streams group is asked by the join itself, which disturbs no member. */
+  async #takeTurn(): Promise<void> {
+    this.#hasEverJoined = true; // the coordinator has responded, so an outage from now on is waited out
+    if (this.hasJoined) {
+      this.lose();
+      this.hasJoined = false;
+      if (this.#protocol instanceof ClassicProtocol) await this.#protocol.giveWay();
+    }
+    if (this.protocolName === "classic") {
+      while (!this.#hasLeft && (await isClassicGroupOccupied(this))) await this.#wait();
+      // The old instances have gone on since this one started.
+      await prepareDeployment(this.options);
+      this.#protocol = new ClassicProtocol(this);
+    } else if (await isStreamsGroupOccupied(this)) await this.#wait();
+    else {
+      await prepareDeployment(this.options);
+      await forgetTopology(this);
+      // Instances that start together repeat this once or twice.
+      if (++this.#handovers > HANDOVERS_MAX) throw new StreamsError("The group's coordinator keeps its old topology.");
+    }
+    this.#awaitsTurn = false;
+  }
+
+  /** It counts as running meanwhile, because a rolling deploy stops an old instance only then. */
+  async #wait(): Promise<void> {
+    this.options.warn("The group's instances have another topology. This one gets tasks when they have all stopped.");
+    this.target = idle;
+    this.options.wake();
+    await this.signal.wait(TURN_CHECK_MS);
   }
 
   #failed(failure: unknown): void {
@@ -82,10 +129,6 @@ export class Membership extends GroupMember {
 }
 
 function reasonOf(failure: unknown): string {
-  if (isError(failure, "INVALID_REQUEST") && /topology updates/i.test(messageOf(failure))) {
-    const advice = 'Use a new application.id, or see "Changing an application" in docs/streams.md.';
-    return `the group has another topology, or other settings of its internal topics. ${advice}`;
-  }
   if (isError(failure, "GROUP_ID_NOT_FOUND", "INCONSISTENT_GROUP_PROTOCOL")) {
     return `its members use another protocol. Stop them, or use another application.id. ${messageOf(failure)}`;
   }

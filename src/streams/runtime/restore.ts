@@ -198,6 +198,11 @@ export class Restoration {
     return this.#partitions.every(({ endOffset }) => endOffset === 0);
   }
 
+  /** Of all partitions together: how far it has restored, or written by its last checkpoint. */
+  get offsetSum(): number {
+    return this.#offsets.reduce((sum: number, offset) => sum + Math.max(0, offset ?? 0), 0);
+  }
+
   get restored(): number {
     return this.#partitions.reduce((sum, { restored }) => sum + restored, 0);
   }

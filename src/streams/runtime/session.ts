@@ -72,6 +72,9 @@ export class Session {
         this.#commitAtMs = 0;
       },
       send: (topic, record, partition) => writer.send(topic, record, partition),
+      timeProblemOf: settings.failures.continuesAfter.process
+        ? (topic, ms) => writer.timeProblemOf(topic, ms)
+        : undefined,
       prepare: (topic) => writer.prepare([topic]),
       partitionCount: (topic) => options.reader.metadata.topics.get(topic)?.partitions.length ?? 1,
       changelog: (topic, partition) => writer.changelog(topic, partition),
@@ -101,10 +104,11 @@ export class Session {
     const running = this.#running();
     const stores = running.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
     const isStateLarge = needsCheckpoint(stores);
-    const isDue = performance.now() >= this.#commitAtMs || running.some((each) => each.hasUncommittedStart);
+    const isStarting = running.some((each) => each.hasUncommittedStart);
+    const isDue = performance.now() >= this.#commitAtMs || isStarting;
     if (isStateLarge || writer.needsCommit || isDue) await this.commit(isStateLarge);
     else if (writer.isFull) await writer.waitForSpace();
-    if (hasWorked) return 0;
+    if (hasWorked || isStarting) return 0;
     const punctuateMs = Math.min(...running.map(({ task }) => task.wallClockPunctuations.nextDueMs)) - Date.now();
     return Math.max(1, Math.min(IDLE_WAIT_MS, punctuateMs, this.#commitAtMs - performance.now()));
   }
@@ -240,7 +244,7 @@ export class Session {
   }
 
   #process(): boolean {
-    const tasks = this.#running().map(({ task }) => task);
+    const tasks = this.#running().flatMap(({ task, awaitsFirstCommit }) => (awaitsFirstCommit ? [] : task));
     const endMs = performance.now() + SLICE_MS;
     let hasWorked = tasks.map((task) => task.poll()).includes(true);
     for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull; ) {
@@ -259,6 +263,7 @@ export class Session {
   #cleanUp(running: readonly ActiveTask[]): void {
     const { client, directory, settings, warn } = this.#options;
     this.#purgeAtMs = performance.now() + settings.purgeIntervalMs;
+    this.writer.refreshRules();
     directory.deleteUnused(new Set([...this.tasks.keys(), ...this.standbys.keys()]), settings.cleanupDelayMs);
     const failed = (failure: unknown): void => {
       if (!client.isClosed) warn(`Cannot delete the processed records of a repartition topic: ${messageOf(failure)}`);

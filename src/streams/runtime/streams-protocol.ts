@@ -24,6 +24,7 @@ import {
   LEAVE_LIMITS,
   NOT_READY_INTERVAL_MS,
   noTasks,
+  OtherTopology,
   HEARTBEAT_PURPOSE as purpose,
   splitTaskId,
   taskId,
@@ -53,6 +54,8 @@ export class StreamsProtocol implements GroupProtocol {
   /** Heartbeats sent since the assignment was last certain. */
   #requestsSinceKnown = 0;
   #hasSetStandbys = false;
+  /** False once the coordinator has rejected them, as earlier releases of Apache Kafka do. */
+  #reportsOffsets = true;
 
   constructor(member: GroupMember) {
     const { client, plan, settings } = member.options;
@@ -82,6 +85,10 @@ export class StreamsProtocol implements GroupProtocol {
     } catch (failure) {
       if (isError(failure, "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER_ID")) this.#fenced();
       else if (isError(failure, "UNRELEASED_INSTANCE_ID")) await this.#waitForInstanceId();
+      else if (isError(failure, "INVALID_REQUEST") && this.#reportsOffsets && /TaskOffsets/.test(messageOf(failure)))
+        this.#reportsOffsets = false;
+      else if (isError(failure, "INVALID_REQUEST") && /topology updates/i.test(messageOf(failure)))
+        throw new OtherTopology();
       else throw failure;
     }
   }
@@ -154,6 +161,11 @@ export class StreamsProtocol implements GroupProtocol {
     return member.assignment;
   }
 
+  /** The coordinator gives a task to the instance that has the most of its state. */
+  #taskOffsets(): StreamsGroupHeartbeatRequest["taskOffsets"] {
+    return Array.from(this.#member.options.storedOffsets(), ([id, offset]) => ({ ...splitTaskId(id), offset }));
+  }
+
   #heartbeat(memberEpoch: number): Promise<StreamsGroupHeartbeatResponse> {
     const member = this.#member;
     const { client, settings, processId } = member.options;
@@ -177,7 +189,7 @@ export class StreamsProtocol implements GroupProtocol {
         processId,
         userEndpoint: settings.server,
         clientTags: [],
-        taskOffsets: null,
+        taskOffsets: this.#reportsOffsets ? this.#taskOffsets() : null,
         taskEndOffsets: null,
         shutdownApplication: false,
       };

@@ -66,13 +66,13 @@ export async function checkTakeover(takeover: Takeover): Promise<void> {
   if (unused.length > 0) takeover.warn(`This topology does not use the state in ${unused.join(", ")}.`);
 }
 
-async function hasRecords(client: Client, topic: TopicDescription): Promise<boolean> {
+export async function hasRecords(client: Client, topic: TopicDescription): Promise<boolean> {
   const ends = allOffsets(await listOffsets(client, partitionsOf(topic), offsetTimes.latest));
   return [...ends.values()].some((end) => end > 0);
 }
 
-async function unusedChangelogs(
-  { client, plan, applicationId }: Takeover,
+export async function unusedChangelogs(
+  { client, plan, applicationId }: Pick<Takeover, "client" | "plan" | "applicationId">,
   topics: readonly TopicDescription[],
 ): Promise<string[]> {
   const own = plan.subtopologies.flatMap(({ stores, sources, sinks }) => [

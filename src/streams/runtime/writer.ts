@@ -15,6 +15,7 @@ import { StreamsError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import { copyHeader } from "../state/state-store.ts";
 import { connect, isRecoverable } from "./connection.ts";
+import { TopicRules } from "./topic-rules.ts";
 
 export interface TaskOffset extends TopicPartition {
   readonly offset: number;
@@ -54,6 +55,8 @@ export class Writer {
   /** Output that is sent only at the commit, so that no transaction is open while asynchronous calls are awaited. */
   readonly #held: Send[] | null;
   #heldBytes = 0;
+  /** By topic. Null if any failure stops the application, which the broker's rejection does too. */
+  readonly #rules: Map<string, TopicRules | null> | null;
 
   /** With exactly_once_v2 this fences an earlier producer of the same instance, and aborts its transaction. */
   static async open(
@@ -69,7 +72,7 @@ export class Writer {
     signal.addEventListener("abort", close);
     try {
       signal.throwIfAborted();
-      return new Writer(client, await Producer.create(client, warn), holdsOutput);
+      return new Writer(client, await Producer.create(client, warn), holdsOutput, settings);
     } catch (failure) {
       client.close();
       throw failure;
@@ -78,7 +81,8 @@ export class Writer {
     }
   }
 
-  private constructor(client: Client, producer: Producer, holdsOutput: boolean) {
+  private constructor(client: Client, producer: Producer, holdsOutput: boolean, { failures }: Settings) {
+    this.#rules = failures.continuesAfter.process || failures.deadLetterTopic !== null ? new Map() : null;
     this.#client = client;
     this.#producer = producer;
     this.#held = holdsOutput ? [] : null;
@@ -100,10 +104,27 @@ export class Writer {
         if (!isError(failure, "UNKNOWN_TOPIC_OR_PARTITION")) throw failure;
         throw new StreamsError(messageOf(failure), { cause: failure });
       });
+      this.#rules?.set(topic, await TopicRules.read(this.#client, topic));
       this.#callbacks.set(topic, (error) => {
         if (error !== null) this.#failed(topic, error);
       });
     }
+  }
+
+  /** An operator may have changed a topic. Until that can be read, the former settings apply. */
+  refreshRules(): void {
+    for (const [topic, rules] of this.#rules ?? []) {
+      if (rules === null) continue;
+      TopicRules.read(this.#client, topic).then(
+        (current) => this.#rules?.set(topic, current),
+        () => {},
+      );
+    }
+  }
+
+  /** Why the topic would reject a record of this time; null if it would not. */
+  timeProblemOf(topic: string, timestamp: number): string | null {
+    return this.#rules?.get(topic)?.timeProblemOf(timestamp, Date.now()) ?? null;
   }
 
   send(topic: string, record: NewRecord, keyOrPartition: Uint8Array | number | null): void {
@@ -186,6 +207,8 @@ export class Writer {
     const bytes = contentBytes(record);
     const error = this.#producer.sizeError(bytes);
     if (error !== null) throw new Error(`Cannot write to ${topic}: ${error.message}`, { cause: error });
+    const problem = this.#rules?.get(topic)?.problemOf(record.key !== null, bytes, record.timestamp, Date.now());
+    if (problem) throw new Error(`Cannot write to ${topic}: ${problem}`);
     this.hasSent = true;
     if (this.#held === null) {
       if (!this.#producer.send(topic, record, callback, partition)) this.isFull = true;

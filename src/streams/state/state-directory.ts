@@ -103,6 +103,11 @@ export class StateDirectory {
     return buffersWrites() ? new BufferedDatabase(file) : file;
   }
 
+  /** Without a store: whether the task has its folder. */
+  hasFile(task: string, store?: string): boolean {
+    return existsSync(join(this.path, task, store === undefined ? "" : `${store}.mdb`));
+  }
+
   /** The ids of the tasks that have files. */
   tasks(): string[] {
     return readdirSync(this.path).filter((name) => TASK_NAME.test(name));

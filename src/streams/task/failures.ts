@@ -57,7 +57,7 @@ export class Failures {
       return;
     }
     try {
-      this.#send(deadLetterTopic, deadLetter(origin, cause));
+      this.#sendDeadLetter(deadLetterTopic, origin, cause);
     } catch (failure) {
       if (failure instanceof StreamsError) throw failure;
       throw new RecordError(
@@ -95,6 +95,29 @@ export class Failures {
 
   waiting(node: string, cause: unknown): void {
     if (this.#isDue(`waiting ${node}`)) this.#logger.warn(`${node} waits for its serde: ${messageOf(cause)}`);
+  }
+
+  /** The input's own time or size can be the reason for its failure. Each attempt leaves out more of it. */
+  #sendDeadLetter(topic: string, origin: Origin | null, cause: unknown): void {
+    const without = (omitted: string, rest: Partial<Origin>): NewRecord => {
+      const letter = deadLetter(origin && { ...origin, timestamp: -1, ...rest }, cause);
+      const mark = { key: "__streams.errors.omitted", value: Buffer.from(omitted) };
+      return { ...letter, headers: [...(letter.headers ?? []), mark] };
+    };
+    const attempts = [
+      () => deadLetter(origin, cause),
+      () => without("timestamp", {}),
+      () => without("timestamp,value", { value: null }),
+      () => without("timestamp,value,key,headers", { value: null, key: null, headers: [] }),
+    ];
+    for (const attempt of attempts) {
+      try {
+        this.#send(topic, attempt());
+        return;
+      } catch (failure) {
+        if (failure instanceof StreamsError || attempt === attempts.at(-1)) throw failure;
+      }
+    }
   }
 
   #isDue(kind: string): boolean {

@@ -69,6 +69,11 @@ export class InputQueue {
   advance(): void {
     const { timestamp } = (this.#head as Head).record;
     if (timestamp > this.time) this.time = timestamp;
+    this.skip();
+  }
+
+  /** Moves past the head, whose time does not count. */
+  skip(): void {
     this.#head = null;
     this.input.advance();
   }

@@ -32,6 +32,8 @@ export interface TaskHost extends SinkHost {
   readonly globals: ReadonlyMap<string, StateStore>;
   /** Of a topic that the task reads. */
   partitionCount(topic: string): number;
+  /** Why a changelog would reject a row of this time. Missing if any failure stops the application. */
+  readonly timeProblemOf?: ((topic: string, timestamp: number) => string | null) | undefined;
   nowMs(): number;
   wake(): void;
   requestCommit(): void;
@@ -131,6 +133,7 @@ export class Task implements NodeOwner {
     const queue = this.queues[index];
     const head = queue?.head() ?? null;
     if (queue === undefined || head === null) return false;
+    if (this.#host.timeProblemOf !== undefined && this.#rejectsTime(queue)) return true;
     queue.advance();
     const { record } = head;
     if (record.timestamp > this.streamTime) this.streamTime = record.timestamp;
@@ -199,6 +202,19 @@ export class Task implements NodeOwner {
 
   onClose(close: () => void): void {
     this.#closers.push(close);
+  }
+
+  /** Before the record reaches a cache, where it would fail with others, or the stream time, which closes windows. */
+  #rejectsTime(queue: InputQueue): boolean {
+    const { record, origin } = queue.head() as NonNullable<ReturnType<InputQueue["head"]>>;
+    for (const { topic } of this.stores.values()) {
+      const problem = this.#host.timeProblemOf?.(topic, record.timestamp);
+      if (!problem) continue;
+      this.failures.failed("process", queue.source.name, origin, new Error(`Cannot write to ${topic}: ${problem}`));
+      queue.skip();
+      return true;
+    }
+    return false;
   }
 
   /** As KIP-695: an empty queue makes the others wait while its broker has more, and then for `max.task.idle.ms`. */

@@ -41,7 +41,12 @@ export function matchedTopics(
 /** A pattern never matches an internal topic of the application or the cluster. */
 export function matches(applicationId: string, { pattern }: SourceSpec, topic: string): boolean {
   if (pattern?.test(topic) !== true || topic.startsWith("__")) return false;
-  return !(topic.startsWith(`${applicationId}-`) && INTERNAL_SUFFIX.test(topic));
+  return !isInternalTopicOf(applicationId, topic);
+}
+
+/** By its name alone. */
+export function isInternalTopicOf(applicationId: string, topic: string): boolean {
+  return topic.startsWith(`${applicationId}-`) && INTERNAL_SUFFIX.test(topic);
 }
 
 /** The application deletes what it has processed. */

@@ -6,6 +6,7 @@ import { joinGroup } from "../../broker/apis/11-join-group.ts";
 import { leaveGroup } from "../../broker/apis/13-leave-group.ts";
 import { describeGroups } from "../../broker/apis/15-describe-groups.ts";
 import { consumerGroupDescribe } from "../../broker/apis/69-consumer-group-describe.ts";
+import { streamsGroupDescribe } from "../../broker/apis/89-streams-group-describe.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { decodeAssignment } from "../../client/requests/consumer-protocol.ts";
 import { call, eventually, NotYet, succeeded } from "./calls.ts";
@@ -91,18 +92,27 @@ async function consumerProtocolGroup(node: Services, groupId: string) {
   return isDisabled || group?.errorCode === code("GROUP_ID_NOT_FOUND") ? null : succeeded(group);
 }
 
+async function streamsGroup(node: Services, groupId: string) {
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false, includeTopologyDescription: false };
+  const [group] = (await call(node, streamsGroupDescribe, request)).groups;
+  const isDisabled = group?.errorCode === code("UNSUPPORTED_VERSION");
+  return isDisabled || group?.errorCode === code("GROUP_ID_NOT_FOUND") ? null : succeeded(group);
+}
+
 /** The members rejoin after their next heartbeat. */
 export function rebalance(cluster: TestCluster, faults: Faults, groupId: string): Promise<void> {
   return eventually(`rebalance group ${groupId}`, async () => {
     const node = await coordinatorOf(cluster, groupId);
-    const group = await consumerProtocolGroup(node, groupId);
+    const ofConsumers = await consumerProtocolGroup(node, groupId);
+    const group = ofConsumers ?? (await streamsGroup(node, groupId));
     if (group === null) return joinAndLeave(node, groupId);
+    const api = ofConsumers === null ? "StreamsGroupHeartbeat" : "ConsumerGroupHeartbeat";
     const { members } = group;
     if (members.length === 0) throw noMembers(groupId);
-    // The consumer protocol has no group-wide barrier: each member is fenced, loses its partitions and rejoins.
+    // These protocols have no group-wide barrier: each member is fenced, loses its partitions and rejoins.
     for (const { memberId } of members) {
       const isOfMember = (request: Struct): boolean => request.groupId === groupId && request.memberId === memberId;
-      faults.add({ api: "ConsumerGroupHeartbeat", error: "FENCED_MEMBER_EPOCH", times: 1 }, isOfMember);
+      faults.add({ api, error: "FENCED_MEMBER_EPOCH", times: 1 }, isOfMember);
     }
   });
 }

@@ -3,7 +3,6 @@ import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { CreatePartitions } from "../../../protocol/generated/create-partitions.ts";
-import { DeleteGroups } from "../../../protocol/generated/delete-groups.ts";
 import { describeStreamsGroup } from "../../../src/client/admin/streams-groups.ts";
 import { deleteTopics } from "../../../src/client/admin/topics.ts";
 import { JoinWindows, Serdes, StreamsBuilder, Suppressed, TimeWindows } from "../../../src/streams/index.ts";
@@ -204,20 +203,6 @@ test("a running task reads a partition that is added to the smaller of two merge
   });
   await app.seed("b", [{ value: "b1", partition: 1 }]);
   await reaches(() => app.values("out"), ["a1", "b1"]);
-});
-
-test("a changed topology is explained, and so is state whose offsets were deleted with the group", async () => {
-  const app = await application(wordCount, { in: 1, out: 1 });
-  await app.seed("in", lines("a"));
-  const first = await app.start();
-  await reaches(() => app.table("out"), { a: "1" });
-  await first.close();
-  expect(app.log.join()).not.toContain("no committed offset");
-  const changed = { "topic.segment.ms": 3_600_000 };
-  await expect(app.start(changed)).rejects.toThrow("the group has another topology");
-  await withAdmin((client) => client.sendToAny(DeleteGroups, { groupsNames: [app.id] }));
-  await app.start(changed);
-  expect(app.log.join()).toContain("Task 1_0 has state, but no committed offset");
 });
 
 test("state that is discarded because its changelog was deleted causes a warning", async () => {

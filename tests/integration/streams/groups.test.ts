@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { describeConfigs } from "../../../src/client/admin/configs.ts";
 import { committedOffsets, describeGroup } from "../../../src/client/admin/groups.ts";
 import { deleteTopics } from "../../../src/client/admin/topics.ts";
-import { StreamsBuilder } from "../../../src/streams/index.ts";
 import { odradekSources } from "../../harness/launch.ts";
 import { root } from "../../harness/place.ts";
 import { freePorts } from "../../harness/ports.ts";
@@ -67,17 +66,11 @@ test.each([
   expect(app.errors).toEqual([]);
 });
 
-test("a classic group rejects topics that are partitioned differently, and an instance with another topology", async () => {
+test("a classic group rejects topics that are partitioned differently", async () => {
   const joined = (builder, name) => builder.stream(name("a")).join(builder.table(name("b")), (a) => a);
   await expect((await application(joined, { a: 1, b: 2 }, classic)).start()).rejects.toThrow(
     "do not have the same number of partitions",
   );
-  const app = await application(wordCount, { in: 1, out: 1 }, classic);
-  const first = await app.start();
-  const other = new StreamsBuilder();
-  other.stream(app.name("in"));
-  await expect(app.create({}, other).start()).rejects.toThrow("its other instances have another topology");
-  await share([first], 2);
 });
 
 test("a pattern reads the topics that match, also new ones, and goes on when one is deleted", async () => {

@@ -13,6 +13,7 @@ export const settings = {
   "group.streams.initial.rebalance.delay.ms": "0",
   "group.streams.assignment.interval.ms": "0",
   "group.streams.min.heartbeat.interval.ms": "100",
+  "group.streams.min.session.timeout.ms": "1000",
   "group.streams.heartbeat.interval.ms": "200",
 };
 export let place = null;

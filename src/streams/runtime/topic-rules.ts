@@ -1,0 +1,59 @@
+/**
+ * What a topic's settings reject. The broker rejects a whole batch, and with it the transaction, when the input that
+ * caused it is long gone. So an application that goes on after failures checks each record before it sends it.
+ */
+import { describeConfigs } from "../../client/admin/configs.ts";
+import type { Client } from "../../client/client.ts";
+import { isError } from "../../client/consumer/membership.ts";
+
+/** Of a batch with one record, at least. */
+const BATCH_OVERHEAD_BYTES = 68;
+
+export class TopicRules {
+  readonly #isCompacted: boolean;
+  readonly #aheadMsMax: number;
+  readonly #behindMsMax: number;
+  readonly #batchBytesMax: number;
+
+  /** Null if the principal may not describe the topic's settings. */
+  static async read(client: Client, topic: string): Promise<TopicRules | null> {
+    const described = await client
+      .retry(() => describeConfigs(client, "topic", [topic]))
+      .catch((failure) => (isError(failure, "TOPIC_AUTHORIZATION_FAILED") ? null : Promise.reject(failure)));
+    const isCompressed = (client.properties.string("compression.type") ?? "none") !== "none";
+    return (
+      described && new TopicRules(new Map(described.get(topic)?.map((each) => [each.name, each.value])), isCompressed)
+    );
+  }
+
+  constructor(settings: ReadonlyMap<string, string | null>, isCompressed: boolean) {
+    const limit = (side: "after" | "before"): number =>
+      settings.get("message.timestamp.type") === "LogAppendTime"
+        ? Infinity
+        : Number(
+            settings.get(`message.timestamp.${side}.max.ms`) ??
+              settings.get("message.timestamp.difference.max.ms") ??
+              Infinity,
+          );
+    this.#isCompacted = settings.get("cleanup.policy")?.includes("compact") === true;
+    this.#aheadMsMax = limit("after");
+    this.#behindMsMax = limit("before");
+    // The limit applies after the compression, whose result is not known yet.
+    this.#batchBytesMax = isCompressed ? Infinity : Number(settings.get("max.message.bytes") ?? Infinity);
+  }
+
+  /** Null if the broker will accept the record. `bytes` are those of its key, value and headers. */
+  problemOf(hasKey: boolean, bytes: number, timestamp: number, nowMs: number): string | null {
+    if (this.#isCompacted && !hasKey) return "the topic is compacted, and the record has no key";
+    if (bytes + BATCH_OVERHEAD_BYTES > this.#batchBytesMax) {
+      return `the record is larger than the topic's max.message.bytes of ${this.#batchBytesMax}`;
+    }
+    return this.timeProblemOf(timestamp, nowMs);
+  }
+
+  timeProblemOf(timestamp: number, nowMs: number): string | null {
+    const side =
+      timestamp - nowMs > this.#aheadMsMax ? "after" : nowMs - timestamp > this.#behindMsMax ? "before" : null;
+    return side && `the timestamp ${timestamp} is beyond the topic's message.timestamp.${side}.max.ms`;
+  }
+}

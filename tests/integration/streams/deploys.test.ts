@@ -1,0 +1,198 @@
+/** An application's ordinary month: deploys, restarts and records that the broker would reject. */
+import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { Prng } from "../../../base/prng.ts";
+import { seedCount } from "../../../base/testing/long.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
+import { alterOffsets, deleteGroup } from "../../../src/client/admin/groups.ts";
+import { listTopics } from "../../../src/client/admin/topics.ts";
+import { Serdes } from "../../../src/streams/index.ts";
+import { odradekIn } from "../../harness/node-process.ts";
+import { until } from "../../harness/wait.ts";
+import { counting, deploy, keys, testDeploys } from "./deploys.ts";
+import { application, broker, place, reaches, useBroker, withAdmin } from "./support.ts";
+
+useBroker();
+testDeploys(() => broker);
+
+const refusalOf = (starting) =>
+  starting.then(
+    () => "started",
+    ({ message }) => message,
+  );
+const configure = (topic, ...changes) => withAdmin((client) => alterConfigs(client, "topic", topic, changes));
+
+async function deployedOnce(define) {
+  const app = await application(define, { in: 1, out: 1 });
+  await app.seed("in", keys("a", "a"));
+  const first = await app.start();
+  await reaches(() => app.table("out"), { a: "2" });
+  await first.close();
+  await app.seed("in", keys("a"));
+  return app;
+}
+
+test("a filter before an unnamed count is refused before a topic is made, and each way out works", async () => {
+  const counted = (filters, options) => (builder, name) => {
+    const input = builder.stream(name("in"));
+    (filters ? input.filter(() => true) : input)
+      .groupByKey()
+      .count(options)
+      .toStream()
+      .mapValues(String)
+      .to(name("out"));
+  };
+  const app = await deployedOnce(counted(false));
+  const [, store] = /\{ store: "(.+?)" \}/.exec(await refusalOf(deploy(app, counted(true))));
+  await withAdmin(async (client) => {
+    expect((await listTopics(client)).filter(({ name }) => name.startsWith(`${app.id}-`))).toHaveLength(1);
+  });
+  const kept = await deploy(app, counted(true, { store }));
+  await reaches(() => app.table("out"), { a: "3" });
+  await kept.close();
+  const afresh = await deploy(app, counted(true), { "odradek.discarded.stores": store });
+  await app.seed("in", keys("a"));
+  await reaches(() => app.table("out"), { a: "1" });
+  await afresh.close();
+  await deploy(app, counted(true));
+});
+
+test("another serde is refused, also by streams compare, and so is state without offsets", async () => {
+  const app = await deployedOnce(counting());
+  const asDouble = (builder, name) =>
+    builder
+      .stream(name("in"))
+      .groupByKey()
+      .aggregate(
+        () => 0,
+        () => 1,
+        { store: "counts", valueSerde: Serdes.Double() },
+      );
+  expect(await refusalOf(deploy(app, asDouble))).toContain("written as Long, and would be read as Double");
+  const source = `import { Streams, StreamsBuilder } from "odradek/streams";
+    const builder = new StreamsBuilder();
+    builder.table("${app.name("in")}", { store: "other" });
+    await new Streams(builder.build(), { "application.id": "${app.id}", "bootstrap.servers": "${broker.brokers}" }).start();`;
+  writeFileSync(`${place.path}/app.ts`, source);
+  const { exitCode, stdout } = await odradekIn(place.path, "streams", "compare", "app.ts");
+  expect([exitCode, ...stdout.split("\n").slice(0, 2)]).toEqual([2, "new       other", "lost      counts"]);
+  await withAdmin((client) => deleteGroup(client, app.id));
+  expect(await refusalOf(app.start())).toContain("The store counts has state, but the group has no committed offsets");
+  await withAdmin((client) =>
+    alterOffsets(client, app.id, [{ topic: app.name("in"), partition: 0, offset: 2, leaderEpoch: -1 }]),
+  );
+  await app.start();
+  await reaches(() => app.table("out"), { a: "3" });
+});
+
+test("a repartition topic can be renamed only when its records are processed", async () => {
+  const through = (topic) => (builder, name) =>
+    builder
+      .stream(name("in"))
+      .repartition({ name: topic })
+      .groupByKey()
+      .count({ store: "counts" })
+      .toStream()
+      .mapValues(String)
+      .to(name("out"));
+  const app = await deployedOnce(through("first"));
+  const second = await deploy(app, through("second"));
+  await reaches(() => app.table("out"), { a: "3" });
+  await second.close();
+  await broker.seed(`${app.id}-second-repartition`, keys("a"));
+  expect(await refusalOf(deploy(app, through("third")))).toContain(`no longer reads ${app.id}-second-repartition`);
+});
+
+test("an instance that restarts gets the tasks whose files it has", async () => {
+  const app = await application(counting(), { in: 6, out: 1 });
+  await app.seed("in", keys(..."abcdefghijklmnopqrstuvwxyz"));
+  const delay = [["streams.initial.rebalance.delay.ms", "2000"]];
+  await withAdmin((client) => alterConfigs(client, "group", app.id, delay));
+  const runAll = async () => {
+    const all = await Promise.all([1, 2, 3].map((n) => app.start({ "state.dir": `${place.path}/${n}` })));
+    await reaches(async () => Object.keys(await app.table("out")).length, 26);
+    await reaches(() => all.map((each) => each.state === "RUNNING" && each.metrics().tasks.length), [2, 2, 2]);
+    await Promise.all(all.map((each) => each.close()));
+    return app.restores.splice(0).reduce((sum, count) => sum + count, 0);
+  };
+  await runAll();
+  expect([await runAll(), await runAll()]).toEqual([0, 0]);
+});
+
+test.each(["exactly_once_v2", "at_least_once"])(
+  "with %s, outputs that a topic rejects are dead letters",
+  async (guarantee) => {
+    const timestampExtractor = ({ key }) => Date.now() + (key === "ahead" ? 7_200_000 : 0);
+    const copy = (builder, name) => builder.stream(name("in"), { timestampExtractor }).to(name("out"));
+    const app = await application(copy, { in: 1, out: 1, dead: 1 }, { "processing.guarantee": guarantee });
+    await configure(app.name("out"), ["cleanup.policy", "compact"], ["max.message.bytes", "50000"]);
+    await configure(app.name("dead"), ["max.message.bytes", "50000"]);
+    await app.seed("in", [...keys("a", null, "ahead"), { key: "large", value: "x".repeat(60_000) }, ...keys("z")]);
+    await app.start({ "errors.dead.letter.queue.topic.name": app.name("dead") });
+    await reaches(() => app.table("out"), { a: "v", z: "v" });
+    await reaches(() => app.table("dead"), { null: "v", ahead: "v", large: null });
+  },
+);
+
+test("the test kit rebalances a streams group", async () => {
+  const app = await application(counting(), { in: 1, out: 1 });
+  await app.start();
+  await broker.rebalance(app.id);
+  await until(() => app.log.join().includes("This instance was fenced"));
+});
+
+test.each(Array.from({ length: seedCount(2, 30) }, (_, seed) => seed + 1))(
+  "history %d of deploys, rescaling, aborted instances and bad records counts each record once",
+  async (seed) => {
+    const random = new Prng(seed);
+    const timestampExtractor = ({ value }) => Date.now() + (value === "bad" ? 7_200_000 : 0);
+    const version = (stores) => (builder, name) => {
+      const grouped = builder.stream(name("in"), { timestampExtractor }).groupByKey();
+      grouped.count({ store: "counts" }).toStream().mapValues(String).to(name("out"));
+      for (let n = 0; n < stores; n++) grouped.count({ store: `more-${n}` });
+    };
+    const group = {
+      "group.protocol": seed % 2 ? "streams" : "classic",
+      "heartbeat.interval.ms": 200,
+      "session.timeout.ms": 2_000,
+    };
+    const app = await application(
+      version(0),
+      { in: 3, out: 1, dead: 1 },
+      { ...group, "transaction.timeout.ms": 3_000 },
+    );
+    await withAdmin((client) => alterConfigs(client, "group", app.id, [["streams.session.timeout.ms", "2000"]]));
+    const [model, running] = [{}, []];
+    let [stores, bad] = [0, 0];
+    const add = async () =>
+      running.push(await deploy(app, version(stores), { "errors.dead.letter.queue.topic.name": app.name("dead") }));
+    // Without any time to close, an instance neither commits nor leaves.
+    const stop = (timeoutMs) =>
+      running
+        .shift()
+        ?.close(timeoutMs)
+        .catch(() => {});
+    const roll = async () => {
+      stores++;
+      for (const _ of [...running]) await add().then(() => stop());
+    };
+    const steps = [add, add, roll, () => stop(), () => stop(0)];
+    await add();
+    for (let step = 0; step < 6; step++) {
+      const records = Array.from({ length: 20 }, () => ({
+        key: `${random.below(9)}`,
+        value: random.below(8) ? "v" : "bad",
+      }));
+      for (const { key, value } of records)
+        value === "bad" ? bad++ : Object.assign(model, { [key]: `${Number(model[key] ?? 0) + 1}` });
+      await app.seed("in", records);
+      await steps[random.below(steps.length)]();
+    }
+    await add();
+    const observe = async () => [await app.table("out"), (await app.values("dead")).length, app.errors];
+    await until(observe, {
+      holds: (found) => Bun.deepEquals(found, [model, bad, []]),
+      details: () => app.log.join("\n"),
+    });
+  },
+);
