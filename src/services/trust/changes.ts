@@ -46,7 +46,7 @@ export function invitationFor({ invitations }: TrustState, secret: string, nowMs
   return invitations.find(({ hash, expiresMs }) => hash === wanted && expiresMs > nowMs);
 }
 
-/** Uses the invitation up, and locks out a node that is replaced. `own` is this node's identity, which opens the CAs' keys. */
+/** Uses the invitation up, and locks out a node that is replaced. `own` opens the CAs' keys. */
 export async function withMember(
   state: TrustState,
   invitation: Invitation,

@@ -19,6 +19,7 @@ public class Billing {
             settings.put("transactional.id", "shop.billing");
             settings.put("request.timeout.ms", "3000");
             settings.put("socket.connection.setup.timeout.ms", "2000");
+            settings.put("session.timeout.ms", "15000");
             settings.put("enable.auto.commit", "false");
             settings.put("auto.offset.reset", "earliest");
             try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());

@@ -79,6 +79,12 @@ async function sendOrders(kafka: Kafka): Promise<void> {
   }
 }
 
+function restartBilling(): void {
+  billing?.kill("SIGKILL");
+  billing = Bun.spawn([...java(`${import.meta.dir}/Billing.java`), "java.properties"], { stdout: "pipe" });
+  void billing.stdout.pipeTo(new WritableStream({ write: () => void commits++ }));
+}
+
 async function bothProgress(): Promise<void> {
   const [orders, bills] = [acknowledged.length + 50, commits + 3];
   await until(() => acknowledged.length > orders && commits > bills, { timeoutMs: 240_000 });
@@ -114,8 +120,7 @@ try {
   // With the settings for a fast failover, to which the page refers.
   const kafkajs = blocks[0].replace("({", "({ requestTimeout: 3000,");
   const loading = sendOrders(new Function("Kafka", "fs", `return (${kafkajs})`)(Kafka, fs));
-  billing = Bun.spawn([...java(`${import.meta.dir}/Billing.java`), "java.properties"], { stdout: "pipe" });
-  void billing.stdout.pipeTo(new WritableStream({ write: () => void commits++ }));
+  restartBilling();
   const versions = "8092/subjects/shop.orders-value/versions";
   assert.equal((await https(`https://kafka1:${versions}`, null)).status, 401);
   assert.equal((await https(`https://kafka1:${versions}`, shop, { schema: '"string"' })).status, 200);
@@ -123,6 +128,8 @@ try {
 
   assert.match(await section("Add two machines"), /(running, voter\n.*){3}survives the loss of any node/s);
   fs.writeFileSync("java.properties", blocks[1].replace("kafka1:9092", "kafka1:9092,kafka2:9092,kafka3:9092"));
+  await bothProgress();
+  restartBilling();
   await bothProgress();
 
   await kafka1.destroy();
