@@ -46,7 +46,7 @@ export const usage = `Usage: odradek start [server.properties] [--override k=v]â
   --json              Prints the report as one line of JSON.
 
   recover             Replays the journal of a log directory that is not in use, as a start does. Run it after a
-                      power loss, before Apache Kafka or an earlier release opens the directory.
+                      crash, before Apache Kafka or an earlier release opens the directory. It also completes splits.
   --print             Prints the records that were set aside, or are in a skipped journal, as lines of JSON.
 
   storage             Apache's kafka-storage, with the same options and output: format, info, random-uuid,

@@ -77,6 +77,16 @@ export async function finishSplit(disk: Disk, path: string, names: readonly stri
   }
 }
 
+/** For a log that is not loaded: does with its `.swap` files what startup would. Returns false if it has none. */
+export async function finishSwaps(disk: Disk, path: string): Promise<boolean> {
+  const names = fileNames(disk, path);
+  if (!names.some((name) => name.endsWith(SWAP_SUFFIX))) return false;
+  await finishSplit(disk, path, names);
+  finishInterruptedWork(disk, path, names);
+  await disk.syncDirectory(path);
+  return true;
+}
+
 /** `names` are the files of the log. Returns those that are left, or null if a compaction was interrupted. */
 export function finishInterruptedWork(disk: Disk, path: string, names: readonly string[]): string[] | null {
   const remove = (which: (name: string) => boolean) => {

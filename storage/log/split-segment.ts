@@ -13,6 +13,7 @@ import { sizeBytes } from "../../protocol/records/batch.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "../files/names.ts";
 import { ignoreUnreadable } from "../files/unreadable.ts";
 import { lastOffsetOf } from "../segment/batch-facts.ts";
+import { detachPage } from "../segment/detach-page.ts";
 import type { Segment } from "../segment/segment.ts";
 import { CompactionStopped } from "./compactable-log.ts";
 import type { Log } from "./log.ts";
@@ -21,6 +22,9 @@ import { checkBatches } from "./read-check.ts";
 const COPY_BYTES = 256 << 10;
 const READERS_POLL_MS = 5;
 const READERS_WAIT_MS = 2_000;
+
+/** The segments for which a lack of free space has been logged. */
+const reported = new WeakSet<Segment>();
 
 /** The position of the batch that has the offset, or the segment's size if it ends before. */
 export const positionOf = (segment: Segment, offset: number): number =>
@@ -62,10 +66,20 @@ export class SegmentSplit {
       const keptFrom = positionOf(segment, log.logStartOffset);
       const baseOffset = offsetAtPosition(segment, Math.max(keptFrom, segment.sizeBytes - pieceBytesMax()));
       const position = positionOf(segment, baseOffset);
-      if (position === 0 || position === segment.sizeBytes) return;
+      if (position === 0 || keptFrom === segment.sizeBytes) return;
+      if (position === segment.sizeBytes) return this.reportLargeBatch(keptFrom);
       await this.movePiece(baseOffset, position, position === keptFrom);
       if (position === keptFrom) return;
     }
+  }
+
+  private reportLargeBatch(deletedBytes: number): void {
+    if (reported.has(this.segment)) return;
+    reported.add(this.segment);
+    this.log.local.options.logger.warn(
+      `${this.log.name}: Cannot free ${deletedBytes} bytes of deleted records, because the disk has too little free ` +
+        "space to move a later batch of their segment. Free other space first, or delete all records of the partition.",
+    );
   }
 
   private async movePiece(baseOffset: number, position: number, isLast: boolean): Promise<void> {
@@ -75,6 +89,11 @@ export class SegmentSplit {
     const piece = log.compaction.openCleaned(baseOffset);
     try {
       await this.copy(position, piece);
+      // A response that its consumer does not read would keep the old file for as long as the connection lasts.
+      await segment.releaseOfCurrentViews();
+      this.ensureCurrent();
+      if (!isLast && !(await detachPage(disk, segment, position)) && segment.sent !== null)
+        throw new CompactionStopped("a socket may still refer to the file's last page");
       await disk.syncDirectory(path);
       this.ensureCurrent();
       piece.rename((name) => name.slice(0, -CLEANED_SUFFIX.length) + SWAP_SUFFIX);
@@ -87,11 +106,25 @@ export class SegmentSplit {
       this.ensureCurrent();
       if (!isLast) this.ensureUnsent(position);
     } catch (error) {
-      piece.unlink();
-      await disk.syncDirectory(path);
+      await this.discard(piece);
       throw error;
     }
     await this.install(piece, isLast);
+  }
+
+  /** Startup would install a `.swap` file even without its transaction index, so the piece loses that name first. */
+  private async discard(piece: Segment): Promise<void> {
+    const { disk, path } = this.log.local.options;
+    const { file } = piece;
+    try {
+      if (file.path.endsWith(SWAP_SUFFIX)) {
+        file.rename(file.path.slice(0, -SWAP_SUFFIX.length) + CLEANED_SUFFIX);
+        await disk.syncDirectory(path);
+      }
+    } finally {
+      piece.unlink();
+    }
+    await disk.syncDirectory(path);
   }
 
   private async copy(from: number, piece: Segment): Promise<void> {

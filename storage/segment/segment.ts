@@ -53,6 +53,8 @@ export interface SegmentOptions {
 
 /** How long a truncation waits for views. A reader in the same network needs much less. */
 const VIEW_RELEASE_TIMEOUT_MS = 1_000;
+/** A split is less urgent, and the consumers that it waits for may be on a slow network. */
+const SPLIT_RELEASE_TIMEOUT_MS = 5_000;
 
 /** How often reads of a closed segment check its modification time. */
 const MODIFICATION_CHECK_MS = 250;
@@ -488,14 +490,24 @@ export class Segment {
     this.checked.forget(length, Number.POSITIVE_INFINITY);
   }
 
-  /** Resolves once no view extends beyond the position. Peers that stall for too long are disconnected. */
-  private async releaseOfViewsBeyond(position: number): Promise<void> {
-    const beyond = () => [...this.viewEnds].filter(([, end]) => end > position);
-    if (beyond().length === 0) return;
-    const cancel = this.clock.after(VIEW_RELEASE_TIMEOUT_MS, () => {
-      for (const [read] of beyond()) read.holder?.disconnect();
+  private releaseOfViewsBeyond(position: number): Promise<void> {
+    return this.releaseOfViews((_, end) => end > position, VIEW_RELEASE_TIMEOUT_MS);
+  }
+
+  /** @internal Views that are opened later do not count. */
+  releaseOfCurrentViews(): Promise<void> {
+    const current = new Set(this.viewEnds.keys());
+    return this.releaseOfViews((read) => current.has(read) && read.holder !== null, SPLIT_RELEASE_TIMEOUT_MS);
+  }
+
+  /** Resolves once no such view is held. Peers that stall for too long are disconnected. */
+  private async releaseOfViews(matches: (read: LogRead, end: number) => boolean, timeoutMs: number): Promise<void> {
+    const held = () => [...this.viewEnds].filter(([read, end]) => matches(read, end));
+    if (held().length === 0) return;
+    const cancel = this.clock.after(timeoutMs, () => {
+      for (const [read] of held()) read.holder?.disconnect();
     });
-    while (beyond().length > 0) await new Promise<void>((done) => this.waiting.push(done));
+    while (held().length > 0) await new Promise<void>((done) => this.waiting.push(done));
     cancel();
   }
 

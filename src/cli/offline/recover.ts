@@ -1,4 +1,4 @@
-/** `odradek recover DIR`: replays the journal of a log directory, and changes nothing else. Exit 0 done, 1 not done. */
+/** `odradek recover DIR`: replays a log directory's journal, and completes its splits. Exit 0 done, 1 not done. */
 
 import { type Clock, type Disk, DiskError, type Logger } from "../../../base/ports.ts";
 import { isControl, isTransactional, magic, producerId } from "../../../protocol/records/batch.ts";
@@ -8,6 +8,7 @@ import { parseLogDirectoryName } from "../../../storage/files/names.ts";
 import { journalPaths } from "../../../storage/journal/read.ts";
 import { describeReplay, replayJournal } from "../../../storage/journal/replay.ts";
 import { keptJournalPaths, lostBatches } from "../../../storage/journal/skipped.ts";
+import { finishSwaps } from "../../../storage/log/interrupted-work.ts";
 import { LOCK_FILE } from "../../../storage/log-dir/log-dir.ts";
 import { batchesSetAside, findSetAside } from "../../../storage/log-dir/set-aside.ts";
 import { isIntact } from "../../../storage/segment/batch-facts.ts";
@@ -46,7 +47,10 @@ export async function recover(args: RecoverArguments, { disk, clock, terminal }:
     try {
       const logger: Logger = { debug() {}, info() {}, warn: printError, error: printError };
       const state = await replayJournal({ disk, clock, logger, path });
-      terminal.print(state === null ? `${path} has no journal: nothing to do.\n` : `${describeReplay(path, state)}.\n`);
+      if (state !== null) terminal.print(`${describeReplay(path, state)}.\n`);
+      const finished = await finishSwapsIn(disk, path);
+      for (const name of finished) terminal.print(`Cleaned up after an interrupted split or compaction of ${name}.\n`);
+      if (state === null && finished.length === 0) terminal.print(`${path} has no journal: nothing to do.\n`);
       if (state !== null && state.lostRecords.size > 0) return 1;
       if (keptJournalPaths(disk, path).length > 0) {
         printError(`A journal that was skipped earlier is still kept: odradek recover --print ${path}`);
@@ -59,6 +63,16 @@ export async function recover(args: RecoverArguments, { disk, clock, terminal }:
     if (!(error instanceof DiskError)) throw error;
     return fail(error.code === "EBADMSG" ? `${error.message}.` : (sentenceOf(error) ?? error.message));
   }
+}
+
+/** Returns the logs that have changed. It deletes their journal tokens, so the replay must come first. */
+async function finishSwapsIn(disk: Disk, path: string): Promise<string[]> {
+  const finished: string[] = [];
+  for (const { name, directory } of disk.list(path)) {
+    const isLog = directory && parseLogDirectoryName(name) !== null;
+    if (isLog && (await finishSwaps(disk, `${path}/${name}`))) finished.push(name);
+  }
+  return finished;
 }
 
 /** One JSON object for each record, with key, value and header values in base64. */

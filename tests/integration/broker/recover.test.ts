@@ -4,6 +4,7 @@ import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { recover } from "../../../src/cli/offline/recover.ts";
 import { verify } from "../../../src/cli/offline/verify/command.ts";
 import { openDataDirectory } from "../../../src/lib/data-directory.ts";
+import { SegmentSplit } from "../../../storage/log/split-segment.ts";
 import { createTopic, produce } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
 
@@ -91,5 +92,29 @@ test("a journal that another broker has made stale is kept if it is the last cop
   expect(lines.map((line) => JSON.parse(line))).toMatchObject(
     stored.map(({ offset, value }) => ({ topic: "orders", partition: 0, offset, value: value.toBase64() })),
   );
+  await node.stop();
+});
+
+test("recover completes a split, so that no batch is in two segments", async () => {
+  const node = await running();
+  const { log } = node.broker.services.replicas.get("orders", 0);
+  log.advanceLogStart(1, "records deleted");
+  const names = (disk) => disk.list(log.directory).map(({ name }) => name);
+  const written = Buffer.from(node.disk.contentOf(SEGMENT));
+  let image = null;
+  node.disk.fault = (operation) => {
+    if (operation === "syncDirectory" && names(node.disk).some((name) => name.endsWith(".log.swap")))
+      image ??= node.disk.crashImage({ below: (n) => n - 1 });
+    return null;
+  };
+  await node.until(new SegmentSplit(log, () => false).run(() => written.length / 2));
+  const { out, exitCode } = await run(recover, image);
+  image.crash("none");
+  const logs = names(image).filter((name) => name.includes(".log"));
+  expect(Buffer.concat(logs.sort().map((name) => image.contentOf(`${log.directory}/${name}`))).equals(written)).toBe(
+    true,
+  );
+  expect(names(image).join()).not.toContain(".swap");
+  expect([exitCode, out]).toEqual([0, expect.stringContaining("interrupted split or compaction of orders-0")]);
   await node.stop();
 });
