@@ -85,6 +85,8 @@ export interface RemoteTier {
   appended(): void;
   /** The first record of either tier with at least this timestamp. Rejects with a KafkaError. */
   offsetForTimestamp(replica: Replica, timestamp: number, timeoutMs: number): Promise<TimestampedOffset | null>;
+  /** The start of the first segment that is only remote and reaches this timestamp. It does not read the store. */
+  segmentStartFor(replica: Replica, timestamp: number): number | null;
   /** The offset after the last uploaded record; null if there is none. */
   copiedEndOffset(replica: Replica): number | null;
   /** The last offset that was uploaded, also after its segment has expired; -1 if this replica knows of none. */

@@ -83,6 +83,8 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   copyLease: CopyLease | null = null;
   /** There has been an unclean election since this replica's log last matched a leader's. */
   followsUncleanElection = false;
+  /** As of the last fetch response that this replica got as a follower. */
+  leaderHighWatermark = 0;
   private failure: ErrorName | null = null;
   /** The end of the records that were acknowledged without waiting for the high watermark (acks=0 or 1). */
   private acknowledgedEnd = 0;
@@ -307,6 +309,7 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   onLeaderFetchResponse(leaderHighWatermark: number, leaderLogStartOffset: number): void {
     if (this.leading || this.failure !== null) return;
     this.followsUncleanElection = false;
+    this.leaderHighWatermark = leaderHighWatermark;
     const { log } = this;
     const highWatermark = Math.min(leaderHighWatermark, this.heldOffset);
     if (highWatermark > log.highWatermark) this.raise(highWatermark);

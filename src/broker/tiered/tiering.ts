@@ -149,6 +149,15 @@ export class Tiering implements RemoteTier {
     return this.reader.offsetForTimestamp(this.tasksOf(replica).remote, timestamp, timeoutMs);
   }
 
+  segmentStartFor(replica: Replica, timestamp: number): number | null {
+    const { logStartOffset, localLogStartOffset } = replica.log;
+    if (logStartOffset >= localLogStartOffset) return null;
+    const { remote } = this.tasksOf(replica);
+    if (!this.context.metadata.isLoaded(remote.id)) throw retriable(`${METADATA_TOPIC} is not loaded yet`);
+    const found = remote.segments.find((each) => each.endOffset >= logStartOffset && each.maxTimestamp >= timestamp);
+    return found !== undefined && found.startOffset < localLogStartOffset ? found.startOffset : null;
+  }
+
   copiedEndOffset(replica: Replica): number | null {
     const { remote } = this.tasksOf(replica);
     return remote.segments.length === 0 ? null : remote.copiedEndOffset();

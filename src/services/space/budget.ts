@@ -71,7 +71,7 @@ export async function deleteRead(
     if (minAgeMs === null || groups.length === 0) return;
     let readOffset = log.lastStableOffset;
     for (const reader of groups) {
-      const offset = readOffsetOf(reader, replica, services.nodeId);
+      const offset = readOffsetOf(reader, replica);
       readOffset = Math.min(readOffset, offset);
       heldBytes.set(reader.group, (heldBytes.get(reader.group) ?? 0) + localBytesFrom(log, offset));
     }
@@ -84,8 +84,9 @@ export async function deleteRead(
   return { holders: holders.slice(0, HOLDERS_MAX), failure: null };
 }
 
-/** An offset beyond the end of an in-sync replica is left from another log, and says nothing about these records. */
-function readOffsetOf({ offsets }: TopicReader, { partition, logEndOffset, role }: Replica, nodeId: number): number {
+/** An offset beyond the partition's end is left from another log, and says nothing about these records. */
+export function readOffsetOf({ offsets }: TopicReader, replica: Replica): number {
+  const { partition, logEndOffset, isLeader, leaderHighWatermark } = replica;
   const offset = offsets.get(partition) ?? 0;
-  return offset > logEndOffset && role.isr.includes(nodeId) ? 0 : offset;
+  return offset > Math.max(logEndOffset, isLeader ? 0 : leaderHighWatermark) ? 0 : offset;
 }

@@ -3,6 +3,7 @@ import { NameMap } from "../../../base/name-map.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import type { RetentionLimits } from "../../../storage/log/retention.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
+import { isInternalTopic } from "../../broker/metadata/topic-names.ts";
 import { localRetentionOf } from "../../broker/partition/configs/local-retention.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { SpaceOutlook } from "../../client/network/space-report.ts";
@@ -74,8 +75,8 @@ export class GrowthWatch {
   #limitsOf({ log, topic }: Replica): RetentionLimits {
     const { settings } = log.compaction;
     if (settings.tiering === "copy") return localRetentionOf(this.#services.config, topic);
-    // The cleaner keeps the coordinators' logs short.
-    if (settings.isReplayed === true) return { retentionMs: 0, retentionBytes: -1 };
+    // The coordinators' logs stay short: the share coordinator prunes its own, and the cleaner compacts the others.
+    if (isInternalTopic(topic)) return { retentionMs: 0, retentionBytes: -1 };
     return settings.cleanupDelete ? settings : { retentionMs: -1, retentionBytes: -1 };
   }
 }

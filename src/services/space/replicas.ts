@@ -8,8 +8,6 @@ import { unlessLogFails } from "../../../storage/log-dir/reclaim.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 
-const REMOTE_LOOKUP_MS = 5_000;
-
 /** In slices. A replica whose log is closed or fails is skipped. */
 export function forEachReplica(
   { clock }: Services,
@@ -24,7 +22,7 @@ export function localBytesFrom(log: Log, offset: number): number {
   return from >= log.logEndOffset ? 0 : log.bytesBetween(from, log.logEndOffset);
 }
 
-/** The first offset that these limits would keep now. */
+/** The first offset that these limits would keep now. The remote tier keeps whole segments. */
 export async function firstRetained(
   { clusterClock }: Services,
   replica: Replica,
@@ -35,9 +33,8 @@ export async function firstRetained(
   if (retentionMs >= 0) {
     const timestamp = Math.max(0, Math.floor(expiryTimeMs(clusterClock) - retentionMs));
     await log.prepareTimestampLookup(timestamp)?.();
-    const found = await (tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
-      log.offsetForTimestamp(timestamp));
-    offset = Math.max(offset, found?.offset ?? log.highWatermark);
+    const found = tier?.segmentStartFor(replica, timestamp) ?? log.offsetForTimestamp(timestamp)?.offset;
+    offset = Math.max(offset, found ?? log.highWatermark);
   }
   if (retentionBytes >= 0) offset = Math.max(offset, firstWithin(replica, retentionBytes));
   return Math.min(offset, log.highWatermark);

@@ -5,14 +5,16 @@ import { seedCount } from "../../../base/testing/long.ts";
 import { MemoryStore } from "../../../base/testing/memory-store.ts";
 import { code } from "../../../protocol/errors.ts";
 import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
+import { JoinGroup } from "../../../protocol/generated/join-group.ts";
 import { asNode, nodeClient } from "../../../src/broker/internode/node-client.ts";
 import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { alterShareGroupOffsets } from "../../../src/client/admin/share-groups.ts";
+import { encodeSubscription } from "../../../src/client/requests/consumer-protocol.ts";
 import { metricsOf } from "../../../src/services/metrics/metrics.ts";
 import { spaceRules } from "../../../src/services/status/verdict/space-rules.ts";
 import { alterCluster, alterTopic, createTopic, deleteRecords, fetch, produce, record } from "./support/admin.ts";
 import { MemoryNode } from "./support/memory-node.ts";
-import { readAll, start as startTiered } from "./support/tiered-node.ts";
+import { readAll, start as startTiered, tiered } from "./support/tiered-node.ts";
 
 const AGE = "odradek.disk.budget.min.age.ms";
 const SMALL = {
@@ -148,7 +150,38 @@ test("a stopped group is named before writes are rejected, and they go on when i
   expect(await findings()).not.toMatch(/risk|problem/);
 });
 
+/** The group then waits for its assignment. */
+function join(groupId, protocolType) {
+  const protocols = [{ name: "range", metadata: encodeSubscription(["t", "first"], [], -1, null) }];
+  const timeouts = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 };
+  return node.call(JoinGroup, 3, {
+    groupId,
+    memberId: "",
+    groupInstanceId: null,
+    protocolType,
+    protocols,
+    ...timeouts,
+  });
+}
+
+test("a rebalance of Connect's workers does not stop the budget", async () => {
+  await withReader();
+  const end = await fill("t");
+  await join("workers", "connect");
+  await commit("billing", "t", end);
+  await wait(2_000);
+  expect(await send("t")).toBe(true);
+});
+
 test.each([
+  [
+    "a group that has offsets only in its other topic is rebalancing",
+    async () => {
+      await createTopic(node, "first");
+      await commit("both", "first", 0);
+      await join("both", "consumer");
+    },
+  ],
   [
     "a coordinator is loading",
     () =>
@@ -245,4 +278,36 @@ test("a consumer that assigns its own partitions does not fill the log with rese
   await withReader();
   for (let offset = 1; offset < 50; offset++) await commit("billing", "t", offset);
   expect(node.lines.filter((line) => line.includes("former offsets"))).toHaveLength(9);
+});
+
+test("unread records in the remote tier are counted without a download of segments", async () => {
+  const made = await tiered({ "retention.ms": "100000" }, SMALL);
+  node = made.node;
+  await commit("billing", "t", 0);
+  const requests = spyOn(made.store, "get");
+  await wait(70_000);
+  expect(await findings()).toBe("");
+  await wait(15_000);
+  expect(await findings()).toContain("will soon delete 40 records");
+  expect(requests.mock.calls.filter(([key]) => /(log|index|indexes)$/.test(key))).toEqual([]);
+});
+
+test("the budget uses a share group's offset although its lag is unknown", async () => {
+  await withReader();
+  await commit("queue", "t", 0);
+  const end = await fill("t");
+  await commit("queue", "t", 20);
+  // A new leader responds like this until its followers have caught up, and they may be waiting for the budget.
+  spyOn(node.broker.services.groups.share.ports, "endOffsets").mockResolvedValue([{ error: "OFFSET_NOT_AVAILABLE" }]);
+  await commit("billing", "t", end);
+  await wait(10_000);
+  expect([logOf("t").logStartOffset, await send("t")]).toEqual([20, true]);
+});
+
+test("the share coordinator's log is not expected to fill the disk", async () => {
+  await withReader();
+  for (let n = 0; n < 60; n++) await send("t");
+  await commit("queue", "t", 60);
+  await wait(2_000);
+  expect(await findings()).not.toContain("rejected");
 });

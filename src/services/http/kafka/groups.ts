@@ -31,6 +31,8 @@ export interface ListedGroup {
 export interface Membership {
   readonly assignor: string | null;
   readonly members: readonly GroupMember[];
+  /** The group may read topics that are in no assignment at this moment. */
+  readonly isReassigning: boolean;
 }
 
 export interface StoredOffset extends TopicPartition {
@@ -38,6 +40,8 @@ export interface StoredOffset extends TopicPartition {
   /** Only of a share group, whose records may be acknowledged out of order. */
   readonly lag?: number;
 }
+
+const REBALANCE_STATES = new Set(["PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"]);
 
 const everyGroup = { statesFilter: [], typesFilter: [] };
 
@@ -98,9 +102,10 @@ export async function membershipOf(session: Session, { id, type, coordinator }: 
   const { groups } = await (type === "share"
     ? session.client.send(coordinator, ShareGroupDescribe, request)
     : session.client.send(coordinator, ConsumerGroupDescribe, request));
-  const { assignorName, members } = checked(groups[0]);
+  const { assignorName, members, groupState } = checked(groups[0]);
   return {
     assignor: assignorName || null,
+    isReassigning: REBALANCE_STATES.has(groupState),
     members: members.map((each) => {
       const assigned = each.assignment.topicPartitions.flatMap((one) => expand(one.topicName, one.partitions));
       return memberOf(each, (each as { instanceId?: string | null }).instanceId ?? null, assigned);
@@ -119,10 +124,11 @@ function memberOf(
   return { id: memberId, instanceId, clientId, host: clientHost.replace(/^\//, ""), assignment };
 }
 
-function classicMembership({ protocolType, protocolData, members }: ClassicGroup): Membership {
+function classicMembership({ protocolType, protocolData, members, groupState }: ClassicGroup): Membership {
   const assigned = (bytes: Uint8Array) => (protocolType === "consumer" ? assignmentIn(bytes) : []);
   return {
     assignor: protocolData || null,
+    isReassigning: protocolType === "consumer" && REBALANCE_STATES.has(groupState),
     members: members.map((each) => memberOf(each, each.groupInstanceId, assigned(each.memberAssignment))),
   };
 }
@@ -138,13 +144,14 @@ function assignmentIn(bytes: Uint8Array): TopicPartition[] {
 }
 
 /** An active task reads its partition of each source topic of its subtopology. */
-function streamsMembership({ topology, members }: StreamsGroup): Membership {
+function streamsMembership({ topology, members, groupState }: StreamsGroup): Membership {
   const sourcesOf = (id: string): string[] => {
     const found = topology?.subtopologies?.find(({ subtopologyId }) => subtopologyId === id);
     return found === undefined ? [] : [...found.sourceTopics, ...found.repartitionSourceTopics.map(({ name }) => name)];
   };
   return {
     assignor: null,
+    isReassigning: REBALANCE_STATES.has(groupState),
     members: members.map((each) => {
       const assigned = each.assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
         sourcesOf(subtopologyId).flatMap((topic) => expand(topic, partitions)),
@@ -154,27 +161,21 @@ function streamsMembership({ topology, members }: StreamsGroup): Membership {
   };
 }
 
-/** A partition that has not started has offset -1. One with an error is left out, unless `isStrict`. @throws KafkaError */
-export async function shareOffsets(
-  session: Session,
-  { id, coordinator }: ListedGroup,
-  isStrict: boolean,
-): Promise<StoredOffset[]> {
+/** A partition that has not started, or has an error, has offset -1. @throws KafkaError */
+export async function shareOffsets(session: Session, { id, coordinator }: ListedGroup): Promise<StoredOffset[]> {
   const groups = [{ groupId: id, topics: null }];
   const { topics } = checked((await session.client.send(coordinator, DescribeShareGroupOffsets, { groups })).groups[0]);
   return topics.flatMap(({ topicName: topic, partitions }) =>
-    partitions
-      .filter((each) => (isStrict ? checked(each) : each).errorCode === 0)
-      .map(({ partitionIndex, startOffset, lag }) => {
-        return { topic, partition: partitionIndex, offset: startOffset, ...(lag >= 0 && { lag }) };
-      }),
+    partitions.map(({ partitionIndex: partition, startOffset, lag, errorCode }) => {
+      return { topic, partition, offset: errorCode === 0 ? startOffset : -1, ...(lag >= 0 && { lag }) };
+    }),
   );
 }
 
 /** Of the topics that the caller may describe. @throws KafkaError */
 export async function storedOffsets(session: Session, group: ListedGroup): Promise<StoredOffset[]> {
   const { id, type, coordinator } = group;
-  if (type === "share") return (await shareOffsets(session, group, false)).filter(({ offset }) => offset >= 0);
+  if (type === "share") return (await shareOffsets(session, group)).filter(({ offset }) => offset >= 0);
   const response = await session.client.send(coordinator, OffsetFetch, offsetFetchRequest(id, null, false), BY_NAME);
   checked(response.groups[0]);
   return fetchedOffsets(response).map(({ topic, partition, offset }) => ({ topic, partition, offset }));

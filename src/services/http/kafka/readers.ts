@@ -38,9 +38,9 @@ export async function findReaders(services: Services, peers: Peers, withMembers:
     const committed = await offsetsAt(session, nodeId, [...new Set([...ids, ...probes])]);
     await inParallel(groups, GROUPS_AT_ONCE, async (group) => {
       const isShareGroup = group.type === "share";
-      const stored = isShareGroup ? await shareOffsets(session, group, true) : (committed.get(group.id) ?? []);
+      const stored = isShareGroup ? await shareStartOffsets(session, group) : (committed.get(group.id) ?? []);
       const byTopic = Map.groupBy(stored, ({ topic }) => topic);
-      const assigned = withMembers ? await assignedTopics(session, group, stored.length > 0) : [];
+      const assigned = withMembers ? await assignedTopics(session, group) : [];
       for (const topic of new Set([...byTopic.keys(), ...assigned])) {
         const topicId = topicsByName.get(topic)?.id;
         if (topicId === undefined) continue;
@@ -54,12 +54,28 @@ export async function findReaders(services: Services, peers: Peers, withMembers:
   return readers;
 }
 
-async function assignedTopics(session: Session, group: ListedGroup, hasOffsets: boolean): Promise<string[]> {
+/**
+ * The group coordinator omits a start offset if it cannot compute the lag, as under a new leader whose followers have
+ * not caught up. They may be waiting for the budget to free space, so the share coordinator is asked directly.
+ */
+async function shareStartOffsets(session: Session, group: ListedGroup): Promise<StoredOffset[]> {
+  const { image, services } = session;
+  const withOffset = async (stored: StoredOffset): Promise<StoredOffset> => {
+    const topicId = image.topicsByName.get(stored.topic)?.id;
+    if (stored.offset >= 0 || topicId === undefined) return stored;
+    const topics = [{ topicId, partitions: [{ partition: stored.partition, leaderEpoch: -1 }] }];
+    const { results } = await services.sharePersister.readSummary({ groupId: group.id, topics });
+    const summary = results[0]?.partitions[0];
+    return summary?.errorCode === 0 ? { ...stored, offset: summary.startOffset } : stored;
+  };
+  return Promise.all((await shareOffsets(session, group)).map(withOffset));
+}
+
+async function assignedTopics(session: Session, group: ListedGroup): Promise<string[]> {
   if (group.state === "Empty") return [];
-  // During a rebalance the assignment is unknown or partial, so a new group could be a reader of any topic.
-  if (group.state !== "Stable" && !hasOffsets)
-    throw new KafkaError("REBALANCE_IN_PROGRESS", "A group that has no offsets yet is rebalancing.");
-  const { members } = await membershipOf(session, group);
+  const { members, isReassigning } = await membershipOf(session, group);
+  // The assignment is then unknown or partial, so the group could be a reader of any topic.
+  if (isReassigning) throw new KafkaError("REBALANCE_IN_PROGRESS", "A group is rebalancing.");
   return members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic));
 }
 

@@ -81,7 +81,8 @@ export const groups: Resource = async (app, { monitor, history }) => {
       const [lags = []] = await measureLag(session, [stored], monitor.timestamps);
       const offsets = await offsetsOf(session, work.slices, lags, membership.members);
       const verdict = (await verdictsOf(session, history, [group]))(name, lags);
-      return { ...group, ...membership, topics: topicsOf(offsets), offsets, ...totalLag(lags), verdict };
+      const { assignor, members } = membership;
+      return { ...group, assignor, members, topics: topicsOf(offsets), offsets, ...totalLag(lags), verdict };
     },
   );
 
