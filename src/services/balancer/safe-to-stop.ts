@@ -20,7 +20,13 @@ export async function safeToStop(
   id: number,
   findings: () => Promise<readonly StatusFinding[]>,
 ): Promise<StopCheck> {
-  const forbidding = (await findings()).filter(({ unsafeToStop }) => unsafeToStop?.includes(id));
+  const found = await findings();
+  // DescribeQuorum would wait for a leader until it times out. Without one, the ISRs are outdated too.
+  const noLeader = found
+    .flatMap((each) => [each, ...(each.symptoms ?? [])])
+    .find(({ code }) => code === "no-controller");
+  if (noLeader !== undefined) return { id, isSafe: false, partitionsAtRisk: 0, reasons: [noLeader.message] };
+  const forbidding = found.filter(({ unsafeToStop }) => unsafeToStop?.includes(id));
   const quorum = await readQuorum(access);
   const voters = quorum.currentVoters.map(({ replicaId }) => replicaId);
   const reasons: string[] = [];

@@ -44,3 +44,12 @@ test("a node is safe to stop only while the others keep the minimum ISR and the 
     "orders-1 would have 1 in-sync replicas, and needs 2.",
   ]);
 });
+
+test("without a quorum it names that as the reason, and does not wait for the quorum's leader", async () => {
+  await cluster.nodes[1].stop();
+  await until(() => !cluster.nodes[0].services.reachesController());
+  expect(await run("brokers safe-to-stop 1")).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining("Node 1 is not safe to stop.\nThe metadata quorum has no leader"),
+  });
+});

@@ -82,6 +82,12 @@ describe.skipIf(!hasHelm() || process.platform !== "linux")("the chart", () => {
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/^[^\n]*WAIT_SECONDS.* must be numbers\.\n$/)]);
   });
 
+  test("resumes a paused update itself if no job would", async () => {
+    const strategyWith = async (brokenPodsFirst) =>
+      (await render({ safeToStop: { brokenPodsFirst } }))("StatefulSet").spec.updateStrategy;
+    expect([await strategyWith(true), await strategyWith(false)]).toEqual([undefined, { type: "RollingUpdate" }]);
+  });
+
   test("has the package's version", () => {
     expect(Bun.YAML.parse(readFileSync(join(CHART, "Chart.yaml"), "utf8")).appVersion).toBe(version);
   });

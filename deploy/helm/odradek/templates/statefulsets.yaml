@@ -27,7 +27,12 @@ spec:
   serviceName: {{ $name }}-nodes
   # No node is ready before a majority of the voters runs. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
+  {{- if eq (toString $v.safeToStop.brokenPodsFirst) "false" }}
+  # No job would end the pause that an earlier update may have left.
+  updateStrategy: { type: RollingUpdate }
+  {{- else }}
   # updateStrategy is left out, so that applying this does not undo the pause of files/rollout.mjs.
+  {{- end }}
   selector:
     matchLabels: {{ toJson $selector }}
   template:

@@ -9,8 +9,7 @@ import { isNearlyFull, usabilitySettings } from "../../../broker/config/usabilit
 import { faultsOf } from "../../../broker/lifecycle/health/faults.ts";
 import { leaderlessReplicas } from "../../../broker/lifecycle/health/leaderless.ts";
 import { repairReport } from "../../../broker/lifecycle/health/repairs.ts";
-import type { DiskFacts, NodeReport, RemoteTierFacts } from "../verdict/facts.ts";
-import { nodesText, sortedIds } from "../verdict/wording.ts";
+import { type DiskFacts, FILES_CHECK, type NodeReport, type RemoteTierFacts } from "../verdict/facts.ts";
 import type { Freshness } from "./describe-node.ts";
 import { MetadataDigests } from "./digests.ts";
 import type { MetadataHistory } from "./metadata-history.ts";
@@ -94,13 +93,13 @@ export class NodeReporter {
         certificateLifetimeMs: config.get("odradek.certificates.lifetime.ms"),
       }),
       linkFailures: links.failures,
+      pendingLinks: links.pending,
       startupError,
       digests,
       groupCounts,
       remoteTier: store && { ...store, error: store.error ?? listing?.error ?? null, missing: listing?.missing ?? [] },
       unfinished: [
-        ...(links.pending.length > 0 ? [`a new connection to ${nodesText(sortedIds(links.pending))}`] : []),
-        ...(startupError === undefined ? ["its files"] : []),
+        ...(startupError === undefined ? [FILES_CHECK] : []),
         ...(listing ? [] : ["the objects in tiered storage"]),
       ],
     };

@@ -17,7 +17,13 @@ import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
 import type { ClusterVerdict, StatusFinding } from "../../../client/network/describe-status.ts";
 import type { MirrorResults } from "../../mirror/types.ts";
-import type { NodeFacts, QuorumFacts, StatusFacts, TopicFacts } from "../verdict/facts.ts";
+import {
+  type NodeFacts,
+  type QuorumFacts,
+  type StatusFacts,
+  seesAllTopics,
+  type TopicFacts,
+} from "../verdict/facts.ts";
 import { judge } from "../verdict/judge.ts";
 import { sortedIds } from "../verdict/wording.ts";
 import type { Freshness } from "./describe-node.ts";
@@ -60,7 +66,7 @@ export class StatusService {
   async verdict(request: VerdictRequest): Promise<ClusterVerdict> {
     const facts = await this.#facts(request);
     const verdict = await inSlices(this.#parts.services.clock, WORK, judge(facts));
-    const isComplete = request.skipsMirrors !== true && !facts.gaps.some(({ code }) => code === "hidden-topics");
+    const isComplete = request.skipsMirrors !== true && seesAllTopics(facts);
     return this.#dated(verdict, isComplete);
   }
 

@@ -64,15 +64,20 @@ export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode">
   /** Only from a node of `odradek init` or `join`, which renews its certificate after half of this time. */
   readonly certificateLifetimeMs?: number;
   readonly linkFailures?: readonly LinkFailure[];
+  /** The nodes to which a new connection has neither opened nor failed yet. */
+  readonly pendingLinks?: readonly number[];
   /** Why the node would not start with its files as they are now. */
   readonly startupError?: string | null | undefined;
   readonly digests?: readonly MetadataDigest[];
   readonly remoteTier?: RemoteTierFacts | undefined;
   /** How many groups are in each partition of `__consumer_offsets` that the node leads. */
   readonly groupCounts?: Readonly<Record<number, number>> | undefined;
-  /** The checks that have no result yet. Each completes "Node 1 has not finished checking". */
+  /** The other checks that have no result yet. Each completes "Node 1 has not finished checking". */
   readonly unfinished?: readonly string[];
 }
+
+/** The entry of `unfinished` for `startupError`. */
+export const FILES_CHECK = "its files";
 
 export interface NodeFacts {
   readonly id: number;
@@ -141,6 +146,9 @@ export interface StatusFacts {
 
 /** A pure function. One whose work grows with the partitions is a generator, so that a broker runs it in slices. */
 export type Rule = (facts: StatusFacts) => StatusFinding[] | Steps<StatusFinding[]>;
+
+/** If false, a rule must not quote an error, because its text may name any topic. */
+export const seesAllTopics = ({ gaps }: StatusFacts): boolean => !gaps.some(({ code }) => code === "hidden-topics");
 
 /** The reports that have arrived, each with the id of its node. */
 export function reportsIn({ nodes }: Pick<StatusFacts, "nodes">): (NodeReport & { readonly broker: number })[] {

@@ -12,7 +12,7 @@ function topic(name, replicas, { isr = replicas, count = 1, ...more } = {}) {
 }
 
 /** `nodes` has what differs from a healthy node, for ids from 1. Node 1 is the active controller. */
-function verdictOf(topics, nodes = [{}, {}, {}], voters = [1, 2, 3]) {
+function verdictOf(topics, nodes = [{}, {}, {}], voters = [1, 2, 3], more = {}) {
   const fetched = (id) => (nodes[id - 1].isFenced ? 5 : NOW_MS);
   const currentVoters = voters.map((id) => ({ replicaId: id, lastFetchTimestamp: fetched(id) }));
   const healthy = { isBroker: true, rack: null, isFenced: false, report: { release: "1" } };
@@ -26,6 +26,7 @@ function verdictOf(topics, nodes = [{}, {}, {}], voters = [1, 2, 3]) {
     gaps: [],
     connection: "--profile p",
     mayDescribe: () => true,
+    ...more,
   };
   return atOnce(judge(facts));
 }
@@ -114,4 +115,42 @@ test("the losses and the risks of seeded clusters are those of a plain model", (
     soundCount += Number(isSound);
   }
   expect(soundCount).toBeWithin(100, 900);
+});
+
+test("a partition has one copy until its new replicas are in sync", () => {
+  const growing = topic("t", [1, 2, 3], { isr: [1], minIsr: 1 });
+  growing.partitions.get(0).addingReplicas = [2, 3];
+  expect(verdictOf([growing])).toMatchObject({
+    state: "risk",
+    findings: [{ code: "copies-unfinished", nodes: [1] }, { code: "reassignment" }],
+  });
+});
+
+test("an in-sync replica with corrupt segments is no copy until it is repaired", () => {
+  const verdictWith = (state, replicas) => {
+    const damaged = [{ topic: "t", partition: 0, state, offsets: [[3, 5]] }];
+    return verdictOf([topic("t", replicas, { minIsr: 1 })], [{}, reporting({ damaged }), {}]);
+  };
+  expect(verdictWith("repairing", [1, 2])).toMatchObject({ state: "risk", survivesAnyNode: false });
+  expect(verdictWith("repairing", [1, 2, 3])).toMatchObject({ state: "ok", survivesAnyNode: true });
+  expect(verdictWith("repaired", [1, 2])).toMatchObject({ state: "ok", survivesAnyNode: true });
+});
+
+test("a connection that hangs forbids a stop, except of the node that all such connections have in common", () => {
+  const unsafeWith = (nodes) =>
+    [...new Set(verdictOf([], nodes).findings.flatMap(({ unsafeToStop = [] }) => unsafeToStop))].sort();
+  const waiting = reporting({ pendingLinks: [3] });
+  expect(unsafeWith([waiting, waiting, {}])).toEqual([1, 2]);
+  expect(unsafeWith([reporting({ pendingLinks: [2, 3] }), {}, {}])).toEqual([2, 3]);
+  expect(unsafeWith([waiting, waiting, down])).toEqual([]);
+  expect(unsafeWith([reporting({ unfinished: ["its files"] }), {}, {}])).toEqual([1]);
+  expect(unsafeWith([reporting({ unfinished: ["the objects in tiered storage"] }), {}, {}])).toEqual([]);
+});
+
+test("the errors of tiered storage and of mirrors do not name a hidden topic", () => {
+  const nodes = [reporting({ remoteTier: { location: "s3://b", error: "GET payroll-0/0.log: 503", missing: [] } })];
+  const mirrors = [{ name: "dr", topics: [], errors: ["Cannot create payroll"] }];
+  const mentions = (more) => JSON.stringify(verdictOf([], nodes, [1], { mirrors, ...more })).match(/payroll/g);
+  expect(mentions({})).toHaveLength(2);
+  expect(mentions({ gaps: [{ code: "hidden-topics", reason: "" }], mayDescribe: () => false })).toBeNull();
 });

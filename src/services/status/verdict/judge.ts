@@ -14,7 +14,7 @@ import { metadataRules } from "./metadata-rules.ts";
 import { mirrorRules } from "./mirror-rules.ts";
 import { nodeRules, uncheckedRules } from "./node-rules.ts";
 import { nodeStatuses } from "./node-states.ts";
-import { redundancyRules } from "./redundancy-rules.ts";
+import { redundancyRules, temporaryRisks } from "./redundancy-rules.ts";
 import { restartRules } from "./restart-rules.ts";
 import { spaceRules } from "./space-rules.ts";
 import { standbyRules } from "./standby-rules.ts";
@@ -50,11 +50,12 @@ export function* judge(facts: StatusFacts): Steps<ClusterVerdict> {
     yield;
   }
   const losses = yield* lossesOf(facts);
+  const findings = yield* groupByCause(facts, found, losses);
   return conclude({
     clusterId: facts.clusterId,
     judgedBy: facts.judgedBy,
     timeMs: facts.nowMs,
-    findings: yield* groupByCause(facts, found, losses),
+    findings: [...findings, ...temporaryRisks(facts, findings, losses)],
     nodes: nodeStatuses(facts),
     losses,
     topics: facts.topics.length,

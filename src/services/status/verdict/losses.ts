@@ -6,7 +6,7 @@ import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { isrShortage } from "../../balancer/isr-shortage.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
 import { include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
-import type { StatusFacts } from "./facts.ts";
+import { reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
 
 export type FailureDomain = Pick<Loss, "nodes" | "rack">;
@@ -29,6 +29,14 @@ export function workingVoters(facts: StatusFacts): number[] {
   return voters.filter((id) => !faulty.includes(id) && !down.includes(id));
 }
 
+/** The replicas that stay in the ISR while they fetch a corrupt range again, by their topic. */
+function replicasInRepair(facts: StatusFacts): Map<string, { broker: number; partition: number }[]> {
+  const replicas = reportsIn(facts).flatMap(({ broker, damaged = [] }) =>
+    damaged.filter(({ state }) => state === "repairing").map((each) => ({ ...each, broker })),
+  );
+  return Map.groupBy(replicas, ({ topic }) => topic);
+}
+
 export function* lossesOf(facts: StatusFacts): Steps<Loss[]> {
   const absent = new Set(nodesIn(facts, "down", "fenced"));
   const running = nodesIn(facts, "up", "fenced", "unreachable").map((id) => ({ nodes: [id], rack: null }));
@@ -39,13 +47,16 @@ export function* lossesOf(facts: StatusFacts): Steps<Loss[]> {
     stopped: new Map() as PartitionSet,
   }));
   const byNode = new Map(facts.nodes.map(({ id }) => [id, domains.filter(({ nodes }) => nodes.includes(id))]));
+  const inRepair = replicasInRepair(facts);
   for (const topic of facts.topics) {
+    const corrupt = inRepair.get(topic.name) ?? [];
     for (const [index, partition] of topic.partitions) {
       const { isr, replicas } = partition;
       // Below the minimum ISR nothing is committed, so a replica that has left such an ISR lacks no committed record.
       const holders = isr.length >= Math.min(topic.minIsr, replicas.length) ? isr : replicas;
+      const intact = holders.filter((id) => !corrupt.some((each) => each.broker === id && each.partition === index));
       for (const { nodes, remains, lost, stopped } of new Set(replicas.flatMap((id) => byNode.get(id) ?? []))) {
-        if (holders.every((id) => nodes.includes(id))) include(lost, topic, index);
+        if (intact.every((id) => nodes.includes(id))) include(lost, topic, index);
         else if (isrShortage(partition, topic.minIsr, remains) !== null) include(stopped, topic, index);
       }
       yield;

@@ -1,7 +1,7 @@
 /** Whether each mirrored topic is being copied. */
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
 import type { MirrorDescription, TopicDescription } from "../../mirror/types.ts";
-import type { StatusFacts } from "./facts.ts";
+import { type StatusFacts, seesAllTopics } from "./facts.ts";
 import { commandLine, sentence, topicsText } from "./wording.ts";
 
 const LAG_SECONDS_MAX = 300;
@@ -41,7 +41,7 @@ function findingsOf(
     findings.push({ severity: "problem", code: "mirror-failed", ...about(failed, "does not copy", `: ${cause}`), fix });
   } else if (errors.length > 0) {
     // An error may name any topic.
-    const cause = visible.length === topics.length ? `: ${sentence(errors[0] ?? "")}` : ".";
+    const cause = seesAllTopics(facts) && visible.length === topics.length ? `: ${sentence(errors[0] ?? "")}` : ".";
     const message = `Mirror ${name} cannot follow its source${cause}`;
     findings.push({ severity: "problem", code: "mirror-failed", message, effect: FALLS_BEHIND, fix });
   }

@@ -3,7 +3,7 @@ import { explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
 import { explainVoters } from "../../../broker/lifecycle/health/voters.ts";
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
-import { reportsIn, type StatusFacts } from "./facts.ts";
+import { FILES_CHECK, reportsIn, type StatusFacts } from "./facts.ts";
 import { workingVoters } from "./losses.ts";
 import { downSinceMs, nodesIn } from "./node-states.ts";
 import { asPublic, capitalized, listed, NOT_AFFECTED, nodesText, problemOf, sentence, sortedIds } from "./wording.ts";
@@ -107,8 +107,10 @@ export function uncheckedRules(facts: StatusFacts): StatusFinding[] {
     findings.push(unchecked("other-release", message, undefined, foreign));
   }
   for (const { broker, unfinished = [] } of reports) {
+    if (unfinished.length === 0) continue;
     const message = `Node ${broker} has not finished checking ${listed(unfinished)}.`;
-    if (unfinished.length > 0) findings.push(unchecked("check-unfinished", message, "Look again shortly.", [broker]));
+    const unsafeToStop = unfinished.includes(FILES_CHECK) ? [broker] : undefined;
+    findings.push({ ...unchecked("check-unfinished", message, "Look again shortly.", [broker]), unsafeToStop });
   }
   return findings;
 }

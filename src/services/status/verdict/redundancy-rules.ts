@@ -3,19 +3,21 @@
  * spare replica, and replicas that share a rack.
  */
 import type { Steps } from "../../../../base/slices.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { Loss, StatusFinding } from "../../../client/network/describe-status.ts";
 import { targetOf } from "../../balancer/cluster/access.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
 import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
 import type { StatusFacts, TopicFacts } from "./facts.ts";
-import { racksOf } from "./losses.ts";
+import { costsNothing, racksOf } from "./losses.ts";
 import { nodesIn } from "./node-states.ts";
 import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts";
 
 /** With more topics, one command for all of them replaces the list. */
 const TOPICS_IN_COMMAND = 10;
 const ADD_NODES = "Add nodes until there are three: see docs/clusters.md.";
+/** The risks that say what the loss of a node would cost. */
+const LASTING_CODES = ["one-replica", "no-spare-replica", "min-isr-too-high", "few-voters", "default-min-isr"];
 
 type Weakness = "one-replica" | "no-spare-replica" | "min-isr-too-high" | "rack-placement";
 
@@ -53,6 +55,26 @@ export function* redundancyRules(facts: StatusFacts): Steps<StatusFinding[]> {
   }
   const findings = Array.from(found, ([code, exposed]) => risk(code, explain(facts, code, exposed)));
   return [...findings, ...quorumRisks(facts), ...defaultRisks(facts)];
+}
+
+/**
+ * The other rules judge a partition by the replicas that it will have. A throttled reassignment can take hours to
+ * create them, so a loss that no fault and no lasting weakness explains is a risk of its own.
+ */
+export function temporaryRisks(
+  facts: StatusFacts,
+  findings: readonly StatusFinding[],
+  losses: readonly Loss[],
+): StatusFinding[] {
+  const isExplained = findings.some(
+    ({ severity, code }) => severity === "outage" || severity === "problem" || LASTING_CODES.includes(code),
+  );
+  const costly = losses.filter((loss) => loss.rack === null && !costsNothing(loss));
+  if (brokerCount(facts) < 2 || isExplained || costly.length === 0) return [];
+  const nodes = costly.flatMap((loss) => loss.nodes);
+  const cost = costly.some(({ loses }) => loses.length > 0) ? "lose data" : "stop writes";
+  const message = `Losing node ${listed(nodes, "or")} would ${cost}, because other replicas are not complete yet.`;
+  return [risk("copies-unfinished", { nodes, message, fix: "Wait until the reassignment or the repair has ended." })];
 }
 
 type Advice = Pick<StatusFinding, "fix" | "commands">;

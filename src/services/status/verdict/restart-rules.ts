@@ -25,7 +25,7 @@ const linkFixes: Readonly<Record<LinkFailure["step"], string>> = {
 export function restartRules(facts: StatusFacts): StatusFinding[] {
   const certificates = certificateFindings(facts);
   const expired = certificates.flatMap(({ code, nodes = [] }) => (code === "node-certificate-expired" ? nodes : []));
-  return [...certificates, ...linkFindings(facts, expired), ...fileFindings(facts)];
+  return [...certificates, ...linkFindings(facts, expired), ...pendingLinkFindings(facts), ...fileFindings(facts)];
 }
 
 /** If one node is at fault, it may be stopped, because its fix may need a restart. */
@@ -108,6 +108,27 @@ function linkFindings(facts: StatusFacts, expired: readonly number[]): StatusFin
       unsafeToStop: allExcept(facts, nodes),
     };
   });
+}
+
+/** Behind a firewall that drops packets, a connection fails only after the verdict has stopped waiting for it. */
+function pendingLinkFindings(facts: StatusFacts): StatusFinding[] {
+  const absent = nodesIn(facts, "down", "fenced");
+  const links = reportsIn(facts).flatMap(({ broker: source, pendingLinks = [] }) =>
+    pendingLinks.filter((target) => !absent.includes(target)).map((target) => ({ source, target })),
+  );
+  if (links.length === 0) return [];
+  const [sources, targets] = [sortedIds(links.map((each) => each.source)), sortedIds(links.map((each) => each.target))];
+  const nodes = sortedIds([...sources, ...targets]);
+  const inAll = nodes.filter((id) => links.every(({ source, target }) => id === source || id === target));
+  const finding: StatusFinding = {
+    severity: "unchecked",
+    code: "check-unfinished",
+    nodes,
+    message: `New connections from ${nodesText(sources)} to ${nodesText(targets)} have had no response yet.`,
+    fix: "Look again shortly. If this stays, check for a paused or overloaded node, and for a firewall that drops packets.",
+    unsafeToStop: allExcept(facts, inAll),
+  };
+  return [finding];
 }
 
 function fileFindings(facts: StatusFacts): StatusFinding[] {

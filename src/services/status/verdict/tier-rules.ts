@@ -1,6 +1,6 @@
 /** Whether the brokers reach tiered storage, and find the objects that its metadata lists. */
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
-import { reportsIn, type StatusFacts } from "./facts.ts";
+import { reportsIn, type StatusFacts, seesAllTopics } from "./facts.ts";
 import { capitalized, counted, nodesText, sentence, someOf, sortedIds } from "./wording.ts";
 
 export function tierRules(facts: StatusFacts): StatusFinding[] {
@@ -44,7 +44,7 @@ export function tierRules(facts: StatusFacts): StatusFinding[] {
       severity: "problem",
       code: "remote-tier-failing",
       nodes,
-      message: `${failure}: ${sentence(failing[0]?.error ?? "")}`,
+      message: seesAllTopics(facts) ? `${failure}: ${sentence(failing[0]?.error ?? "")}` : `${failure}.`,
       publicMessage: `${failure}.`,
       effect: "Consumers of tiered records wait, and the local disks fill.",
       fix: `Check that the brokers reach ${failing[0]?.location}, and their credentials for it.`,
