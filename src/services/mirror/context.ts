@@ -10,9 +10,10 @@ import type { MetadataImage } from "../../broker/metadata/image.ts";
 import type { ReplicaManager } from "../../broker/partition/replica-manager.ts";
 import type { Client } from "../../client/client.ts";
 import type { ClusterVerdict } from "../../client/network/describe-status.ts";
+import { resultOf } from "../../client/network/json-message.ts";
 import type { SendChange } from "../cluster-state/entries.ts";
 import type { MetadataChange } from "./controller.ts";
-import { AlterMirrorMetadata, resultOf } from "./messages.ts";
+import { AlterMirrorMetadata } from "./messages.ts";
 import type { MirrorState } from "./state.ts";
 
 export interface MirrorContext {

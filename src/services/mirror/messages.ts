@@ -1,8 +1,5 @@
 /** The APIs of mirroring. They are Odradek's own, which ApiVersions does not list, and carry JSON. */
-import { jsonMessage, resultOf as resultOfReply } from "../../client/network/json-message.ts";
-
-export type { Reply } from "../../client/network/json-message.ts";
-export const resultOf: typeof resultOfReply = resultOfReply;
+import { jsonMessage } from "../../client/network/json-message.ts";
 
 /** A `MirrorCommand` that changes nothing, or the request for a recovery point. */
 export const DescribeMirrors = jsonMessage(30, "DescribeMirrors", "broker");

@@ -2,7 +2,8 @@
 import type { Client } from "../../client/client.ts";
 import { ClientError } from "../../client/errors.ts";
 import { ChannelError } from "../../client/network/channel-error.ts";
-import { AlterMirrors, DescribeMirrors, isReadOnly, resultOf } from "./messages.ts";
+import { resultOf } from "../../client/network/json-message.ts";
+import { AlterMirrors, DescribeMirrors, isReadOnly } from "./messages.ts";
 import type { MirrorCommand, MirrorResults } from "./types.ts";
 
 /** Longer than a broker waits for the coordinator. */

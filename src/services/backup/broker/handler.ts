@@ -13,11 +13,12 @@ import { partitionOf, type TopicImage } from "../../../broker/metadata/image.ts"
 import { appendFetched, BeginsEarlier } from "../../../broker/partition/follower/append.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import { PendingOffsets } from "../../../broker/partition/waiters.ts";
+import { resultOf } from "../../../client/network/json-message.ts";
 import { isStopped, type MetadataChange, mirrorOf } from "../../mirror/controller.ts";
 import { hasWholeBatch, inspect, lastEpoch } from "../../mirror/leader/batches.ts";
 import { seal } from "../../mirror/leader/seal.ts";
 import { rewrite } from "../../mirror/leader/truncation.ts";
-import { AlterMirrorMetadata, resultOf } from "../../mirror/messages.ts";
+import { AlterMirrorMetadata } from "../../mirror/messages.ts";
 import { parseCommand, type RestoreCommand } from "./commands.ts";
 import { HAS_TIERING, type RestoreRequest } from "./message.ts";
 

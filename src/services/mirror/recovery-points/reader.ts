@@ -2,8 +2,9 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import { ChannelError } from "../../../client/network/channel-error.ts";
+import { resultOf } from "../../../client/network/json-message.ts";
 import { isDenied, isRejected } from "../../cluster-state/entries.ts";
-import { DescribeMirrors, resultOf } from "../messages.ts";
+import { DescribeMirrors } from "../messages.ts";
 import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint } from "./point.ts";
 
 const ATTEMPTS_MAX = 10;
