@@ -56,7 +56,15 @@ function leader(segments: [name: string, startOffset: number, epoch: number, isF
   const clock = new FakeClock();
   const deleted = new Set<string>();
   const store = { delete: async (key) => void deleted.add(/\d-([a-z]+)A+\./.exec(key)[1]) };
-  const context = { nodeId: 1, clock, store, metadata: { write }, logger: { info: () => {} }, isStopped: () => false };
+  const context = {
+    nodeId: 1,
+    clock,
+    store,
+    metadata: { write },
+    logger: { info: () => {} },
+    mayDelete: () => true,
+    isStopped: () => false,
+  };
   const done = deleteObsolete(context, new RemoteLog(replica, catalog));
   const followerFetches = async () => {
     follower.fetchCount++;

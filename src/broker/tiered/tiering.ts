@@ -109,9 +109,9 @@ export class Tiering implements RemoteTier {
 
   get status(): StoreStatus {
     const location = this.options.config.get("odradek.remote.storage.url");
-    const { problem } = this.twins;
+    const { problem, failure } = this.twins;
     return problem === null
-      ? { location, error: this.context.store.error }
+      ? { location, error: this.context.store.error ?? failure }
       : { location, error: problem, hasTwin: true };
   }
 

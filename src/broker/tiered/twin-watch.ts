@@ -6,6 +6,8 @@
  * deletes nothing until it has read no other id for three intervals. After a restart it reads its predecessor's id
  * once; a twin's id comes back again and again.
  */
+
+import { messageOf } from "../../../base/message-of.ts";
 import { type ObjectStore, StoreError } from "../../../base/object-store.ts";
 import { crc32c } from "../../../protocol/records/crc32c.ts";
 import { storeLocation } from "../config/remote-storage.ts";
@@ -28,6 +30,8 @@ export class TwinWatch {
   mayDelete = false;
   /** Why deletions are stopped, unless that is only the wait after a restart. */
   problem: string | null = null;
+  /** Set while deletions wait because the check itself fails. */
+  failure: string | null = null;
   private readonly options: TwinWatchOptions;
   private readonly processId: string;
   private checkedMs = Number.NEGATIVE_INFINITY;
@@ -58,9 +62,13 @@ export class TwinWatch {
       else this.sawOther(new TextDecoder().decode(found), intervalMs);
       await store.put(key, own.length, () => [new Uint8Array(own)]);
     } catch (cause) {
+      this.failure = this.mayDelete
+        ? null
+        : `No remote segment is deleted until this node can read and overwrite ${key}: ${messageOf(cause)}`;
       // The task logs no StoreError, and these requests do not pass the store's own monitor.
       throw cause instanceof StoreError ? new Error(cause.message) : cause;
     }
+    this.failure = null;
     this.hasWritten = true;
     this.checkedMs = startMs;
   }

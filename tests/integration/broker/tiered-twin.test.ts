@@ -36,3 +36,19 @@ test("a restart is not taken for a copy", async () => {
   await until(again, () => logsIn(store).length === 0);
   expect(again.lines.join("\n")).not.toContain("from a copy");
 });
+
+test("a store that rejects the node's object stops deletions, and the status says so", async () => {
+  const { node, store } = await tiered();
+  await node.stop();
+  store.before = (_, key) => {
+    if (key.startsWith("odradek-nodes/")) throw new Error("Access denied");
+  };
+  const again = await start(store, node.disk);
+  await deleteTopic(again);
+  await runTogether(again);
+  expect(logsIn(store)).not.toEqual([]);
+  expect(String(tierOf(again).status.error)).toMatch(/No remote segment is deleted.*odradek-nodes.*Access denied/);
+  store.before = () => {};
+  await until(again, () => logsIn(store).length === 0);
+  expect(tierOf(again).status.error).toBeNull();
+});
