@@ -21,7 +21,8 @@ export function listFromAllCoordinators<Result>(
   return client.retry(async () => {
     const partitions = (await client.metadata([stateTopic])).topics[0]?.partitions ?? [];
     const checkLeaders = async (): Promise<void> => {
-      for (const [leaderId, led] of Map.groupBy(partitions, (each) => each.leaderId)) {
+      const byLeader = Map.groupBy(partitions, (each) => each.leaderId);
+      const checks = Array.from(byLeader, async ([leaderId, led]) => {
         if (leaderId < 0) {
           throw new KafkaError("COORDINATOR_NOT_AVAILABLE", `${stateTopic}-${led[0]?.partitionIndex} has no leader.`);
         }
@@ -34,7 +35,8 @@ export function listFromAllCoordinators<Result>(
         for (const [, result] of await sendListOffsets(client, leaderId, queries)) {
           if (result instanceof KafkaError && result.error !== "TOPIC_AUTHORIZATION_FAILED") throw result;
         }
-      }
+      });
+      await Promise.all(checks);
     };
     await checkLeaders();
     const result = await list();

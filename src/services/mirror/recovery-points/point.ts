@@ -110,15 +110,24 @@ async function readPositions(client: Client, scope: PointScope): Promise<Pick<Re
   return { topics, groups: offsetsWithin(groups, new Set(topics.map(({ name }) => name))) };
 }
 
-/** One attempt, for a client that has passed `checkSeesTransactions`. Null if a transaction got in the way. */
-export async function tryReadPoint(client: Client, scope: PointScope): Promise<RecoveryPoint | null> {
-  const ids = await listAllTransactions(client);
+/**
+ * One attempt, for a client that has passed `checkSeesTransactions`. Null if a transaction got in the way.
+ * `listed` may be an earlier list of the transactional ids: the attempt fails if it lacks one.
+ */
+export async function tryReadPoint(
+  client: Client,
+  scope: PointScope,
+  listed?: readonly ListedTransaction[],
+): Promise<RecoveryPoint | null> {
+  const ids = listed ?? (await listAllTransactions(client));
   const before = await fingerprintOfAll(client, ids);
   await client.sleep(SETTLE_MS);
   if (before === null || before !== (await fingerprintOfAll(client, ids))) return null;
   const timeMs = client.ports.clock.nowMs();
   const positions = await readPositions(client, scope);
-  const idsAfter = await listAllTransactions(client);
-  if (before !== (await fingerprintOfAll(client, idsAfter))) return null;
-  return { timeMs, producerIds: idsAfter.map(({ producerId }) => producerId), ...positions };
+  // The list takes several round trips, during which the known ids may commit again.
+  const [after, idsAfter] = await Promise.all([fingerprintOfAll(client, ids), listAllTransactions(client)]);
+  const known = new Set(ids.map(({ transactionalId }) => transactionalId));
+  if (before !== after || !idsAfter.every(({ transactionalId }) => known.has(transactionalId))) return null;
+  return { timeMs, producerIds: [...new Set([...ids, ...idsAfter].map(({ producerId }) => producerId))], ...positions };
 }

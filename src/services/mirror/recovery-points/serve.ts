@@ -9,6 +9,7 @@ import type { Peers } from "../../../broker/internode/peers.ts";
 import { unfencedBrokerIds } from "../../../broker/metadata/topic-view.ts";
 import type { Client } from "../../../client/client.ts";
 import { ClientProperties } from "../../../client/properties.ts";
+import { listAllTransactions } from "../../cluster-state/coordinators.ts";
 import { offsetsWithin } from "../../cluster-state/offsets.ts";
 import { MirrorPeer } from "../messages.ts";
 import { checkedScope } from "../validate.ts";
@@ -33,7 +34,9 @@ async function readWhileHolding(
   try {
     await send(true);
     let point: RecoveryPoint | null = null;
-    while (point === null && clock.ticksMs() < deadlineMs) point = await tryReadPoint(client, scope);
+    // All attempts share one list, which is read while the last commits write their markers.
+    const ids = await listAllTransactions(client);
+    while (point === null && clock.ticksMs() < deadlineMs) point = await tryReadPoint(client, scope, ids);
     return point;
   } finally {
     transactions.hold.end();
