@@ -124,7 +124,7 @@ interface RowTypes extends Record<Exclude<FollowedName, "acl">, string> {
   readonly report: Required<Pick<Promotion, "warnings" | "differences">>;
   /** By name, and without a mirror: a promoted mirror that was deleted. Its other rows are under `formerName`. */
   readonly former: MirrorRow;
-  /** By topic id, and without a mirror, which it outlasts: where `startAt` began each partition. */
+  /** By topic id, and without a mirror, which it outlasts: where `startAt` or a failback began each partition. */
   readonly start: readonly number[];
   /** The end of the producer ids that this cluster allocated before it moved to its own range. No mirror, no id. */
   readonly producerIds: number;

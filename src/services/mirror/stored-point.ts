@@ -9,6 +9,10 @@ const PART_LENGTH = 100_000;
 
 export interface MirrorPoint extends Omit<RecoveryPoint, "producerIds"> {
   readonly scope: PointScope;
+  /** The names and ids of this cluster's copies. The point says nothing about a topic that was copied again since. */
+  readonly copies?: readonly (readonly [name: string, topicId: string])[];
+  /** The copied topics that the mirror's principal could no longer describe. */
+  readonly hiddenTopics?: readonly string[];
   /** The source had transactional ids. */
   readonly hasTransactions: boolean;
   /**

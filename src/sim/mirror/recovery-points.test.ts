@@ -1,6 +1,7 @@
 /** Seeded disasters, checked against the model of transfers.ts. TRACE=1 prints a seed's events. */
 import { expect, test } from "bun:test";
 import { seedCount } from "../../../base/testing/long.ts";
+import { deleteTopics } from "../../client/admin/topics.ts";
 import { World } from "../world.ts";
 import { batchesOf, fingerprint } from "./logs.ts";
 import { Sites } from "./sites.ts";
@@ -48,14 +49,9 @@ async function killWhileUndoing({ b, world }, isOver) {
 }
 
 function sameLogs(sites, replicasOf) {
-  const areEqual = (replicas) => {
-    // The old primary may have deleted credits that the standby has kept for its recovery point.
-    const from = Math.max(...replicas.map(({ log }) => log.logStartOffset));
-    const shape = (replica) => String([replica.logEndOffset, batchesOf(replica, from).map(fingerprint)]);
-    return new Set(replicas.map(shape)).size === 1;
-  };
+  const shape = (replica) => String(batchesOf(replica).map(fingerprint));
   return sites.until("all replicas are equal", () =>
-    TOPICS.every((topic) => topic === "count" || areEqual(replicasOf(topic))),
+    TOPICS.every((topic) => topic === "count" || new Set(replicasOf(topic).map(shape)).size === 1),
   );
 }
 
@@ -103,6 +99,13 @@ test.each(Array.from({ length: seedCount(3, 24) }, (_, n) => 1 + n))(
       await sites.until("the primary is back", () => a.isUp);
       await a.mirror({ action: "create", name, source: b.asSource, topics: ".*", failback: true });
       await sites.until("the failback copies", () => a.mirror({ action: "resume", name, truncate: true }));
+      // The old primary may have deleted credits that the standby has kept. The operator does what the warning says.
+      await sites.world.sleep(3_000);
+      const { warnings } = await a.mirror({ action: "describe", name });
+      if (warnings.join().includes("oldest records of credits-0")) {
+        await deleteTopics(a.client, ["credits"]);
+        await sites.world.sleep(5_000);
+      }
       await sameLogs(sites, (topic) => [...a.replicas(topic, 0), b.leader(topic, 0)]);
       await a.mirror({ action: "switch", name, reverse: a.asSource });
       expect(await faultsAfterDraining(a)).toEqual([]);

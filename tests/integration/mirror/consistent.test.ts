@@ -1,6 +1,7 @@
 /** The edges of a consistent failover. src/sim/mirror/recovery-points.test.ts has its model. */
 import { expect } from "bun:test";
 import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
+import { CreateAcls } from "../../../protocol/generated/create-acls.ts";
 import { DescribeTransactions } from "../../../protocol/generated/describe-transactions.ts";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { askCoordinator } from "../../../src/client/admin/groups.ts";
@@ -8,6 +9,7 @@ import { deleteTopics } from "../../../src/client/admin/topics.ts";
 import { check } from "../../../src/client/errors.ts";
 import { consumed } from "../../../src/sim/mirror/logs.ts";
 import { TIERING } from "../../../src/sim/mirror/site.ts";
+import { WITH_ACLS_AND_QUEUES } from "../../../src/sim/mirror/site-state.ts";
 import { Writer } from "../../../src/sim/mirror/writer.ts";
 import { advertise, commit, failure, offsetsOf, purge, scenario, servicesOf, values, write } from "./scenario.ts";
 
@@ -200,3 +202,114 @@ afterPoint("a gap that has emptied the copy is reported", async ({ a, b, rounds 
   await run(b, "resume", { topics: "t" }).then(rounds);
   expect((await consistent(b)).recovery.problems).toEqual([expect.stringContaining("g (offsets 0 to 5 of t-0)")]);
 });
+
+const problemsOf = async (site) => (await consistent(site)).recovery.problems.join("\n");
+
+afterPoint("a topic that was failed over earlier keeps its commits, which is not exact", async ({ b }) => {
+  await run(b, "failover", { topics: "t" });
+  expect(await problemsOf(b)).toContain("does not cover t,");
+  expect(values(b)).toEqual(["before", "after", "plain"]);
+});
+
+afterPoint("a copy that was deleted here is reported", async ({ a, b, rounds }) => {
+  a.nodes[0].end("process");
+  await deleteTopics(b.client, ["t"]).then(rounds);
+  expect(await problemsOf(b)).toContain("does not cover t,");
+});
+
+afterPoint("the point's offsets are not applied to a topic that was created again", async (sites) => {
+  const { a, b, rounds, transact } = sites;
+  await deleteTopics(a.client, ["t"]).then(rounds);
+  await a.createTopic("t", 1);
+  for (const value of ["first", "second"]) await transact(value);
+  await deleteTopics(b.client, ["t"]).then(rounds);
+  expect(await problemsOf(b)).toContain("does not cover t,");
+  expect(values(b)).toEqual(["first", "second"]);
+});
+
+afterPoint(
+  "a compacted topic that was copied again does not lose its only value",
+  async ({ a, b, rounds, transact }) => {
+    await transact("later").then(rounds);
+    expect(values(a)).not.toContain("before");
+    await deleteTopics(b.client, ["t"]).then(rounds);
+    expect([await problemsOf(b), values(b).at(-1)]).toEqual([expect.stringContaining("does not cover t,"), "later"]);
+  },
+  { topic: compacted },
+);
+
+afterPoint(
+  "a group that the mirror got after the point is reported",
+  async ({ a, b, rounds }) => {
+    await commit(a, "added", 4);
+    await run(b, "alter", { groups: ".*" }).then(rounds);
+    expect(await problemsOf(b)).toMatch(/may skip work.*: added\./);
+  },
+  { before: ({ b }) => run(b, "alter", { groups: "g" }) },
+);
+
+scenario("a mirror that has failed over to a point copies again after a switch back", [1, 1], async (sites) => {
+  const { a, b, create, world, same } = sites;
+  await a.createTopic("t", 1);
+  await create().then(() => world.sleep(10_000));
+  await consistent(b);
+  await create({ failback: true }, a, b);
+  await run(a, "switch", { reverse: a.asSource }).then(() => world.sleep(10_000));
+  expect((await run(b, "describe")).state).toBe("running");
+  await write(a, ["new"]).then(() => same("t"));
+});
+
+afterPoint(
+  "a switch back is rejected while a group needs input that only the standby has",
+  async ({ a, b, create, rounds }) => {
+    await purge(a, 2).then(rounds);
+    await consistent(b);
+    await create({ failback: true }, a, b);
+    await run(a, "resume", { truncate: true });
+    expect(await failure(run(a, "switch", { reverse: a.asSource }))).toContain("g (offsets 0 to 1 of t-0)");
+    expect((await run(a, "describe")).warnings.join()).toContain("oldest records of t-0 (offsets 0 to 1)");
+    await deleteTopics(a.client, ["t"]).then(rounds);
+    await run(a, "switch", { reverse: a.asSource }).then(rounds);
+    expect([await offsetsOf(a, "g"), values(a), values(b)]).toEqual([[0], ["before", "plain"], ["before", "plain"]]);
+  },
+);
+
+const authorized = { ...WITH_ACLS_AND_QUEUES, "super.users": "", "allow.everyone.if.no.acl.found": "true" };
+
+afterPoint(
+  "a topic that the source's ACLs have hidden is not taken for a deleted one",
+  async ({ b }) => expect(await problemsOf(b)).toContain("does not cover t-hidden,"),
+  {
+    settings: { a: authorized },
+    async before({ a, rounds }) {
+      await a.createTopic("t-hidden", 1).then(rounds);
+      const resource = { resourceType: 2, resourceName: "t-hidden", resourcePatternType: 3 };
+      const creations = [{ ...resource, principal: "User:other", host: "*", operation: 2, permissionType: 3 }];
+      (await a.client.sendToAny(CreateAcls, { creations })).results.forEach(check);
+    },
+  },
+);
+
+scenario(
+  "a busy source whose three brokers are 14 ms apart gives points",
+  [3, 1],
+  async (sites) => {
+    const { a, b, create, world, network } = sites;
+    await a.createTopic("t", 1);
+    const hosts = a.nodes.map(({ host }) => host);
+    for (const [n, host] of hosts.entries())
+      network.setDistance([host], hosts.slice(n + 1), { roundTripMs: 14, bytesPerSecond: 1e8 });
+    await commit(a, "g", 0);
+    let isRunning = true;
+    const producers = ["x", "y", "z"].map(async (id) => {
+      const writer = await new Writer(a.client, id).init();
+      while (isRunning) await writer.send("t", 0, [["key", id]]).then(() => writer.end(true));
+    });
+    await world.sleep(2_000);
+    await create();
+    await sites.until("there is a point", async () => (await run(b, "describe")).recoveryPoint.timeMs !== null);
+    isRunning = false;
+    await Promise.all(producers);
+  },
+  { a: { "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6" } },
+);

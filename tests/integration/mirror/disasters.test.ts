@@ -166,3 +166,17 @@ scenario("a restore between backups names the groups, and times that are exact",
   await restore({ ...exact, ...whole, untilMs: times[1] });
   expect([exact.notices, await faultsAfterDraining(b)]).toEqual([[], []]);
 });
+
+for (const count of [2, 3]) {
+  scenario(`${count} of 3 records that the delay has saved outlast a switch back`, [1, 1], async (sites) => {
+    const { a, b, create, world, same } = sites;
+    await a.createTopic("t", 1);
+    await create({ deleteDelayMs: 20_000 });
+    await write(a, ["one", "two", "three"]).then(() => same("t"));
+    await purge(a, count);
+    await run(b, "failover");
+    await create({ failback: true }, a, b);
+    await run(a, "switch", { reverse: a.asSource }).then(() => world.sleep(30_000));
+    expect(values(b)).toEqual(["one", "two", "three"]);
+  });
+}

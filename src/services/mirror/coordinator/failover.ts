@@ -40,7 +40,9 @@ export function failoverWarnings(
   const rewinds = rewindProblem(mirror, new Set(missing.keys()));
   if (rewinds !== null) warnings.push(`${rewinds} Stop them, and reset their offsets.`);
   const errors = [...mirror.errors].flatMap(([step, error]) => (step === "source" ? [] : error));
-  return [...warnings, ...errors, ...mirror.warnings.values()].flat();
+  // The warning about late starts suggests deleting a copy, which is wrong once the source is lost.
+  const lasting = [...mirror.warnings].flatMap(([step, found]) => (step === "starts" ? [] : found));
+  return [...warnings, ...errors, ...lasting];
 }
 
 /** The copies that are paused or failing. For those, it is unknown how much the source has beyond them. */

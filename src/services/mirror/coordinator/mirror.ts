@@ -32,6 +32,7 @@ export type Step =
   | "settings"
   | "groups"
   | "rewinds"
+  | "starts"
   | "masks"
   | "state"
   | "quorum"

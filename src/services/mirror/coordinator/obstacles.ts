@@ -38,7 +38,7 @@ export async function transactionProblem(
   return `The source has open transactions in ${firstNames(held)}: ${which}. If a producer is gone, end its transaction there with odradek transactions forceTerminateTransaction --transactionalId ID.`;
 }
 
-/** Where `startAt` began the copy of a partition; 0 for a whole one. */
+/** Where `startAt` or a failback began the copy of a partition; 0 for a whole one. */
 export function copyStartOf({ state, image }: MirrorContext, topic: string, partition: number): number {
   return state.get("start", "", image().topicsByName.get(topic)?.id)?.[partition] ?? 0;
 }

@@ -16,6 +16,7 @@ import { missedIn, pauseOf, progressOf } from "./describe.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 import { applyRewinds, noteRewinds } from "./rewinds.ts";
 import { acceptHistory, lostHistoryText } from "./source-history.ts";
+import { lateStartWarnings, noteLateStarts } from "./starts.ts";
 import { deleteCopies, followTopics, sourceOffsets } from "./topics.ts";
 
 const LEADERS_TIMEOUT_MS = 20_000;
@@ -55,6 +56,8 @@ export async function recordProgress(mirror: Mirror, survey: Survey): Promise<vo
     patches.push([topic.name, { ...progress, pause: pause ?? before.pause }]);
   }
   await context.state.patchTopics(name, patches);
+  await noteLateStarts(mirror, survey);
+  mirror.warnings.set("starts", lateStartWarnings(survey));
 }
 
 export async function pause(mirror: Mirror, pattern: string | undefined): Promise<void> {

@@ -22,6 +22,7 @@ import { READ_COMMITTED, transactionProblem } from "./obstacles.ts";
 import { selected } from "./pauses.ts";
 import { applyRewinds, rewindProblem } from "./rewinds.ts";
 import { followSettings, sourceSettings } from "./settings.ts";
+import { noteLateStarts } from "./starts.ts";
 import {
   followTopics,
   isPromoted,
@@ -113,7 +114,7 @@ export async function promote(
     const groups = await catchUp(run, ends, true);
     differences ??= await leftBehind(run);
     await checkMasks(mirror, client);
-    for (const [step, found] of mirror.warnings) if (step !== "groups") warnings.push(...found);
+    for (const [step, found] of mirror.warnings) if (step !== "groups" && step !== "starts") warnings.push(...found);
     warnings.push(...groupWarnings(groups));
     await checkComplete(run);
     await checkQuiet();
@@ -311,6 +312,7 @@ async function copyOffsets(
   let result: GroupsResult | undefined;
   await waitFor(mirror.context, Math.min(timeoutMs, FINISH_MS), async () => {
     try {
+      await noteLateStarts(mirror, survey);
       result = await followGroups(mirror, client, survey, isFinal);
       return null;
     } catch (cause) {

@@ -1,9 +1,10 @@
 /** Takes a mirror's recovery points, and stores the last one that the copy has reached in every partition. */
 import { messageOf } from "../../../../base/message-of.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
+import { code } from "../../../../protocol/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import { firstNames } from "../context.ts";
-import type { PointTopic } from "../recovery-points/point.ts";
+import type { PointTopic, RecoveryPoint } from "../recovery-points/point.ts";
 import { PointReader } from "../recovery-points/reader.ts";
 import { type MirrorPoint, removePoint, storedPoint, storePoint } from "../stored-point.ts";
 import type { RecoveryPointStatus } from "../types.ts";
@@ -17,12 +18,22 @@ const STALLED_MS_MAX = 3_600_000;
 const ROUND_MS_MAX = 60_000;
 const BUSY =
   "Transactions committed during every attempt. An Odradek source holds them for a moment, if the mirror's principal " +
-  "has Describe on its cluster; see odradek.recovery.point.hold.ms there.";
+  "has Describe on its cluster. If it has, raise odradek.recovery.point.hold.ms there.";
 
 interface PendingPoint {
   readonly point: MirrorPoint;
   /** By topic and partition: where the copy ended before the point was taken. */
   readonly copiedOffsets: ReadonlyMap<string, readonly number[]>;
+}
+
+/** A point lacks the topics that the source has deleted, and those that its ACLs hide. This returns the latter. */
+async function hiddenAmong(source: Client, names: readonly string[], point: RecoveryPoint): Promise<string[]> {
+  const lacking = new Set(names).difference(new Set(point.topics.map(({ name }) => name)));
+  if (lacking.size === 0) return [];
+  const { topics } = await source.metadata([...lacking]);
+  return topics.flatMap(({ name, errorCode }) =>
+    errorCode === code("TOPIC_AUTHORIZATION_FAILED") ? (name ?? []) : [],
+  );
 }
 
 export class RecoveryPoints {
@@ -51,9 +62,11 @@ export class RecoveryPoints {
     this.#stalledMs += Math.min(elapsedMs, ROUND_MS_MAX);
     if (this.#reader?.source !== source) this.#reader = { source, points: new PointReader() };
     const scope = { topics: row.settings.topics, topicNames: [...survey.keys()], groups: row.settings.groups };
+    const copies = this.#copies();
     try {
       const read = await this.#reader.points.read(source, scope);
       this.#failure = read === null ? BUSY : null;
+      const hiddenTopics = read === null ? [] : await hiddenAmong(source, scope.topicNames, read);
       const isCopied = ({ name: topic, topicId }: PointTopic): boolean =>
         [topicId, ZERO_UUID].includes(context.state.get("topic", name, topic)?.sourceTopicId ?? "");
       // A source that has just lost its history would give a point that every copy has reached.
@@ -65,7 +78,8 @@ export class RecoveryPoints {
       // The oldest ones stay, so that a copy that is always far behind still reaches a point.
       if (this.#pending.length >= PENDING_MAX) this.#pending.splice(this.#mostCrowded(), 1);
       const hasTransactions = producerIds.length > 0;
-      const point = { ...rest, scope, hasTransactions, isProvisional: hasTransactions && !isProtected };
+      const isProvisional = hasTransactions && !isProtected;
+      const point = { ...rest, scope, copies, hiddenTopics, hasTransactions, isProvisional };
       this.#pending.push({ point, copiedOffsets });
     } catch (cause) {
       if (!source.isClosed) this.#failure = messageOf(source.explain(cause));
@@ -94,7 +108,9 @@ export class RecoveryPoints {
     const index = this.#pending.findIndex((each) => each.point === point);
     if (index >= 0) {
       this.#pending.splice(0, index);
-      await storePoint(context.state, name, point);
+      // The point may have topics that had no copy yet when it was taken.
+      const copies = [...new Map([...this.#copies(), ...(point.copies ?? [])])];
+      await storePoint(context.state, name, { ...point, copies });
       this.#pending.shift();
       this.#stalledMs = 0;
       // The replicas get some time to learn of it, before a point relies on that.
@@ -122,6 +138,10 @@ export class RecoveryPoints {
 
   ageSeconds(point: MirrorPoint | null): number | null {
     return point && Math.max(0, Math.floor((this.#mirror.context.ports.clock.nowMs() - point.timeMs) / 1_000));
+  }
+
+  #copies(): [name: string, topicId: string][] {
+    return this.#mirror.topics().map(({ name, id }) => [name, id]);
   }
 
   /** The index of the pending point whose neighbours are closest to each other. */

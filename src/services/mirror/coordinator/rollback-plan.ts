@@ -71,14 +71,32 @@ function groupsAt({ context, name }: Mirror, point: MirrorPoint, topics: Readonl
   );
 }
 
+/** `topics`: the copies that may have commits after the point. `uncovered`: the topics that cannot go back to it. */
+function coverageOf(mirror: Mirror, point: MirrorPoint): { topics: TopicImage[]; uncovered: Set<string> } {
+  const atPoint = new Set(point.topics.map(({ name }) => name));
+  const pattern = patternOf(point.scope.topics);
+  const copiedThen = new Set(point.scope.topicNames);
+  const idsThen = new Map(point.copies);
+  const copies = mirror.topics();
+  const unchanged = new Set(copies.flatMap(({ name, id }) => ((idsThen.get(name) ?? id) === id ? name : [])));
+  // A copy that the point lacks is of a topic that the source had deleted, or of one that is newer than the point.
+  const topics = copies.filter(({ name }) => atPoint.has(name) || !copiedThen.has(name) || !unchanged.has(name));
+  const added = topics.flatMap(({ name }) => (atPoint.has(name) || pattern.matches(name) ? [] : name));
+  // These have been promoted, deleted or copied again.
+  const changed = atPoint.difference(unchanged);
+  return { topics, uncovered: new Set([...added, ...changed, ...(point.hiddenTopics ?? [])]) };
+}
+
+/** The groups that `alter` has added since the point. Their copied offsets may be past input whose output is undone. */
+function addedGroups({ context, name, row }: Mirror, point: MirrorPoint): string[] {
+  const [before, now] = [patternOf(point.scope.groups, "groups"), patternOf(row.settings.groups, "groups")];
+  return [...context.state.all("group", name).keys()].filter((id) => now.matches(id) && !before.matches(id)).sort();
+}
+
 export async function planRollback(mirror: Mirror, point: MirrorPoint, planning: Planning): Promise<RollbackPlan> {
   const { isFinal, timeoutMs } = planning;
   const atPoint = new Map<string, PointTopic>(point.topics.map((topic) => [topic.name, topic]));
-  const pattern = patternOf(point.scope.topics);
-  const copiedThen = new Set(point.scope.topicNames);
-  // A copy that the point lacks is of a topic that the source had deleted, or of one that is newer than the point.
-  const topics = mirror.topics().filter(({ name }) => atPoint.has(name) || !copiedThen.has(name));
-  const uncovered = new Set(topics.flatMap(({ name }) => (atPoint.has(name) || pattern.matches(name) ? [] : name)));
+  const { topics, uncovered } = coverageOf(mirror, point);
   const tails: UndoneTail[] = [];
   const obstacles: string[] = [];
   const logStarts = new Map<string, number>();
@@ -116,6 +134,9 @@ export async function planRollback(mirror: Mirror, point: MirrorPoint, planning:
   if (skips.length > 0) problems.push(`These groups skip records that this cluster lacks: ${firstNames(skips)}.`);
   if (uncovered.size > 0)
     problems.push(`The recovery point does not cover ${firstNames([...uncovered])}, where nothing is undone.`);
+  const added = addedGroups(mirror, point);
+  if (added.length > 0)
+    problems.push(`These groups may skip work, because the recovery point lacks their offsets: ${firstNames(added)}.`);
   const coveredIds = new Set(covered().map(({ id }) => id));
   return { tails: tails.filter(({ topicId }) => coveredIds.has(topicId)), groups, obstacles, problems };
 }

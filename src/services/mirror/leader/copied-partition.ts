@@ -69,6 +69,8 @@ export class CopiedPartition {
   readonly #delayedStart = new DelayedStart();
   #dueStartOffset = 0;
   #uncompactedFrom: number;
+  /** Only for an adopted log: from the source's log start to this log's start at the first fetch. It may be empty. */
+  #lacks: PartitionStatus["lacks"];
   /** The timestamp of the last batch when this leader started. */
   readonly #lastTimestamp: number | null;
   /** The log is being restarted, or its last batch downloaded. */
@@ -278,6 +280,8 @@ export class CopiedPartition {
     }
     if (bytes !== null) this.#append(bytes);
     if (this.source === null) return;
+    if (this.row.adoptedEpochs !== undefined)
+      this.#lacks = { from: logStartOffset, to: this.#lacks?.to ?? log.logStartOffset };
     const due = this.#delayedStart.follow(logStartOffset, this.#context.ports.clock.ticksMs(), this.deleteDelayMs);
     this.#dueStartOffset = this.#isDeletion(due) ? due : 0;
     this.followLogStart(this.neededFrom);
@@ -435,6 +439,7 @@ export class CopiedPartition {
       lagSinceMs,
       missed: this.gaps.addedTo(row.missed?.[partition]),
       uncompactedFrom: this.replica.rules.compacted ? this.#uncompactedFrom : 0,
+      ...(this.#lacks && this.#lacks.from < this.#lacks.to && { lacks: this.#lacks }),
       startOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
       endOffset: log.logEndOffset,

@@ -19,6 +19,8 @@ export interface PartitionStatus {
   readonly missed?: Missed;
   /** From here on, the source had compacted nothing when it was copied. Absent from a leader of 0.8. */
   readonly uncompactedFrom?: number;
+  /** In a failback: offsets that the source still has, and that this log had deleted before. `to` is exclusive. */
+  readonly lacks?: { readonly from: number; readonly to: number };
   readonly isPaused: boolean;
   /** The source says that the topic does not exist. */
   readonly isMissing: boolean;
