@@ -69,6 +69,7 @@ beforeEach(async () => {
   services = {
     clock: world.clock,
     groups: world.groups,
+    config: { topic: () => ({ get: () => null }) },
     image: () => image,
     shareState: {
       partitionFor: (key: string) => {
