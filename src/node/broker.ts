@@ -72,6 +72,8 @@ export interface BrokerOptions {
    * Starts another server before the logs are loaded. What it puts on the cleanup stack is closed first at shutdown.
    */
   readonly attach?: (foundation: Foundation, services: Services, cleanup: CleanupStack) => Promise<void>;
+  /** Runs when the node has joined its cluster, while clients still wait at the gate. */
+  readonly beforeServing?: (services: Services) => Promise<void>;
 }
 
 /**
@@ -117,6 +119,7 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     const failure = await Promise.race([joinCluster(foundation, node), fatal.promise]);
     if (failure !== undefined) throw failure.error;
     if (tiering === null) rejectTieredLogs(node);
+    if (options.beforeServing !== undefined) await options.beforeServing(node.services);
     const broker = serve(foundation, node, cleanup);
     tiering?.start();
     if (config.static.isBroker) keepSpace(foundation, node, cleanup);

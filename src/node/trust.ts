@@ -61,7 +61,7 @@ export async function startWithTrust(
   const keeper = new TrustKeeper({ ports, settings, local, net });
   // Before the listeners load their stores, so that a node returns by itself after its certificate has expired.
   await keeper.refreshFiles(ports.clock.nowMs());
-  const broker = await start({
+  return start({
     ...options,
     ports: { ...options.ports, net },
     apis: withTrustApis(options.apis ?? apiByKey, { settings, local, ports }),
@@ -72,12 +72,6 @@ export async function startWithTrust(
       const listener = await serveJoins({ services, settings, local, ports }, release);
       cleanup.defer(() => listener.close());
     },
+    beforeServing: (services) => keeper.finishInit(services),
   });
-  try {
-    await keeper.finishInit(broker.services);
-  } catch (failure) {
-    await broker.stop();
-    throw failure;
-  }
-  return broker;
 }

@@ -22,10 +22,7 @@ export function stateInUse(image: MetadataImage, topic: string): string | null {
   if (topic === MIRROR_STATE && (hasMirrorSources(image) || hasMirrorTopics(image))) {
     return `Topic ${topic} holds the state of this cluster's mirrors. Delete them first, with odradek mirror delete.`;
   }
-  if (
-    topic === REMOTE_LOG_METADATA &&
-    anyTopic(image, "remote.storage.enable", (value) => /^\s*true\s*$/i.test(value))
-  ) {
+  if (topic === REMOTE_LOG_METADATA && hasTieredTopics(image)) {
     return `Topic ${topic} lists the segments in tiered storage. First delete the topics that have remote.storage.enable=true, or turn that off.`;
   }
   if (topic === SCHEMAS && isOwnRegistry(configOf(image, configResourceTypes.topic, topic))) {
@@ -58,6 +55,10 @@ export function unfinishedRestores(image: MetadataImage): string[] {
 /** A topic that is being restored does not count. */
 export function hasMirrorTopics(image: MetadataImage): boolean {
   return anyTopic(image, MIRROR_SETTING, (mirror) => !mirror.startsWith(RESTORE_PREFIX));
+}
+
+export function hasTieredTopics(image: MetadataImage): boolean {
+  return anyTopic(image, "remote.storage.enable", (value) => /^\s*true\s*$/i.test(value));
 }
 
 function hasMirrorSources(image: MetadataImage): boolean {

@@ -83,7 +83,7 @@ export function expiryFinding(brokerId: number, { validToDate }: X509Certificate
   const days = Math.floor((validToDate.getTime() - nowMs) / DAY_MS);
   const message = `The certificate of broker ${brokerId} expires in ${counted(days, "day")}, on ${validToDate.toISOString()}.`;
   if (days >= EXPIRING_DAYS) return { status: "ok", code: "certificate", message };
-  const fix = "Replace the file in the broker's ssl.keystore.location; the broker reloads it without a restart.";
+  const fix = "Replace the file in this listener's ssl.keystore.location; the broker reloads it without a restart.";
   return { status: "note", code: "certificate-expiring", message, fix, isRisk: true };
 }
 

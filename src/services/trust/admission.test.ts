@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { configKey } from "../../broker/metadata/image.ts";
 import { admit } from "./admission.ts";
 
 const partitions = new Map([[0, { replicas: [1, 2], isr: [], elr: [2] }]]);
@@ -8,6 +9,7 @@ const cluster = {
   image: {
     brokers: new Map([1, 2, 3].map((id) => [id, { fenced: id > 1 }])),
     controllers: new Map(),
+    configs: new Map([[configKey(2, "orders"), new Map([["remote.storage.enable", "true"]])]]),
     topicsByName: new Map([["orders", { name: "orders", partitions }]]),
   },
 };
@@ -17,6 +19,7 @@ test.each([
   [{}, {}, 8],
   [{}, { release: "0.10.0" }, "the cluster runs 0.9.0"],
   [{}, { host: "kafka3" }, "invite --replace 3"],
+  [{}, { hasTieredStorage: false }, "has tiered topics"],
   [{}, ofNode2, "belongs to node 2"],
   [{ replaces: 2 }, { data: { clusterId: "d", nodeId: 2 } }, "another cluster"],
   [{ replaces: 1 }, {}, "is running"],
@@ -25,7 +28,7 @@ test.each([
   [{ replaces: 2 }, ofNode2, 2],
   [{ replaces: 2, acceptsDataLoss: true }, {}, 2],
 ])("the token %j with the machine %j: %p", (token, machine, expected) => {
-  const application = { release: "0.9.3", host: "new", port: 9092, data: null, ...machine };
+  const application = { release: "0.9.3", host: "new", port: 9092, data: null, hasTieredStorage: true, ...machine };
   const decide = () => admit(cluster, { replaces: null, ...token }, application);
   if (typeof expected === "number") expect(decide()).toBe(expected);
   else expect(decide).toThrow(expected);

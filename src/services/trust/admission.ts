@@ -1,6 +1,7 @@
 /** Decides whether a machine with a valid token may join, and under which id. */
 import * as v from "valibot";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
+import { hasTieredTopics } from "../../broker/metadata/state-topics.ts";
 import { firstPortSchema, hostSchema, type Invitation, nodeIdSchema, refusal, type TrustState } from "./state.ts";
 
 const word = v.pipe(v.string(), v.regex(/^[\w.+-]{1,64}$/));
@@ -10,6 +11,7 @@ export const applicationSchema = v.object({
   release: word,
   host: hostSchema,
   port: firstPortSchema,
+  hasTieredStorage: v.optional(v.boolean()),
   /** Whose data the machine's directory has; null if it is empty. */
   data: v.nullable(v.object({ clusterId: word, nodeId: nodeIdSchema })),
 });
@@ -17,6 +19,9 @@ export const applicationSchema = v.object({
 export type JoinApplication = v.InferOutput<typeof applicationSchema>;
 
 const TOPICS_NAMED = 5;
+export const TIERED_HINT =
+  "Give the settings of their storage, as --override remote.log.storage.system.enable=true " +
+  "--override odradek.remote.storage.url=URL and so on.";
 
 export const isRunning = ({ brokers }: MetadataImage, id: number): boolean => brokers.get(id)?.fenced === false;
 
@@ -26,7 +31,7 @@ const minorOf = (release: string): string => release.split(".").slice(0, 2).join
 export function admit(
   { state, image, release }: { readonly state: TrustState; readonly image: MetadataImage; readonly release: string },
   { replaces, acceptsDataLoss }: Invitation,
-  { host, port, data, release: theirs }: JoinApplication,
+  { host, port, data, release: theirs, hasTieredStorage }: JoinApplication,
 ): number {
   if (minorOf(theirs) !== minorOf(release)) {
     throw refusal(`This machine has Odradek ${theirs}, and the cluster runs ${release}. Install that release here.`);
@@ -37,6 +42,7 @@ export function admit(
   if (data !== null && data.nodeId !== replaces) {
     throw refusal(`The data directory belongs to node ${data.nodeId}. ${replacingHint(data.nodeId)}`);
   }
+  if (!hasTieredStorage && hasTieredTopics(image)) throw refusal(`The cluster has tiered topics. ${TIERED_HINT}`);
   const twin = state.members.find((each) => each.id !== replaces && each.host === host && each.port === port);
   if (twin !== undefined) throw refusal(`Node ${twin.id} has this address. ${replacingHint(twin.id)}`);
   if (replaces === null) return Math.max(state.lastNodeId, ...image.brokers.keys(), ...image.controllers.keys()) + 1;

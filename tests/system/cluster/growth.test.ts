@@ -78,6 +78,7 @@ test.each([
 
     await admin.createTopics({ topics: [{ topic: "later" }] });
     expect(await replication()).toEqual({ ...internal, orders: "3/2", later: "3/2" });
+    expect(await outputIn(path, "configs", "--describe", "--topic", "orders", ...server)).not.toContain("min.insync");
     await nodes.said(/Added voter ReplicaKey\(id=3/);
     expect(errors.filter((error) => /in-sync replicas/.test(error))).toEqual([]);
     const committed = async () => (await admin.fetchOffsets({ groupId: "billing" }))[0].partitions[0].offset;

@@ -45,6 +45,9 @@ export const recover: Tool = tool({
         `Start node ${config.nodeId} and the brokers. Then run odradek controllers replace on each other controller ` +
           "before you start it, with --discard-metadata if it still has its disk.",
       );
+      if (config.values.get("odradek.certificates.dir")?.value) {
+        context.print("For a machine that is lost, run odradek invite --replace ID instead.");
+      }
     });
   },
 });

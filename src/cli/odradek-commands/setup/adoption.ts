@@ -7,13 +7,14 @@ import { CONFIG_POINTER_FILE } from "../../../broker/identity/config-pointer.ts"
 import { makeDurableDirectory } from "../../../broker/identity/format.ts";
 import { META_PROPERTIES_FILE } from "../../../broker/identity/meta-properties.ts";
 import { readStoredMetadata } from "../../../broker/identity/repair/metadata-files.ts";
-import { isStateTopic } from "../../../broker/metadata/state-topics.ts";
+import { hasTieredTopics, isStateTopic } from "../../../broker/metadata/state-topics.ts";
+import { TIERED_HINT } from "../../../services/trust/admission.ts";
 import { readIfPresent, syncPath } from "../../../services/trust/files.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { readingFiles } from "../controllers/node-files.ts";
 import { dataIn } from "./checks.ts";
-import type { NodeLayout } from "./layout.ts";
+import { hasTieredStorage, type NodeLayout } from "./layout.ts";
 
 export interface EarlierNode {
   readonly clusterId: string;
@@ -31,7 +32,7 @@ export function earlierDirectory(context: ToolContext, { dataDir }: NodeLayout):
 }
 
 /** Null for an empty directory. @throws CommandFailed if the data cannot be adopted */
-export function earlierNodeIn(context: ToolContext, directory: string): EarlierNode | null {
+export function earlierNodeIn(context: ToolContext, layout: NodeLayout, directory: string): EarlierNode | null {
   const found = dataIn(context, directory);
   if (found === null) return null;
   const refuse = (reason: string): never => {
@@ -50,6 +51,7 @@ export function earlierNodeIn(context: ToolContext, directory: string): EarlierN
     refuse("its quorum is static. Start it, and run odradek features upgrade --feature kraft.version=1.");
   }
   if ((image.brokers.get(nodeId)?.directories.length ?? 1) > 1) refuse("its node has other log directories.");
+  if (hasTieredTopics(image) && !hasTieredStorage(layout)) refuse(`it has tiered topics. ${TIERED_HINT}`);
   const topics = [...image.topicsByName.keys()].filter((topic) => !isStateTopic(image, topic)).length;
   return { clusterId, nodeId, topics };
 }

@@ -50,7 +50,7 @@ async function setUp(context: ToolContext, layout: NodeLayout): Promise<LocalTru
   const source = earlierDirectory(context, layout);
   // Holding the ports also keeps a second run of this command out.
   const work = async (): Promise<LocalTrust> => {
-    const earlier = earlierNodeIn(context, source);
+    const earlier = earlierNodeIn(context, layout, source);
     if (source !== dataDir) await copyData(context, source, dataDir);
     await makeDurableDirectory(disk, certificatesDir);
     await prepareAdmin(context, layout); // marks the files below as those of an unfinished init

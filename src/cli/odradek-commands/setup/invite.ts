@@ -34,6 +34,7 @@ export const command: Tool = tool({
     if (options.json) return context.printJson({ id, ...(file === undefined && { token: text }) });
     context.print(`On the ${replace === null ? "new machine" : `machine that replaces node ${replace}`}, run:\n`);
     context.print(`  sudo odradek join ${file === undefined ? text : "--token-file FILE"} --service\n`);
+    context.print("Without root or systemd, leave out sudo and --service.");
     context.print(`The token works once, within ${duration}. Keep it as secret as the admin's password.`);
     context.print(`To withdraw it: odradek trust revoke ${id}`);
   },

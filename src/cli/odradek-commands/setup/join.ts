@@ -14,7 +14,7 @@ import { CommandFailed, type Tool, ToolError, tool } from "../../frame/tool.ts";
 import { readNodeSettings, whileDirectoriesLocked } from "../controllers/node-files.ts";
 import { checkSettingsAndFiles, dataIn, whileListening } from "./checks.ts";
 import { activate, finishedNode, formatData, writeNewIdentity, writeProperties } from "./install.ts";
-import { layoutOf, type NodeLayout, setupOptions } from "./layout.ts";
+import { hasTieredStorage, layoutOf, type NodeLayout, setupOptions } from "./layout.ts";
 import { checkService } from "./service.ts";
 
 export const command: Tool = tool({
@@ -35,7 +35,7 @@ export const command: Tool = tool({
     if (state.members.length === 2) context.print("Two nodes survive no failure yet. Invite a third.");
     if (state.members.length === 3) {
       context.print(
-        "The quorum and the internal topics grow by themselves. For your topics, run: odradek cluster grow",
+        "The quorum and the internal topics grow by themselves. For topics with one replica, run: odradek cluster grow",
       );
     }
   },
@@ -73,7 +73,8 @@ async function setUp(context: ToolContext, layout: NodeLayout, cluster: JoinClie
   const work = async (nonce: string): Promise<LocalTrust> => {
     const found = dataIn(context, dataDir);
     const data = found && { clusterId: found.clusterId, nodeId: found.nodeId };
-    const local = await enrol(context, layout, cluster, { release: context.io.version, host, port, data }, nonce);
+    const application = { release: context.io.version, host, port, data, hasTieredStorage: hasTieredStorage(layout) };
+    const local = await enrol(context, layout, cluster, application, nonce);
     const member = local.member as TrustMember;
     if (member.host !== host || member.port !== port) {
       throw new CommandFailed(`An earlier run has joined as ${formatAddress(member)}. Give that --host and --port.`);

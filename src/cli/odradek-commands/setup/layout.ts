@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import * as v from "valibot";
 import { isLoopback } from "../../../common/config/endpoints.ts";
 import { parseOverride } from "../../../common/files/properties.ts";
-import { firstPortSchema, hostSchema } from "../../../services/trust/state.ts";
+import { firstPortSchema, hostSchema, portOffsets } from "../../../services/trust/state.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { type OptionSpecs, type OptionValues, ToolError } from "../../frame/tool.ts";
 
@@ -55,6 +55,9 @@ export async function layoutOf(options: SetupOptions, context: ToolContext): Pro
     throw new ToolError("--host takes this machine's name or IP address, without a port.");
   }
   if (!v.is(firstPortSchema, port) || httpPort < 1 || httpPort > 65_535) throw new ToolError("A port is out of range.");
+  if (httpPort >= port && httpPort <= port + portOffsets.join) {
+    throw new ToolError(`The node uses the ports ${port} to ${port + portOffsets.join}. Choose another --http-port.`);
+  }
   const pathOf = (given: string): string => {
     const path = context.path(given);
     // Lists of paths in server.properties and in the unit cannot escape these.
@@ -85,4 +88,8 @@ export async function layoutOf(options: SetupOptions, context: ToolContext): Pro
 async function ownName({ io }: ToolContext): Promise<string> {
   const name = await io.ports.net.hostName().catch(() => null);
   return name === null || isLoopback(name) || name.startsWith("localhost.") ? hostname() : name;
+}
+
+export function hasTieredStorage({ overrides }: NodeLayout): boolean {
+  return new Map(overrides).get("remote.log.storage.system.enable")?.trim().toLowerCase() === "true";
 }

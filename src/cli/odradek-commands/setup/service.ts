@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, lstatSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { allDirectories } from "../../../broker/identity/data-location.ts";
 import { httpSettings } from "../../../services/http/settings.ts";
@@ -57,10 +58,11 @@ export async function installService(context: ToolContext, layout: NodeLayout, c
   run("chown", `root:${run("id", "-g", SERVICE_USER)}`, propertiesFile);
   const ports = [...config.listeners, httpSettings(config, false)?.address ?? []].flat().map(({ port }) => port);
   const stores = [...config.originals].flatMap(([name, path]) => (name.endsWith("store.location") ? path : []));
+  const remote = config.originals.get("odradek.remote.storage.url") ?? "";
   const unit = unitText({
     installation: thisInstallation(),
     propertiesFile,
-    logDirs,
+    logDirs: remote.startsWith("file:///") ? [...logDirs, fileURLToPath(remote)] : logDirs,
     certificatesDir,
     readFiles: stores.filter((path) => !path.startsWith(`${certificatesDir}/`)),
     hasLowPort: ports.some((port) => port < FIRST_UNPRIVILEGED_PORT),

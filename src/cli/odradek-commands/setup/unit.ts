@@ -8,6 +8,7 @@ export const UNIT_HEADING = "# Written by odradek init or join. To change it, us
 export interface UnitPaths {
   readonly installation: Installation;
   readonly propertiesFile: string;
+  /** With a directory that serves as tiered storage. */
   readonly logDirs: readonly string[];
   readonly certificatesDir: string;
   /** Further files that the node reads. */
@@ -33,7 +34,11 @@ export function unitText(paths: UnitPaths): string {
   return `[Unit]
 Description=Odradek
 Wants=network-online.target
-After=network-online.target
+After=network-online.target basic.target
+# With the default dependencies, a node that waits for its quorum would hold up the machine's boot.
+DefaultDependencies=no
+Conflicts=shutdown.target
+Before=shutdown.target
 ${line("RequiresMountsFor", logDirs)}
 [Service]
 # systemctl start returns when the node serves, and fails if it does not start.

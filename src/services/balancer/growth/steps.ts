@@ -5,7 +5,10 @@
  * Kafka caps a partition's minimum ISR at its number of replicas, but counts those that are still being copied. So the
  * minimum must be low while a topic grows, and may rise only when the new replicas are in sync.
  */
+
+import { ownerOf } from "../../../broker/config/own-topics.ts";
 import { FACTOR_FLOOR_SETTING } from "../../../broker/config/replication-defaults.ts";
+import { isInternalTopic } from "../../../broker/metadata/topic-names.ts";
 import { type ClusterAccess, isReassigning, type PartitionState } from "../cluster/access.ts";
 import { configChange, MIN_ISR, minIsrs, writeConfigs } from "../cluster/configs.ts";
 
@@ -55,7 +58,13 @@ export async function keepWritable(access: ClusterAccess, topics: readonly Topic
 /** After the copying. Returns the topics whose minimum has risen. */
 export async function raiseMinIsr(access: ClusterAccess, topics: readonly TopicReplication[]): Promise<string[]> {
   const ready = topics.filter((each) => !needsReplicas(each) && needsMinIsr(each) && each.isInSync);
-  await setMinIsr(access, ready, GROWN_MIN_ISR);
+  // An application's topic should follow later changes of the default. The cluster's own keep their minimum.
+  const isDefault = ready.length > 0 && Number((await access.clusterConfigs()).get(MIN_ISR)) === GROWN_MIN_ISR;
+  const inherits = ({ topic }: TopicReplication): boolean =>
+    isDefault && !isInternalTopic(topic) && ownerOf(topic, new Map()) === null;
+  for (const [isInherited, some] of Map.groupBy(ready, inherits)) {
+    await setMinIsr(access, some, isInherited ? null : GROWN_MIN_ISR);
+  }
   return ready.map(({ topic }) => topic);
 }
 
@@ -83,7 +92,11 @@ export async function growDefaults(access: ClusterAccess, presentMinIsr: number)
 /** The controller limits the records of one request. */
 const TOPICS_PER_REQUEST = 1_000;
 
-async function setMinIsr(access: ClusterAccess, topics: readonly TopicReplication[], minIsr: number): Promise<void> {
-  const changes = topics.map(({ topic }) => configChange("topic", topic, [[MIN_ISR, String(minIsr)]]));
+async function setMinIsr(
+  access: ClusterAccess,
+  topics: readonly TopicReplication[],
+  minIsr: number | null,
+): Promise<void> {
+  const changes = topics.map(({ topic }) => configChange("topic", topic, [[MIN_ISR, minIsr?.toString() ?? null]]));
   while (changes.length > 0) await writeConfigs(access, changes.splice(0, TOPICS_PER_REQUEST));
 }

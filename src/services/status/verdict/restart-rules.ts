@@ -10,6 +10,9 @@ const DAY_MS = 86_400_000;
 
 const AT_NEXT_RESTART = "Open connections still work, but the next restart or change of leader can stop writes.";
 
+const RENEWAL =
+  "The node renews a certificate of the cluster's CA itself: check its log and its disk, and the CA's end in `odradek trust list`. For a certificate of your own:";
+
 const stores = [
   { end: "keyStoreMs", what: "certificate", setting: "ssl.keystore.location" },
   { end: "trustStoreMs", what: "last trusted CA", setting: "ssl.truststore.location" },
@@ -42,7 +45,8 @@ function certificateFindings(facts: StatusFacts): StatusFinding[] {
         // A short certificate that renews itself is a risk only when its renewal is overdue.
         const overdueMs = store.end === "keyStoreMs" ? certificateLifetimeMs / 4 : Infinity;
         const isNear = endMs - facts.nowMs < Math.min(EXPIRING_DAYS * DAY_MS, overdueMs);
-        return isNear ? { ...each, isBetweenNodes, broker, store, endMs, isOver: endMs <= facts.nowMs } : [];
+        const mayRenew = certificateLifetimeMs < Infinity;
+        return isNear ? { ...each, isBetweenNodes, mayRenew, broker, store, endMs, isOver: endMs <= facts.nowMs } : [];
       }),
     ),
   );
@@ -62,7 +66,13 @@ function certificateFindings(facts: StatusFacts): StatusFinding[] {
       message: `The ${store.what} of ${nodesText(nodes)} for ${listed([...new Set(same.map((each) => each.listener))])} ${when}.`,
       sinceMs: isOver ? endMs : undefined,
       effect: isOver ? now : `From then on, ${cannotConnect}`,
-      fix: `Replace the file in ${store.setting}. The node reloads it without a restart.`,
+      fix: [
+        same.some(({ mayRenew }) => mayRenew) && RENEWAL,
+        `Replace the file in listener.name.${listener.toLowerCase()}.${store.setting}, or in ${store.setting} if that is not set.`,
+        "The node reloads it without a restart.",
+      ]
+        .filter(Boolean)
+        .join(" "),
       listener: isBetweenNodes ? undefined : listener,
       unsafeToStop: isOver && isBetweenNodes ? allExcept(facts, nodes) : undefined,
     };
