@@ -9,7 +9,7 @@ const cluster = {
   image: {
     brokers: new Map([1, 2, 3].map((id) => [id, { fenced: id > 1 }])),
     controllers: new Map(),
-    configs: new Map([[configKey(2, "orders"), new Map([["remote.storage.enable", "true"]])]]),
+    configs: new Map([[configKey(2, "orders"), { values: new Map([["remote.storage.enable", "true"]]) }]]),
     topicsByName: new Map([["orders", { name: "orders", partitions }]]),
   },
 };

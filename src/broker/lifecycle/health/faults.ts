@@ -3,6 +3,7 @@
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { RoutingFaults, SetAsideFault } from "../../../client/network/describe-event-loop.ts";
 import { type DiskFault, isDiskFault } from "../../metadata/broker-health.ts";
+import type { Explanation } from "./explanation.ts";
 import {
   isControllerWithoutVote,
   type QuorumMember,
@@ -31,17 +32,7 @@ export interface FaultsOfNode {
   readonly faults?: NodeFaults | undefined;
 }
 
-export interface Explanation {
-  /** A stable name for scripts. */
-  readonly code: string;
-  /** Without a full stop. */
-  readonly message: string;
-  readonly fix: string;
-  /** At which the cause lies. */
-  readonly node?: number;
-  /** Set if only the clients of this listener are affected. */
-  readonly listener?: string;
-}
+export type { Explanation };
 
 /** How each fault is explained, after "is slow" or the like. */
 export const diskFaultCauses: Readonly<Record<DiskFault, string>> = {

@@ -1,7 +1,6 @@
 /** Lists, counts and commands in the sentences of findings. */
-import type { Explanation } from "../../../broker/lifecycle/health/faults.ts";
+import type { Explanation } from "../../../broker/lifecycle/health/explanation.ts";
 import type { StatusFinding } from "../../../client/network/describe-status.ts";
-import type { StatusFacts } from "./facts.ts";
 
 export const NOT_AFFECTED = "Clients are not affected.";
 
@@ -36,7 +35,7 @@ export const capitalized = (text: string): string => text.charAt(0).toUpperCase(
 export const sentence = (text: string): string => `${text.replace(/\.$/, "")}.`;
 
 /** `words` follow "odradek". */
-export function commandLine({ connection }: Pick<StatusFacts, "connection">, words: string): string {
+export function commandLine({ connection }: { readonly connection: string }, words: string): string {
   return `odradek ${words} ${connection}`.trim();
 }
 
