@@ -15,6 +15,7 @@ test("the defaults are those of Java's Kafka Streams", () => {
     standbyReplicas: 0,
     server: null,
     applicationId: "app",
+    discardedStores: [],
     stateDirectory: join(tmpdir(), "kafka-streams"),
     isExactlyOnce: false,
     commitIntervalMs: 30_000,

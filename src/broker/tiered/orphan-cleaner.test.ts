@@ -23,7 +23,7 @@ test.each([
   const listed = [];
   const store = { list: async (directory) => listed.push(directory) && [] };
   const metadata = { catalog, isLoaded: () => true, leaderFor: () => 1 };
-  const cleaner = new OrphanCleaner({ nodeId, clock, store, metadata }, () => null);
+  const cleaner = new OrphanCleaner({ nodeId, clock, store, metadata, mayDelete: () => true }, () => null);
   const knownAfter = async (waitMinutes: number) => {
     await clock.run(waitMinutes * 60_000);
     await cleaner.run();

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Address } from "../../../base/ports.ts";
-import type { ClusterVerdict } from "../../client/network/describe-status.ts";
+import type { ClusterVerdict } from "../../client/network/verdict.ts";
 import { examine } from "../../services/doctor/examine.ts";
 import type { Finding } from "../../services/doctor/finding.ts";
 import { readVerdict } from "../../services/doctor/read-verdict.ts";

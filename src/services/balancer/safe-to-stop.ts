@@ -1,5 +1,5 @@
 /** Whether a node can stop without taking a partition below its minimum ISR, or the quorum below its majority. */
-import type { StatusFinding } from "../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../client/network/verdict.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { type ClusterAccess, type PartitionState, Rejected, targetOf } from "./cluster/access.ts";
 import { minIsrs } from "./cluster/configs.ts";

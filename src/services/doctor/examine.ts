@@ -4,7 +4,7 @@ import type { Address } from "../../../base/ports.ts";
 import type { MetadataResponse, MetadataResponseBroker } from "../../../protocol/generated/metadata.ts";
 import { formatAddress } from "../../client/errors.ts";
 import type { CheckDirectoryRequest } from "../../client/network/check-directory.ts";
-import type { ClusterVerdict } from "../../client/network/describe-status.ts";
+import type { ClusterVerdict } from "../../client/network/verdict.ts";
 import { checkDirectory } from "./directory.ts";
 import { checkEventLoops } from "./event-loop.ts";
 import { askForFaults, auditFindings, overriddenFindings, turnedOffFindings } from "./faults.ts";

@@ -6,7 +6,7 @@ import { version } from "../../../package.json";
 import { apiVersionsOf } from "../../client/admin/cluster.ts";
 import { type ConfigEntry, describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";
-import type { ClusterVerdict } from "../../client/network/describe-status.ts";
+import type { ClusterVerdict } from "../../client/network/verdict.ts";
 import { selfReportOf } from "./event-loop.ts";
 import { type Finding, isRequestFailure } from "./finding.ts";
 import { settledQuorum } from "./quorum.ts";

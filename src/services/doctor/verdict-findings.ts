@@ -1,5 +1,5 @@
 /** The verdict as the lines of `odradek doctor`, which lists each symptom under its own code. */
-import type { ClusterVerdict, Severity, StatusFinding } from "../../client/network/describe-status.ts";
+import type { ClusterVerdict, Severity, StatusFinding } from "../../client/network/verdict.ts";
 import { counted } from "../status/verdict/wording.ts";
 import type { Finding } from "./finding.ts";
 

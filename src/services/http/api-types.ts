@@ -5,7 +5,7 @@
  */
 
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
-import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../client/network/describe-status.ts";
+import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../client/network/verdict.ts";
 import type { ErrorBody } from "../../common/http/error-body.ts";
 import type { Annotations, Filters, SearchQuery, UnreadPartition } from "../search/types.ts";
 import type {

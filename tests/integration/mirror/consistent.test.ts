@@ -290,26 +290,35 @@ afterPoint(
   },
 );
 
-scenario(
-  "a busy source whose three brokers are 14 ms apart gives points",
-  [3, 1],
-  async (sites) => {
-    const { a, b, create, world, network } = sites;
-    await a.createTopic("t", 1);
-    const hosts = a.nodes.map(({ host }) => host);
-    for (const [n, host] of hosts.entries())
-      network.setDistance([host], hosts.slice(n + 1), { roundTripMs: 14, bytesPerSecond: 1e8 });
-    await commit(a, "g", 0);
-    let isRunning = true;
-    const producers = ["x", "y", "z"].map(async (id) => {
-      const writer = await new Writer(a.client, id).init();
-      while (isRunning) await writer.send("t", 0, [["key", id]]).then(() => writer.end(true));
-    });
-    await world.sleep(2_000);
-    await create();
-    await sites.until("there is a point", async () => (await run(b, "describe")).recoveryPoint.timeMs !== null);
-    isRunning = false;
-    await Promise.all(producers);
-  },
-  { a: { "offsets.topic.num.partitions": "6", "transaction.state.log.num.partitions": "6" } },
-);
+for (const holds of [true, false])
+  scenario(
+    `a busy source whose three brokers are 14 ms apart gives ${holds ? "points" : "none without a hold"}`,
+    [3, 1],
+    async (sites) => {
+      const { a, b, create, world, network } = sites;
+      await a.createTopic("t", 1);
+      const hosts = a.nodes.map(({ host }) => host);
+      for (const [n, host] of hosts.entries())
+        network.setDistance([host], hosts.slice(n + 1), { roundTripMs: 14, bytesPerSecond: 1e8 });
+      await commit(a, "g", 0);
+      let isRunning = true;
+      const producers = ["x", "y", "z"].map(async (id) => {
+        const writer = await new Writer(a.client, id).init();
+        while (isRunning) await writer.send("t", 0, [["key", id]]).then(() => writer.end(true));
+      });
+      await world.sleep(2_000);
+      await create();
+      const hasPoint = async () => (await run(b, "describe")).recoveryPoint.timeMs !== null;
+      await (holds ? sites.until("there is a point", hasPoint) : world.sleep(20_000));
+      expect(await hasPoint()).toBe(holds);
+      isRunning = false;
+      await Promise.all(producers);
+    },
+    {
+      a: {
+        "offsets.topic.num.partitions": "6",
+        "transaction.state.log.num.partitions": "6",
+        ...(!holds && { "odradek.recovery.point.hold.ms": "0" }),
+      },
+    },
+  );

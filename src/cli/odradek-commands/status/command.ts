@@ -1,6 +1,6 @@
 /** `odradek status`: what is wrong now, and what the next failure would cost. */
 import { printable } from "../../../../base/printable.ts";
-import type { ClusterVerdict, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, StatusFinding } from "../../../client/network/verdict.ts";
 import { checkListener, type Probes } from "../../../services/doctor/listener.ts";
 import { readVerdict, type VerdictOptions } from "../../../services/doctor/read-verdict.ts";
 import { connectionOptions, jsonOption, tool } from "../../frame/tool.ts";

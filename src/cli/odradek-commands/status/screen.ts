@@ -1,5 +1,5 @@
 /** The verdict as the text of `odradek status`. Without `--all` it fits one screen. */
-import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, NodeStatus, StatusFinding } from "../../../client/network/verdict.ts";
 import { bytesText } from "../../../services/balancer/wording.ts";
 import { usedPercent } from "../../../services/status/verdict/node-states.ts";
 import { costText, datedMessage } from "../../../services/status/verdict/presentation.ts";

@@ -6,7 +6,7 @@ import { healthOf, nodeStateTexts, replicaState } from "../../../broker/metadata
 import { NO_LEADER, type PartitionRegistration, type TopicImage } from "../../../broker/metadata/image.ts";
 import { offlineReplicas } from "../../../broker/metadata/topic-view.ts";
 import { formatAddress } from "../../../client/errors.ts";
-import type { ClusterVerdict, StatusFinding, StatusRequest } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, StatusFinding, StatusRequest } from "../../../client/network/verdict.ts";
 import { troubleOf } from "../../status/verdict/partition-symptoms.ts";
 import type { Cluster, PartitionProblem, UnhealthyPartition } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";

@@ -1,7 +1,7 @@
 /** DescribeNode, an API of Odradek's own between nodes: what a node knows of itself, for another node's verdict. */
 import type { Message } from "../../../../protocol/message.ts";
 import { OWN_KEYS_FROM } from "../../../client/network/api-versions.ts";
-import type { StatusRequest } from "../../../client/network/describe-status.ts";
+import type { StatusRequest } from "../../../client/network/verdict.ts";
 import type { NodeReport } from "../verdict/facts.ts";
 
 export type Freshness = Pick<StatusRequest, "isFresh" | "waitMs">;

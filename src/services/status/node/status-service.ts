@@ -15,7 +15,7 @@ import { hasUncordonedDirectory } from "../../../broker/metadata/controller/stat
 import { configOf, type MetadataImage } from "../../../broker/metadata/image.ts";
 import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
-import type { ClusterVerdict, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, StatusFinding } from "../../../client/network/verdict.ts";
 import type { MirrorResults } from "../../mirror/types.ts";
 import {
   type NodeFacts,

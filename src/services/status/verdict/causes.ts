@@ -1,6 +1,6 @@
 /** Puts the partitions that are offline or out of sync under the finding that explains them. */
 import type { Steps } from "../../../../base/slices.ts";
-import type { Loss, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { Loss, StatusFinding } from "../../../client/network/verdict.ts";
 import { clientSymptoms } from "./client-rules.ts";
 import type { ReplicaFacts, StatusFacts } from "./facts.ts";
 import { partitionSymptoms, type TroubledPartition, troubleOf } from "./partition-symptoms.ts";

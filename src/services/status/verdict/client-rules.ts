@@ -1,6 +1,6 @@
 /** Whether a client could use a new topic, join a group and start a transaction. */
 import { type ClusterFacts, type Obstacle, obstaclesIn } from "../../../broker/config/usability.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
 import { asPublic, problemOf } from "./wording.ts";
 

@@ -1,5 +1,5 @@
 /** Log directories that are offline, full or nearly full. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { type DiskFacts, reportsIn, type StatusFacts } from "./facts.ts";
 import { usedPercent } from "./node-states.ts";
 

@@ -7,8 +7,8 @@ import type { QuorumProgress } from "../../../broker/lifecycle/health/voters.ts"
 import type { MissingSegments } from "../../../broker/partition/remote-tier.ts";
 import type { CertificateStatus } from "../../../broker/security/listener-tls.ts";
 import type { DescribeEventLoopResponse } from "../../../client/network/describe-event-loop.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
 import type { SpaceReport } from "../../../client/network/space-report.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import type { MirrorDescription } from "../../mirror/types.ts";
 
 export interface DiskFacts {

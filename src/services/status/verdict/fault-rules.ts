@@ -1,6 +1,6 @@
 /** The faults that nodes report of themselves: slow disks, broken links, repairs, restores and lost audit events. */
 import { explainFaults, explainNamelessClients, withoutFullDisks } from "../../../broker/lifecycle/health/faults.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { AUDIT_TOPIC } from "../../../common/audit/event.ts";
 import { auditProblems } from "../../../common/audit/status.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";

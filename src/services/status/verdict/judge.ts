@@ -3,7 +3,7 @@
  * health route, the metrics and `safe-to-stop` all show its result (ADR 84).
  */
 import type { Steps } from "../../../../base/slices.ts";
-import type { ClusterVerdict, Loss, Severity, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { ClusterVerdict, Loss, Severity, StatusFinding } from "../../../client/network/verdict.ts";
 import { groupByCause } from "./causes.ts";
 import { settingRules } from "./client-rules.ts";
 import { diskRules } from "./disk-rules.ts";

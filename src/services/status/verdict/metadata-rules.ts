@@ -1,6 +1,6 @@
 /** Whether all nodes have the same metadata. */
 import { leaderTimeMs, SILENT_MS } from "../../../broker/lifecycle/health/voters.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
 import { asPublic, capitalized, listed, nodesText, sortedIds } from "./wording.ts";

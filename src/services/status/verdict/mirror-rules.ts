@@ -1,5 +1,5 @@
 /** Whether each mirrored topic is being copied. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import type { MirrorDescription, TopicDescription } from "../../mirror/types.ts";
 import { type StatusFacts, seesAllTopics } from "./facts.ts";
 import { commandLine, sentence, topicsText } from "./wording.ts";

@@ -1,7 +1,7 @@
 /** Nodes that are down or fenced, the metadata quorum, and what could not be checked. */
 import { explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
 import { explainVoters } from "../../../broker/lifecycle/health/voters.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { FILES_CHECK, reportsIn, type StatusFacts } from "./facts.ts";
 import { workingVoters } from "./losses.ts";

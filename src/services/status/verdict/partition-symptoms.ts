@@ -2,7 +2,7 @@
 import type { Steps } from "../../../../base/slices.ts";
 import { acceptsWrites } from "../../../broker/config/usability.ts";
 import { explainLeaderless } from "../../../broker/lifecycle/health/leaderless.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { include, type PartitionSet, stoppedWith } from "./dependents.ts";
 import { type ReplicaFacts, reportsIn, type StatusFacts, type TopicFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";

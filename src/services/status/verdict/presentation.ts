@@ -1,5 +1,5 @@
 /** The sentences that the commands and the console make of a verdict. */
-import type { Loss, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { Loss, StatusFinding } from "../../../client/network/verdict.ts";
 import { listed } from "./wording.ts";
 
 /** A finding that is newer was probably first seen by the very request that shows it. */

@@ -1,7 +1,7 @@
 /** Explains the bad ranges of a broker's replicas, and names the command that drops those which no copy has. */
 
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
 import type { DamagedReplica } from "../../../client/network/salvage.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { problem, someOf } from "./wording.ts";
 
 const MANUAL = "See Corruption in docs/upgrade-and-recovery.md.";

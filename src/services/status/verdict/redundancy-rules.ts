@@ -3,7 +3,7 @@
  * spare replica, and replicas that share a rack.
  */
 import type { Steps } from "../../../../base/slices.ts";
-import type { Loss, StatusFinding } from "../../../client/network/describe-status.ts";
+import type { Loss, StatusFinding } from "../../../client/network/verdict.ts";
 import { targetOf } from "../../balancer/cluster/access.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";

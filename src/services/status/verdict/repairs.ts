@@ -1,7 +1,7 @@
 /** Explains the replicas that brokers are copying again or have copied, and names the disks that keep failing. */
 import type { RepairReport } from "../../../broker/lifecycle/health/repairs.ts";
 import type { RepairCause, ReplicaRepair } from "../../../client/network/describe-event-loop.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { problem, someOf } from "./wording.ts";
 
 const causes: Readonly<Record<RepairCause, string>> = {

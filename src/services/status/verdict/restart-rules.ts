@@ -1,5 +1,5 @@
 /** What works only as long as no node restarts: open connections hide bad certificates, logins and files. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { type LinkFailure, reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
 import { capitalized, counted, listed, nodesText, sentence, sortedIds } from "./wording.ts";

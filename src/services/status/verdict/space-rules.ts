@@ -1,6 +1,7 @@
 /** Logs that are heading for their disk's size or their budget, and records that are deleted before they are read. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+
 import type { SpaceOutlook, UnreadRecords } from "../../../client/network/space-report.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { deletedText, expiringText, needsWarning, outlookText, visibleOutlook } from "../../space/wording.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
 import { counted, sentence } from "./wording.ts";

@@ -1,5 +1,5 @@
 /** Whether a standby could take over: its source's history, its recovery point, its certificates and its features. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { isoTime } from "../../../common/json/iso-time.ts";
 import type { MirrorDescription } from "../../mirror/types.ts";
 import type { StatusFacts } from "./facts.ts";

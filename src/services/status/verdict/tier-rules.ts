@@ -1,5 +1,5 @@
 /** Whether the brokers reach tiered storage, and find the objects that its metadata lists. */
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { reportsIn, type StatusFacts, seesAllTopics } from "./facts.ts";
 import { capitalized, counted, nodesText, sentence, someOf, sortedIds } from "./wording.ts";
 

@@ -1,6 +1,6 @@
 /** Lists, counts and commands in the sentences of findings. */
 import type { Explanation } from "../../../broker/lifecycle/health/explanation.ts";
-import type { StatusFinding } from "../../../client/network/describe-status.ts";
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 
 export const NOT_AFFECTED = "Clients are not affected.";
 
