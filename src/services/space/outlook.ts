@@ -1,5 +1,6 @@
 /** Measures how fast a broker's logs grow, and tells where that leads. */
 import { NameMap } from "../../../base/name-map.ts";
+import { eachFew, inSlices } from "../../../base/slices.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import type { RetentionLimits } from "../../../storage/log/retention.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
@@ -22,15 +23,19 @@ export class GrowthWatch {
   readonly #services: Services;
   readonly #startedMs: number;
   readonly #rates = new WeakMap<Log, WriteRate>();
+  readonly #baseline: Promise<void>;
 
   constructor(services: Services) {
     this.#services = services;
     this.#startedMs = services.clock.ticksMs();
-    for (const { log } of services.replicas.all())
-      this.#rates.set(log, new WriteRate(this.#startedMs, writtenBytes(log)));
+    const steps = eachFew(services.replicas.all(), ({ log }) =>
+      this.#rates.set(log, new WriteRate(this.#startedMs, writtenBytes(log))),
+    );
+    this.#baseline = Promise.resolve(inSlices(services.clock, "measuring disk space", steps));
   }
 
   async outlook(use: SpaceUse, replicas: readonly Replica[]): Promise<SpaceOutlook> {
+    await this.#baseline;
     const nowMs = this.#services.clock.ticksMs();
     const growths: LogGrowth[] = [];
     const byTopic = new NameMap<number>();

@@ -1,6 +1,7 @@
 /** Reads the sizes and the retention of a broker's replicas. */
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { inParallelSlices } from "../../../base/parallel.ts";
+import { eachFew, inSlices } from "../../../base/slices.ts";
 import { offsetKeeping } from "../../../storage/log/exact-retention.ts";
 import type { Log } from "../../../storage/log/log.ts";
 import type { RetentionLimits } from "../../../storage/log/retention.ts";
@@ -15,6 +16,20 @@ export function forEachReplica(
   use: (replica: Replica) => unknown,
 ): Promise<void> {
   return inParallelSlices(replicas, 1, clock, (replica) => unlessLogFails(replica.log, () => use(replica)));
+}
+
+/** In slices. */
+export async function replicasWhere(
+  { clock, replicas }: Services,
+  isWanted: (replica: Replica) => boolean,
+): Promise<Replica[]> {
+  const found: Replica[] = [];
+  await inSlices(
+    clock,
+    "measuring disk space",
+    eachFew(replicas.all(), (each) => isWanted(each) && found.push(each)),
+  );
+  return found;
 }
 
 export function localBytesFrom(log: Log, offset: number): number {

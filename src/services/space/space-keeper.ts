@@ -1,6 +1,7 @@
 /** A broker's periodic work on disk space: it enforces the budget, frees space where that is tight, and warns ahead. */
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { messageOf } from "../../../base/message-of.ts";
+import { eachFew, inSlices } from "../../../base/slices.ts";
 import { DiskBudget } from "../../../storage/log-dir/disk-budget.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
@@ -15,10 +16,11 @@ import { deleteRead, evictRemoteCopies, rollForBudget } from "./budget.ts";
 import { GrowthWatch } from "./outlook.ts";
 import { PacedJob } from "./paced-job.ts";
 import { type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
-import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
+import { firstRetained, forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
 import { UnreadWatch } from "./unread.ts";
 import { needsWarning, outlookText } from "./wording.ts";
 
+const WORK = "measuring disk space";
 const BUDGET_TICK_MS = 500;
 const TICK_MS = 2_000;
 const RECLAIM_INTERVAL_MS = 5_000;
@@ -47,6 +49,8 @@ export class SpaceKeeper {
   #outlooks: readonly SpaceOutlook[] = [];
   #unreadFailure: string | null = null;
   #checkedMoves = 0;
+  #isStopped = false;
+  readonly #measurements = { begun: 0, applied: 0 };
 
   constructor(services: Services, readers: ReaderSource, onFatal: (error: unknown) => void) {
     this.#services = services;
@@ -70,7 +74,7 @@ export class SpaceKeeper {
 
   /** As of now, unless a check takes long. */
   async describe(): Promise<SpaceReport> {
-    this.#measure();
+    await this.#measure();
     const late = Promise.withResolvers<void>();
     const cancel = this.#services.clock.after(DESCRIBE_WAIT_MS, late.resolve);
     await Promise.race([Promise.all([this.#jobs.outlooks.runIfDue(0), this.#jobs.unread.runIfDue(0)]), late.promise]);
@@ -80,8 +84,8 @@ export class SpaceKeeper {
 
   start(): void {
     const { config } = this.#services;
-    this.#measure();
-    config.onChange(["odradek.disk.budget"], () => this.#measure());
+    void this.#measure();
+    config.onChange(["odradek.disk.budget"], () => void this.#measure());
     this.#tasks.every(
       () => (config.get("odradek.disk.budget") === "" ? TICK_MS : BUDGET_TICK_MS),
       () => this.#tick(),
@@ -89,12 +93,14 @@ export class SpaceKeeper {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#tasks.stop();
   }
 
-  #tick(): void {
+  async #tick(): Promise<void> {
     const { budget, reclaim, outlooks, unread } = this.#jobs;
-    this.#measure();
+    await this.#measure();
+    if (this.#isStopped) return;
     const tight = this.#pools.some(isTight);
     void budget.runIfDue(0);
     if (tight) void reclaim.runIfDue(RECLAIM_INTERVAL_MS);
@@ -108,15 +114,24 @@ export class SpaceKeeper {
     return this.#services.replicas.directories.reduce((sum, { logStartMoves }) => sum + logStartMoves, 0);
   }
 
-  #measure(): void {
-    const { replicas, config, image } = this.#services;
+  /** In slices, because a node can have many logs. A measurement that a later one has overtaken is dropped. */
+  async #measure(): Promise<void> {
+    const { replicas, config, image, clock } = this.#services;
+    const number = ++this.#measurements.begun;
     const measured: MeasuredDirectory[] = [];
     for (const directory of replicas.directories) {
+      let logBytes = 0;
+      const steps = eachFew(directory.logs.values(), (log) => {
+        logBytes += log.sizeBytes;
+      });
+      await inSlices(clock, WORK, steps);
       // The node's health check keeps this measurement current, and knows when a disk must not be asked.
       const space = directory.offline === null ? directory.reserve.lastMeasured : null;
-      if (space !== null) measured.push({ directory, logBytes: directory.sizeBytes(), ...space });
-      directory.reserve.budget = null;
+      if (space !== null) measured.push({ directory, logBytes, ...space });
     }
+    if (number < this.#measurements.applied) return;
+    this.#measurements.applied = number;
+    for (const { reserve } of replicas.directories) reserve.budget = null;
     this.#pools = poolsOf(measured, parseBudget(config.get("odradek.disk.budget")));
     for (const { directories, budgetBytes, logBytes } of this.#pools) {
       if (budgetBytes === null) continue;
@@ -125,10 +140,8 @@ export class SpaceKeeper {
     }
   }
 
-  #replicasIn({ directories }: SpacePool): Replica[] {
-    return [...this.#services.replicas.all()].filter(({ name, log }) =>
-      directories.some(({ logs }) => logs.get(name) === log),
-    );
+  #replicasIn({ directories }: SpacePool): Promise<Replica[]> {
+    return replicasWhere(this.#services, ({ name, log }) => directories.some(({ logs }) => logs.get(name) === log));
   }
 
   async #findReaders(withMembers: boolean): Promise<TopicReaders> {
@@ -146,7 +159,7 @@ export class SpaceKeeper {
 
   async #applyBudget(pool: SpacePool, budgetBytes: number): Promise<BlockedBudget | null> {
     const services = this.#services;
-    const replicas = this.#replicasIn(pool);
+    const replicas = await this.#replicasIn(pool);
     await rollForBudget(services, replicas, budgetBytes);
     if (pool.logBytes < budgetBytes * TIGHT_SHARE) return null;
     const deletedBytes = (): number => replicas.reduce((sum, { log }) => sum + log.local.deletedBytes, 0);
@@ -159,7 +172,7 @@ export class SpaceKeeper {
         ? null
         : await deleteRead(services, replicas, bytesAbove(TARGET_SHARE), () => this.#findReaders(true));
     for (const { removals } of pool.directories) removals.expedite();
-    this.#measure();
+    await this.#measure();
     return bytesAbove(TIGHT_SHARE) < 0 ? null : blocked;
   }
 
@@ -170,7 +183,7 @@ export class SpaceKeeper {
       const effort = { bytesMin, copiedPerFreedMax: pool.logBytes >= pool.limitBytes ? 100 : 8 };
       for (const directory of pool.directories)
         await directory.reclaimSpace(expiryTimeMs(services.clusterClock), effort);
-      const tiered = this.#replicasIn(pool).filter(({ log }) => log.compaction.settings.tiering === "copy");
+      const tiered = (await this.#replicasIn(pool)).filter(({ log }) => log.compaction.settings.tiering === "copy");
       await forEachReplica(services, tiered, async (replica) => {
         // A tiered segment is not split. It is uploaded whole, and its local copy is deleted.
         const { log } = replica;
@@ -188,7 +201,7 @@ export class SpaceKeeper {
     for (const pool of this.#pools) {
       const { directories: _, ...use } = pool;
       const blocked = isTight(pool) ? (this.#blocked.get(pool.paths.join()) ?? null) : null;
-      outlooks.push(await this.#growth.outlook({ ...use, blocked }, this.#replicasIn(pool)));
+      outlooks.push(await this.#growth.outlook({ ...use, blocked }, await this.#replicasIn(pool)));
     }
     this.#outlooks = outlooks;
     for (const outlook of outlooks.filter(needsWarning)) this.#warn(outlook);

@@ -5,7 +5,7 @@ import { TRANSACTION_STATE } from "../../broker/metadata/topic-names.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { UnreadRecords } from "../../client/network/space-report.ts";
 import type { TopicReader, TopicReaders } from "../http/kafka/readers.ts";
-import { firstRetained, forEachReplica } from "./replicas.ts";
+import { firstRetained, forEachReplica, replicasWhere } from "./replicas.ts";
 import { deletedText, expiringText } from "./wording.ts";
 
 /** Records expire soon once they have used this share of their retention. */
@@ -64,9 +64,7 @@ export class UnreadWatch {
 
   async #exposures(): Promise<Exposure[]> {
     const services = this.#services;
-    const led = [...services.replicas.all()].filter(
-      (each) => each.isLeader && each.highWatermark > 0 && each.rules.deletes,
-    );
+    const led = await replicasWhere(services, (each) => each.isLeader && each.highWatermark > 0 && each.rules.deletes);
     const exposures: Exposure[] = [];
     await forEachReplica(services, led, async (replica) => {
       const settings = services.config.topic(replica.topic);
