@@ -8,6 +8,7 @@ import { messageOf } from "../../../../base/message-of.ts";
 import { DiskError } from "../../../../base/ports.ts";
 import { code, errorName, KafkaError } from "../../../../protocol/errors.ts";
 import type { PartitionData } from "../../../../protocol/generated/fetch.ts";
+import { HEADER_SIZE, NO_LEADER_EPOCH, partitionLeaderEpoch, sizeBytes } from "../../../../protocol/records/batch.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./append.ts";
 import { MustBeCopied, needsLease, prepareFormerBatch, requestLease } from "./compaction-gaps.ts";
 import { keepDiverged } from "./divergence.ts";
@@ -111,6 +112,7 @@ export class FollowerLogs {
         if (replica.repairs?.mayAppend(replica, records.length) === false) {
           throw new KafkaError("KAFKA_STORAGE_ERROR", "the copy waits for free disk space");
         }
+        if (replica.repairs?.isCopying(replica) === true) checkEpochOrder(records);
         appendFetched(log, records, leaderEpoch, logStartOffset, replica.flushesBeforeAck);
       }
     } catch (cause) {
@@ -313,6 +315,21 @@ export class FollowerLogs {
 }
 
 const isCorruption = (cause: unknown): boolean => cause instanceof KafkaError && cause.error === "CORRUPT_MESSAGE";
+
+/**
+ * The CRC does not cover a batch's leader epoch, and the leader may not have noticed a wrong one yet. A copy that took
+ * it would replace former files in which the batch is valid. @throws KafkaError
+ */
+function checkEpochOrder(records: Uint8Array): void {
+  let highest = NO_LEADER_EPOCH;
+  for (let at = 0; at + HEADER_SIZE <= records.length; at += Math.max(HEADER_SIZE, sizeBytes(records, at))) {
+    const epoch = partitionLeaderEpoch(records, at);
+    if (epoch !== NO_LEADER_EPOCH && epoch < highest) {
+      throw new KafkaError("CORRUPT_MESSAGE", `leader epoch ${epoch} follows epoch ${highest}`);
+    }
+    highest = Math.max(highest, epoch);
+  }
+}
 
 function onDurable(followed: FetchState): void {
   const { replica, leaderHighWatermark, leaderStartOffset } = followed;
