@@ -9,8 +9,8 @@ import * as batch from "../../protocol/records/batch.ts";
 import { buildBatch } from "../../protocol/records/builder.ts";
 import { forEachBatch } from "../../protocol/records/cursor.ts";
 import { consumerFetch, consumerPartition } from "../../protocol/testing/consumer-fetch.ts";
-import { FollowerSession } from "../../src/broker/partition/follower/session.ts";
 import type { Channel } from "../../src/client/network/channel.ts";
+import { FetchSessionHandler } from "../../src/client/requests/fetch-session.ts";
 import { traceHeaders as headers, jsonValue } from "../frames.ts";
 import type { Bed } from "./bed.ts";
 
@@ -72,7 +72,7 @@ class Topic {
   /** Returns what reads so many more records of all partitions, with long polls in one fetch session. */
   consumer(): (records: number) => Promise<void> {
     const channel = this.#bed.connect(1);
-    const session = new FollowerSession();
+    const session = new FetchSessionHandler();
     const offsets = new Array<number>(this.#partitions).fill(0);
     const unknown = { logStartOffset: -1, leaderEpoch: -1, lastFetchedEpoch: -1, highWatermark: Infinity };
     const fixed = { ...unknown, topicId: this.#id, maxBytes: 1 << 20 };

@@ -21,12 +21,12 @@ import {
 } from "../../../../protocol/generated/fetch.ts";
 import { ownVersionsRequest } from "../../../../protocol/versions-request.ts";
 import { BACKLOG_BYTES, isDistant } from "../../../client/network/long-links.ts";
+import { FetchSessionHandler, keyOf, type SessionRequest } from "../../../client/requests/fetch-session.ts";
 import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
 import { type FetchState, fetchParamsOf, isThrottled } from "./fetch-state.ts";
 import type { FetcherOptions } from "./fetcher-options.ts";
 import { BACKOFF_MIN_MS, FollowerLogs } from "./follower-logs.ts";
-import { FollowerSession, keyOf, type SessionRequest } from "./session.ts";
 
 /** "waiting": no response is due. "overdue": one is late, or the last request failed. */
 export type FetchProgress = "responded" | "waiting" | "overdue";
@@ -47,7 +47,7 @@ const DISCARDED_BYTES_MIN = 4 << 10;
 
 export class Fetcher {
   private readonly options: FetcherOptions;
-  private readonly session = new FollowerSession();
+  private readonly session = new FetchSessionHandler();
   private readonly partitions = new PartitionMap<FetchState>();
   private readonly responseSize = new ResponseSize(DISTANT_RESPONSE_MS);
   private readonly responses = new RecentValues();

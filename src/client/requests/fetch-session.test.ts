@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { code } from "../../../../protocol/errors.ts";
-import { type FetchParams, FollowerSession, keyOf, type SessionRequest } from "./session.ts";
+import { code } from "../../../protocol/errors.ts";
+import { type FetchParams, FetchSessionHandler, keyOf, type SessionRequest } from "./fetch-session.ts";
 
 const wanted = (partition: number, fetchOffset = 0, topicId = "a"): FetchParams => ({
   key: keyOf(topicId, partition),
@@ -22,7 +22,7 @@ const at = ({ sessionId, sessionEpoch }: SessionRequest) => [sessionId, sessionE
 const ok = (sessionId: number) => ({ errorCode: 0, sessionId });
 
 test("the first request is full, and later ones list only changes", () => {
-  const session = new FollowerSession();
+  const session = new FetchSessionHandler();
   const first = session.next([wanted(0), wanted(1), wanted(0, 0, "b")]);
   expect([at(first), named(first)]).toEqual([
     [0, 0],
@@ -37,7 +37,7 @@ test("the first request is full, and later ones list only changes", () => {
 });
 
 test("without a session every request is full", () => {
-  const session = new FollowerSession();
+  const session = new FetchSessionHandler();
   session.next([wanted(0)]);
   session.handleResponse(ok(0));
   const next = session.next([wanted(0)]);
@@ -49,7 +49,7 @@ test.each([
   ["INVALID_FETCH_SESSION_EPOCH", 7],
   ["FETCH_SESSION_TOPIC_ID_ERROR", 7],
 ] as const)("%s starts a new session", (error, sessionId) => {
-  const session = new FollowerSession();
+  const session = new FetchSessionHandler();
   session.next([wanted(0)]);
   session.handleResponse(ok(7));
   session.next([wanted(0)]);
@@ -59,7 +59,7 @@ test.each([
 });
 
 test("after a lost response the next request closes the old session", () => {
-  const session = new FollowerSession();
+  const session = new FetchSessionHandler();
   session.next([wanted(0)]);
   session.handleResponse(ok(7));
   session.failed();

@@ -1,12 +1,13 @@
 /**
- * The follower's side of an incremental fetch session (KIP-227). A request lists only changed and forgotten partitions.
- * Corresponds to Kafka's FetchSessionHandler.
+ * The fetcher's side of an incremental fetch session (KIP-227), for followers and consumers. A request lists only
+ * changed and forgotten partitions. Corresponds to Kafka's class of the same name.
  */
 
-import { NameMap } from "../../../../base/name-map.ts";
-import { ZERO_UUID } from "../../../../base/uuid.ts";
-import { code } from "../../../../protocol/errors.ts";
-import type { FetchPartition, FetchTopic, ForgottenTopic } from "../../../../protocol/generated/fetch.ts";
+import { NameMap } from "../../../base/name-map.ts";
+import { groupBy } from "../../../base/portable.ts";
+import { ZERO_UUID } from "../../../base/uuid.ts";
+import { code } from "../../../protocol/errors.ts";
+import type { FetchPartition, FetchTopic, ForgottenTopic } from "../../../protocol/generated/fetch.ts";
 
 /** The fetch parameters of one partition. */
 export interface FetchParams {
@@ -36,7 +37,7 @@ const NO_SESSION = 0;
 /** Requests a new session, and closes the one whose id is sent. */
 const NEW = 0;
 
-export class FollowerSession {
+export class FetchSessionHandler {
   private id = NO_SESSION;
   private epoch = NEW;
   /** By key, as last sent. */
@@ -121,7 +122,7 @@ const toFetchPartition = (wanted: FetchParams): FetchPartition => ({
 });
 
 function forgottenByTopic(removed: readonly FetchParams[]): ForgottenTopic[] {
-  return [...Map.groupBy(removed, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+  return [...groupBy(removed, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
     topic: "",
     topicId,
     partitions: ofTopic.map(({ partition }) => partition),
