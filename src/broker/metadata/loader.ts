@@ -12,6 +12,7 @@ import { emptyImage, type MetadataImage, type Provenance } from "./image.ts";
 import type { CommittedBatch } from "./metadata-log.ts";
 import { RecordError } from "./records/error.ts";
 import type { MetadataRecord } from "./records/record.ts";
+import { droppedRecords } from "./records/setting-copies.ts";
 
 /** A committed batch. Its records may be decoded while they are applied. */
 export interface LoadedBatch {
@@ -90,7 +91,8 @@ export class ImageLoader {
   }
 
   *snapshotSteps(records: Iterable<MetadataRecord>, provenance: Provenance, more = false): Steps<ImageChanges | null> {
-    this.latest = yield* applyRecordSteps(emptyImage(), records, provenance);
+    const stored = yield* applyRecordSteps(emptyImage(), records, provenance);
+    this.latest = yield* applyRecordSteps(stored, yield* droppedRecords(stored));
     this.beforeTransaction = null;
     if (more) return null;
     const changes = yield* changeSteps(this.published, this.latest);

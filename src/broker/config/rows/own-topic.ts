@@ -8,7 +8,7 @@ export const RESTORE_PREFIX = "restore:";
 /** Before a mirror's name while a switch keeps the old primary's topic read-only, and nothing is copied into it yet. */
 export const SWITCH_PREFIX = "switch:";
 export const MIRROR_STOPPED_SETTING = "odradek.mirror.stopped";
-/** It has no broker default: if an Apache controller drops it from a snapshot, the topic only keeps more records. */
+/** It has no broker default, so a topic without it only keeps more records. */
 export const BUDGET_AGE_SETTING = "odradek.disk.budget.min.age.ms";
 
 // biome-ignore format: the facts of a row on one line, the sentence on the next

@@ -11,6 +11,7 @@ import { healthOf, isHealthSetting, nodeStateTexts } from "../broker-health.ts";
 import { comparesLogs } from "../candidates.ts";
 import { hasOnlineDirectory, type MetadataImage, NO_LEADER, type PartitionRegistration, RECOVERING } from "../image.ts";
 import type { MetadataRecord, RecordOf } from "../records/record.ts";
+import { isCopyResource } from "../records/setting-copies.ts";
 
 export interface LogLine {
   readonly level: "info" | "warn";
@@ -106,7 +107,7 @@ function ofSettings(records: readonly MetadataRecord[]): LogLine[] {
     if (record.type !== "ConfigRecord") continue;
     const { resourceType, resourceName, name, value } = record.value;
     if (name === "odradek.balancer.status") continue; // changes every second, and the balancer logs its own lines
-    if (name.startsWith(BROKER_HEALTH_PREFIX)) continue;
+    if (name.startsWith(BROKER_HEALTH_PREFIX) || isCopyResource(record.value)) continue;
     const kind = resourceNames.get(resourceType) ?? `resource of type ${resourceType}`;
     const resource = resourceName === "" ? `all ${kind}s` : `${kind} ${resourceName}`;
     const change = value === null ? `${name} deleted` : `${name}=${isSecret(name) ? "[hidden]" : value}`;

@@ -120,6 +120,27 @@ const create = (...names: string[]): CreateTopicsRequest => ({
 });
 const context = ownContext(7);
 
+test("a new controller copies the own topic settings of an earlier release, as soon as its disk has free space", async () => {
+  const { log, clock, controller } = node();
+  log.lead(1, 1);
+  const earlier = [
+    record("TopicRecord", { name: "orders", topicId: "S7lkWmYJQbS8F3X3Ho0dCw" }),
+    record("ConfigRecord", { resourceType: 2, resourceName: "orders", name: "odradek.owner", value: "connect" }),
+  ];
+  log.append(1, earlier.map(writeRecord));
+  log.commit();
+  log.full = true;
+  log.lead(1, 2);
+  await Promise.resolve();
+  expect(controller.isActive).toBe(true);
+  log.full = false;
+  await clock.advance(30_000);
+  expect(log.appended.at(-1)?.slice(0, 2)).toMatchObject([
+    earlier[1],
+    { value: { resourceType: 4, value: "connect" } },
+  ]);
+});
+
 test("the first leader of an empty log writes the bootstrap records in one metadata transaction", () => {
   const { log, publisher, controller } = node();
   log.lead(1, 1);

@@ -30,6 +30,7 @@ import type {
 } from "../metadata-log.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import { writeRecord } from "../records/serde.ts";
+import { catchUpRecords, copyRecords } from "../records/setting-copies.ts";
 import { type Access, type ControllerGuard, openGuard } from "./access.ts";
 import { describeChanges } from "./change-log.ts";
 import type { ControllerContext } from "./channel.ts";
@@ -135,6 +136,7 @@ const errorsWithoutResignation: ReadonlySet<ErrorName> = new Set(["KAFKA_STORAGE
 
 /** As Kafka's DEFAULT_MAX_RECORDS_PER_BATCH. A larger result is split, so it cannot be atomic. */
 const RECORDS_PER_BATCH_MAX = 10_000;
+const CATCH_UP_RETRY_MS = 30_000;
 
 export class QuorumController implements MetadataLogListener {
   /** How long operations waited for earlier ones, and how long they then ran. */
@@ -300,7 +302,21 @@ export class QuorumController implements MetadataLogListener {
     this.report(activated);
     activated.catch(() => log.resign(epoch)); // no operation can run without the activation records
     this.startTimers();
+    this.catchUpCopies();
     for (const run of this.awaitingLeader.splice(0)) run();
+  }
+
+  /** Not a part of the activation, which must succeed on a full disk too. */
+  private catchUpCopies(): void {
+    const { active } = this;
+    const written = this.run(function* ({ image }) {
+      return result(yield* catchUpRecords(image), null);
+    });
+    this.report(written);
+    written.catch(() => {
+      if (active === null || this.active !== active) return;
+      this.timers.push(this.options.clock.after(CATCH_UP_RETRY_MS, () => this.catchUpCopies()));
+    });
   }
 
   /** Gives every unfenced broker a full session, starting now. */
@@ -357,8 +373,10 @@ export class QuorumController implements MetadataLogListener {
       if (kraftVersion !== undefined) this.options.upgradeKraftVersion(active.epoch, kraftVersion);
       for (let from = 0; from < records.length; from += RECORDS_PER_BATCH_MAX) {
         const batch = records.slice(from, from + RECORDS_PER_BATCH_MAX);
-        const image = yield* applyRecordSteps(active.image, batch);
-        const encoded = yield* mapFew(batch, writeRecord);
+        const changed = yield* applyRecordSteps(active.image, batch);
+        const copies = yield* copyRecords(changed, batch);
+        const image = yield* applyRecordSteps(changed, copies);
+        const encoded = yield* mapFew([...batch, ...copies], writeRecord);
         offset = this.options.log.append(active.epoch, encoded);
         active.image = image;
         appended = true;

@@ -2,9 +2,11 @@
 import type { Steps } from "../../../../base/slices.ts";
 import { murmur2 } from "../../../../protocol/partitioner.ts";
 import type { MetadataImage } from "../../../broker/metadata/image.ts";
+import { uncopiedSettings } from "../../../broker/metadata/records/setting-copies.ts";
 import type { MetadataDigest } from "../verdict/facts.ts";
 import { type ComparedPart, comparedFields, comparedParts, type MetadataHistory } from "./metadata-history.ts";
 
+const UNCOPIED_MAX = 20;
 const encoder = new TextEncoder();
 
 const entries: Readonly<Record<ComparedPart, (image: MetadataImage) => Iterable<unknown[]>>> = {
@@ -41,7 +43,10 @@ export class MetadataDigests {
       const hash = this.#hashes.get(image[field]) ?? (yield* sumOfHashes(entries[field](image)));
       this.#hashes.set(image[field], hash);
       const fromOffset = Math.min(unchangedFrom.get(field) ?? toOffset, toOffset);
-      digests.push({ part: comparedParts[field], hash, fromOffset, toOffset });
+      const digest = { part: comparedParts[field], hash, fromOffset, toOffset };
+      const settings = field === "configs" ? yield* uncopiedSettings(image) : [];
+      const uncopied = { count: settings.length, first: settings.slice(0, UNCOPIED_MAX) };
+      digests.push(settings.length === 0 ? digest : { ...digest, uncopied });
     }
     return digests;
   }

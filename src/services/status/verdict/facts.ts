@@ -4,6 +4,7 @@ import type { TopicOwner } from "../../../broker/config/own-topics.ts";
 import type { UsabilitySetting } from "../../../broker/config/usability.ts";
 import type { ClockReading } from "../../../broker/lifecycle/health/clocks.ts";
 import type { QuorumProgress } from "../../../broker/lifecycle/health/voters.ts";
+import type { TopicSetting } from "../../../broker/metadata/records/setting-copies.ts";
 import type { MissingSegments } from "../../../broker/partition/remote-tier.ts";
 import type { CertificateStatus } from "../../../broker/security/listener-tls.ts";
 import type { DescribeEventLoopResponse } from "../../../client/network/describe-event-loop.ts";
@@ -35,6 +36,8 @@ export interface MetadataDigest {
   readonly hash: number;
   readonly fromOffset: number;
   readonly toOffset: number;
+  /** With the settings: the own topic settings that no controller has copied yet, and the first of them. */
+  readonly uncopied?: { readonly count: number; readonly first: readonly TopicSetting[] };
 }
 
 export interface RemoteTierFacts {

@@ -86,6 +86,18 @@ test("a metadata change that has not reached a node yet is no difference", () =>
   expect(verdictOf([], [at(2, 10, 11), at(2, 10, 10), at(1, 3, 10)]).findings).toMatchObject([{ nodes: [3] }]);
 });
 
+test("the nodes that have lost topic settings are named, even if they are the majority", () => {
+  const at = (hash, uncopied) =>
+    reporting({ digests: [{ part: "settings", hash, fromOffset: 3, toOffset: 9, uncopied }] });
+  const whole = at(1, { count: 1, first: [{ topic: "orders", name: "odradek.owner", value: "connect" }] });
+  const findings = (nodes, more) => verdictOf([], nodes, [1, 2, 3], { seesSettings: true, ...more }).findings;
+  expect(findings([whole, whole, whole])).toEqual([]);
+  expect(findings([at(2), at(2), whole])).toMatchObject([
+    { code: "topic-settings-lost", nodes: [1, 2], message: expect.stringContaining("odradek.owner=connect of orders") },
+  ]);
+  expect(JSON.stringify(findings([at(2), at(2), whole], { mayDescribe: () => false }))).not.toContain("orders");
+});
+
 test("the losses and the risks of seeded clusters are those of a plain model", () => {
   let soundCount = 0;
   for (let seed = 0; seed < 1000; seed++) {

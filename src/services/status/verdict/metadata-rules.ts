@@ -1,22 +1,57 @@
 /** Whether all nodes have the same metadata. */
 import { leaderTimeMs, SILENT_MS } from "../../../broker/lifecycle/health/voters.ts";
 import type { StatusFinding } from "../../../client/network/verdict.ts";
-import { reportsIn, type StatusFacts } from "./facts.ts";
+import { type MetadataDigest, reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
-import { asPublic, capitalized, listed, nodesText, sortedIds } from "./wording.ts";
+import { asPublic, capitalized, listed, nodesText, someOf, sortedIds } from "./wording.ts";
 
 const BEHIND_MS = 30_000;
 
-export const metadataRules = (facts: StatusFacts): StatusFinding[] =>
-  [...differences(facts), ...laggards(facts)].map(asPublic);
+type NodeDigest = MetadataDigest & { readonly broker: number };
+
+export function metadataRules(facts: StatusFacts): StatusFinding[] {
+  const all = reportsIn(facts).flatMap(({ broker, digests = [] }) => digests.map((each) => ({ ...each, broker })));
+  const [fullest] = all.toSorted((a, b) => uncopiedCount(b) - uncopiedCount(a));
+  const lost = fullest === undefined ? [] : lostSettings(facts, fullest, all);
+  // The nodes that have lost settings may be the majority, so the usual advice could destroy the last copy.
+  const others = lost.length === 0 ? all : all.filter(({ part }) => part !== fullest?.part);
+  return [...lost, ...[...differences(others), ...laggards(facts)].map(asPublic)];
+}
+
+const uncopiedCount = ({ uncopied }: MetadataDigest): number => uncopied?.count ?? 0;
 
 /** Two nodes are compared only at an offset that both digests cover, so a change on its way is no difference. */
-function differences(facts: StatusFacts): StatusFinding[] {
-  const all = reportsIn(facts).flatMap(({ broker, digests = [] }) => digests.map((each) => ({ ...each, broker })));
+function comparableTo(own: NodeDigest, all: readonly NodeDigest[]): NodeDigest[] {
+  return all.filter(
+    ({ part, fromOffset, toOffset }) => part === own.part && fromOffset <= own.toOffset && own.fromOffset <= toOffset,
+  );
+}
+
+/** Apache Kafka has dropped own topic settings from some nodes' snapshots before they had copies (ADR 94). */
+function lostSettings(facts: StatusFacts, fullest: NodeDigest, all: readonly NodeDigest[]): StatusFinding[] {
+  const lacking = comparableTo(fullest, all).filter((each) => uncopiedCount(each) < uncopiedCount(fullest));
+  if (lacking.length === 0) return [];
+  const nodes = sortedIds(lacking.map(({ broker }) => broker));
+  const settings = (fullest.uncopied?.first ?? []).filter(
+    ({ topic }) => facts.seesSettings && facts.mayDescribe("TOPIC", topic),
+  );
+  const publicMessage = `Node ${fullest.broker} has topic settings that are missing on ${nodesText(nodes)}. Apache Kafka drops Odradek's own settings from its metadata snapshots.`;
+  const named = someOf(settings.map(({ topic, name, value }) => `${name}=${value} of ${topic}`));
+  const finding: StatusFinding = {
+    severity: "problem",
+    code: "topic-settings-lost",
+    nodes,
+    message: named === "" ? publicMessage : `${publicMessage} Check ${named}.`,
+    publicMessage,
+    effect: "Schema validation, and the protection of mirror topics and of Connect's topics, may not apply there.",
+    fix: `Set them again, or let node ${fullest.broker} become the active controller. See A node has lost topic settings in docs/status.md.`,
+  };
+  return [finding];
+}
+
+function differences(all: readonly NodeDigest[]): StatusFinding[] {
   const deviating = all.filter((own) => {
-    const comparable = all.filter(
-      ({ part, fromOffset, toOffset }) => part === own.part && fromOffset <= own.toOffset && own.fromOffset <= toOffset,
-    );
+    const comparable = comparableTo(own, all);
     return 2 * comparable.filter(({ hash }) => hash === own.hash).length <= comparable.length;
   });
   if (deviating.length === 0) return [];

@@ -3,6 +3,7 @@ import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { listenerRow } from "../../../broker/config/input/known-keys.ts";
 import { brokerConfigs } from "../../../broker/config/table.ts";
 import { configOf, type MetadataImage, quotaEntityKey } from "../../../broker/metadata/image.ts";
+import { isCopyResource } from "../../../broker/metadata/records/setting-copies.ts";
 
 export type Entity =
   | { readonly kind: "topic" | "broker"; readonly name: string }
@@ -73,7 +74,7 @@ export function visibleConfig(image: MetadataImage, entity: Entity): ReadonlyMap
 export function entityNames(image: MetadataImage, folder: string): string[] {
   if (folder === "brokers") {
     const brokers = [...image.configs.values()].filter((each) => each.resourceType === configResourceTypes.broker);
-    return brokers.map(({ resourceName }) => resourceName || DEFAULT_NAME);
+    return brokers.filter((each) => !isCopyResource(each)).map(({ resourceName }) => resourceName || DEFAULT_NAME);
   }
   const type = quotaTypes.get(folder) ?? "";
   const names = [...image.clientQuotas.values()]
