@@ -1,0 +1,171 @@
+/** The bytes of Odradek's own APIs and tagged fields. Other releases read them, so no line of the snapshot may change. */
+import { expect, test } from "bun:test";
+import { Reader } from "../../protocol/bytes/reader.ts";
+import { Writer } from "../../protocol/bytes/writer.ts";
+import { offsetForLeaderEpoch } from "../broker/apis/23-offset-for-leader-epoch.ts";
+import { HeartbeatWithHealth } from "../broker/metadata/controller/heartbeat-message.ts";
+import { readRecord, writeRecord } from "../broker/metadata/records/serde.ts";
+import { principalBytes, readPrincipal } from "../broker/security/forwarded-principal.ts";
+import { readRecord as readTransaction, transactionRecord } from "../broker/txn/records.ts";
+import { ReportAudit, WriteAudit } from "../client/network/audit-messages.ts";
+import { CheckDirectory } from "../client/network/check-directory.ts";
+import { CopyReplica } from "../client/network/copy-replica.ts";
+import { DescribeEventLoop } from "../client/network/describe-event-loop.ts";
+import { DescribeMaskedTopic } from "../client/network/describe-masked-topic.ts";
+import { DescribeStatus } from "../client/network/describe-status.ts";
+import { ReadRange, SalvageReplica } from "../client/network/salvage.ts";
+import { ExportScramKeys } from "../client/network/scram-keys.ts";
+import { RestoreTopics } from "../services/backup/broker/message.ts";
+import { DescribeActivity } from "../services/http/monitor/activity-api.ts";
+import { DescribeHistory } from "../services/http/monitor/history-api.ts";
+import { RelayHttp } from "../services/http/relay/message.ts";
+import { ScanPartition } from "../services/http/search/leader-api.ts";
+import { AlterMirrorMetadata, AlterMirrors, DescribeMirrors, MirrorPeer } from "../services/mirror/messages.ts";
+import { WriteSchemas } from "../services/registry/write-message.ts";
+import { DescribeLastReset, DescribeSpace } from "../services/space/apis.ts";
+import { DescribeNode } from "../services/status/node/describe-node.ts";
+import { ManageTrust, WriteTrust } from "../services/trust/messages.ts";
+import { DescribeListenerRoute } from "./ingress.ts";
+
+const ID = "S7lkWmYJQbS8F3X3Ho0dCw";
+const bytes = Uint8Array.of(1, 2, 3);
+const json = { errorCode: 3, text: "é" };
+const error = { errorCode: 3, errorMessage: "no" };
+const hex = (encoded) => Buffer.from(encoded).toString("hex");
+
+function encode(message, half, value, version = 0) {
+  const to = new Writer();
+  message[`write${half}`](to, value, version);
+  return to.finishBytes();
+}
+
+function roundTrip(message, half, value, version = 0) {
+  const encoded = encode(message, half, value, version);
+  const from = new Reader(encoded);
+  expect(message[`read${half}`](from, version)).toEqual(value);
+  expect(from.remaining).toBe(0);
+  return hex(encoded);
+}
+
+const onlyJson = [
+  ScanPartition,
+  DescribeMirrors,
+  AlterMirrors,
+  MirrorPeer,
+  AlterMirrorMetadata,
+  ManageTrust,
+  WriteTrust,
+];
+const samples = [
+  ...onlyJson.map((message) => [message, json]),
+  [DescribeHistory, { groupId: "g" }],
+  [DescribeEventLoop, null],
+  [WriteSchemas, { command: "{}" }],
+  [DescribeActivity, { of: "groups", names: ["a", "b"] }],
+  [DescribeActivity, { of: null, names: [] }],
+  [RestoreTopics, { command: "{}", records: bytes }],
+  [ExportScramKeys, null],
+  [WriteAudit, [json], error],
+  [ReportAudit, [json], error],
+  [DescribeMaskedTopic, { topic: "t", schemaKey: 7, copy: "c" }],
+  [DescribeMaskedTopic, { topic: "t" }],
+  [
+    RelayHttp,
+    {
+      service: "s",
+      method: "GET",
+      url: "/",
+      headers: { accept: "a", "content-type": "b", host: "c", "x-forwarded-proto": "d" },
+      body: bytes,
+    },
+    { ...json, body: bytes },
+  ],
+  [DescribeListenerRoute, "SSL", { ...error, host: null, port: 9, key: bytes }],
+  [CheckDirectory, { user: "u", timeoutMs: 5 }],
+  [CheckDirectory, { user: null, timeoutMs: 5 }],
+  [CopyReplica, { topic: "t", partition: 1 }, { errorCode: 3 }],
+  [
+    ReadRange,
+    { topicId: ID, partition: 1, offset: 2, endOffset: 3 },
+    { errorCode: 3, isDamaged: true, lacksUpTo: 4, lastExpiredOffset: 5, records: bytes },
+  ],
+  [SalvageReplica, { topic: "t", partition: 1, execute: true }],
+  [DescribeSpace, { topic: "t", retentionMs: 1, retentionBytes: 2 }],
+  [DescribeLastReset, "g"],
+  [DescribeNode, { wantsReport: true, isFresh: false, waitMs: 5 }],
+  [DescribeStatus, { isFresh: true, waitMs: 5, connection: "c" }],
+];
+
+test("own APIs", () => {
+  const lines = samples.map(([message, request, response = json]) => {
+    const { key, name, versions, flexibleFrom, listeners } = message;
+    const halves = [roundTrip(message, "Request", request), roundTrip(message, "Response", response)];
+    return [key, name, versions, flexibleFrom, listeners, ...halves].join(" ");
+  });
+  expect(lines).toMatchSnapshot();
+});
+
+test("the tagged fields of BrokerHeartbeat", () => {
+  const replica = { topicId: ID, partition: 1, leaderEpoch: 2 };
+  const log = { endOffset: 9, lastEpoch: 2, lastEpochStartOffset: 4, highWatermark: 8 };
+  const request = {
+    ...{ brokerId: 1, brokerEpoch: 7, currentMetadataOffset: 9, wantFence: false, wantShutDown: true },
+    ...{ offlineLogDirs: [ID], cordonedLogDirs: null },
+    health: { directories: { [ID]: "stalled" }, links: {}, strained: [] },
+    logs: [log, "offline"].map((each) => ({ ...replica, log: each })),
+    nowMs: 1234,
+    pins: { epoch: -1, version: 2, topics: "all" },
+  };
+  const plain = { throttleTimeMs: 0, errorCode: 0, isCaughtUp: true, isFenced: false, shouldShutDown: true };
+  const response = { ...plain, clusterTime: { earliestMs: 7, hasMajority: true, latestMs: 9 }, knowsPins: true };
+  expect(roundTrip(HeartbeatWithHealth, "Request", request, 1)).toMatchSnapshot();
+  expect(roundTrip(HeartbeatWithHealth, "Response", response, 1)).toMatchSnapshot();
+
+  const ofRelease08 = new Reader(Buffer.from("00000000000001000101a29c0109000000000000000701", "hex"));
+  const clusterTime = { earliestMs: 7, hasMajority: true, latestMs: 7 };
+  expect(HeartbeatWithHealth.readResponse(ofRelease08, 1)).toEqual({ ...plain, clusterTime });
+});
+
+test("the tagged fields of OffsetForLeaderEpoch", () => {
+  const { message } = offsetForLeaderEpoch;
+  const request = { replicaId: 2, topics: [{ topic: "t", partitions: [] }], wantsLease: true };
+  const response = { throttleTimeMs: 0, topics: [], compaction: { tombstone: 1, marker: 2, cleanedTo: 3 } };
+  expect([
+    roundTrip(message, "Request", request, 4),
+    roundTrip(message, "Response", response, 4),
+    hex(encode(message, "Request", request, 3)),
+    hex(encode(message, "Request", { ...request, wantsLease: false }, 4)),
+  ]).toMatchSnapshot();
+});
+
+test.each(["PartitionRecord", "PartitionChangeRecord"])("the tagged field of %s", (type) => {
+  const value = {
+    ...{ partitionId: 1, topicId: ID, replicas: [1], isr: [1], removingReplicas: [], addingReplicas: [], leader: 1 },
+    ...{ leaderRecoveryState: 1, directories: [ID], eligibleLeaderReplicas: [2], lastKnownElr: null },
+    ...(type === "PartitionRecord" && { leaderEpoch: 2, partitionEpoch: 3 }),
+    ...{ formerIsr: [2, 3], overruled: [4] },
+  };
+  const encoded = writeRecord({ type, version: 2, value });
+  expect(readRecord(encoded).value).toEqual(value);
+  expect(hex(encoded)).toMatchSnapshot();
+});
+
+test("the tagged field of a forwarded principal", () => {
+  for (const tokenGroups of [undefined, [], ["a", "b"]]) {
+    const principal = { principal: "User:u", authMethod: "credentials", tokenGroups };
+    expect(readPrincipal(principalBytes(principal))).toEqual(principal);
+    expect(hex(principalBytes(principal))).toMatchSnapshot();
+  }
+});
+
+test.each([
+  ["Empty", 2, 4],
+  ["Ongoing", 2, -1],
+  ["Empty", 0, -1],
+])("the tagged field of a transaction that is %s, at version %d", (status, version, readEpoch) => {
+  const producer = { producerId: 1, producerEpoch: 5, previousProducerId: 0, nextProducerId: -1, lastProducerEpoch: 4 };
+  const rest = { transactionalId: "t", timeoutMs: 9, partitions: new Map(), startedMs: 1, updatedMs: 2 };
+  const { key, value } = transactionRecord({ ...producer, ...rest, status, version }, version);
+  expect(readTransaction(key, value).transaction.lastProducerEpoch).toBe(readEpoch);
+  expect(hex(value)).toMatchSnapshot();
+});
