@@ -52,11 +52,6 @@ export class Reader {
     return this.end - this.at;
   }
 
-  /** @internal The bytes from an earlier position up to the current one. */
-  readSince(position: number): Uint8Array {
-    return this.input.subarray(position, this.at);
-  }
-
   skip(length: number): void {
     this.take(length);
   }

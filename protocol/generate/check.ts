@@ -2,6 +2,10 @@
  * Refuses a definition with anything that the emitter does not know, so that a new Kafka release cannot slip a feature
  * past us: unknown keys and types, tags with gaps, tagged versions that are not flexible, impossible defaults.
  */
+
+import { ownApis } from "../own/apis.ts";
+import { OWN_KEYS_FROM, OWN_TAGS_FROM } from "../own/numbers.ts";
+import { ownTags } from "../own/tags.ts";
 import type { Definition, Field, RawDefinition, RawField } from "./read.ts";
 import { includes, parseJson } from "./read.ts";
 
@@ -94,5 +98,20 @@ function checkField(definition: Definition, field: Field, where: string): void {
   if (field.default === "null" && field.nullable === null) throw new Error(`${where}: null by default, never nullable`);
   if (field.default !== undefined && field.default !== "null" && type.kind !== "scalar") {
     throw new Error(`${where}: default ${field.default}`);
+  }
+}
+
+/** Odradek's own APIs and tagged fields must collide neither with Kafka's nor with each other. */
+export function checkOwn(definitions: readonly Definition[]): void {
+  for (const { name, key } of ownApis) {
+    const isUnique = ownApis.filter((other) => other.key === key || other.name === name).length === 1;
+    if (key < OWN_KEYS_FROM || !isUnique) throw new Error(`${name}: its key or its name is taken`);
+  }
+  for (const { within, name, tag } of ownTags) {
+    const definition = definitions.find((each) => each.name === within);
+    if (!definition?.flexible) throw new Error(`${within}.${name}: no flexible definition has that name`);
+    const fields = [...(definition.structs[0]?.fields ?? []), ...ownTags.filter((other) => other.within === within)];
+    const isUnique = fields.filter((other) => other.tag === tag || other.name === name).length === 1;
+    if (tag < OWN_TAGS_FROM || !isUnique) throw new Error(`${within}.${name}: its tag or its name is taken`);
   }
 }

@@ -1,4 +1,6 @@
 /** The reading half of a structure: one `const` per field in wire order, then one object literal. */
+
+import { layoutReader, ownTagsOf } from "./own-codecs.ts";
 import type { Field, Type } from "./read.ts";
 import { includes } from "./read.ts";
 import type { Form, Shape } from "./wire.ts";
@@ -43,6 +45,8 @@ export function emitRead(shape: Shape): string {
   const lines: string[] = [];
   const { range, flexible, struct } = shape;
   for (const field of struct.fields) emitField(shape, field, lines);
+  const ownNames = ownTagsOf(shape).map(({ name }) => name);
+  for (const name of ownNames) lines.push(`let ${name}: ${shape.typeName}["${name}"];`);
   const withTags = segments(range, (version) => (includes(flexible, version) ? tagsText(shape) : ""));
   for (const segment of withTags) {
     if (segment.text === "") continue;
@@ -53,7 +57,11 @@ export function emitRead(shape: Shape): string {
     const local = localName(field);
     return local === field.name ? local : `${field.name}: ${local}`;
   });
-  lines.push(`return { ${literal.join(", ")} };`);
+  if (ownNames.length === 0) lines.push(`return { ${literal.join(", ")} };`);
+  else {
+    lines.push(`const value: ${shape.typeName} = { ${literal.join(", ")} };`);
+    lines.push(...ownNames.map((name) => `if (${name} !== undefined) value.${name} = ${name};`), "return value;");
+  }
   const body = lines.join("\n");
   const flag = /\bflexible\b/.test(body) ? `const flexible = version >= ${flexible?.min};\n` : "";
   const parameter = /\bversion\b/.test(flag + body) ? "version" : "_version";
@@ -169,6 +177,9 @@ function tagsText(shape: Shape): string {
     const when = condition(segment, flexibleRange, null);
     const lacking = when === "" ? "" : `if (!(${when})) { from.skip(size); break; }\n`;
     cases.push(`case ${field.tag}: {\n${lacking}${taggedText(shape, field, segment.min)}\nbreak;\n}`);
+  }
+  for (const { tag, name, layout } of ownTagsOf(shape)) {
+    cases.push(`case ${tag}: {\n${name} = own.readField(from, size, ${layoutReader(layout)});\nbreak;\n}`);
   }
   if (cases.length === 0) return "from.skipTags();";
   return (

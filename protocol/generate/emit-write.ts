@@ -1,5 +1,6 @@
 /** The writing half of a structure: one statement per field in wire order, then the tagged fields by tag. */
 import { elementForm, everTagged } from "./emit-read.ts";
+import { layoutWrite, ownTagsOf } from "./own-codecs.ts";
 import type { Field, Type } from "./read.ts";
 import { includes } from "./read.ts";
 import type { Form, Segment, Shape } from "./wire.ts";
@@ -146,7 +147,8 @@ function negate(test: string): string {
 
 function tagsText(shape: Shape): string {
   const fields = shape.struct.fields.filter((field) => everTagged(shape, field));
-  if (fields.length === 0) return "to.noTags();";
+  const ownFields = ownTagsOf(shape);
+  if (fields.length + ownFields.length === 0) return "to.noTags();";
   fields.sort((a, b) => (a.tag as number) - (b.tag as number));
   const flexibleRange = { min: Math.max(shape.range.min, shape.flexible?.min ?? 0), max: shape.range.max };
   const lines: string[] = [];
@@ -164,6 +166,15 @@ function tagsText(shape: Shape): string {
     const form = formIn(shape, field, segment.min) as Form;
     const text = valueText(shape, field, field.type, form, `value.${field.name}`);
     writes.push(`if (${flag}) {\nconst mark = to.openTag(${field.tag});\n${text}\nto.closeTag(mark);\n}`);
+  }
+  for (const { tag, name, layout } of ownFields) {
+    const isSet = `value.${name} ${layout === "flag" ? "=== true" : "!== undefined"}`;
+    counts.push(`${isSet} ? 1 : 0`);
+    writes.push(
+      `if (${isSet}) {\nconst mark = to.openTag(${tag});`,
+      ...layoutWrite(layout, `value.${name}`),
+      "to.closeTag(mark);\n}",
+    );
   }
   return [
     ...lines,

@@ -12,6 +12,7 @@
  *   field that no valid version has is left out. Arrays (also Kafka's keyed collections) are `T[]`; nullable is
  *   `| null`; bytes and records are `Uint8Array` views; uuid is base64url text; int64 is a number, its extremes
  *   ±Infinity.
+ * - Odradek's own tagged fields (`own/tags.ts`) are optional properties. A version that is not flexible omits them.
  * - `newX()` gives a structure at its defaults; it is there for the structures that can be absent.
  * - What we send on our own account (requests, records) must fit its version: a field that the version lacks, is not
  *   ignorable and is not at its default raises UNSUPPORTED_VERSION. A response is cut to what its version carries.
@@ -19,6 +20,7 @@
  */
 import { emitRead, typeText } from "./emit-read.ts";
 import { emitWrite } from "./emit-write.ts";
+import { layoutType, ownImports, ownTagsOf } from "./own-codecs.ts";
 import type { Definition, Field, Struct } from "./read.ts";
 import type { Range, Shape } from "./wire.ts";
 import { defaultOf, formIn } from "./wire.ts";
@@ -83,6 +85,9 @@ function emitShapes(shapes: readonly Shape[]): string {
     (shape) =>
       `export interface ${shape.typeName} {\n` +
       shape.struct.fields.map((field) => `${field.name}: ${typeText(shape, field)};\n`).join("") +
+      ownTagsOf(shape)
+        .map(({ name, layout }) => `/** Odradek's own. */\n${name}?: ${layoutType(layout)} | undefined;\n`)
+        .join("") +
       "}\n",
   );
   const codecs = shapes.flatMap((shape) => [emitRead(shape), emitWrite(shape)]);
@@ -112,11 +117,12 @@ function withImports(head: string, body: string, depth: number, facts: string): 
   else lines.push(`import type { Reader } from "${up}bytes/reader.ts";`);
   lines.push(`import type { Writer } from "${up}bytes/writer.ts";`);
   if (facts !== "") lines.push(`import type { ${facts} } from "${up}message.ts";`);
+  lines.push(...ownImports(body, up));
   return indent(`${lines.join("\n")}\n\n${body}`);
 }
 
 /** Two spaces per open brace. */
-function indent(text: string): string {
+export function indent(text: string): string {
   let depth = 0;
   const lines: string[] = [];
   for (const line of text.split("\n")) {

@@ -1,10 +1,13 @@
 /** Which definition goes into which file: the whole output of the generator as a value. */
-import { checkDefinition, checkKeys } from "./check.ts";
+
+import { ownApis } from "../own/apis.ts";
+import { checkDefinition, checkKeys, checkOwn } from "./check.ts";
 import type { EmittedFile } from "./emit.ts";
 import { emitApi, emitHeaders, emitRecord } from "./emit.ts";
 import { emitErrorPlaces } from "./emit-error-places.ts";
 import { emitAll, emitKeyIndex, emitTypeIndex } from "./emit-index.ts";
 import { emitLayouts } from "./emit-layouts.ts";
+import { emitOwnApi } from "./emit-own-api.ts";
 import type { Definition } from "./read.ts";
 import { readDefinition } from "./read.ts";
 
@@ -97,5 +100,7 @@ export function plan(definitions: readonly Definition[]): EmittedFile[] {
   files.push(emitLayouts(records.map((record) => record.definition)));
   files.push(...emitAll(apis, records));
   files.push(emitErrorPlaces(apis.map(({ name, key }) => [key, named(`${name}Response`)])));
+  checkOwn(definitions);
+  files.push(...ownApis.map(emitOwnApi));
   return files;
 }

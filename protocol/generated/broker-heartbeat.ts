@@ -2,6 +2,7 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
+import * as own from "../own/values.ts";
 
 export interface BrokerHeartbeatRequest {
   brokerId: number;
@@ -11,6 +12,14 @@ export interface BrokerHeartbeatRequest {
   wantShutDown: boolean;
   offlineLogDirs: string[];
   cordonedLogDirs: string[] | null;
+  /** Odradek's own. */
+  health?: Uint8Array | undefined;
+  /** Odradek's own. */
+  logs?: ReadonlyArray<{ topicId: string, partition: number, leaderEpoch: number, log: { endOffset: number, lastEpoch: number, lastEpochStartOffset: number, highWatermark: number } | null }> | undefined;
+  /** Odradek's own. */
+  nowMs?: number | undefined;
+  /** Odradek's own. */
+  pins?: Uint8Array | undefined;
 }
 
 export function readBrokerHeartbeatRequest(from: Reader, version: number): BrokerHeartbeatRequest {
@@ -21,6 +30,10 @@ export function readBrokerHeartbeatRequest(from: Reader, version: number): Broke
   const wantShutDown = from.bool();
   let offlineLogDirs: string[] = [];
   let cordonedLogDirs: string[] | null = null;
+  let health: BrokerHeartbeatRequest["health"];
+  let logs: BrokerHeartbeatRequest["logs"];
+  let nowMs: BrokerHeartbeatRequest["nowMs"];
+  let pins: BrokerHeartbeatRequest["pins"];
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -38,10 +51,31 @@ export function readBrokerHeartbeatRequest(from: Reader, version: number): Broke
         for (let left = count; left > 0; left--) cordonedLogDirs!.push(from.uuid());
         break;
       }
+      case 20000: {
+        health = own.readField(from, size, (from) => from.raw(from.remaining));
+        break;
+      }
+      case 20001: {
+        logs = own.readField(from, size, (from) => own.readRepeated(from, 2000, () => ({ topicId: from.uuid(), partition: from.int32(), leaderEpoch: from.int32(), log: from.bool() ? ({ endOffset: from.int64(), lastEpoch: from.int32(), lastEpochStartOffset: from.int64(), highWatermark: from.int64() }) : null })));
+        break;
+      }
+      case 20002: {
+        nowMs = own.readField(from, size, (from) => from.int64());
+        break;
+      }
+      case 20003: {
+        pins = own.readField(from, size, (from) => from.raw(from.remaining));
+        break;
+      }
       default: from.skip(size);
     }
   }
-  return { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs };
+  const value: BrokerHeartbeatRequest = { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs };
+  if (health !== undefined) value.health = health;
+  if (logs !== undefined) value.logs = logs;
+  if (nowMs !== undefined) value.nowMs = nowMs;
+  if (pins !== undefined) value.pins = pins;
+  return value;
 }
 
 export function writeBrokerHeartbeatRequest(to: Writer, value: BrokerHeartbeatRequest, version: number): void {
@@ -54,7 +88,7 @@ export function writeBrokerHeartbeatRequest(to: Writer, value: BrokerHeartbeatRe
   if (version <= 1 && value.cordonedLogDirs !== null) to.unsupported("BrokerHeartbeatRequest.cordonedLogDirs", version);
   const hasOfflineLogDirs = version >= 1 && value.offlineLogDirs.length !== 0;
   const hasCordonedLogDirs = version === 2 && value.cordonedLogDirs !== null;
-  to.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0));
+  to.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0) + (value.health !== undefined ? 1 : 0) + (value.logs !== undefined ? 1 : 0) + (value.nowMs !== undefined ? 1 : 0) + (value.pins !== undefined ? 1 : 0));
   if (hasOfflineLogDirs) {
     const mark = to.openTag(0);
     to.compactArrayLength(value.offlineLogDirs.length);
@@ -67,6 +101,37 @@ export function writeBrokerHeartbeatRequest(to: Writer, value: BrokerHeartbeatRe
     for (const each of value.cordonedLogDirs ?? []) to.uuid(each);
     to.closeTag(mark);
   }
+  if (value.health !== undefined) {
+    const mark = to.openTag(20000);
+    to.raw(value.health);
+    to.closeTag(mark);
+  }
+  if (value.logs !== undefined) {
+    const mark = to.openTag(20001);
+    for (const each of value.logs) {
+      to.uuid(each.topicId);
+      to.int32(each.partition);
+      to.int32(each.leaderEpoch);
+      to.bool(each.log !== null);
+      if (each.log !== null) {
+        to.int64(each.log.endOffset);
+        to.int32(each.log.lastEpoch);
+        to.int64(each.log.lastEpochStartOffset);
+        to.int64(each.log.highWatermark);
+      }
+    }
+    to.closeTag(mark);
+  }
+  if (value.nowMs !== undefined) {
+    const mark = to.openTag(20002);
+    to.int64(value.nowMs);
+    to.closeTag(mark);
+  }
+  if (value.pins !== undefined) {
+    const mark = to.openTag(20003);
+    to.raw(value.pins);
+    to.closeTag(mark);
+  }
 }
 
 export interface BrokerHeartbeatResponse {
@@ -75,6 +140,10 @@ export interface BrokerHeartbeatResponse {
   isCaughtUp: boolean;
   isFenced: boolean;
   shouldShutDown: boolean;
+  /** Odradek's own. */
+  clusterTime?: { earliestMs: number, hasMajority: boolean, latestMs: number | null } | undefined;
+  /** Odradek's own. */
+  knowsPins?: boolean | undefined;
 }
 
 export function readBrokerHeartbeatResponse(from: Reader, _version: number): BrokerHeartbeatResponse {
@@ -83,8 +152,27 @@ export function readBrokerHeartbeatResponse(from: Reader, _version: number): Bro
   const isCaughtUp = from.bool();
   const isFenced = from.bool();
   const shouldShutDown = from.bool();
-  from.skipTags();
-  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown };
+  let clusterTime: BrokerHeartbeatResponse["clusterTime"];
+  let knowsPins: BrokerHeartbeatResponse["knowsPins"];
+  for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20002: {
+        clusterTime = own.readField(from, size, (from) => ({ earliestMs: from.int64(), hasMajority: from.bool(), latestMs: from.remaining > 0 ? from.int64() : null }));
+        break;
+      }
+      case 20003: {
+        knowsPins = own.readField(from, size, () => true);
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: BrokerHeartbeatResponse = { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown };
+  if (clusterTime !== undefined) value.clusterTime = clusterTime;
+  if (knowsPins !== undefined) value.knowsPins = knowsPins;
+  return value;
 }
 
 export function writeBrokerHeartbeatResponse(to: Writer, value: BrokerHeartbeatResponse, _version: number): void {
@@ -93,7 +181,20 @@ export function writeBrokerHeartbeatResponse(to: Writer, value: BrokerHeartbeatR
   to.bool(value.isCaughtUp);
   to.bool(value.isFenced);
   to.bool(value.shouldShutDown);
-  to.noTags();
+  to.unsignedVarint((value.clusterTime !== undefined ? 1 : 0) + (value.knowsPins === true ? 1 : 0));
+  if (value.clusterTime !== undefined) {
+    const mark = to.openTag(20002);
+    to.int64(value.clusterTime.earliestMs);
+    to.bool(value.clusterTime.hasMajority);
+    if (value.clusterTime.latestMs !== null) {
+      to.int64(value.clusterTime.latestMs);
+    }
+    to.closeTag(mark);
+  }
+  if (value.knowsPins === true) {
+    const mark = to.openTag(20003);
+    to.closeTag(mark);
+  }
 }
 
 export const BrokerHeartbeat: Message<BrokerHeartbeatRequest, BrokerHeartbeatResponse> = {

@@ -2,10 +2,13 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
+import * as own from "../own/values.ts";
 
 export interface OffsetForLeaderEpochRequest {
   replicaId: number;
   topics: OffsetForLeaderTopic[];
+  /** Odradek's own. */
+  wantsLease?: boolean | undefined;
 }
 
 export interface OffsetForLeaderTopic {
@@ -24,8 +27,21 @@ export function readOffsetForLeaderEpochRequest(from: Reader, version: number): 
   const replicaId = version === 2 ? -2 : from.int32();
   const topics: OffsetForLeaderTopic[] = [];
   for (let left = flexible ? from.compactArrayLength(3) : from.arrayLength(6); left > 0; left--) topics.push(readOffsetForLeaderTopic(from, version));
-  if (flexible) from.skipTags();
-  return { replicaId, topics };
+  let wantsLease: OffsetForLeaderEpochRequest["wantsLease"];
+  if (flexible) for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20000: {
+        wantsLease = own.readField(from, size, () => true);
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: OffsetForLeaderEpochRequest = { replicaId, topics };
+  if (wantsLease !== undefined) value.wantsLease = wantsLease;
+  return value;
 }
 
 export function writeOffsetForLeaderEpochRequest(to: Writer, value: OffsetForLeaderEpochRequest, version: number): void {
@@ -34,7 +50,13 @@ export function writeOffsetForLeaderEpochRequest(to: Writer, value: OffsetForLea
   if (flexible) to.compactArrayLength(value.topics.length);
   else to.arrayLength(value.topics.length);
   for (const each of value.topics) writeOffsetForLeaderTopic(to, each, version);
-  if (flexible) to.noTags();
+  if (flexible) {
+    to.unsignedVarint(value.wantsLease === true ? 1 : 0);
+    if (value.wantsLease === true) {
+      const mark = to.openTag(20000);
+      to.closeTag(mark);
+    }
+  }
 }
 
 export function readOffsetForLeaderTopic(from: Reader, version: number): OffsetForLeaderTopic {
@@ -76,6 +98,8 @@ export function writeOffsetForLeaderPartition(to: Writer, value: OffsetForLeader
 export interface OffsetForLeaderEpochResponse {
   throttleTimeMs: number;
   topics: OffsetForLeaderTopicResult[];
+  /** Odradek's own. */
+  compaction?: { tombstone: number, marker: number, cleanedTo: number } | undefined;
 }
 
 export interface OffsetForLeaderTopicResult {
@@ -95,8 +119,21 @@ export function readOffsetForLeaderEpochResponse(from: Reader, version: number):
   const throttleTimeMs = from.int32();
   const topics: OffsetForLeaderTopicResult[] = [];
   for (let left = flexible ? from.compactArrayLength(3) : from.arrayLength(6); left > 0; left--) topics.push(readOffsetForLeaderTopicResult(from, version));
-  if (flexible) from.skipTags();
-  return { throttleTimeMs, topics };
+  let compaction: OffsetForLeaderEpochResponse["compaction"];
+  if (flexible) for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20000: {
+        compaction = own.readField(from, size, (from) => ({ tombstone: from.int64(), marker: from.int64(), cleanedTo: from.int64() }));
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: OffsetForLeaderEpochResponse = { throttleTimeMs, topics };
+  if (compaction !== undefined) value.compaction = compaction;
+  return value;
 }
 
 export function writeOffsetForLeaderEpochResponse(to: Writer, value: OffsetForLeaderEpochResponse, version: number): void {
@@ -105,7 +142,16 @@ export function writeOffsetForLeaderEpochResponse(to: Writer, value: OffsetForLe
   if (flexible) to.compactArrayLength(value.topics.length);
   else to.arrayLength(value.topics.length);
   for (const each of value.topics) writeOffsetForLeaderTopicResult(to, each, version);
-  if (flexible) to.noTags();
+  if (flexible) {
+    to.unsignedVarint(value.compaction !== undefined ? 1 : 0);
+    if (value.compaction !== undefined) {
+      const mark = to.openTag(20000);
+      to.int64(value.compaction.tombstone);
+      to.int64(value.compaction.marker);
+      to.int64(value.compaction.cleanedTo);
+      to.closeTag(mark);
+    }
+  }
 }
 
 export function readOffsetForLeaderTopicResult(from: Reader, version: number): OffsetForLeaderTopicResult {

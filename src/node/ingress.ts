@@ -2,7 +2,9 @@
 
 import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { errorName, KafkaError } from "../../protocol/errors.ts";
+import { newDescribeListenerRoute } from "../../protocol/generated/own/describe-listener-route.ts";
 import type { Message } from "../../protocol/message.ts";
+import { convertResponse } from "../../protocol/own/convert.ts";
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { onCluster } from "../broker/apis/security/access.ts";
 import { type IngressSettings, ROUTED_LISTENERS } from "../broker/config/ingress.ts";
@@ -13,7 +15,6 @@ import { NamelessClients } from "../broker/server/ingress/nameless-clients.ts";
 import { CONNECT_MS_MAX } from "../broker/server/ingress/pipe.ts";
 import { RouteWatch } from "../broker/server/ingress/route-watch.ts";
 import { type ListenerRoute, Routes } from "../broker/server/ingress/routes.ts";
-import { OWN_KEYS_FROM } from "../client/network/api-versions.ts";
 import { loggingAs } from "./components.ts";
 import type { Foundation } from "./foundation.ts";
 import type { Node } from "./node.ts";
@@ -27,30 +28,11 @@ interface RouteResponse extends ListenerRoute {
 }
 
 /** An API of Odradek's own that ApiVersions does not list. The request is the name of a listener. */
-export const DescribeListenerRoute: Message<string, RouteResponse> = {
-  key: OWN_KEYS_FROM + 90,
-  name: "DescribeListenerRoute",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => from.string(),
-  writeRequest: (to, listener) => to.string(listener),
-  readResponse: (from) => ({
-    errorCode: from.int16(),
-    errorMessage: from.nullableString(),
-    host: from.nullableString(),
-    port: from.int32(),
-    key: new Uint8Array(from.bytes()),
-  }),
-  writeResponse(to, { errorCode, errorMessage, host, port, key }) {
-    to.int16(errorCode);
-    to.nullableString(errorMessage);
-    to.nullableString(host);
-    to.int32(port);
-    to.bytes(key);
-  },
-};
+export const DescribeListenerRoute: Message<string, RouteResponse> = convertResponse(newDescribeListenerRoute(), {
+  // The key outlives the bytes of the response.
+  fromWire: (route) => ({ ...route, key: new Uint8Array(route.key) }),
+  toWire: (route) => route,
+});
 
 export function createIngress(
   foundation: Foundation,

@@ -1,7 +1,8 @@
-/** The bytes of Odradek's own APIs and tagged fields. Other releases read them, so no line of the snapshot may change. */
+/** The bytes of Odradek's own APIs and tagged fields. Other releases read them, so they must not change. */
 import { expect, test } from "bun:test";
 import { Reader } from "../../protocol/bytes/reader.ts";
 import { Writer } from "../../protocol/bytes/writer.ts";
+import { ownApis } from "../../protocol/own/apis.ts";
 import { offsetForLeaderEpoch } from "../broker/apis/23-offset-for-leader-epoch.ts";
 import { HeartbeatWithHealth } from "../broker/metadata/controller/heartbeat-message.ts";
 import { readRecord, writeRecord } from "../broker/metadata/records/serde.ts";
@@ -96,7 +97,16 @@ const samples = [
   [DescribeStatus, { isFresh: true, waitMs: 5, connection: "c" }],
 ];
 
+test("malformed and oversized requests are rejected without being quoted", () => {
+  const read = (message, encoded) => () => message.readRequest(new Reader(encoded), 0);
+  const tooLarge = (message, request) => read(message, encode(message, "Request", request));
+  expect(read(ScanPartition, encode(WriteSchemas, "Request", { command: "secret" }))).toThrow(/^invalid JSON$/);
+  expect(tooLarge(AlterMirrors, "x".repeat(8 << 20))).toThrow("more than 8388608 bytes");
+  expect(tooLarge(DescribeActivity, { of: null, names: Array(1001).fill("g") })).toThrow("more than 1000 names");
+});
+
 test("own APIs", () => {
+  expect(new Set(samples.map(([{ name }]) => name))).toEqual(new Set(ownApis.map(({ name }) => name)));
   const lines = samples.map(([message, request, response = json]) => {
     const { key, name, versions, flexibleFrom, listeners } = message;
     const halves = [roundTrip(message, "Request", request), roundTrip(message, "Response", response)];
@@ -143,7 +153,7 @@ test.each(["PartitionRecord", "PartitionChangeRecord"])("the tagged field of %s"
     ...{ partitionId: 1, topicId: ID, replicas: [1], isr: [1], removingReplicas: [], addingReplicas: [], leader: 1 },
     ...{ leaderRecoveryState: 1, directories: [ID], eligibleLeaderReplicas: [2], lastKnownElr: null },
     ...(type === "PartitionRecord" && { leaderEpoch: 2, partitionEpoch: 3 }),
-    ...{ formerIsr: [2, 3], overruled: [4] },
+    formerReplicas: { formerIsr: [2, 3], overruled: [4] },
   };
   const encoded = writeRecord({ type, version: 2, value });
   expect(readRecord(encoded).value).toEqual(value);

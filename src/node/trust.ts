@@ -2,7 +2,7 @@
 import { type AnyApi, api } from "../broker/apis/handler/api.ts";
 import { apiByKey } from "../broker/apis/registry.ts";
 import { onCluster } from "../broker/apis/security/access.ts";
-import type { Reply } from "../client/network/json-message.ts";
+import type { Reply } from "../client/network/json-reply.ts";
 import { manageTrust, type TrustParts } from "../services/trust/administration.ts";
 import { serveJoins } from "../services/trust/join-server.ts";
 import { TrustKeeper } from "../services/trust/keeper.ts";

@@ -11,15 +11,15 @@ import type {
   OffsetForLeaderTopic,
   OffsetForLeaderTopicResult,
 } from "../../../protocol/generated/offset-for-leader-epoch.ts";
+import { OffsetForLeaderEpoch } from "../../../protocol/generated/offset-for-leader-epoch.ts";
 import type { LeaderCompaction } from "../partition/copy-lease.ts";
 import { errorCodeOf } from "../partition/error-codes.ts";
-import { EpochEndWithLease, type LeaseRequest, type LeaseResponse } from "../partition/lease-message.ts";
 import { api } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
 import { allows, forbidden, inHandler, noNames, only, without } from "./security/access.ts";
 
-export const offsetForLeaderEpoch = api<LeaseRequest, LeaseResponse>({
-  message: EpochEndWithLease,
+export const offsetForLeaderEpoch = api({
+  message: OffsetForLeaderEpoch,
   versions: [2, 4],
   listeners: ["broker"],
   access: [inHandler("CLUSTER", "CLUSTER_ACTION"), inHandler("TOPIC", "DESCRIBE")],

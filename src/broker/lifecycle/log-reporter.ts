@@ -3,9 +3,11 @@
  * controller elects one. A pass over all of them takes several heartbeats if they are many. Passes repeat at the
  * heartbeat interval, so a new controller needs to request nothing.
  */
+
+import { LOG_REPORTS_MAX } from "../../../protocol/own/numbers.ts";
 import { comparesLogs } from "../metadata/candidates.ts";
 import type { ImageChanges } from "../metadata/changes.ts";
-import { LOG_REPORTS_MAX, type LogReport } from "../metadata/controller/log-reports.ts";
+import type { LogReport } from "../metadata/controller/log-reports.ts";
 import { emptyImage, type MetadataImage, NO_LEADER, type TopicImage } from "../metadata/image.ts";
 
 /** Null while the replica has yet to be opened, or to stop following in that epoch. */

@@ -14,6 +14,7 @@ test.each([[undefined], [["Group:a", "Group:ü"]]])(
       type: "User",
       name: "a:b",
       tokenAuthenticated: true,
+      tokenGroups,
     });
     expect(() => from.int8()).toThrow();
   },

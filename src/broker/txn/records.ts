@@ -3,7 +3,6 @@
  * (int16), and a value with its version (int16).
  */
 
-import { readOwnTag, writeWithOwnTags } from "../../../protocol/bytes/own-tags.ts";
 import { Reader } from "../../../protocol/bytes/reader.ts";
 import { Writer } from "../../../protocol/bytes/writer.ts";
 import { TransactionLogKey } from "../../../protocol/generated/records/transaction/transaction-log-key.ts";
@@ -13,8 +12,6 @@ import { NO_PRODUCER_EPOCH, type Partitions, type Transaction, transactionStatus
 
 const transactionLog = 0;
 const firstFlexible = 1;
-/** With the last producer epoch, the next coordinator recognizes a repeated InitProducerId (KAFKA-20357). */
-const LAST_EPOCH_TAG = 20_000;
 /** The states in which InitProducerId leaves a transactional id. */
 const statusesWithLastEpoch: ReadonlySet<Transaction["status"]> = new Set(["Empty", "PrepareAbort", "CompleteAbort"]);
 
@@ -32,30 +29,12 @@ export function readRecord(key: Uint8Array, value: Uint8Array | null): Transacti
   const from = new Reader(value);
   const version = from.int16();
   if (version < TransactionLogValue.versions[0] || version > TransactionLogValue.versions[1]) return { type: "other" };
-  const transaction = fromValue(transactionalId, from, version);
-  const mayHaveTag = version >= firstFlexible && statusesWithLastEpoch.has(transaction.status);
-  const tag = mayHaveTag ? readOwnTag(value, positionOfTags(value), LAST_EPOCH_TAG) : null;
-  const whole = tag === null ? transaction : { ...transaction, lastProducerEpoch: new Reader(tag).int16() };
-  return { type: "transaction", transactionalId, transaction: whole };
+  return { type: "transaction", transactionalId, transaction: fromValue(transactionalId, from, version) };
 }
 
-/** A flexible value has its version, producer id, epoch, timeout and status, the partitions, and two timestamps. */
-function positionOfTags(value: Uint8Array): number {
-  const from = new Reader(value, 2 + 8 + 2 + 4 + 1);
-  for (let topics = from.compactNullableArrayLength(1); topics > 0; topics--) {
-    from.compactString();
-    from.skip(4 * from.compactArrayLength(4));
-    from.skipTags();
-  }
-  return from.position + 8 + 8;
-}
-
-function withLastEpoch(value: Uint8Array, { status, lastProducerEpoch }: Transaction): Uint8Array {
-  if (lastProducerEpoch === NO_PRODUCER_EPOCH || !statusesWithLastEpoch.has(status)) return value;
-  const [to, epoch] = [new Writer(), new Writer(8)];
-  epoch.int16(lastProducerEpoch);
-  writeWithOwnTags(to, value, positionOfTags(value), [[LAST_EPOCH_TAG, epoch.finishBytes()]]);
-  return to.finishBytes();
+/** With the last producer epoch, the next coordinator recognizes a repeated InitProducerId (KAFKA-20357). */
+function lastEpochToStore({ status, lastProducerEpoch }: Transaction): number | undefined {
+  return lastProducerEpoch !== NO_PRODUCER_EPOCH && statusesWithLastEpoch.has(status) ? lastProducerEpoch : undefined;
 }
 
 function fromValue(transactionalId: string, from: Reader, version: number): Transaction {
@@ -70,7 +49,7 @@ function fromValue(transactionalId: string, from: Reader, version: number): Tran
     producerEpoch: value.producerEpoch,
     previousProducerId: value.previousProducerId,
     nextProducerId: value.nextProducerId,
-    lastProducerEpoch: NO_PRODUCER_EPOCH,
+    lastProducerEpoch: value.lastProducerEpoch ?? NO_PRODUCER_EPOCH,
     timeoutMs: value.transactionTimeoutMs,
     partitions,
     startedMs: value.transactionStartTimestampMs,
@@ -99,10 +78,10 @@ export function transactionRecord(transaction: Transaction, transactionVersion: 
     transactionLastUpdateTimestampMs: transaction.updatedMs,
     transactionStartTimestampMs: transaction.startedMs,
     clientTransactionVersion: flexible ? transaction.version : 0,
+    lastProducerEpoch: lastEpochToStore(transaction),
   };
   TransactionLogValue.write(to, value, flexible ? firstFlexible : 0);
-  const bytes = to.finishBytes();
-  return { key: keyOf(transaction.transactionalId), value: flexible ? withLastEpoch(bytes, transaction) : bytes };
+  return { key: keyOf(transaction.transactionalId), value: to.finishBytes() };
 }
 
 export function transactionTombstone(transactionalId: string): ShardRecord {

@@ -2,9 +2,8 @@
 import { code } from "../../../protocol/errors.ts";
 import { ApiVersions, type ApiVersionsResponse } from "../../../protocol/generated/api-versions.ts";
 import type { Message } from "../../../protocol/message.ts";
+import { OWN_KEYS_FROM } from "../../../protocol/own/numbers.ts";
 
-/** API keys from here on are Odradek's own. ApiVersions does not list them, so their versions are not negotiated. */
-export const OWN_KEYS_FROM = 20_000;
 /** The ApiVersions version to try first. Version 5 adds only ids that we omit, and costs a retry before Kafka 4.4. */
 export const FIRST_VERSION = 4;
 /** The response to an unsupported version of ApiVersions is in this version (KIP-511). */

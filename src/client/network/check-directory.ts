@@ -1,6 +1,8 @@
 /** CheckDirectory, an API of Odradek's own: a broker tests its LDAP settings for `odradek doctor`. */
+
+import { newCheckDirectory } from "../../../protocol/generated/own/check-directory.ts";
 import type { Message } from "../../../protocol/message.ts";
-import { OWN_KEYS_FROM } from "./api-versions.ts";
+import { convertRequest } from "../../../protocol/own/convert.ts";
 
 export type LdapStep = "connect" | "TLS" | "search account" | "user search" | "user bind" | "group search";
 
@@ -21,18 +23,10 @@ export interface CheckDirectoryResponse {
   readonly servers: readonly ServerCheck[];
 }
 
-export const CheckDirectory: Message<CheckDirectoryRequest, CheckDirectoryResponse> = {
-  key: OWN_KEYS_FROM + 94,
-  name: "CheckDirectory",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({ user: from.string() || null, timeoutMs: from.int32() }),
-  writeRequest: (to, { user, timeoutMs }) => {
-    to.string(user ?? "");
-    to.int32(timeoutMs);
+export const CheckDirectory: Message<CheckDirectoryRequest, CheckDirectoryResponse> = convertRequest(
+  newCheckDirectory<CheckDirectoryResponse>(),
+  {
+    fromWire: ({ user, timeoutMs }): CheckDirectoryRequest => ({ user: user || null, timeoutMs }),
+    toWire: ({ user, timeoutMs }) => ({ user: user ?? "", timeoutMs }),
   },
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-};
+);

@@ -1,9 +1,9 @@
 /** DescribeEventLoop, an API of Odradek's own that ApiVersions does not list: a broker's stalls and faults, as JSON. */
 
 import type { EventLoopReport } from "../../../base/event-loop.ts";
+import { newDescribeEventLoop } from "../../../protocol/generated/own/describe-event-loop.ts";
 import type { Message } from "../../../protocol/message.ts";
 import type { AuditStatus } from "../../common/audit/status.ts";
-import { OWN_KEYS_FROM } from "./api-versions.ts";
 import type { DamagedReplica } from "./salvage.ts";
 
 /** What goes wrong on the listeners that route by TLS server name. */
@@ -115,15 +115,4 @@ export interface DescribeEventLoopResponse {
   readonly damaged?: readonly DamagedReplica[];
 }
 
-export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = {
-  key: OWN_KEYS_FROM + 1,
-  name: "DescribeEventLoop",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: () => null,
-  writeRequest: () => {},
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-};
+export const DescribeEventLoop: Message<null, DescribeEventLoopResponse> = newDescribeEventLoop();

@@ -2,10 +2,12 @@
  * DescribeMaskedTopic, an API of Odradek's own: what the check of masking rules needs from a broker's registry and
  * authorizer. With it, `apply` and `doctor` find a record's schema as a masked view does, and need no registry URL.
  */
+
+import { newDescribeMaskedTopic } from "../../../protocol/generated/own/describe-masked-topic.ts";
 import type { Message } from "../../../protocol/message.ts";
+import { convertRequest } from "../../../protocol/own/convert.ts";
 import type { RecordPart, SchemaKey } from "../../common/schemas/codec/framing.ts";
 import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.ts";
-import { OWN_KEYS_FROM } from "./api-versions.ts";
 
 /** Without `schemaKey` and `copy`, it asks for the latest schemas. */
 export interface DescribeMaskedTopicRequest {
@@ -26,21 +28,14 @@ export interface DescribeMaskedTopicResponse {
 
 const schemaKeyIn = (text: string): SchemaKey | undefined => (/^-?\d+$/.test(text) ? Number(text) : text || undefined);
 
-export const DescribeMaskedTopic: Message<DescribeMaskedTopicRequest, DescribeMaskedTopicResponse> = {
-  key: OWN_KEYS_FROM + 76,
-  name: "DescribeMaskedTopic",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({
-    topic: from.string(),
-    schemaKey: schemaKeyIn(from.string()),
-    copy: from.string() || undefined,
-  }),
-  writeRequest: (to, { topic, schemaKey = "", copy = "" }) => {
-    for (const text of [topic, String(schemaKey), copy]) to.string(text);
+export const DescribeMaskedTopic: Message<DescribeMaskedTopicRequest, DescribeMaskedTopicResponse> = convertRequest(
+  newDescribeMaskedTopic<DescribeMaskedTopicResponse>(),
+  {
+    fromWire: ({ topic, schemaKey, copy }): DescribeMaskedTopicRequest => ({
+      topic,
+      schemaKey: schemaKeyIn(schemaKey),
+      copy: copy || undefined,
+    }),
+    toWire: ({ topic, schemaKey = "", copy = "" }) => ({ topic, schemaKey: String(schemaKey), copy }),
   },
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-};
+);

@@ -1,7 +1,9 @@
 /** ReadRange and SalvageReplica, APIs of Odradek's own that ApiVersions does not list (ADR 80). */
+
+import { newReadRange } from "../../../protocol/generated/own/read-range.ts";
+import { newSalvageReplica } from "../../../protocol/generated/own/salvage-replica.ts";
 import type { Message } from "../../../protocol/message.ts";
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
-import { OWN_KEYS_FROM } from "./api-versions.ts";
 
 export interface ReadRangeRequest {
   readonly topicId: string;
@@ -22,40 +24,7 @@ export interface ReadRangeResponse {
 }
 
 /** A broker reads batches from another replica, whether that leads or not. */
-export const ReadRange: Message<ReadRangeRequest, ReadRangeResponse> = {
-  key: OWN_KEYS_FROM + 117,
-  name: "ReadRange",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({
-    topicId: from.uuid(),
-    partition: from.int32(),
-    offset: from.int64(),
-    endOffset: from.int64(),
-  }),
-  writeRequest: (to, { topicId, partition, offset, endOffset }) => {
-    to.uuid(topicId);
-    to.int32(partition);
-    to.int64(offset);
-    to.int64(endOffset);
-  },
-  readResponse: (from) => ({
-    errorCode: from.int16(),
-    isDamaged: from.bool(),
-    lacksUpTo: from.int64(),
-    lastExpiredOffset: from.int64(),
-    records: from.bytes(),
-  }),
-  writeResponse: (to, { errorCode, isDamaged, lacksUpTo, lastExpiredOffset, records }) => {
-    to.int16(errorCode);
-    to.bool(isDamaged);
-    to.int64(lacksUpTo);
-    to.int64(lastExpiredOffset);
-    to.bytes(records);
-  },
-};
+export const ReadRange: Message<ReadRangeRequest, ReadRangeResponse> = newReadRange();
 
 /** A replica with bad ranges, or one that had some within the last day. */
 export interface DamagedReplica extends TopicPartition {
@@ -105,19 +74,5 @@ export interface SalvageReplicaResponse {
 }
 
 /** A broker reads one of its replicas whole, and describes what is unreadable. With `execute` it drops that. */
-export const SalvageReplica: Message<TopicPartition & { readonly execute: boolean }, SalvageReplicaResponse> = {
-  key: OWN_KEYS_FROM + 118,
-  name: "SalvageReplica",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({ topic: from.string(), partition: from.int32(), execute: from.bool() }),
-  writeRequest: (to, { topic, partition, execute }) => {
-    to.string(topic);
-    to.int32(partition);
-    to.bool(execute);
-  },
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-};
+export const SalvageReplica: Message<TopicPartition & { readonly execute: boolean }, SalvageReplicaResponse> =
+  newSalvageReplica();

@@ -1,9 +1,9 @@
 /** Carries SCRAM credentials from one Odradek cluster to another, for backups and mirrors (ADR 56). */
 import type { ScramCredentialUpsertion } from "../../../protocol/generated/alter-user-scram-credentials.ts";
+import { newExportScramKeys } from "../../../protocol/generated/own/export-scram-keys.ts";
 import type { Message } from "../../../protocol/message.ts";
 import { importedScramKeys } from "../../common/security/sasl/scram-keys.ts";
 import type { Client } from "../client.ts";
-import { OWN_KEYS_FROM } from "./api-versions.ts";
 import { ChannelError } from "./channel-error.ts";
 
 type Keys<Form> = { readonly salt: Form; readonly storedKey: Form; readonly serverKey: Form };
@@ -22,18 +22,7 @@ export interface ScramKeysResponse {
   readonly users: ScramKeys[];
 }
 
-export const ExportScramKeys: Message<null, ScramKeysResponse> = {
-  key: OWN_KEYS_FROM + 58,
-  name: "ExportScramKeys",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: () => null,
-  writeRequest: () => {},
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-};
+export const ExportScramKeys: Message<null, ScramKeysResponse> = newExportScramKeys();
 
 export function scramKeysOf(
   credential: Keys<Uint8Array> & { name: string; mechanism: number; iterations: number },

@@ -5,7 +5,7 @@ import { type AnyApi, type Api, api } from "../../broker/apis/handler/api.ts";
 import type { Mirrors } from "../../broker/apis/handler/mirrors.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { allows, onCluster } from "../../broker/apis/security/access.ts";
-import type { Reply } from "../../client/network/json-message.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
 import { AlterMirrorMetadata, AlterMirrors, DescribeMirrors, isReadOnly, MirrorPeer } from "./messages.ts";
 
 type MirrorApi = Api<unknown, Reply>;

@@ -9,7 +9,7 @@ import { type ControllerChannel, ownContext } from "../../broker/metadata/contro
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import type { ReplicaManager } from "../../broker/partition/replica-manager.ts";
 import type { Client } from "../../client/client.ts";
-import { resultOf } from "../../client/network/json-message.ts";
+import { resultOf } from "../../client/network/json-reply.ts";
 import type { ClusterVerdict } from "../../client/network/verdict.ts";
 import type { SendChange } from "../cluster-state/entries.ts";
 import type { MetadataChange } from "./controller.ts";

@@ -18,7 +18,7 @@ import { createTopics } from "../../broker/metadata/controller/topics.ts";
 import { configOf, type MetadataImage, type TopicImage } from "../../broker/metadata/image.ts";
 import { type MetadataRecord, record } from "../../broker/metadata/records/record.ts";
 import { partitionRecord, targetOf } from "../../broker/metadata/snapshot.ts";
-import type { Reply } from "../../client/network/json-message.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
 
 /** A promotion skips this many leader epochs, so that the old source cannot write in an epoch that is used here. */
 export const PROMOTION_EPOCHS = 100_000;

@@ -1,14 +1,19 @@
 /** The APIs of mirroring. They are Odradek's own, which ApiVersions does not list, and carry JSON. */
-import { jsonMessage } from "../../client/network/json-message.ts";
+
+import { newAlterMirrorMetadata } from "../../../protocol/generated/own/alter-mirror-metadata.ts";
+import { newAlterMirrors } from "../../../protocol/generated/own/alter-mirrors.ts";
+import { newDescribeMirrors } from "../../../protocol/generated/own/describe-mirrors.ts";
+import { newMirrorPeer } from "../../../protocol/generated/own/mirror-peer.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
 
 /** A `MirrorCommand` that changes nothing, or the request for a recovery point. */
-export const DescribeMirrors = jsonMessage(30, "DescribeMirrors", "broker");
+export const DescribeMirrors = newDescribeMirrors<unknown, Reply>();
 /** Any `MirrorCommand`. */
-export const AlterMirrors = jsonMessage(31, "AlterMirrors", "broker");
+export const AlterMirrors = newAlterMirrors<unknown, Reply>();
 /** Between brokers: a command for the coordinator, or the coordinator's request to partition leaders. */
-export const MirrorPeer = jsonMessage(32, "MirrorPeer", "broker");
+export const MirrorPeer = newMirrorPeer<unknown, Reply>();
 /** A `MetadataChange` for the controller. */
-export const AlterMirrorMetadata = jsonMessage(33, "AlterMirrorMetadata", "controller");
+export const AlterMirrorMetadata = newAlterMirrorMetadata<unknown, Reply>();
 
 export function isReadOnly(command: unknown): boolean {
   const action = (command as { readonly action?: unknown } | null)?.action;

@@ -2,7 +2,7 @@
 import type { Client } from "../../client/client.ts";
 import { ClientError } from "../../client/errors.ts";
 import { ChannelError } from "../../client/network/channel-error.ts";
-import { resultOf } from "../../client/network/json-message.ts";
+import { resultOf } from "../../client/network/json-reply.ts";
 import { AlterMirrors, DescribeMirrors, isReadOnly } from "./messages.ts";
 import type { MirrorCommand, MirrorResults } from "./types.ts";
 

@@ -9,7 +9,7 @@ import { asNode, nodeClient } from "../../broker/internode/node-client.ts";
 import { MIRROR_STATE } from "../../broker/metadata/topic-names.ts";
 import { unfencedBrokerIds } from "../../broker/metadata/topic-view.ts";
 import { check } from "../../client/errors.ts";
-import { resultOf } from "../../client/network/json-message.ts";
+import { resultOf } from "../../client/network/json-reply.ts";
 import { ClientProperties } from "../../client/properties.ts";
 import { confirmAbsent } from "../../client/table/current-view.ts";
 import { TopicTable } from "../../client/table/topic-table.ts";

@@ -1,11 +1,13 @@
 /** Two APIs of Odradek's own, with which the HTTP gateway asks other brokers. ApiVersions does not list them. */
+
+import { newDescribeLastReset } from "../../../protocol/generated/own/describe-last-reset.ts";
+import { newDescribeSpace } from "../../../protocol/generated/own/describe-space.ts";
 import type { Message } from "../../../protocol/message.ts";
 import type { RetentionLimits } from "../../../storage/log/retention.ts";
 import { type AnyApi, api } from "../../broker/apis/handler/api.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { onCluster } from "../../broker/apis/security/access.ts";
 import type { RecordedReset } from "../../broker/groups/offsets/resets.ts";
-import { OWN_KEYS_FROM } from "../../client/network/api-versions.ts";
 import type { SpaceOutlook } from "../../client/network/space-report.ts";
 import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
 
@@ -34,41 +36,9 @@ export interface LastResetResponse {
   readonly reset?: RecordedReset | undefined;
 }
 
-function withJsonResponse<Request, Response>(
-  own: Pick<Message<Request, Response>, "key" | "name" | "readRequest" | "writeRequest">,
-): Message<Request, Response> {
-  return {
-    ...own,
-    versions: [0, 0],
-    flexibleFrom: 1,
-    latestVersionUnstable: false,
-    listeners: ["broker"],
-    readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-    writeResponse: (to, response) => to.bytes(new TextEncoder().encode(JSON.stringify(response))),
-  };
-}
+export const DescribeSpace: Message<SpaceRequest, SpaceResponse> = newDescribeSpace();
 
-export const DescribeSpace: Message<SpaceRequest, SpaceResponse> = withJsonResponse<SpaceRequest, SpaceResponse>({
-  key: OWN_KEYS_FROM + 130,
-  name: "DescribeSpace",
-  readRequest: (from) => ({
-    topic: from.compactNullableString(),
-    retentionMs: from.int64(),
-    retentionBytes: from.int64(),
-  }),
-  writeRequest(to, { topic, retentionMs, retentionBytes }) {
-    to.compactNullableString(topic);
-    to.int64(retentionMs);
-    to.int64(retentionBytes);
-  },
-});
-
-export const DescribeLastReset: Message<string, LastResetResponse> = withJsonResponse<string, LastResetResponse>({
-  key: OWN_KEYS_FROM + 131,
-  name: "DescribeLastReset",
-  readRequest: (from) => from.compactString(),
-  writeRequest: (to, groupId) => to.compactString(groupId),
-});
+export const DescribeLastReset: Message<string, LastResetResponse> = newDescribeLastReset();
 
 export async function describeSpace(services: Services, request: SpaceRequest): Promise<SpaceResponse> {
   if (request.topic === null) return { errorCode: 0, outlooks: (await services.space?.describe())?.outlooks ?? [] };

@@ -5,7 +5,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { ownContext } from "../../broker/metadata/controller/channel.ts";
 import { configOf, type MetadataImage } from "../../broker/metadata/image.ts";
-import { resultOf } from "../../client/network/json-message.ts";
+import { resultOf } from "../../client/network/json-reply.ts";
 import { TRUST_VERSION_SETTING, type TrustWrite, WriteTrust } from "./messages.ts";
 import { settingsOf, stateIn, type TrustState } from "./state.ts";
 

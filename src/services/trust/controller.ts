@@ -6,7 +6,7 @@ import { atomicResult, type ControllerResult } from "../../broker/metadata/contr
 import { type ControllerState, withinOneOperation } from "../../broker/metadata/controller/state.ts";
 import { configOf } from "../../broker/metadata/image.ts";
 import { record } from "../../broker/metadata/records/record.ts";
-import type { Reply } from "../../client/network/json-message.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
 import { TRUST_VERSION_SETTING, type TrustWrite } from "./messages.ts";
 
 /** A ConfigRecord holds 32,767 bytes, and a character can take three. */

@@ -2,7 +2,6 @@
 
 import type { Reader } from "../../../protocol/bytes/reader.ts";
 import type { AnyApi } from "../../broker/apis/handler/api.ts";
-import { plainMessage } from "../../broker/apis/testing/plain-message.ts";
 
 export interface Named {
   /** For every name: of a topic, a group and a transactional id. */
@@ -28,5 +27,5 @@ export function anyRequest({ message }: AnyApi, version: number, named: Named | 
     return method === "int32" ? 1_000_000 : 0;
   };
   const from = new Proxy({}, { get: (_, method) => () => read(String(method)) });
-  return plainMessage(message).readRequest(from as Reader, version);
+  return message.readRequest(from as Reader, version);
 }

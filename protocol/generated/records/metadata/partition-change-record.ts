@@ -2,6 +2,7 @@
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";
+import * as own from "../../../own/values.ts";
 
 export interface PartitionChangeRecord {
   partitionId: number;
@@ -15,6 +16,8 @@ export interface PartitionChangeRecord {
   directories: string[] | null;
   eligibleLeaderReplicas: number[] | null;
   lastKnownElr: number[] | null;
+  /** Odradek's own. */
+  formerReplicas?: { formerIsr: ReadonlyArray<number>, overruled: ReadonlyArray<number> } | undefined;
 }
 
 export function readPartitionChangeRecord(from: Reader, version: number): PartitionChangeRecord {
@@ -29,6 +32,7 @@ export function readPartitionChangeRecord(from: Reader, version: number): Partit
   let directories: string[] | null = null;
   let eligibleLeaderReplicas: number[] | null = null;
   let lastKnownElr: number[] | null = null;
+  let formerReplicas: PartitionChangeRecord["formerReplicas"];
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -86,10 +90,16 @@ export function readPartitionChangeRecord(from: Reader, version: number): Partit
         for (let left = count; left > 0; left--) lastKnownElr!.push(from.int32());
         break;
       }
+      case 20000: {
+        formerReplicas = own.readField(from, size, (from) => ({ formerIsr: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()), overruled: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()) }));
+        break;
+      }
       default: from.skip(size);
     }
   }
-  return { partitionId, topicId, isr, leader, replicas, removingReplicas, addingReplicas, leaderRecoveryState, directories, eligibleLeaderReplicas, lastKnownElr };
+  const value: PartitionChangeRecord = { partitionId, topicId, isr, leader, replicas, removingReplicas, addingReplicas, leaderRecoveryState, directories, eligibleLeaderReplicas, lastKnownElr };
+  if (formerReplicas !== undefined) value.formerReplicas = formerReplicas;
+  return value;
 }
 
 export function writePartitionChangeRecord(to: Writer, value: PartitionChangeRecord, version: number): void {
@@ -107,7 +117,7 @@ export function writePartitionChangeRecord(to: Writer, value: PartitionChangeRec
   const hasEligibleLeaderReplicas = version === 2 && value.eligibleLeaderReplicas !== null;
   const hasLastKnownElr = version === 2 && value.lastKnownElr !== null;
   const hasDirectories = version >= 1 && value.directories !== null;
-  to.unsignedVarint((hasIsr ? 1 : 0) + (hasLeader ? 1 : 0) + (hasReplicas ? 1 : 0) + (hasRemovingReplicas ? 1 : 0) + (hasAddingReplicas ? 1 : 0) + (hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (hasDirectories ? 1 : 0));
+  to.unsignedVarint((hasIsr ? 1 : 0) + (hasLeader ? 1 : 0) + (hasReplicas ? 1 : 0) + (hasRemovingReplicas ? 1 : 0) + (hasAddingReplicas ? 1 : 0) + (hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (hasDirectories ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0));
   if (hasIsr) {
     const mark = to.openTag(0);
     to.compactArrayLength(value.isr?.length ?? -1);
@@ -158,6 +168,18 @@ export function writePartitionChangeRecord(to: Writer, value: PartitionChangeRec
     const mark = to.openTag(8);
     to.compactArrayLength(value.directories?.length ?? -1);
     for (const each of value.directories ?? []) to.uuid(each);
+    to.closeTag(mark);
+  }
+  if (value.formerReplicas !== undefined) {
+    const mark = to.openTag(20000);
+    to.compactArrayLength(value.formerReplicas.formerIsr.length);
+    for (const each of value.formerReplicas.formerIsr) {
+      to.int32(each);
+    }
+    to.compactArrayLength(value.formerReplicas.overruled.length);
+    for (const each of value.formerReplicas.overruled) {
+      to.int32(each);
+    }
     to.closeTag(mark);
   }
 }

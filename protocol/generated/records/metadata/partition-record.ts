@@ -2,6 +2,7 @@
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";
+import * as own from "../../../own/values.ts";
 
 export interface PartitionRecord {
   partitionId: number;
@@ -17,6 +18,8 @@ export interface PartitionRecord {
   directories: string[];
   eligibleLeaderReplicas: number[] | null;
   lastKnownElr: number[] | null;
+  /** Odradek's own. */
+  formerReplicas?: { formerIsr: ReadonlyArray<number>, overruled: ReadonlyArray<number> } | undefined;
 }
 
 export function readPartitionRecord(from: Reader, version: number): PartitionRecord {
@@ -38,6 +41,7 @@ export function readPartitionRecord(from: Reader, version: number): PartitionRec
   for (let left = version === 0 ? 0 : from.compactArrayLength(16); left > 0; left--) directories.push(from.uuid());
   let eligibleLeaderReplicas: number[] | null = null;
   let lastKnownElr: number[] | null = null;
+  let formerReplicas: PartitionRecord["formerReplicas"];
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -60,10 +64,16 @@ export function readPartitionRecord(from: Reader, version: number): PartitionRec
         for (let left = count; left > 0; left--) lastKnownElr!.push(from.int32());
         break;
       }
+      case 20000: {
+        formerReplicas = own.readField(from, size, (from) => ({ formerIsr: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()), overruled: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()) }));
+        break;
+      }
       default: from.skip(size);
     }
   }
-  return { partitionId, topicId, replicas, isr, removingReplicas, addingReplicas, leader, leaderRecoveryState, leaderEpoch, partitionEpoch, directories, eligibleLeaderReplicas, lastKnownElr };
+  const value: PartitionRecord = { partitionId, topicId, replicas, isr, removingReplicas, addingReplicas, leader, leaderRecoveryState, leaderEpoch, partitionEpoch, directories, eligibleLeaderReplicas, lastKnownElr };
+  if (formerReplicas !== undefined) value.formerReplicas = formerReplicas;
+  return value;
 }
 
 export function writePartitionRecord(to: Writer, value: PartitionRecord, version: number): void {
@@ -90,7 +100,7 @@ export function writePartitionRecord(to: Writer, value: PartitionRecord, version
   const hasLeaderRecoveryState = value.leaderRecoveryState !== 0;
   const hasEligibleLeaderReplicas = version === 2 && value.eligibleLeaderReplicas !== null;
   const hasLastKnownElr = version === 2 && value.lastKnownElr !== null;
-  to.unsignedVarint((hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0));
+  to.unsignedVarint((hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0));
   if (hasLeaderRecoveryState) {
     const mark = to.openTag(0);
     to.int8(value.leaderRecoveryState);
@@ -106,6 +116,18 @@ export function writePartitionRecord(to: Writer, value: PartitionRecord, version
     const mark = to.openTag(2);
     to.compactArrayLength(value.lastKnownElr?.length ?? -1);
     for (const each of value.lastKnownElr ?? []) to.int32(each);
+    to.closeTag(mark);
+  }
+  if (value.formerReplicas !== undefined) {
+    const mark = to.openTag(20000);
+    to.compactArrayLength(value.formerReplicas.formerIsr.length);
+    for (const each of value.formerReplicas.formerIsr) {
+      to.int32(each);
+    }
+    to.compactArrayLength(value.formerReplicas.overruled.length);
+    for (const each of value.formerReplicas.overruled) {
+      to.int32(each);
+    }
     to.closeTag(mark);
   }
 }

@@ -2,6 +2,7 @@
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";
+import * as own from "../../../own/values.ts";
 
 export interface TransactionLogValue {
   producerId: number;
@@ -15,6 +16,8 @@ export interface TransactionLogValue {
   transactionLastUpdateTimestampMs: number;
   transactionStartTimestampMs: number;
   clientTransactionVersion: number;
+  /** Odradek's own. */
+  lastProducerEpoch?: number | undefined;
 }
 
 export interface PartitionsSchema {
@@ -37,6 +40,7 @@ export function readTransactionLogValue(from: Reader, version: number): Transact
   const transactionLastUpdateTimestampMs = from.int64();
   const transactionStartTimestampMs = from.int64();
   let clientTransactionVersion = 0;
+  let lastProducerEpoch: TransactionLogValue["lastProducerEpoch"];
   if (flexible) for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -57,10 +61,16 @@ export function readTransactionLogValue(from: Reader, version: number): Transact
         clientTransactionVersion = from.int16();
         break;
       }
+      case 20000: {
+        lastProducerEpoch = own.readField(from, size, (from) => from.int16());
+        break;
+      }
       default: from.skip(size);
     }
   }
-  return { producerId, previousProducerId, nextProducerId, producerEpoch, nextProducerEpoch, transactionTimeoutMs, transactionStatus, transactionPartitions, transactionLastUpdateTimestampMs, transactionStartTimestampMs, clientTransactionVersion };
+  const value: TransactionLogValue = { producerId, previousProducerId, nextProducerId, producerEpoch, nextProducerEpoch, transactionTimeoutMs, transactionStatus, transactionPartitions, transactionLastUpdateTimestampMs, transactionStartTimestampMs, clientTransactionVersion };
+  if (lastProducerEpoch !== undefined) value.lastProducerEpoch = lastProducerEpoch;
+  return value;
 }
 
 export function writeTransactionLogValue(to: Writer, value: TransactionLogValue, version: number): void {
@@ -83,7 +93,7 @@ export function writeTransactionLogValue(to: Writer, value: TransactionLogValue,
     const hasNextProducerId = value.nextProducerId !== -1;
     const hasClientTransactionVersion = value.clientTransactionVersion !== 0;
     const hasNextProducerEpoch = value.nextProducerEpoch !== -1;
-    to.unsignedVarint((hasPreviousProducerId ? 1 : 0) + (hasNextProducerId ? 1 : 0) + (hasClientTransactionVersion ? 1 : 0) + (hasNextProducerEpoch ? 1 : 0));
+    to.unsignedVarint((hasPreviousProducerId ? 1 : 0) + (hasNextProducerId ? 1 : 0) + (hasClientTransactionVersion ? 1 : 0) + (hasNextProducerEpoch ? 1 : 0) + (value.lastProducerEpoch !== undefined ? 1 : 0));
     if (hasPreviousProducerId) {
       const mark = to.openTag(0);
       to.int64(value.previousProducerId);
@@ -102,6 +112,11 @@ export function writeTransactionLogValue(to: Writer, value: TransactionLogValue,
     if (hasNextProducerEpoch) {
       const mark = to.openTag(3);
       to.int16(value.nextProducerEpoch);
+      to.closeTag(mark);
+    }
+    if (value.lastProducerEpoch !== undefined) {
+      const mark = to.openTag(20000);
+      to.int16(value.lastProducerEpoch);
       to.closeTag(mark);
     }
   }

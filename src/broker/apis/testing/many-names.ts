@@ -2,7 +2,6 @@
 import { CHOSEN } from "../../../../base/testing/crowded-maps.ts";
 import { Reader } from "../../../../protocol/bytes/reader.ts";
 import type { AnyApi } from "../handler/api.ts";
-import { plainMessage } from "./plain-message.ts";
 
 export const chosenName = (n: number): string => `${CHOSEN}${String(n).padStart(6, "0")}`;
 
@@ -53,7 +52,7 @@ const fourBytes = (): Uint8Array => new Uint8Array(4);
 export function* requestsWithMany({ message }: AnyApi, version: number, length: number): Generator<object> {
   for (let longArray = 0; longArray < ARRAYS_MAX; longArray++) {
     const from = new MadeUp(longArray, length);
-    const request = plainMessage(message).readRequest(from, version) as object;
+    const request = message.readRequest(from, version) as object;
     if (longArray >= from.arrays) return;
     yield { ...sensible(request), ...own[message.name] };
   }

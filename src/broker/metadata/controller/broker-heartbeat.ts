@@ -5,7 +5,6 @@
 
 import type { Steps } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import type { BrokerHeartbeatRequest } from "../../../../protocol/generated/broker-heartbeat.ts";
 import { applyRecordSteps } from "../apply.ts";
 import { allWell } from "../broker-health.ts";
 import { supports } from "../features.ts";
@@ -117,7 +116,7 @@ function* nextControlState(
   { image, heartbeats }: ControllerState,
   { id }: BrokerRegistration,
   current: BrokerControlState,
-  { wantFence, wantShutDown, currentMetadataOffset }: BrokerHeartbeatRequest,
+  { wantFence, wantShutDown, currentMetadataOffset }: HeartbeatRequest,
 ): Steps<BrokerControlState> {
   switch (current) {
     case "fenced":

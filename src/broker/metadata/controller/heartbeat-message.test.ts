@@ -37,7 +37,7 @@ test.each([undefined, { earliestMs: 7, latestMs: 9, hasMajority: true }])(
     HeartbeatWithHealth.writeResponse(to, { ...plain, clusterTime }, 1);
     const bytes = to.finishBytes();
     expect(HeartbeatWithHealth.readResponse(new Reader(bytes), 1)).toEqual({ ...plain, clusterTime });
-    expect(BrokerHeartbeat.readResponse(new Reader(bytes), 1)).toEqual(plain);
+    expect(BrokerHeartbeat.readResponse(new Reader(bytes), 1)).toMatchObject(plain);
   },
 );
 

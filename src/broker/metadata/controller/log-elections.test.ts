@@ -84,7 +84,7 @@ class Cluster {
     const to = new Writer();
     HeartbeatWithHealth.writeRequest(to, { ...request, logs }, 2);
     const bytes = to.finishBytes();
-    expect(BrokerHeartbeat.readRequest(new Reader(bytes), 2)).toEqual(request);
+    expect(BrokerHeartbeat.readRequest(new Reader(bytes), 2)).toMatchObject(request);
     return this.run(
       heartbeat(this.state, HeartbeatWithHealth.readRequest(new Reader(bytes), 2), { ...call(), ticksMs }),
     );

@@ -9,9 +9,6 @@ export interface LogReport {
   readonly log: LogEnd | "offline";
 }
 
-/** The most reports in one heartbeat. */
-export const LOG_REPORTS_MAX = 2_000;
-
 /** A partition that waits for this long is logged, and then again at the longer interval. */
 const WARN_AFTER_MS = 5_000;
 const WARN_EVERY_MS = 60_000;

@@ -8,16 +8,12 @@ import { Writer } from "../../../../protocol/bytes/writer.ts";
 import { metadataRecords } from "../../../../protocol/generated/records/metadata-records.ts";
 import type { RecordSchema } from "../../../../protocol/message.ts";
 import { RecordError } from "./error.ts";
-import { withFormerIsr } from "./former-isr.ts";
 import type { MetadataRecord, RecordType } from "./record.ts";
 
 const FRAME_VERSION = 1;
 
-const schemaByKey: ReadonlyMap<number, RecordSchema<unknown>> = new Map(
-  Array.from(metadataRecords, ([key, schema]) => [key, withFormerIsr(schema)]),
-);
 const schemaByName: ReadonlyMap<string, RecordSchema<unknown>> = new Map(
-  [...schemaByKey.values()].map((schema) => [schema.name, schema]),
+  [...metadataRecords.values()].map((schema) => [schema.name, schema]),
 );
 
 export function writeRecord({ type, version, value }: MetadataRecord): Uint8Array {
@@ -48,7 +44,7 @@ function readFramed(from: Reader): MetadataRecord {
   }
   const apiKey = from.unsignedVarint();
   const version = from.unsignedVarint();
-  const schema = schemaByKey.get(apiKey);
+  const schema = metadataRecords.get(apiKey);
   if (schema === undefined) throw new RecordError(`metadata record type ${apiKey} belongs to a newer release`);
   if (version > schema.versions[1]) {
     throw new RecordError(`version ${version} of ${schema.name} belongs to a newer release`);

@@ -9,7 +9,7 @@ import type { TopicRecord } from "../../../../protocol/generated/records/metadat
 import { appliedMinInsync } from "../candidates.ts";
 import type { Draft } from "../draft.ts";
 import { configKey, MIGRATING_DIRECTORY, NO_LEADER, NO_LEADER_CHANGE, type PartitionRegistration } from "../image.ts";
-import { formerIsrField, type WithFormerIsr } from "./former-isr.ts";
+import { formerIsrIn } from "./former-isr.ts";
 
 export function applyTopic(draft: Draft, value: TopicRecord): void {
   draft.addTopic(value.name, value.topicId);
@@ -26,7 +26,7 @@ export function applyPartition(draft: Draft, value: PartitionRecord): void {
   draft.setPartition(value.topicId, value.partitionId, partitionFromRecord(value));
 }
 
-function partitionFromRecord(value: PartitionRecord & WithFormerIsr): PartitionRegistration {
+function partitionFromRecord(value: PartitionRecord): PartitionRegistration {
   return {
     replicas: value.replicas,
     directories: directoriesOrMigrating(value.directories, value.replicas.length),
@@ -39,7 +39,7 @@ function partitionFromRecord(value: PartitionRecord & WithFormerIsr): PartitionR
     leaderRecoveryState: value.leaderRecoveryState,
     leaderEpoch: value.leaderEpoch,
     partitionEpoch: value.partitionEpoch,
-    ...formerIsrField(value),
+    ...formerIsrIn(value),
   };
 }
 
@@ -50,10 +50,7 @@ export function applyPartitionChange(draft: Draft, value: PartitionChangeRecord)
 }
 
 /** A null field keeps its value. Setting the leader bumps the leader epoch; every change bumps the partition epoch. */
-export function mergePartition(
-  before: PartitionRegistration,
-  change: PartitionChangeRecord & WithFormerIsr,
-): PartitionRegistration {
+export function mergePartition(before: PartitionRegistration, change: PartitionChangeRecord): PartitionRegistration {
   const replicas = change.replicas ?? before.replicas;
   const leads = change.leader !== NO_LEADER_CHANGE;
   return {
@@ -68,7 +65,7 @@ export function mergePartition(
     leaderRecoveryState: change.leaderRecoveryState === -1 ? before.leaderRecoveryState : change.leaderRecoveryState,
     leaderEpoch: leads ? before.leaderEpoch + 1 : before.leaderEpoch,
     partitionEpoch: before.partitionEpoch + 1,
-    ...formerIsrField(change),
+    ...formerIsrIn(change),
   };
 }
 

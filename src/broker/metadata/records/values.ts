@@ -27,15 +27,14 @@ import type { UnregisterBrokerRecord } from "../../../../protocol/generated/reco
 import type { UnregisterControllerRecord } from "../../../../protocol/generated/records/metadata/unregister-controller-record.ts";
 import type { UserScramCredentialRecord } from "../../../../protocol/generated/records/metadata/user-scram-credential-record.ts";
 import type { ZkMigrationStateRecord } from "../../../../protocol/generated/records/metadata/zk-migration-state-record.ts";
-import type { WithFormerIsr } from "./former-isr.ts";
 
 export interface RecordValues {
   RegisterBrokerRecord: RegisterBrokerRecord;
   UnregisterBrokerRecord: UnregisterBrokerRecord;
   TopicRecord: TopicRecord;
-  PartitionRecord: PartitionRecord & WithFormerIsr;
+  PartitionRecord: PartitionRecord;
   ConfigRecord: ConfigRecord;
-  PartitionChangeRecord: PartitionChangeRecord & WithFormerIsr;
+  PartitionChangeRecord: PartitionChangeRecord;
   FenceBrokerRecord: FenceBrokerRecord;
   UnfenceBrokerRecord: UnfenceBrokerRecord;
   RemoveTopicRecord: RemoveTopicRecord;

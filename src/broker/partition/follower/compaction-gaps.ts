@@ -2,6 +2,7 @@
 import type { Clock } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { PartitionData } from "../../../../protocol/generated/fetch.ts";
+import { OffsetForLeaderEpoch } from "../../../../protocol/generated/offset-for-leader-epoch.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import {
   hasMissed,
@@ -11,7 +12,6 @@ import {
   lacksRecords,
   renewedLease,
 } from "../copy-lease.ts";
-import { EpochEndWithLease } from "../lease-message.ts";
 import type { Replica } from "../replica.ts";
 import { appendFetched } from "./append.ts";
 import type { FetchState } from "./fetch-state.ts";
@@ -95,7 +95,7 @@ async function askLeader(
 ): Promise<{ compaction: LeaderCompaction | undefined; sharedBelow: number }> {
   const partitions = [{ partition: replica.partition, currentLeaderEpoch: leaderEpoch, leaderEpoch: epoch }];
   const request = { replicaId: nodeId, topics: [{ topic: replica.topic, partitions }], wantsLease: true };
-  const { topics, compaction } = await channel.send(EpochEndWithLease, request, null, { timeoutMs });
+  const { topics, compaction } = await channel.send(OffsetForLeaderEpoch, request, null, { timeoutMs });
   return { compaction, sharedBelow: checked(topics[0]?.partitions[0]).endOffset };
 }
 

@@ -13,7 +13,7 @@ import { partitionOf, type TopicImage } from "../../../broker/metadata/image.ts"
 import { appendFetched, BeginsEarlier } from "../../../broker/partition/follower/append.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import { PendingOffsets } from "../../../broker/partition/waiters.ts";
-import { resultOf } from "../../../client/network/json-message.ts";
+import { resultOf } from "../../../client/network/json-reply.ts";
 import { isStopped, type MetadataChange, mirrorOf } from "../../mirror/controller.ts";
 import { hasWholeBatch, inspect, lastEpoch } from "../../mirror/leader/batches.ts";
 import { seal } from "../../mirror/leader/seal.ts";

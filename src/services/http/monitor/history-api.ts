@@ -4,6 +4,7 @@
  */
 
 import type { EventLoopReport } from "../../../../base/event-loop.ts";
+import { newDescribeHistory } from "../../../../protocol/generated/own/describe-history.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { type Api, api } from "../../../broker/apis/handler/api.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
@@ -11,7 +12,6 @@ import { fullDirectoriesOf } from "../../../broker/apis/responses/cluster-facts.
 import { onCluster } from "../../../broker/apis/security/access.ts";
 import { faultsOf, type NodeFaults } from "../../../broker/lifecycle/health/faults.ts";
 import { leaderlessReplicas } from "../../../broker/lifecycle/health/leaderless.ts";
-import { OWN_KEYS_FROM } from "../../../client/network/api-versions.ts";
 import type { LeaderlessReplica } from "../../../client/network/describe-event-loop.ts";
 import type { AuditStatus } from "../../../common/audit/status.ts";
 import type { Rebalance, TrafficSample } from "../api-types.ts";
@@ -44,18 +44,7 @@ export interface History {
   readonly rebalances?: readonly Rebalance[];
 }
 
-export const DescribeHistory: Message<HistoryRequest, History> = {
-  key: OWN_KEYS_FROM,
-  name: "DescribeHistory",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({ groupId: from.compactNullableString() }),
-  writeRequest: (to, { groupId }) => to.compactNullableString(groupId),
-  readResponse: (from) => JSON.parse(new TextDecoder().decode(from.bytes())),
-  writeResponse: (to, history) => to.bytes(new TextEncoder().encode(JSON.stringify(history))),
-};
+export const DescribeHistory: Message<HistoryRequest, History> = newDescribeHistory();
 
 export function localHistory(services: Services, monitor: Monitor, { groupId }: HistoryRequest): History {
   const { audit, clock, config, groups, replicas } = services;

@@ -3,8 +3,10 @@
  * connection. The containers that stand in for those services send it, so that a broker opens no port for them.
  * ApiVersions does not list it.
  */
+
+import { newRelayHttp } from "../../../../protocol/generated/own/relay-http.ts";
 import type { Message } from "../../../../protocol/message.ts";
-import { OWN_KEYS_FROM } from "../../../client/network/api-versions.ts";
+import { convertRequest, convertResponse } from "../../../../protocol/own/convert.ts";
 
 /** The request headers that the routes read. */
 export const relayedHeaders = ["accept", "content-type", "host", "x-forwarded-for", "x-forwarded-proto"] as const;
@@ -28,32 +30,23 @@ export interface RelayedResponse {
   readonly body: Uint8Array;
 }
 
-const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
-const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+type HeaderName = (typeof relayedHeaders)[number];
 
-export const RelayHttp: Message<RelayedRequest, RelayedResponse> = {
-  key: OWN_KEYS_FROM + 81,
-  name: "RelayHttp",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => ({
-    service: textOf(from.bytes()),
-    method: textOf(from.bytes()),
-    url: textOf(from.bytes()),
-    headers: Object.fromEntries(relayedHeaders.map((name) => [name, textOf(from.bytes()) || undefined])),
-    body: from.bytes(),
+function eachHeader<Value>(valueFor: (name: HeaderName) => Value): Record<HeaderName, Value> {
+  return Object.fromEntries(relayedHeaders.map((name) => [name, valueFor(name)])) as Record<HeaderName, Value>;
+}
+
+/** On the wire, a missing header is empty. */
+export const RelayHttp: Message<RelayedRequest, RelayedResponse> = convertResponse(
+  convertRequest(newRelayHttp<Omit<RelayedResponse, "body">>(), {
+    fromWire: (request): RelayedRequest => ({
+      ...request,
+      headers: eachHeader((name) => request.headers[name] || undefined),
+    }),
+    toWire: (request) => ({ ...request, headers: eachHeader((name) => request.headers[name] ?? "") }),
   }),
-  writeRequest: (to, { service, method, url, headers, body }) => {
-    for (const text of [service, method, url, ...relayedHeaders.map((name) => headers[name] ?? "")]) {
-      to.bytes(encode(text));
-    }
-    to.bytes(body);
+  {
+    fromWire: ({ head, body }) => ({ ...head, body }),
+    toWire: ({ body, ...head }) => ({ head, body }),
   },
-  readResponse: (from) => ({ ...JSON.parse(textOf(from.bytes())), body: from.bytes() }),
-  writeResponse: (to, { body, ...head }) => {
-    to.bytes(encode(JSON.stringify(head)));
-    to.bytes(body);
-  },
-};
+);

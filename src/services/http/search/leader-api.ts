@@ -2,12 +2,13 @@
  * ScanPartition, an API of Odradek's own between brokers: one step of a search, run by the partition's leader, so that
  * only the matches cross the network. It needs CLUSTER_ACTION, and ApiVersions does not list it.
  */
+
+import { newScanPartition } from "../../../../protocol/generated/own/scan-partition.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { type Api, api } from "../../../broker/apis/handler/api.ts";
 import type { Caller } from "../../../broker/apis/handler/local-call.ts";
 import { onCluster } from "../../../broker/apis/security/access.ts";
 import type { Peers } from "../../../broker/internode/peers.ts";
-import { OWN_KEYS_FROM } from "../../../client/network/api-versions.ts";
 import type { Step, StepRequest } from "../../search/scanner.ts";
 import type { ScanQuery } from "../../search/types.ts";
 
@@ -29,21 +30,7 @@ export interface ScanResponse {
   readonly step?: Step;
 }
 
-const fromJson = <Value>(bytes: Uint8Array): Value => JSON.parse(new TextDecoder().decode(bytes));
-const toJson = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
-
-export const ScanPartition: Message<ScanRequest, ScanResponse> = {
-  key: OWN_KEYS_FROM + 20,
-  name: "ScanPartition",
-  versions: [0, 0],
-  flexibleFrom: 1,
-  latestVersionUnstable: false,
-  listeners: ["broker"],
-  readRequest: (from) => fromJson(from.bytes()),
-  writeRequest: (to, request) => to.bytes(toJson(request)),
-  readResponse: (from) => fromJson(from.bytes()),
-  writeResponse: (to, response) => to.bytes(toJson(response)),
-};
+export const ScanPartition: Message<ScanRequest, ScanResponse> = newScanPartition();
 
 export function scanApi(peers: Promise<Peers>): Api<ScanRequest, ScanResponse> {
   let serve: Promise<(request: ScanRequest) => Promise<ScanResponse>> | undefined;

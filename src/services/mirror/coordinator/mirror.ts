@@ -3,7 +3,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import type { SocketClient } from "../../../client/client.ts";
-import { resultOf } from "../../../client/network/json-message.ts";
+import { resultOf } from "../../../client/network/json-reply.ts";
 import type { FeatureLevels } from "../../cluster-state/features.ts";
 import type { MirrorContext } from "../context.ts";
 import { demotedBy, mirrorOf } from "../controller.ts";

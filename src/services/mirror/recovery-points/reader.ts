@@ -2,7 +2,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import { ChannelError } from "../../../client/network/channel-error.ts";
-import { resultOf } from "../../../client/network/json-message.ts";
+import { resultOf } from "../../../client/network/json-reply.ts";
 import { isDenied, isRejected } from "../../cluster-state/entries.ts";
 import { DescribeMirrors } from "../messages.ts";
 import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint } from "./point.ts";

@@ -1,0 +1,12 @@
+/** Something that Odradek adds to Apache Kafka's formats. docs/generated/extensions.md lists them all. */
+export interface Extension {
+  /** In the name of a file or a setting, `*` stands for any text. */
+  readonly name: string;
+  /** The first release that has it. */
+  readonly since: `${number}.${number}`;
+  readonly purpose: string;
+  /** What Apache Kafka does with it. */
+  readonly apache: string;
+  /** What the releases before `since` do with it. */
+  readonly earlier: string;
+}
