@@ -113,6 +113,7 @@ const sets: Readonly<Record<string, readonly string[]>> = {
     "io.dropwizard.metrics:metrics-core:4.1.12.1",
     "org.xerial.snappy:snappy-java:1.1.10.5",
     "org.apache.curator:curator-recipes:5.9.0",
+    "org.apache.curator:curator-x-discovery:5.9.0",
   ],
   "zookeeper-3.4.10": ["org.apache.zookeeper:zookeeper:3.4.10"],
   "avro-1.12.2": ["org.apache.avro:avro:1.12.2"],
@@ -160,15 +161,22 @@ function dependency(coordinate: string): string {
   return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version><classifier>${classifier}</classifier></dependency>`;
 }
 
-/** One Maven run, with a module for each missing set. */
+const pomOfSet = (set: string, coordinates: readonly string[]): string =>
+  pom(`jars-${set}`, `<dependencies>${coordinates.map(dependency).join("")}</dependencies>`);
+
+function isCurrent(set: string, coordinates: readonly string[]): boolean {
+  return jars(set) !== null && readFileSync(join(cache, "jars", set, "pom.xml"), "utf8") === pomOfSet(set, coordinates);
+}
+
+/** One Maven run, with a module for each set that is missing, or whose list has changed. */
 async function fetchJars(): Promise<boolean> {
-  const missing = Object.entries(sets).filter(([set]) => jars(set) === null);
+  const missing = Object.entries(sets).filter(([set, coordinates]) => !isCurrent(set, coordinates));
   if (missing.length === 0) return true;
   if (!has("mvn") || !has("java")) return false;
   const home = folder(cache, "jars");
   for (const [set, coordinates] of missing) {
-    const dependencies = `<dependencies>${coordinates.map(dependency).join("")}</dependencies>`;
-    writeFileSync(join(folder(home, set), "pom.xml"), pom(`jars-${set}`, dependencies));
+    rmSync(join(home, set), { recursive: true, force: true });
+    writeFileSync(join(folder(home, set), "pom.xml"), pomOfSet(set, coordinates));
   }
   const modules = missing.map(([set]) => `<module>${set}</module>`).join("");
   writeFileSync(join(home, "pom.xml"), pom("jars", `<packaging>pom</packaging><modules>${modules}</modules>`));

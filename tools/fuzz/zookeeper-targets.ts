@@ -31,6 +31,12 @@ const parts: readonly MultiPart[] = [
 const requests: readonly Request[] = [
   ...parts,
   { op: "multi", parts },
+  { op: "addWatch", path: "/a", mode: 1 },
+  { op: "setWatches2", relativeZxid: 1, data: [], exist: [], child: [], persistent: ["/a"], recursive: ["/"] },
+  { op: "multiRead", parts: [{ op: "getData", path: "/a", watch: false }] },
+  { op: "getEphemerals", prefix: "/a" },
+  { op: "getAllChildrenNumber", path: "/" },
+  { op: "whoAmI" },
   { op: "createTTL", path: "/a", data, acl, flags: 5, ttl: 1000 },
   { op: "setACL", path: "/", acl, version: -1 },
   { op: "getData", path: "/a", watch: true },
@@ -45,10 +51,10 @@ function serve(bytes: Uint8Array): void {
   const from = new Reader(bytes);
   const request = readRequest(RequestHeader.read(from).opcode, from);
   const state = new State();
-  if (request === null || routeOf(request, new View(state)) !== "log") return;
+  if (request === null || routeOf(request, new View(state), true) !== "log") return;
   state.apply({ kind: "openSession", timeoutMs: 1, password: data }, 1, 0);
   const identities = [{ scheme: "digest", id: "c:d" }];
-  const logged = encode(Entry, { kind: "request", sessionId: 1, generation: 1, identities, request });
+  const logged = encode(Entry, { kind: "ttlRequest", sessionId: 1, generation: 1, identities, request });
   try {
     const { outcome } = state.apply(Entry.read(new Reader(logged)), 2, 0);
     if (typeof outcome !== "string") encode(operationOf(request.op).response, outcome);

@@ -7,6 +7,7 @@ import { encode } from "../../../src/services/zookeeper/protocol/jute.ts";
 import { ConnectRequest, OPEN_ACL, RequestHeader } from "../../../src/services/zookeeper/protocol/messages.ts";
 import { digestIdentity } from "../../../src/services/zookeeper/tree/acl.ts";
 import { available, jars } from "../../../tests/harness/place.ts";
+import { until } from "../../../tests/harness/wait.ts";
 import { commands, exchange, JARS, ports, startEnsemble } from "./servers.ts";
 
 const CREDENTIALS = ["alice:secret", "bob:pass:word", null];
@@ -72,7 +73,12 @@ class Side {
       if (name.endsWith("zxid")) return numbered(value);
       if (name.endsWith("time")) return value > 0;
       if (name === "ephemeralOwner") return this.owners.get(value);
-      return name === "children" ? value.toSorted() : value instanceof Uint8Array ? [...value].join() : value;
+      if (name === "users") return value.map(({ scheme, id }) => `${scheme} ${id}`).sort();
+      return name === "children" || name === "paths"
+        ? value.toSorted()
+        : value instanceof Uint8Array
+          ? [...value].join()
+          : value;
     });
     return JSON.parse(text);
   }
@@ -104,10 +110,16 @@ function* steps(seed, root) {
     const flags = op === "createContainer" ? 4 : rarely(30, pick(4, 7, -1), pick(0, 0, 0, 0, 1, 1, rarely(3, 2, 0), 3));
     return { op, path: path(), data: data(), acl: rarely(5, acl(), OPEN_ACL), flags };
   };
+  const createTtl = () => ({
+    ...create(),
+    op: "createTTL",
+    flags: pick(5, 5, 6),
+    ttl: rarely(5, pick(0, -1, 2 ** 40), pick(1000, 2 ** 40 - 1)),
+  });
   const remove = () => ({ op: "delete", path: rarely(50, pick("/", "/zookeeper"), path()), version: version() });
   const setData = () => ({ op: "setData", path: path(), data: data(), version: version() });
   const check = () => ({ op: "check", path: path(), version: version() });
-  const part = () => pick(create, create, remove, setData, check)();
+  const part = () => pick(create, rarely(3, createTtl, create), remove, setData, check)();
   const read = () => ({
     op: pick("exists", "getData", "getChildren", "getChildren2"),
     path: readPath(),
@@ -119,10 +131,20 @@ function* steps(seed, root) {
       { op: "multi", parts: [part(), part()] },
       { op: "setACL", path: path(), acl: pick(acl(), OPEN_ACL), version: version() },
       { op: "getACL", path: path() },
-      { op: pick("checkWatches", "removeWatches"), path: readPath(), type: pick(1, 2, 3) },
+      { op: pick("checkWatches", "removeWatches"), path: readPath(), type: pick(1, 2, 3, 4, 5) },
       rarely(2, { op: "sync", path: root }, { op: "getACL", path: path() }),
     );
-  const request = () => pick(create, create, remove, remove, setData, read, read, read, other, other)();
+  const readPart = () => ({ op: pick("getData", "getChildren"), path: readPath(), watch: false });
+  const newer = () =>
+    pick(
+      { op: "addWatch", path: readPath(), mode: rarely(20, 2, pick(0, 1)) },
+      { op: pick("checkWatches", "removeWatches"), path: readPath(), type: pick(3, 4, 5) },
+      { op: "multiRead", parts: Array.from({ length: pick(1, 2, 3) }, readPart) },
+      { op: "getAllChildrenNumber", path: readPath() },
+      pick({ op: "getEphemerals", prefix: pick("", "/", " ", root, path()) }, { op: "whoAmI" }),
+      rarely(10, pick({ ...create(), op: "create", flags: 5 }, { ...createTtl(), flags: 0, ttl: 5 }), createTtl()),
+    );
+  const request = () => pick(create, create, remove, remove, setData, read, read, read, other, other, newer, newer)();
   yield { kind: "pipeline", index: 0, requests: [{ op: "create", path: root, data: null, acl: OPEN_ACL, flags: 0 }] };
   for (let step = 0; step < STEPS; step++) {
     const kind = rarely(50, pick("reopen", "absence"), "pipeline");
@@ -150,11 +172,13 @@ const connectFrame = (fields) => {
 describe.skipIf(!available("ZooKeeper's jars", jars(JARS) !== null))("ZooKeeper 3.9 and Odradek", () => {
   const ensembles = [];
   const servers = [];
+  const both = (flag) => [commands.apache().toSpliced(1, 0, `-D${flag}`), commands.odradek()];
   beforeAll(async () => {
     // Each server would delete empty containers every minute, by its own clock. Apache's reads a system property.
     const noContainerCheck = "znode.container.checkIntervalMs=86400000";
-    for (const command of [commands.apache().toSpliced(1, 0, `-D${noContainerCheck}`), commands.odradek()]) {
-      ensembles.push(await startEnsemble(command, 1, ["4lw.commands.whitelist=*", "forceSync=no", noContainerCheck]));
+    const settings = ["4lw.commands.whitelist=*", "forceSync=no", "extendedTypesEnabled=true", noContainerCheck];
+    for (const command of both(noContainerCheck)) {
+      ensembles.push(await startEnsemble(command, 1, settings));
       servers.push(ensembles.at(-1).servers[0]);
     }
   }, 300_000);
@@ -229,12 +253,39 @@ describe.skipIf(!available("ZooKeeper's jars", jars(JARS) !== null))("ZooKeeper 
     }
   });
 
-  test("reject an unknown authentication scheme, and TTL znodes", async () => {
+  test("reject an unknown authentication scheme", async () => {
     const auth = { op: "auth", type: 0, scheme: "none", credentials: Buffer.from("a:b") };
-    const ttl = { op: "createTTL", path: "/ttl", data: null, acl: OPEN_ACL, flags: 5, ttl: 1000 };
-    const ask = (request) => onBoth((port) => withSide(port, (side) => side.request(0, request)));
-    expect([await ask(auth), await ask(ttl)]).toEqual(["AUTHFAILED", "UNIMPLEMENTED"]);
+    expect(await onBoth((port) => withSide(port, (side) => side.request(0, auth)))).toBe("AUTHFAILED");
   });
+
+  const withTtl = (path, ttl) => ({ op: "createTTL", path, data: null, acl: OPEN_ACL, flags: 5, ttl });
+  const onNewServers = async (settings, run) => {
+    const quickCheck = "znode.container.checkIntervalMs=100";
+    for (const command of both(quickCheck)) {
+      const ensemble = await startEnsemble(command, 1, [quickCheck, ...settings]);
+      await withSide(ensemble.servers[0].port, run).finally(ensemble.dispose);
+    }
+  };
+
+  test(
+    "reject TTL znodes by default",
+    () => onNewServers([], async (side) => expect(await side.request(0, withTtl("/ttl", 1000))).toBe("UNIMPLEMENTED")),
+    120_000,
+  );
+
+  test(
+    "delete a TTL znode once its time has passed and it has no children",
+    () =>
+      onNewServers(["extendedTypesEnabled=true"], async (side) => {
+        await side.request(0, { op: "addWatch", path: "/", mode: 1 });
+        const parts = [withTtl("/a", 1), withTtl("/a/child", 500), withTtl("/b", 1), withTtl("/b/child", 3_600_000)];
+        await side.request(0, { op: "multi", parts });
+        const deleted = () => side.sessions[0].events.filter(({ type }) => type === 2).map(({ path }) => path);
+        await until(() => deleted().includes("/a"));
+        expect(deleted()).toEqual(["/a/child", "/a"]);
+      }),
+    120_000,
+  );
 
   test("respond to four-letter words in the same form", async () => {
     const text = async (port, word) => String(await exchange(port, word));

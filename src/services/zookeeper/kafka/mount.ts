@@ -78,6 +78,14 @@ export class KafkaMount implements Mount, ViewState {
     return this.options.store.pendingTopics();
   }
 
+  ownsBelow(path: string): boolean {
+    const { chroot } = this.options.store;
+    if (path === "/" || this.owns(path)) return true;
+    if (chroot === null) return false;
+    const isAboveKafka = `${chroot}/`.startsWith(`${path}/`);
+    return isAboveKafka || (path.startsWith(chroot) && computedChildren.has(path.slice(chroot.length)));
+  }
+
   owns(path: string): boolean {
     return isOwn(path) || this.segmentsOf(path) !== null;
   }

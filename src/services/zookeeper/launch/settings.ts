@@ -56,7 +56,7 @@ const numbers: readonly (readonly [string, keyof ZooKeeperSettings, number, numb
 
 const read = namePattern(`
   dataDir dataLogDir clientPort clientPortAddress server.* quorumListenOnAllIPs 4lw.commands.whitelist peerType
-  ${numbers.map(([name]) => name).join(" ")}`);
+  extendedTypesEnabled ${numbers.map(([name]) => name).join(" ")}`);
 
 /** They tune ZAB, ZooKeeper's files or its admin server, none of which exist here. */
 const withoutEffect = namePattern(`
@@ -117,8 +117,10 @@ function serverSettings(settings: ReadonlyMap<string, string>): Partial<ZooKeepe
   const given = numbers
     .filter(([name]) => settings.has(name))
     .map(([name, field, min, max = INT_MAX]) => [field, wholeNumber(name, settings.get(name), min, max)]);
+  const extended = settings.get("extendedTypesEnabled");
+  const ttl = extended === undefined ? {} : { extendedTypesEnabled: extended.toLowerCase() === "true" };
   const fourLetterWords = settings.get("4lw.commands.whitelist")?.split(/\s*,\s*/);
-  return { ...Object.fromEntries(given), ...(fourLetterWords === undefined ? {} : { fourLetterWords }) };
+  return { ...Object.fromEntries(given), ...ttl, ...(fourLetterWords === undefined ? {} : { fourLetterWords }) };
 }
 
 function checkKeys(settings: ReadonlyMap<string, string>, warnings: string[]): void {

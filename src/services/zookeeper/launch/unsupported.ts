@@ -11,7 +11,7 @@ import { shownKey } from "../../../common/files/shown-key.ts";
 
 const PROPERTY_PREFIX = "zookeeper.";
 const VARIABLES = ["JVMFLAGS", "SERVER_JVMFLAGS"];
-const FOUR_LETTER_WORDS = "4lw.commands.whitelist";
+const READ_FLAGS = ["4lw.commands.whitelist", "extendedTypesEnabled"];
 
 /** Running without them would be more open, or another ensemble, than was asked for. */
 const NAMES = `
@@ -70,8 +70,10 @@ export function settingsFromJvmFlags(
     /^(Server|Quorum)/.test(name),
   );
   if (section !== undefined) warnings.push(turnedOff(`the section ${section} of ZooKeeper's JAAS file`, NO_SECURITY));
-  const words = flags.get(`${PROPERTY_PREFIX}${FOUR_LETTER_WORDS}`);
-  return words === undefined ? [] : [[FOUR_LETTER_WORDS, words]];
+  return READ_FLAGS.flatMap((name): Setting[] => {
+    const value = flags.get(`${PROPERTY_PREFIX}${name}`);
+    return value === undefined ? [] : [[name, value]];
+  });
 }
 
 function withoutPrefix(name: string): string {

@@ -9,6 +9,7 @@ import { FrameCutter, FrameError } from "../../../../protocol/frame-cutter.ts";
 import { errorCodes, errorName, ZooKeeperError } from "./errors.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import {
+  addWatchModes,
   ConnectRequest,
   ConnectResponse,
   eventTypes,
@@ -21,12 +22,18 @@ import {
   type Response,
   ResponseHeader,
   WatchEvent,
+  watcherTypes,
   xids,
 } from "./messages.ts";
 
 const RESPONSE_BYTES_MAX = 64 << 20;
 const RECONNECT_DELAY_MS = 100;
-const fixedXids: Partial<Record<OpName, number>> = { ping: xids.PING, auth: xids.AUTH, setWatches: xids.SET_WATCHES };
+const fixedXids: Partial<Record<OpName, number>> = {
+  ping: xids.PING,
+  auth: xids.AUTH,
+  setWatches: xids.SET_WATCHES,
+  setWatches2: xids.SET_WATCHES,
+};
 
 export type SessionState = "connected" | "disconnected" | "expired" | "closed";
 
@@ -76,6 +83,7 @@ export class ZooKeeperClient {
   /** By xid. Unnumbered requests share an xid, and are answered in order. */
   private readonly pending = new Map<number, Pending[]>();
   private readonly watches = { data: new Set<string>(), exist: new Set<string>(), child: new Set<string>() };
+  private readonly lasting = { persistent: new Set<string>(), recursive: new Set<string>() };
   private readonly credentials: Request<"auth">[] = [];
   private hasOpened = false;
   private hasReceived = false;
@@ -245,10 +253,12 @@ export class ZooKeeperClient {
     this.password = password;
     for (const request of this.credentials) this.notify(request);
     const { data, exist, child } = this.watches;
-    if (data.size + exist.size + child.size > 0) {
-      const paths = { data: [...data], exist: [...exist], child: [...child] };
-      this.notify({ op: "setWatches", relativeZxid: this.lastZxid, ...paths });
-    }
+    const { persistent, recursive } = this.lasting;
+    const oneTime = { relativeZxid: this.lastZxid, data: [...data], exist: [...exist], child: [...child] };
+    // Servers before ZooKeeper 3.6 know only `setWatches`.
+    if (persistent.size + recursive.size > 0) {
+      this.notify({ op: "setWatches2", ...oneTime, persistent: [...persistent], recursive: [...recursive] });
+    } else if (data.size + exist.size + child.size > 0) this.notify({ op: "setWatches", ...oneTime });
     this.keepAlive();
     this.setState("connected");
     this.onConnected();
@@ -257,10 +267,26 @@ export class ZooKeeperClient {
   /** Keeps what the next connection must set up again. */
   private remember(request: Request, error: number): void {
     if (request.op === "auth" && error === 0 && !this.credentials.includes(request)) this.credentials.push(request);
+    const { persistent, recursive } = this.lasting;
+    if (request.op === "addWatch" && error === 0) {
+      (request.mode === addWatchModes.PERSISTENT ? persistent : recursive).add(request.path);
+    }
+    if (request.op === "removeWatches" && error === 0) this.forget(request);
     if (!("watch" in request && request.watch)) return;
     const { data, exist, child } = this.watches;
     if (error === 0) (request.op === "exists" || request.op === "getData" ? data : child).add(request.path);
     else if (error === errorCodes.NONODE && request.op === "exists") exist.add(request.path);
+  }
+
+  private forget({ path, type }: Request<"removeWatches">): void {
+    const byType = [
+      [watcherTypes.CHILDREN, this.watches.child],
+      [watcherTypes.DATA, this.watches.data],
+      [watcherTypes.DATA, this.watches.exist],
+      [watcherTypes.PERSISTENT, this.lasting.persistent],
+      [watcherTypes.PERSISTENT_RECURSIVE, this.lasting.recursive],
+    ] as const;
+    for (const [own, paths] of byType) if (type === own || type === watcherTypes.ANY) paths.delete(path);
   }
 
   private fired(event: WatchEvent): void {

@@ -14,7 +14,8 @@ export const createModes = {
   PERSISTENT_SEQUENTIAL_WITH_TTL: 6,
 } as const;
 export const eventTypes = { NodeCreated: 1, NodeDeleted: 2, NodeDataChanged: 3, NodeChildrenChanged: 4 } as const;
-export const watcherTypes = { CHILDREN: 1, DATA: 2, ANY: 3 } as const;
+export const watcherTypes = { CHILDREN: 1, DATA: 2, ANY: 3, PERSISTENT: 4, PERSISTENT_RECURSIVE: 5 } as const;
+export const addWatchModes = { PERSISTENT: 0, PERSISTENT_RECURSIVE: 1 } as const;
 /** The xids of frames that are not numbered. */
 export const xids = { NOTIFICATION: -1, PING: -2, AUTH: -4, SET_WATCHES: -8 } as const;
 export const SYNC_CONNECTED = 3;
@@ -155,8 +156,22 @@ export type MultiResult =
   | { [Op in keyof Parts]: { readonly op: Op } & ValueOf<Parts[Op]["response"]> }[keyof Parts]
   | { readonly op: "error"; readonly error: number };
 
+/** The operations that a read-only `multi` may contain. */
+const readParts = {
+  getData: operation(4, pathAndWatch, record({ data: buffer, stat: Stat })),
+  getChildren: operation(8, pathAndWatch, record({ children: strings })),
+};
+
+type ReadParts = typeof readParts;
+type MultiReadPart = { readonly op: keyof ReadParts } & ValueOf<typeof pathAndWatch>;
+/** Each part of a read-only `multi` succeeds or fails by itself. */
+export type MultiReadResult =
+  | { [Op in keyof ReadParts]: { readonly op: Op } & ValueOf<ReadParts[Op]["response"]> }[keyof ReadParts]
+  | { readonly op: "error"; readonly error: number };
+
 const MultiHeader = record({ opcode: int, done: bool, error: int });
-const multiResults = { ...parts, error: operation(-1, empty, record({ error: int })) };
+const error = operation(-1, empty, record({ error: int }));
+const oneTimeWatches = { relativeZxid: long, data: strings, exist: strings, child: strings };
 
 function multi<Part extends { readonly op: string; readonly error?: number }>(
   table: Readonly<Record<string, Operation<object, object>>>,
@@ -190,23 +205,32 @@ function multi<Part extends { readonly op: string; readonly error?: number }>(
 
 export const operations = {
   ...parts,
+  ...readParts,
   exists: operation(3, pathAndWatch, stat),
-  getData: operation(4, pathAndWatch, record({ data: buffer, stat: Stat })),
   getACL: operation(6, path, record({ acl: acls, stat: Stat })),
   setACL: operation(7, record({ path: string, acl: acls, version: int }), stat),
-  getChildren: operation(8, pathAndWatch, record({ children: strings })),
   sync: operation(9, path, path),
   ping: operation(11, empty, empty),
   getChildren2: operation(12, pathAndWatch, record({ children: strings, stat: Stat })),
   multi: operation(
     14,
     record({ parts: multi<MultiPart>(parts, "request") }),
-    record({ results: multi<MultiResult>(multiResults, "response") }),
+    record({ results: multi<MultiResult>({ ...parts, error }, "response") }),
+  ),
+  multiRead: operation(
+    22,
+    record({ parts: multi<MultiReadPart>(readParts, "request") }),
+    record({ results: multi<MultiReadResult>({ ...readParts, error }, "response") }),
   ),
   checkWatches: operation(17, pathAndType, empty),
   removeWatches: operation(18, pathAndType, empty),
   auth: operation(100, record({ type: int, scheme: string, credentials: buffer }), empty),
-  setWatches: operation(101, record({ relativeZxid: long, data: strings, exist: strings, child: strings }), empty),
+  setWatches: operation(101, record(oneTimeWatches), empty),
+  getEphemerals: operation(103, record({ prefix: string }), record({ paths: strings })),
+  getAllChildrenNumber: operation(104, path, record({ count: int })),
+  setWatches2: operation(105, record({ ...oneTimeWatches, persistent: strings, recursive: strings }), empty),
+  addWatch: operation(106, record({ path: string, mode: int }), error.response),
+  whoAmI: operation(107, empty, record({ users: vector(Identity) })),
   closeSession: operation(-11, empty, empty),
 };
 

@@ -11,6 +11,7 @@ class TopicMount {
   callers = [];
   gate = Promise.resolve();
   owns = (path) => path.startsWith("/topics/") && path !== "/topics/stored";
+  ownsBelow = (path) => path === "/" || path === "/topics";
   read = (path) => (this.topics.has(path) ? { data: this.topics.get(path) } : null);
   children = (path) => (path === "/topics" ? [...this.topics.keys()].map((key) => key.slice(8)) : []);
 
@@ -109,4 +110,29 @@ test("a failure of the mount is logged and fails only its request", async () => 
     "OK",
   ]);
   expect(fixture.errors).toEqual([expect.stringContaining("broken")]);
+});
+
+test("persistent and recursive watches get each change once, of computed and stored znodes", async () => {
+  await client.request("addWatch", { path: "/", mode: 1 });
+  await client.request("addWatch", { path: "/topics", mode: 0 });
+  await Promise.all([read("getChildren", "/topics", true), read("getData", "/topics/t1", true)]);
+  mount.changed();
+  await client.request("setData", { path: "/topics/t1", data: bytes("two"), version: -1 });
+  await client.request("create", node("/topics/t2"));
+  await client.request("create", node("/topics/stored"));
+  await client.request("delete", { path: "/topics/t1", version: -1 });
+  const withParent = ["1 /topics/t2", "1 /topics/stored", "2 /topics/t1"].flatMap((event) => [event, "4 /topics"]);
+  expect(events).toEqual(["3 /topics/t1", ...withParent]);
+  expect(await client.request("getAllChildrenNumber", { path: "/topics" })).toEqual({ count: 2 });
+});
+
+test("a recursive watch outlasts a reconnect, and its removal causes no event for other watches", async () => {
+  await client.request("addWatch", { path: "/topics", mode: 1 });
+  links[0].destroy();
+  await fixture.pass(500);
+  await client.request("create", node("/topics/t2"));
+  await read("getData", "/topics/t1", true);
+  await client.request("removeWatches", { path: "/topics", type: 5 });
+  await client.request("create", node("/topics/t3"));
+  expect(events).toEqual(["1 /topics/t2"]);
 });

@@ -27,6 +27,8 @@ export interface Mount {
    * can still be the parent of stored children.
    */
   owns(path: string): boolean;
+  /** False if no descendant of the path can be computed. A recursive watch then need not look for any. */
+  ownsBelow(path: string): boolean;
   /** For owned paths; null if the znode does not exist. */
   read(path: string): ComputedNode | null;
   /** For any znode that exists, owned or not: the names of its computed children. The stored ones are added. */

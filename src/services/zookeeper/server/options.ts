@@ -26,6 +26,8 @@ export interface ZooKeeperSettings {
   readonly fourLetterWords: readonly string[];
   /** `znode.container.checkIntervalMs` */
   readonly containerCheckIntervalMs: number;
+  /** Whether clients may create TTL znodes. Existing ones expire either way. */
+  readonly extendedTypesEnabled: boolean;
   /** `snapCount`: log entries between two snapshots. */
   readonly snapCount: number;
 }
@@ -42,6 +44,7 @@ export const defaultZooKeeperSettings: ZooKeeperSettings = {
   maxWatches: 1_000_000,
   fourLetterWords: ["ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"],
   containerCheckIntervalMs: 60_000,
+  extendedTypesEnabled: false,
   snapCount: 100_000,
 };
 

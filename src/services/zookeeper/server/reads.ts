@@ -1,17 +1,40 @@
 /** The requests that a server answers from its own copy of the tree. */
-import { eventTypes, type Identity, permissions, type Request, watcherTypes } from "../protocol/messages.ts";
-import { allows, visibleAcl } from "../tree/acl.ts";
+
+import { errorCodes } from "../protocol/errors.ts";
+import {
+  addWatchModes,
+  eventTypes,
+  type Identity,
+  type MultiReadResult,
+  permissions,
+  type Request,
+  watcherTypes,
+} from "../protocol/messages.ts";
+import { allows, userOf, visibleAcl } from "../tree/acl.ts";
 import type { Outcome } from "../tree/transaction.ts";
 import type { View } from "./view.ts";
-import type { Watcher, Watches, WatchKind } from "./watches.ts";
+import { WATCH_KINDS, type Watcher, type Watches, type WatchKind } from "./watches.ts";
 
-type NodeRead = Request<"exists" | "getData" | "getChildren" | "getChildren2" | "getACL">;
-export type Read = NodeRead | Request<"setWatches" | "checkWatches" | "removeWatches" | "ping">;
+type NodeRead = Request<"exists" | "getData" | "getChildren" | "getChildren2" | "getACL" | "getAllChildrenNumber">;
+type WatchRequest = Request<"addWatch" | "setWatches" | "setWatches2" | "checkWatches" | "removeWatches">;
+export type Read = NodeRead | WatchRequest | Request<"multiRead" | "getEphemerals" | "whoAmI" | "ping">;
+
+/** The client of a read. `identities` are those that it had when it sent the request. */
+export interface ReadingClient {
+  readonly sessionId: number;
+  readonly host: string;
+  readonly identities: readonly Identity[];
+}
+
+/** The data and names of one read-only `multi`. A small request could otherwise ask for gigabytes. */
+const MULTI_READ_BYTES_MAX = 16 << 20;
 
 const watchKinds: Readonly<Record<number, readonly WatchKind[]>> = {
   [watcherTypes.CHILDREN]: ["child"],
   [watcherTypes.DATA]: ["data"],
-  [watcherTypes.ANY]: ["data", "child"],
+  [watcherTypes.ANY]: WATCH_KINDS,
+  [watcherTypes.PERSISTENT]: ["persistent"],
+  [watcherTypes.PERSISTENT_RECURSIVE]: ["recursive"],
 };
 
 export class Reads {
@@ -24,11 +47,29 @@ export class Reads {
   }
 
   /** @throws WatchLimitError, and what the mount throws */
-  execute(request: Read, watcher: Watcher, identities: readonly Identity[]): Outcome {
+  execute(request: Read, watcher: Watcher, { sessionId, host, identities }: ReadingClient): Outcome {
     switch (request.op) {
       case "ping":
         return {};
+      case "whoAmI":
+        return {
+          users: [{ scheme: "ip", id: host }, ...identities.map(({ scheme, id }) => ({ scheme, id: userOf(id) }))],
+        };
+      case "getEphemerals": {
+        const prefix = ["", "/"].includes(request.prefix.trim()) ? "" : request.prefix;
+        return { paths: this.view.ephemeralsOf(sessionId).filter((path) => path.startsWith(prefix)) };
+      }
+      case "multiRead":
+        return this.multiRead(request, watcher, identities);
+      case "addWatch": {
+        // As in ZooKeeper, any client may watch any path. The ACL of the changed znode is checked for each event.
+        const isRecursive = request.mode === addWatchModes.PERSISTENT_RECURSIVE;
+        if (!isRecursive && request.mode !== addWatchModes.PERSISTENT) return "MARSHALLINGERROR";
+        this.watches.add(watcher, isRecursive ? "recursive" : "persistent", request.path);
+        return { error: errorCodes.OK };
+      }
       case "setWatches":
+      case "setWatches2":
         this.setWatches(request, watcher, identities);
         return {};
       case "checkWatches":
@@ -43,6 +84,23 @@ export class Reads {
     }
   }
 
+  private multiRead({ parts }: Request<"multiRead">, watcher: Watcher, identities: readonly Identity[]): Outcome {
+    const results: MultiReadResult[] = [];
+    let bytes = 0;
+    for (const part of parts) {
+      const outcome = this.readNode(part, watcher, identities);
+      const isError = typeof outcome === "string";
+      const result = (
+        isError ? { op: "error", error: errorCodes[outcome] } : { op: part.op, ...outcome }
+      ) as MultiReadResult;
+      if (result.op === "getData") bytes += result.stat.dataLength;
+      if (result.op === "getChildren") for (const name of result.children) bytes += 4 + name.length;
+      if (bytes > MULTI_READ_BYTES_MAX) return "MARSHALLINGERROR";
+      results.push(result);
+    }
+    return { results };
+  }
+
   private readNode(request: NodeRead, watcher: Watcher, identities: readonly Identity[]): Outcome {
     const { path } = request;
     if (request.op === "exists" && path.includes("\0")) return "BADARGUMENTS";
@@ -54,13 +112,21 @@ export class Reads {
     const wanted = request.op === "getACL" ? permissions.READ | permissions.ADMIN : permissions.READ;
     if (!allows(node.acl, wanted, identities)) return "NOAUTH";
     if (request.op === "getACL") return { acl: visibleAcl(node.acl, identities), stat: node };
+    if (request.op === "getAllChildrenNumber") return { count: this.view.descendantCount(path) };
     const isOfData = request.op === "exists" || request.op === "getData";
     if (request.watch) this.watches.add(watcher, isOfData ? "data" : "child", path);
     return isOfData ? { data: node.data, stat: node } : { children: this.view.children(path), stat: node };
   }
 
-  /** Fires the watches whose event the client has missed. A computed znode has no zxid, so it counts as changed. */
-  private setWatches(request: Request<"setWatches">, watcher: Watcher, identities: readonly Identity[]): void {
+  /**
+   * Fires the one-time watches whose event the client has missed. A computed znode has no zxid, so it counts as changed.
+   * As in ZooKeeper, persistent and recursive watches get no such event: their owner reads the znodes again.
+   */
+  private setWatches(
+    request: Request<"setWatches" | "setWatches2">,
+    watcher: Watcher,
+    identities: readonly Identity[],
+  ): void {
     const { view, watches } = this;
     const restore = (kind: WatchKind, path: string, isChanged: boolean, type: number): void => {
       const node = view.node(path);
@@ -81,5 +147,8 @@ export class Reads {
       const isChanged = node === undefined || node.pzxid > request.relativeZxid || view.hasComputedListing(path);
       restore("child", path, isChanged, eventTypes.NodeChildrenChanged);
     }
+    if (request.op === "setWatches") return;
+    for (const path of request.persistent) watches.add(watcher, "persistent", path);
+    for (const path of request.recursive) watches.add(watcher, "recursive", path);
   }
 }

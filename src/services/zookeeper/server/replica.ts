@@ -1,4 +1,4 @@
-/** One copy of the state: applies the log and fires watches. The leader also ends sessions and containers. */
+/** One copy of the state: applies the log and fires watches. The leader ends sessions, containers and TTL znodes. */
 import type { Logger } from "../../../../base/ports.ts";
 import type { Reader } from "../../../../protocol/bytes/reader.ts";
 import type { Proposal } from "../quorum/proposals.ts";
@@ -6,6 +6,7 @@ import type { ReplicatedLog, StateMachine } from "../quorum/replicated-log.ts";
 import { Entry } from "../tree/records.ts";
 import { type Applied, State } from "../tree/state.ts";
 import { Expiry } from "./expiry.ts";
+import { MissingOperations } from "./missing-operations.ts";
 import type { ZooKeeperOptions, ZooKeeperSettings } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { View } from "./view.ts";
@@ -29,7 +30,8 @@ export class Replica implements StateMachine<Applied> {
   readonly view = new View(this.state);
   readonly watches: Watches;
   readonly reads: Reads;
-  private readonly settings: ZooKeeperSettings;
+  readonly missing: MissingOperations;
+  readonly settings: ZooKeeperSettings;
   private readonly events: SessionEvents;
   private readonly expiry: Expiry;
   private sinceContainerCheckMs = 0;
@@ -45,6 +47,7 @@ export class Replica implements StateMachine<Applied> {
     this.settings = settings;
     this.log = log;
     this.logger = options.ports.logger;
+    this.missing = new MissingOperations(this.logger);
     this.events = events;
     this.watches = new Watches(this.view, settings);
     this.reads = new Reads(this.view, this.watches);
@@ -101,6 +104,9 @@ export class Replica implements StateMachine<Applied> {
     this.sinceContainerCheckMs = 0;
     for (const path of this.state.tree.emptyContainers()) {
       this.propose({ kind: "deleteContainer", path }, { applied() {}, lost() {} });
+    }
+    for (const path of this.state.tree.expiredZnodes(this.options.ports.clock.nowMs())) {
+      this.propose({ kind: "deleteExpired", path }, { applied() {}, lost() {} });
     }
   }
 

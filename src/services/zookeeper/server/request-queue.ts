@@ -8,7 +8,7 @@ import { type ErrorName, errorCodes, ZooKeeperError } from "../protocol/errors.t
 import { type Identity, operationOf, type Request, readRequest } from "../protocol/messages.ts";
 import { digestIdentity, sameIdentity } from "../tree/acl.ts";
 import type { Session } from "../tree/records.ts";
-import type { Outcome } from "../tree/transaction.ts";
+import { createsTtlZnode, type Outcome } from "../tree/transaction.ts";
 import type { Connection } from "./connection.ts";
 import type { Read } from "./reads.ts";
 import type { Replica } from "./replica.ts";
@@ -72,13 +72,17 @@ export class RequestQueue {
   admit(frame: Uint8Array, receivedMs: number): void {
     const from = this.reader.point(frame);
     const xid = from.int32();
-    const request = readRequest(from.int32(), from);
+    const opcode = from.int32();
+    const request = readRequest(opcode, from);
     if (request?.op === "auth") {
       this.authenticate(xid, request);
       return;
     }
     const route = this.route(request);
-    const { identities } = this.connection;
+    const { identities, remote } = this.connection;
+    const { missing, settings } = this.replica;
+    if (request !== null && !settings.extendedTypesEnabled && createsTtlZnode(request)) missing.ttl(remote);
+    else if (route === "UNIMPLEMENTED") missing.operation(remote, opcode, request);
     const outcome = route === "read" || route === "log" || route === "mount" ? null : route;
     const slot: Slot = { xid, request, route, identities, sizeBytes: frame.length, receivedMs, outcome };
     this.slots.push(slot);
@@ -105,7 +109,9 @@ export class RequestQueue {
 
   private route(request: Request | null): Route {
     try {
-      return request === null ? "UNIMPLEMENTED" : routeOf(request, this.replica.view);
+      return request === null
+        ? "UNIMPLEMENTED"
+        : routeOf(request, this.replica.view, this.replica.settings.extendedTypesEnabled);
     } catch (error) {
       return this.failure(error);
     }
@@ -113,7 +119,8 @@ export class RequestQueue {
 
   private read({ request, identities }: Slot): Outcome {
     try {
-      return this.replica.reads.execute(request as Read, this.connection, identities);
+      const client = { sessionId: this.session.id, host: this.connection.remote.host, identities };
+      return this.replica.reads.execute(request as Read, this.connection, client);
     } catch (error) {
       return this.failure(error);
     }
@@ -121,9 +128,10 @@ export class RequestQueue {
 
   private propose(slot: Slot, request: Request): void {
     const { id: sessionId, generation } = this.session;
+    const kind = this.replica.settings.extendedTypesEnabled && createsTtlZnode(request) ? "ttlRequest" : "request";
     this.writesInLog++;
     this.replica.propose(
-      { kind: "request", sessionId, generation, identities: slot.identities, request },
+      { kind, sessionId, generation, identities: slot.identities, request },
       {
         applied: ({ outcome }) => {
           slot.outcome = outcome;
@@ -184,6 +192,7 @@ export class RequestQueue {
     const { connection } = this;
     const { scheme, credentials } = request;
     const isValid = scheme === "digest" && credentials !== null && credentials.length <= CREDENTIALS_BYTES_MAX;
+    if (scheme !== "digest") this.replica.missing.authentication(connection.remote);
     const added = isValid ? [digestIdentity(credentials)] : [];
     const identities = [
       ...connection.identities.filter((own) => !added.some((one) => sameIdentity(own, one))),

@@ -11,7 +11,7 @@ import type { View } from "./view.ts";
 /** Or the error that rejects the request at once. */
 export type Route = "read" | "log" | "mount" | ErrorName;
 
-export function routeOf(request: Request, view: View): Route {
+export function routeOf(request: Request, view: View, allowsTtl: boolean): Route {
   switch (request.op) {
     case "create":
     case "create2":
@@ -32,8 +32,9 @@ export function routeOf(request: Request, view: View): Route {
     case "sync":
     case "closeSession":
       return "log";
-    case "check":
     case "createTTL":
+      return allowsTtl && !isComputed(request, view) ? "log" : "UNIMPLEMENTED";
+    case "check":
       return "UNIMPLEMENTED";
     default:
       return "read";

@@ -138,9 +138,18 @@ describe("limits", () => {
     const write = links[0].write.bind(links[0]);
     links[0].write = (frame) => {
       links[0].write = write;
-      return write(frame.with(11, 106)); // addWatch
+      return write(frame.with(11, 16)); // reconfig
     };
     expect([await response, await codeOf(client.request("sync", { path: "/" }))]).toEqual(["UNIMPLEMENTED", "OK"]);
+    expect(fixture.warnings).toEqual([expect.stringContaining("requested reconfig, which this server does not")]);
+  });
+
+  test("a read-only multi of more than 16 MiB is rejected", async () => {
+    await serve();
+    const { client } = await fixture.connect();
+    await client.request("create", node("/large", 0, new Uint8Array(1_000_000)));
+    const parts = Array(17).fill({ op: "getData", path: "/large", watch: false });
+    expect(await codeOf(client.request("multiRead", { parts }))).toBe("MARSHALLINGERROR");
   });
 
   test("a request over jute.maxbuffer closes the connection", async () => {

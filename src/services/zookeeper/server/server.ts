@@ -68,7 +68,7 @@ export async function startZooKeeperServer(options: ZooKeeperOptions): Promise<Z
 function writeLocally(replica: Replica, request: Request): Promise<Response> {
   return new Promise((resolve, reject) => {
     // Without the mount, and only what the state machine can apply.
-    if (routeOf(request, new View(replica.state)) !== "log") throw new ZooKeeperError("UNIMPLEMENTED");
+    if (routeOf(request, new View(replica.state), false) !== "log") throw new ZooKeeperError("UNIMPLEMENTED");
     replica.propose(
       { kind: "request", sessionId: 0, generation: 0, identities: [], request },
       {

@@ -35,6 +35,22 @@ export class View {
     return stored.length === 0 ? computed : distinct([...stored, ...computed]);
   }
 
+  /** For a path that exists. */
+  descendantCount(path: string): number {
+    let count = 0;
+    const pending = [path];
+    for (let parent = pending.pop(); parent !== undefined; parent = pending.pop()) {
+      const names = this.children(parent);
+      count += names.length;
+      for (const name of names) pending.push(childOf(parent, name));
+    }
+    return count;
+  }
+
+  ephemeralsOf(sessionId: number): readonly string[] {
+    return this.state.tree.ephemeralsOf(sessionId);
+  }
+
   node(path: string): Znode | undefined {
     if (this.isComputed(path)) {
       const computed = this.mount?.read(path) ?? null;

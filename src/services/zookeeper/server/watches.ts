@@ -1,14 +1,24 @@
-/** One-time watches. They belong to a connection; a client that reconnects sets them again. */
+/** The watches of one server. They belong to a connection; a client that reconnects sets them again. */
 import { NameMap, NameSet } from "../../../../base/name-map.ts";
 import { eventTypes, type Identity, permissions } from "../protocol/messages.ts";
+import { parentOf } from "../protocol/paths.ts";
 import { allows } from "../tree/acl.ts";
 import type { Change } from "../tree/transaction.ts";
 import { EMPTY_ZNODE, type Znode } from "../tree/tree.ts";
+import { ComputedChanges, hasSameData, sameElements } from "./computed-changes.ts";
 import type { ZooKeeperSettings } from "./options.ts";
 import type { View } from "./view.ts";
 
-/** `data` is also the watch that `exists` sets. */
-export type WatchKind = "data" | "child";
+/**
+ * `data`, which `exists` sets too, and `child` end with their first event. `persistent` gets the events of both until
+ * it is removed. `recursive` also stays, and gets the creations, deletions and data changes of a whole subtree.
+ */
+export const WATCH_KINDS = ["data", "child", "persistent", "recursive"] as const;
+export type WatchKind = (typeof WATCH_KINDS)[number];
+
+function byKind<Value>(create: () => Value): Record<WatchKind, Value> {
+  return { data: create(), child: create(), persistent: create(), recursive: create() };
+}
 
 export interface Watcher {
   readonly identities: readonly Identity[];
@@ -23,7 +33,7 @@ interface Seen {
 
 interface Watched {
   readonly watchers: Set<Watcher>;
-  /** Null if the mount cannot affect the watch. */
+  /** Null if the mount cannot affect the watch, or `ComputedChanges` finds its events. */
   readonly seen: Seen | null;
 }
 
@@ -42,11 +52,13 @@ export class Watches {
   private weight = 0;
   private readonly view: View;
   private readonly settings: ZooKeeperSettings;
-  private readonly byPath = { data: new NameMap<Watched>(), child: new NameMap<Watched>() };
+  private readonly byPath = byKind(() => new NameMap<Watched>());
+  private readonly computed: ComputedChanges;
   private readonly byWatcher = new Map<Watcher, Owned>();
 
   constructor(view: View, settings: ZooKeeperSettings) {
     this.view = view;
+    this.computed = new ComputedChanges(view);
     this.settings = settings;
   }
 
@@ -56,7 +68,7 @@ export class Watches {
 
   /** @throws WatchLimitError */
   add(watcher: Watcher, kind: WatchKind, path: string): void {
-    const owned = this.byWatcher.get(watcher) ?? { data: new NameSet(), child: new NameSet(), weight: 0 };
+    const owned = this.byWatcher.get(watcher) ?? { ...byKind(() => new NameSet()), weight: 0 };
     if (owned[kind].has(path)) return;
     const { maxConnectionWatches, maxWatches } = this.settings;
     const weight = weightOf(path);
@@ -84,26 +96,34 @@ export class Watches {
   removeAll(watcher: Watcher): void {
     const owned = this.byWatcher.get(watcher);
     if (owned === undefined) return;
-    for (const kind of ["data", "child"] as const)
-      for (const path of [...owned[kind]]) this.remove(watcher, kind, path);
+    for (const kind of WATCH_KINDS) for (const path of [...owned[kind]]) this.remove(watcher, kind, path);
     this.byWatcher.delete(watcher);
   }
 
-  /** A watcher with both kinds of watch on a deleted znode gets one event. */
+  /** A watcher gets one event, however many of its watches match. */
   fire({ type, path, acl }: Change): void {
-    const data = type === eventTypes.NodeChildrenChanged ? undefined : this.byPath.data.get(path);
-    const isForChildWatches = type === eventTypes.NodeChildrenChanged || type === eventTypes.NodeDeleted;
-    const child = isForChildWatches ? this.byPath.child.get(path) : undefined;
-    if (data === undefined && child === undefined) return;
-    for (const watcher of new Set([...(data?.watchers ?? []), ...(child?.watchers ?? [])])) {
-      if (data !== undefined) this.remove(watcher, "data", path);
-      if (child !== undefined) this.remove(watcher, "child", path);
-      if (allows(acl, permissions.READ, watcher.identities)) watcher.notify(type, path);
+    if (this.count === 0) return;
+    const isOfChildren = type === eventTypes.NodeChildrenChanged;
+    const watchers = new Set(this.watchersOf("persistent", path));
+    const take = (kind: WatchKind): void => {
+      for (const watcher of this.watchersOf(kind, path)) {
+        watchers.add(watcher);
+        this.remove(watcher, kind, path);
+      }
+    };
+    if (!isOfChildren) take("data");
+    if (isOfChildren || type === eventTypes.NodeDeleted) take("child");
+    if (!isOfChildren && this.byPath.recursive.size > 0) {
+      for (let root = path; ; root = parentOf(root)) {
+        for (const watcher of this.watchersOf("recursive", root)) watchers.add(watcher);
+        if (root === "/") break;
+      }
     }
+    for (const watcher of watchers) if (allows(acl, permissions.READ, watcher.identities)) watcher.notify(type, path);
   }
 
   mountChanged(): void {
-    const changes: Change[] = [];
+    const changes = this.computed.since(this.byPath.persistent.keys(), this.byPath.recursive.keys());
     for (const kind of ["data", "child"] as const) {
       for (const [path, { seen }] of this.byPath[kind]) {
         if (seen === null) continue;
@@ -112,10 +132,21 @@ export class Watches {
         if (type !== null) changes.push({ type, path, acl: (now.node ?? EMPTY_ZNODE).acl });
       }
     }
-    for (const change of changes) this.fire(change);
+    // Several watches may have found the same change, and a persistent one must get it once.
+    const unique = new NameMap<Change>();
+    for (const change of changes) unique.set(`${change.type}${change.path}`, change);
+    for (const change of unique.values()) this.fire(change);
+  }
+
+  private watchersOf(kind: WatchKind, path: string): Iterable<Watcher> {
+    return this.byPath[kind].get(path)?.watchers ?? [];
   }
 
   private see(kind: WatchKind, path: string): Seen | null {
+    if (kind === "persistent" || kind === "recursive") {
+      this.computed.watch(path, kind === "recursive");
+      return null;
+    }
     const { view } = this;
     if (view.mount === null || (kind === "data" && !view.isComputed(path))) return null;
     const node = view.node(path);
@@ -132,13 +163,6 @@ export class Watches {
 function eventBetween(kind: WatchKind, before: Seen, after: Seen): number | null {
   if (before.node === undefined) return after.node === undefined ? null : eventTypes.NodeCreated;
   if (after.node === undefined) return eventTypes.NodeDeleted;
-  if (kind === "child") return same(before.children, after.children) ? null : eventTypes.NodeChildrenChanged;
-  const isSame = before.node.version === after.node.version && same(before.node.data ?? [], after.node.data ?? []);
-  return isSame ? null : eventTypes.NodeDataChanged;
-}
-
-function same(a: ArrayLike<unknown>, b: ArrayLike<unknown>): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
-  return true;
+  if (kind === "child") return sameElements(before.children, after.children) ? null : eventTypes.NodeChildrenChanged;
+  return hasSameData(before.node, after.node) ? null : eventTypes.NodeDataChanged;
 }

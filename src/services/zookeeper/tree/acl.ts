@@ -4,7 +4,7 @@ import { type Acl, type Identity, isOpenAcl, isWorld, OPEN_ACL, permissions } fr
 
 export const ACL_ENTRIES_MAX = 1000;
 
-const userOf = (id: string): string => id.split(":", 1)[0] as string;
+export const userOf = (id: string): string => id.split(":", 1)[0] as string;
 
 /** The identity that `addauth digest user:password` gives. */
 export function digestIdentity(credentials: Uint8Array): Identity {

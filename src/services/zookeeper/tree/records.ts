@@ -52,20 +52,25 @@ const request: Codec<Request> = {
   },
 };
 
+const ofSession = record({ sessionId: long, generation: long, identities: vector(Identity), request });
+
 /** `generation` is the zxid at which the session's current connection was established. */
 export const Entry = oneOf({
   openSession: [1, record({ timeoutMs: int, password: buffer })],
   resumeSession: [2, record({ sessionId: long, timeoutMs: int, password: buffer })],
   expireSession: [3, record({ sessionId: long, generation: long })],
-  request: [4, record({ sessionId: long, generation: long, identities: vector(Identity), request })],
+  request: [4, ofSession],
   deleteContainer: [5, record({ path: string })],
+  /** Only this kind may create TTL znodes. The log thus records the decision, whatever each server's setting is. */
+  ttlRequest: [6, ofSession],
+  deleteExpired: [7, record({ path: string })],
 });
 export type Entry = ValueOf<typeof Entry>;
 
 const Session = record({ id: long, generation: long, timeoutMs: int, password: buffer });
 export type Session = ValueOf<typeof Session>;
 
-const znode = record<Znode>({
+const znode = record<Omit<Znode, "ttlMs">>({
   czxid: long,
   mzxid: long,
   ctime: long,
@@ -86,4 +91,5 @@ const znode = record<Znode>({
 export const SnapshotRecord = oneOf({
   session: [1, record({ session: Session })],
   znode: [2, record({ path: string, node: znode })],
+  ttlZnode: [3, record({ path: string, node: znode, ttlMs: long })],
 });

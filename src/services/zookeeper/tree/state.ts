@@ -24,7 +24,7 @@ export class State {
 
   apply(entry: Entry, zxid: number, timeMs: number): Applied {
     this.zxid = zxid;
-    const transaction = new Transaction(this.tree, zxid, timeMs);
+    const transaction = new Transaction(this.tree, zxid, timeMs, entry.kind === "ttlRequest");
     const { changes } = transaction;
     switch (entry.kind) {
       case "openSession":
@@ -37,9 +37,14 @@ export class State {
       case "deleteContainer":
         if (this.tree.isEmptyContainer(entry.path)) transaction.remove(entry.path);
         return { outcome: {}, changes };
+      case "deleteExpired":
+        // A client may have changed the znode, or created it again, since the leader proposed this.
+        if (this.tree.hasExpired(entry.path, timeMs)) transaction.remove(entry.path);
+        return { outcome: {}, changes };
       case "expireSession":
         return this.fenced(entry) ?? this.end(entry.sessionId, transaction);
-      case "request": {
+      case "request":
+      case "ttlRequest": {
         const refusal = entry.sessionId === 0 ? null : this.fenced(entry);
         if (refusal !== null) return refusal;
         if (entry.request.op === "closeSession") return this.end(entry.sessionId, transaction);
@@ -73,7 +78,13 @@ export class State {
     const nodes = this.tree.entries();
     return (function* () {
       for (const session of sessions) yield encode(SnapshotRecord, { kind: "session", session });
-      for (const [path, node] of nodes) yield encode(SnapshotRecord, { kind: "znode", path, node });
+      for (const [path, node] of nodes) {
+        const { ttlMs } = node;
+        yield encode(
+          SnapshotRecord,
+          ttlMs === 0 ? { kind: "znode", path, node } : { kind: "ttlZnode", path, node, ttlMs },
+        );
+      }
     })();
   }
 
@@ -85,7 +96,7 @@ export class State {
       // A copy, or one znode would keep the whole snapshot in memory.
       const record = SnapshotRecord.read(new Reader(new Uint8Array(bytes)));
       if (record.kind === "session") this.sessions.set(record.session.id, record.session);
-      else this.tree.put(record.path, record.node);
+      else this.tree.put(record.path, { ...record.node, ttlMs: record.kind === "ttlZnode" ? record.ttlMs : 0 });
     }
   }
 }

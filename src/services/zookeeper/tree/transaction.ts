@@ -32,8 +32,21 @@ export interface Writer {
   readonly identities: readonly Identity[];
 }
 
+/** ZooKeeper keeps a TTL in 40 bits: about 34 years. */
+const TTL_MS_MAX = 2 ** 40 - 1;
+
 export const isSequential = (flags: number): boolean =>
-  flags === createModes.PERSISTENT_SEQUENTIAL || flags === createModes.EPHEMERAL_SEQUENTIAL;
+  flags === createModes.PERSISTENT_SEQUENTIAL ||
+  flags === createModes.EPHEMERAL_SEQUENTIAL ||
+  flags === createModes.PERSISTENT_SEQUENTIAL_WITH_TTL;
+
+const hasTtl = (flags: number): boolean =>
+  flags === createModes.PERSISTENT_WITH_TTL || flags === createModes.PERSISTENT_SEQUENTIAL_WITH_TTL;
+
+export function createsTtlZnode(request: Request): boolean {
+  if (request.op === "multi") return request.parts.some(createsTtlZnode);
+  return request.op === "createTTL" || ("flags" in request && hasTtl(request.flags));
+}
 
 const isCreateMode = (flags: number): boolean => flags >= 0 && flags <= createModes.PERSISTENT_SEQUENTIAL_WITH_TTL;
 
@@ -53,9 +66,11 @@ export class Transaction {
   private readonly tree: Tree;
   private readonly zxid: number;
   private readonly timeMs: number;
+  private readonly allowsTtl: boolean;
   private readonly undo: [path: string, previous: Znode | undefined][] = [];
 
-  constructor(tree: Tree, zxid: number, timeMs: number) {
+  constructor(tree: Tree, zxid: number, timeMs: number, allowsTtl: boolean) {
+    this.allowsTtl = allowsTtl;
     this.tree = tree;
     this.zxid = zxid;
     this.timeMs = timeMs;
@@ -69,7 +84,7 @@ export class Transaction {
       case "createContainer":
         return this.create(request, by);
       case "createTTL":
-        return "UNIMPLEMENTED";
+        return this.allowsTtl ? this.create(request, by) : "UNIMPLEMENTED";
       case "delete":
         return this.delete(request, by);
       case "setData":
@@ -123,10 +138,12 @@ export class Transaction {
     return isValidPath(path) ? this.authorized(path, permission, by) : "BADARGUMENTS";
   }
 
-  private create(request: Request<"create" | "create2" | "createContainer">, by: Writer): Outcome {
+  private create(request: Request<"create" | "create2" | "createContainer" | "createTTL">, by: Writer): Outcome {
     const { flags } = request;
     if (!isCreateMode(flags)) return "BADARGUMENTS";
-    if (flags >= createModes.PERSISTENT_WITH_TTL) return "UNIMPLEMENTED";
+    if (hasTtl(flags) && !this.allowsTtl) return "UNIMPLEMENTED";
+    const ttlMs = request.op === "createTTL" ? request.ttl : 0;
+    if (hasTtl(flags) ? ttlMs <= 0 || ttlMs > TTL_MS_MAX : request.op === "createTTL") return "BADARGUMENTS";
     const parentPath = parentIn(request.path);
     if (parentPath === null) return "BADARGUMENTS";
     const acl = resolveAcl(request.acl, by.identities);
@@ -151,6 +168,7 @@ export class Transaction {
       data: copyOf(request.data),
       acl,
       isContainer,
+      ttlMs,
     };
     this.put(path, stat);
     this.changes.push({ type: eventTypes.NodeCreated, path, acl });
@@ -214,7 +232,10 @@ export class Transaction {
           at < failed ? "OK" : at > failed ? "RUNTIMEINCONSISTENCY" : outcome;
         return parts.map((_, at) => ({ op: "error", error: errorCodes[errorAt(at)] }));
       }
-      results.push({ op: part.op === "createContainer" ? "create2" : part.op, ...outcome } as MultiResult);
+      results.push({
+        op: part.op === "createContainer" || part.op === "createTTL" ? "create2" : part.op,
+        ...outcome,
+      } as MultiResult);
     }
     return results;
   }

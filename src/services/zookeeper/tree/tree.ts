@@ -9,6 +9,8 @@ export interface Znode extends Stat {
   /** Children ever created: the suffix of the next sequential one. */
   readonly sequence: number;
   readonly isContainer: boolean;
+  /** The znode is deleted if it has no children, and its data has not been set for this long. 0 for never. */
+  readonly ttlMs: number;
 }
 
 export const EMPTY_ZNODE: Znode = {
@@ -27,6 +29,7 @@ export const EMPTY_ZNODE: Znode = {
   acl: OPEN_ACL,
   sequence: 0,
   isContainer: false,
+  ttlMs: 0,
 };
 
 /** They cannot be deleted. ZooKeeper reports `cversion` as twice the creations minus the children, hence the signs. */
@@ -62,6 +65,7 @@ export class Tree {
   private readonly children = new Index<string>();
   private readonly ephemerals = new Index<number>();
   private readonly containers = new NameSet();
+  private readonly withTtl = new NameSet();
 
   constructor(nodes: Iterable<readonly [string, Znode]> = BUILT_IN) {
     for (const [path, node] of nodes) this.put(path, node);
@@ -97,6 +101,15 @@ export class Tree {
     return node?.isContainer === true && node.sequence > 0 && node.numChildren === 0;
   }
 
+  expiredZnodes(nowMs: number): string[] {
+    return [...this.withTtl].filter((path) => this.hasExpired(path, nowMs));
+  }
+
+  hasExpired(path: string, nowMs: number): boolean {
+    const node = this.get(path);
+    return node !== undefined && node.ttlMs > 0 && node.numChildren === 0 && nowMs - node.mtime > node.ttlMs;
+  }
+
   /** Sets or (with undefined) removes one znode, and returns the previous one. Its parent is unchanged. */
   put(path: string, node: Znode | undefined): Znode | undefined {
     const previous = this.nodes.get(path);
@@ -118,5 +131,7 @@ export class Tree {
     }
     if (node.isContainer && isPresent) this.containers.add(path);
     else if (node.isContainer) this.containers.delete(path);
+    if (node.ttlMs > 0 && isPresent) this.withTtl.add(path);
+    else if (node.ttlMs > 0) this.withTtl.delete(path);
   }
 }
