@@ -201,7 +201,7 @@ if (options.help) {
   console.log("npm run bench -- forwarding");
   console.log("npm run bench -- client [bun | COMMIT]");
   console.log("npm run bench -- iceberg [keys] [--odradek-only]");
-  console.log("npm run bench -- streams [windows|keys]");
+  console.log("npm run bench -- streams [windows | keys | state [MB]]");
   console.log("npm run bench -- connect [schemas | mysql] [--odradek-only]");
   console.log("npm run bench -- balance");
   console.log(`Rows: ${rows.map(({ name }) => name).join(" ")}`);
@@ -251,7 +251,7 @@ if (names[0] === "iceberg") {
   process.exit(0);
 }
 if (names[0] === "streams") {
-  await (await import("./streams/main.ts")).runStreamsBench(names[1]);
+  await (await import("./streams/main.ts")).runStreamsBench(names[1], names[2]);
   process.exit(0);
 }
 if (names[0] === "connect") {

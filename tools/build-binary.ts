@@ -75,7 +75,7 @@ function installFor(target: Target): string {
  * bundler would embed this machine's addon, or none, without an error.
  */
 function embedAddons(modules: string, target: Target): Bun.BunPlugin {
-  const { paths, lmdbAddon } = addonFiles(modules, target);
+  const { paths, lmdbAddon, rocksAddon } = addonFiles(modules, target);
   return {
     name: "native addons",
     setup(build) {
@@ -87,6 +87,11 @@ function embedAddons(modules: string, target: Target): Bun.BunPlugin {
         contents: `module.exports = () => ${loaderOf(lmdbAddon)};`,
         loader: "js",
       }));
+      build.onLoad({ filter: /\/rocksdb-addon\.ts$/ }, ({ path }) => {
+        const [before, after] = readFileSync(path, "utf8").split("require(addonPackage)");
+        if (after === undefined) throw new Error(`${path} no longer has the call that loads its addon`);
+        return { contents: `${before}${loaderOf(rocksAddon)}${after}`, loader: "ts" };
+      });
       const filter = new RegExp(`^(${[...paths.keys()].join("|")})$`);
       build.onResolve({ filter }, ({ path }) => ({ path, namespace: "addon" }));
       build.onLoad({ filter, namespace: "addon" }, ({ path }) => ({
@@ -98,7 +103,10 @@ function embedAddons(modules: string, target: Target): Bun.BunPlugin {
 }
 
 /** `paths` are by the name of the module. */
-function addonFiles(modules: string, target: Target): { paths: Map<string, string>; lmdbAddon: string } {
+function addonFiles(
+  modules: string,
+  target: Target,
+): { paths: Map<string, string>; lmdbAddon: string; rocksAddon: string } {
   const paths = new Map(
     Object.entries(addons).map(([name, prefix]) => [
       name,
@@ -111,7 +119,10 @@ function addonFiles(modules: string, target: Target): { paths: Map<string, strin
     `node.napi${target.startsWith("linux") ? ".glibc" : ""}.node`,
   );
   if (!existsSync(lmdbAddon)) throw new Error(`The native addon ${lmdbAddon} is not installed`);
-  return { paths, lmdbAddon };
+  const rocksAddon = addonPath(
+    join(modules, `@harperfast/rocksdb-js-${target}${target.startsWith("linux") ? "-glibc" : ""}`),
+  );
+  return { paths, lmdbAddon, rocksAddon };
 }
 
 /** With a hash of the content, so that an executable never loads the addon of another release. */
@@ -137,9 +148,10 @@ function loaderOf(addon: string): string {
 /** Call after `buildBinary`, which installs the packages of another target. */
 export function copyAddons(target: Target, directory: string): void {
   const modules = join(target === hostTarget ? root : packagesFolder(target), "node_modules");
-  const { paths, lmdbAddon } = addonFiles(modules, target);
+  const { paths, lmdbAddon, rocksAddon } = addonFiles(modules, target);
   mkdirSync(directory, { recursive: true });
-  for (const addon of [...paths.values(), lmdbAddon]) copyFileSync(addon, join(directory, installedName(addon)));
+  for (const addon of [...paths.values(), lmdbAddon, rocksAddon])
+    copyFileSync(addon, join(directory, installedName(addon)));
 }
 
 function addonPath(folder: string): string {

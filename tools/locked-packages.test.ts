@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
+import { ADDON_VERSION } from "../src/streams/state/rocksdb-addon.ts";
 import { root, temporary } from "../tests/harness/place.ts";
 import { dependenciesOf, lockedPackages, reachablePaths, staleBundledPackages } from "./locked-packages.ts";
 
@@ -29,6 +30,13 @@ test("only LMDB brings install scripts, AWS's packages share one @smithy/core, a
   expect(namesWhere((each) => each.hasInstallScript)).toEqual(["lmdb", "msgpackr-extract"]);
   expect(namesWhere((_, path) => nameOf(path) === "@smithy/core")).toHaveLength(1);
   expect(Object.values(locked).filter((each) => "resolved" in each)).toEqual([]);
+});
+
+test("RocksDB's entries have no `engines`, for which npm ci on Node 20 would skip them: delete it after an update", () => {
+  const addons = shipped.filter(([path]) => path.includes("/rocksdb-js-"));
+  expect(addons.map(([, { version, engines }]) => [version, engines])).toEqual(
+    Array(6).fill([ADDON_VERSION, undefined]),
+  );
 });
 
 test("a bundled package that is missing or has another version is named", async () => {

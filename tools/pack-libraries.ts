@@ -17,6 +17,8 @@ interface Library {
   readonly unused: readonly string[];
   /** Dependencies that only some users need, and install themselves. */
   readonly peers: readonly string[];
+  /** Optional dependencies whose name the library computes from the platform. */
+  readonly platformPackages?: RegExp;
 }
 
 const libraries: readonly Library[] = [
@@ -36,6 +38,7 @@ const libraries: readonly Library[] = [
     manual: "docs/streams.md",
     unused: [],
     peers: [],
+    platformPackages: /^@harperfast\/rocksdb-js-/,
   },
 ];
 
@@ -67,7 +70,7 @@ function reach(
   return { files, packages };
 }
 
-function manifestOf({ name, description, peers }: Library, packages: ReadonlySet<string>): object {
+function manifestOf({ name, description, peers, platformPackages }: Library, packages: ReadonlySet<string>): object {
   const unknown = [...packages].find((each) => versions[each] === undefined);
   if (unknown !== undefined) throw new Error(`@odradek/${name} loads ${unknown}, which is no dependency`);
   const pick = (isWanted: (name: string) => boolean): Record<string, string | undefined> =>
@@ -98,7 +101,12 @@ function manifestOf({ name, description, peers }: Library, packages: ReadonlySet
       "./package.json": "./package.json",
     },
     dependencies: pick((each) => !ADDONS.includes(each) && !peers.includes(each)),
-    optionalDependencies: pick((each) => ADDONS.includes(each)),
+    optionalDependencies: {
+      ...pick((each) => ADDONS.includes(each)),
+      ...Object.fromEntries(
+        Object.entries(manifest.optionalDependencies).filter(([each]) => platformPackages?.test(each)),
+      ),
+    },
     peerDependencies,
     peerDependenciesMeta: Object.fromEntries(Object.keys(peerDependencies).map((each) => [each, { optional: true }])),
   };

@@ -1,9 +1,8 @@
 /**
  * `npm run bench -- streams`: word count under exactly_once_v2, with `odradek/streams` on Node and Bun and with Java's
  * Kafka Streams, each at its defaults, against one Odradek node. `streams windows` counts a million different words in
- * a window, and `streams keys` counts 10 million different words.
+ * a window, and `streams keys` counts 10 million different words. `streams state` is in large-state.ts.
  */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../base/prng.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../src/client/admin/leaders.ts";
@@ -18,7 +17,9 @@ import { java, RELEASE } from "../../tests/harness/java.ts";
 import { root, temporary } from "../../tests/harness/place.ts";
 import { run } from "../../tests/harness/process.ts";
 import { LONG_TIMEOUT_MS, until } from "../../tests/harness/wait.ts";
-import { peakResidentMb, usageOf } from "../measure.ts";
+import { peakResidentMb } from "../measure.ts";
+import { largeState } from "./large-state.ts";
+import { anonymousMb, cpuSeconds, writtenMb } from "./process-usage.ts";
 
 const PARTITIONS = 4;
 const WORDS_PER_LINE = 10;
@@ -141,16 +142,6 @@ class Application {
   }
 }
 
-const cpuSeconds = (pid: number): number => usageOf(pid).userSeconds + usageOf(pid).systemSeconds;
-
-/** Without the pages of mapped files, which the system takes back when it needs them. */
-const anonymousMb = (pid: number): number =>
-  Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1024;
-
-/** What the process has caused to be written to a disk; a file system in memory counts nothing. */
-const writtenMb = (pid: number): number =>
-  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]) / 2 ** 20;
-
 interface Running {
   readonly application: Application;
   readonly pid: number;
@@ -226,8 +217,8 @@ async function manyKeys({ application, pid, check }: Running): Promise<void> {
 }
 
 /** With the JVM's own choice of heap, collector and compilers. */
-function javaCommand(): string[] {
-  const command = java(join(import.meta.dir, "WordCount.java"), { set: `streams-${RELEASE}` });
+function javaCommand(file: string): string[] {
+  const command = java(join(import.meta.dir, file), { set: `streams-${RELEASE}` });
   return ["java", "-Dlog4j2.level=OFF", ...command.slice(command.indexOf("-cp"))];
 }
 
@@ -239,22 +230,28 @@ function rowOf(name: string, result: Record<string, number>, theirs: Record<stri
   return `| ${name} | ${cells.join(" | ")} |`;
 }
 
-export async function runStreamsBench(scenario: string | undefined): Promise<void> {
-  if (![undefined, "windows", "keys"].includes(scenario)) throw new Error(`Unknown Streams scenario: ${scenario}`);
+export async function runStreamsBench(scenario: string | undefined, stateMb = "250"): Promise<void> {
+  if (!/^[1-9]\d*$/.test(stateMb)) throw new Error(`The size of the state must be a number of MB: ${stateMb}`);
+  if (![undefined, "windows", "keys", "state"].includes(scenario))
+    throw new Error(`Unknown Streams scenario: ${scenario}`);
   const built = await run([process.execPath, join(root, "tools/build-package.ts")], { timeoutMs: 300_000 });
   if (built.exitCode !== 0) throw new Error(`Cannot build the package: ${built.stderr}`);
   const broker = await startOdradek({ settings });
   const client = await connect(new ClientProperties([["bootstrap.servers", broker.bootstrap]]), console.error);
-  const program = join(import.meta.dir, "word-count.mjs");
+  const isLarge = scenario === "state";
+  const program = join(import.meta.dir, isLarge ? "latest-values.mjs" : "word-count.mjs");
   const commands = { Node: ["node", program], Bun: [process.execPath, program] };
   try {
     if (scenario === "keys") return await withApplication(client, "keys", commands.Node, plain, manyKeys);
     // Creates the coordinators' topics, so that the first candidate does not wait for them.
-    await withApplication(client, "first", commands.Bun, plain, ({ application, check }) => application.done(check));
+    if (!isLarge)
+      await withApplication(client, "first", commands.Bun, plain, ({ application, check }) => application.done(check));
     const workload = scenario === "windows" ? windowed : plain;
     const measure = (name: string, command: readonly string[]): Promise<Record<string, number>> =>
-      withApplication(client, name, command, workload, (running) => wordCount(running, workload));
-    const theirs = await measure("Java", javaCommand());
+      isLarge
+        ? largeState(client, name, command, Number(stateMb))
+        : withApplication(client, name, command, workload, (running) => wordCount(running, workload));
+    const theirs = await measure("Java", javaCommand(isLarge ? "LatestValues.java" : "WordCount.java"));
     console.log(
       `| | ${Object.keys(theirs).join(" | ")} |\n| --- | --: | --: | --: | --: |\n${rowOf("Java", theirs, null)}`,
     );

@@ -9,7 +9,8 @@ type Entry = readonly [name: string, value: string];
 const own = namesIn(`
   application.id application.server commit.interval.ms deserialization.exception.handler
   errors.dead.letter.queue.topic.name max.task.idle.ms num.standby.replicas processing.exception.handler
-  odradek.discarded.stores processing.guarantee repartition.purge.interval.ms replication.factor state.cleanup.delay.ms
+  odradek.discarded.stores odradek.lmdb.max.bytes
+  processing.guarantee repartition.purge.interval.ms replication.factor state.cleanup.delay.ms
   state.cleanup.dir.max.age.ms state.dir statestore.cache.max.bytes windowstore.changelog.additional.retention.ms`);
 
 const withoutEffect = namesIn(`

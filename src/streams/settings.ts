@@ -57,6 +57,8 @@ export interface Settings {
   /** `odradek.discarded.stores` */
   readonly discardedStores: readonly string[];
   readonly stateDirectory: string;
+  /** `odradek.lmdb.max.bytes` */
+  readonly lmdbBytesMax: number;
   readonly isExactlyOnce: boolean;
   readonly commitIntervalMs: number;
   readonly cacheBytes: number;
@@ -136,6 +138,7 @@ function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, 
   const [server = null, ...moreServers] = all.addresses("application.server");
   if (moreServers.length > 0) throw new StreamsError("The setting application.server must be one host:port.");
   const stateAgeMs = all.int("state.cleanup.dir.max.age.ms", -1, -1);
+  const lmdbBytes = all.int("odradek.lmdb.max.bytes", 32 << 20, -1);
   const hasProtocol = all.string("group.protocol") !== undefined;
   return {
     groupProtocol: hasProtocol ? all.choice("group.protocol", ["streams", "classic"], "streams") : null,
@@ -146,6 +149,7 @@ function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, 
     applicationId: requireLegalName("application.id", applicationId),
     discardedStores: all.string("odradek.discarded.stores")?.match(/[^\s,]+/g) ?? [],
     stateDirectory: resolve(all.string("state.dir") ?? join(tmpdir(), "kafka-streams")),
+    lmdbBytesMax: lmdbBytes < 0 ? Infinity : lmdbBytes,
     isExactlyOnce,
     commitIntervalMs,
     cacheBytes: all.int("statestore.cache.max.bytes", 10 << 20),

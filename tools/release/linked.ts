@@ -112,6 +112,17 @@ const VENDORED: Readonly<Record<string, readonly Library[]>> = {
   lmdb: [["v8/v8", "BSD-3-Clause", "The V8 project authors"]],
 };
 
+/** What the addon of rocksdb-js links statically. */
+const ROCKSDB_LIBRARIES: readonly Library[] = [
+  ["facebook/rocksdb", "Apache-2.0", "Meta Platforms, Inc. and affiliates"],
+  ["google/leveldb", "BSD-3-Clause", "The LevelDB Authors"],
+  ["google/snappy", "BSD-3-Clause", "Google Inc."],
+  ["lz4/lz4", "BSD-2-Clause", "Yann Collet"],
+  ["madler/zlib", "Zlib", "Jean-loup Gailly and Mark Adler"],
+  ["libarchive/bzip2", "bzip2-1.0.6", "Julian R Seward"],
+  ...BUN_LIBRARIES.filter(([repository]) => ["facebook/zstd", "Cyan4973/xxHash"].includes(repository)),
+];
+
 function componentOf([repository, licence, holder]: Library): Component {
   return { name: repository.split("/")[1] as string, licence, holder, source: `https://github.com/${repository}` };
 }
@@ -157,6 +168,7 @@ export function addonComponents(path: string): Component[] {
       source,
     });
   }
+  if (path.endsWith("rocksdb-js.node")) components.push(...ROCKSDB_LIBRARIES.map(componentOf));
   if (binary.includes("mimalloc")) {
     components.push(...BUN_LIBRARIES.filter(([repository]) => repository === "microsoft/mimalloc").map(componentOf));
   }

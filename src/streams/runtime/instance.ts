@@ -24,7 +24,7 @@ import { groupTopology } from "./group-topology.ts";
 import { sampleKeys } from "./key-samples.ts";
 import { Membership } from "./membership.ts";
 import { Reader } from "./reader.ts";
-import { needsCheckpoint, Restoration, type RestoreContext, type RestoreProgress } from "./restore.ts";
+import { neededCheckpoint, Restoration, type RestoreContext, type RestoreProgress } from "./restore.ts";
 import { CHECKPOINT_INTERVAL_MS, Session } from "./session.ts";
 import { Signal } from "./signal.ts";
 import { StoredOffsets } from "./stored-offsets.ts";
@@ -100,10 +100,10 @@ export class Instance {
 
   /** Resolves after `stop`, when everything is committed and closed. Rejects, after closing, with what stopped it. */
   async run(): Promise<void> {
-    const { applicationId, stateDirectory, consumer, stateAgeMsMax } = this.#settings;
+    const { applicationId, stateDirectory, consumer, stateAgeMsMax, lmdbBytesMax } = this.#settings;
     // Checks the names of the internal topics before anything is opened.
     const topology = groupTopology(this.#plan, this.#settings);
-    const directory = await StateDirectory.lock(stateDirectory, applicationId);
+    const directory = await StateDirectory.lock(stateDirectory, applicationId, { lmdbBytesMax, warn: this.#warn });
     try {
       const client = await connect(consumer, this.#warn);
       this.#client = client;
@@ -237,9 +237,9 @@ export class Instance {
   #stepGlobals(): boolean {
     if (this.#failure !== null) throw this.#failure;
     const hasMoved = this.#followed.map((each) => each.step()).includes(true);
-    const isLarge = hasMoved && needsCheckpoint(this.#followed.map(({ store }) => store.bytes));
-    if (isLarge || performance.now() >= this.#checkpointAtMs) {
-      for (const each of this.#followed) each.checkpoint(isLarge);
+    const needed = hasMoved ? neededCheckpoint(this.#followed.map(({ store }) => store.bytes)) : null;
+    if (needed !== null || performance.now() >= this.#checkpointAtMs) {
+      for (const each of this.#followed) each.checkpoint(needed === "all");
       this.#checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
     }
     return hasMoved;
@@ -299,7 +299,7 @@ export class Instance {
         this.#events.onRunning(session.isRunning);
         await this.#signal.wait(hasMoved ? 0 : waitMs);
       }
-      await session.commit(true);
+      await session.commit("all");
     } catch (failure) {
       // After a recoverable failure the next producer aborts the transaction.
       if (!isRecoverable(failure)) await abortQuickly(session.writer);

@@ -58,15 +58,22 @@ interface Restoring {
   isDone: boolean;
 }
 
-/** LMDB holds the pages that were changed since the last checkpoint in memory. */
-const DIRTY_BYTES_MAX = 256 << 20;
 const CHECKPOINT_AGE_MS_MAX = 600_000;
 const TOMBSTONE_RETENTION_MS_DEFAULT = 86_400_000;
 const RECORDS_PER_STEP = 500;
 
-/** Whether these stores hold so much uncommitted state together that they must checkpoint. */
-export function needsCheckpoint(stores: readonly ByteStore[]): boolean {
-  return stores.reduce((total, each) => total + each.dirtyBytes, 0) >= DIRTY_BYTES_MAX;
+/** Which stores write a checkpoint: all, or those for which it is worth its cost. */
+export type CheckpointScope = "all" | "cheap";
+
+/**
+ * Null unless these stores hold too much uncommitted state together. RocksDB's limit is reached far more often than
+ * LMDB's, and must not make the LMDB files rewrite their pages each time.
+ */
+export function neededCheckpoint(stores: readonly ByteStore[]): CheckpointScope | null {
+  const shareOf = (appends: boolean): number =>
+    stores.reduce((total, each) => total + (each.commitsByAppending === appends ? each.pendingShare : 0), 0);
+  if (shareOf(false) >= 1) return "all";
+  return shareOf(true) >= 1 ? "cheap" : null;
 }
 
 /**

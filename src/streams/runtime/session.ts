@@ -11,7 +11,7 @@ import type { TaskHost } from "../task/task.ts";
 import type { Plan, Subtopology } from "../topology/plan.ts";
 import { ActiveTask, type TaskContext } from "./active-task.ts";
 import { type Assignment, type GroupMember, splitTaskId } from "./group-member.ts";
-import { needsCheckpoint } from "./restore.ts";
+import { type CheckpointScope, neededCheckpoint } from "./restore.ts";
 import type { Signal } from "./signal.ts";
 import { StandbyTask } from "./standby-task.ts";
 import type { Committer, Writer } from "./writer.ts";
@@ -103,10 +103,10 @@ export class Session {
     this.#options.reader.fetch();
     const running = this.#running();
     const stores = running.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
-    const isStateLarge = needsCheckpoint(stores);
+    const needed = neededCheckpoint(stores);
     const isStarting = running.some((each) => each.hasUncommittedStart);
     const isDue = performance.now() >= this.#commitAtMs || isStarting;
-    if (isStateLarge || writer.needsCommit || isDue) await this.commit(isStateLarge);
+    if (needed !== null || writer.needsCommit || isDue) await this.commit(needed);
     else if (writer.isFull) await writer.waitForSpace();
     if (hasWorked || isStarting) return 0;
     const punctuateMs = Math.min(...running.map(({ task }) => task.wallClockPunctuations.nextDueMs)) - Date.now();
@@ -114,7 +114,7 @@ export class Session {
   }
 
   /** Commits all tasks together, because they share a transaction. */
-  async commit(withCheckpoint: boolean): Promise<void> {
+  async commit(checkpoint: CheckpointScope | null): Promise<void> {
     const { settings, writer, signal } = this.#options;
     const running = this.#running();
     while (running.map(({ task }) => task.flush()).includes(false)) {
@@ -130,8 +130,8 @@ export class Session {
     }
     // From its end, so that slow commits still leave a whole interval for processing.
     this.#commitAtMs = performance.now() + settings.commitIntervalMs;
-    if (withCheckpoint || performance.now() >= this.#checkpointAtMs) {
-      for (const each of this.#all()) each.checkpoint(withCheckpoint);
+    if (checkpoint !== null || performance.now() >= this.#checkpointAtMs) {
+      for (const each of this.#all()) each.checkpoint(checkpoint === "all");
       this.#checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
     }
     if (performance.now() >= this.#purgeAtMs) this.#cleanUp(running);
@@ -188,7 +188,7 @@ export class Session {
     const revoked = [...this.tasks].filter(
       ([id, each]) => !active.has(id) || each.hasNewInput || !each.reads(target.matched),
     );
-    if (revoked.length > 0) await this.commit(true);
+    if (revoked.length > 0) await this.commit("all");
     for (const [id, each] of [...revoked, ...[...this.standbys].filter(([id]) => !standby.has(id) || active.has(id))]) {
       this.tasks.delete(id);
       this.standbys.delete(id);
@@ -239,7 +239,8 @@ export class Session {
     // All that these hold is committed. A task that has just started may have rewritten rows.
     const unchanged = restoring.filter(isRestoring);
     const stores = unchanged.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
-    if (needsCheckpoint(stores)) for (const each of unchanged) each.checkpoint(true);
+    const needed = neededCheckpoint(stores);
+    if (needed !== null) for (const each of unchanged) each.checkpoint(needed === "all");
     return hasWorked;
   }
 

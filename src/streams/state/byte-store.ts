@@ -54,6 +54,11 @@ const SEGMENT_MS_MIN = 60_000;
 const EXPIRED_PER_WRITE = 8;
 const SCAN_ROWS_MAX = 256;
 const PAGE_BYTES = 4_096;
+/** LMDB holds the pages that were changed since the last checkpoint in memory. */
+const DIRTY_BYTES_MAX = 256 << 20;
+/** RocksDB applies the changes during the commit, which blocks the event loop. */
+const APPENDED_WRITES_MAX = 20_000;
+const APPENDED_BYTES_MAX = 16 << 20;
 const CHEAP_CHECKPOINT_BYTES = 1 << 20;
 
 const suffixBytesOf = { keyValue: 0, versioned: 0, expiring: 0, window: 12, duplicates: 12, session: 16 } as const;
@@ -91,10 +96,17 @@ export class ByteStore {
     return Math.max(0, this.observedMs - this.#retentionMs + 1);
   }
 
-  /** About what a checkpoint would write: a page for each write, but no page twice. New pages are not full. */
-  get dirtyBytes(): number {
+  get commitsByAppending(): boolean {
+    return this.#database.commitsByAppending === true;
+  }
+
+  /** Its part of the changes that the stores of its engine may hold in memory. At a sum of 1, they checkpoint. */
+  get pendingShare(): number {
     const { pendingWrites, pendingBytes } = this;
-    return Math.min(pendingWrites * PAGE_BYTES + pendingBytes, this.#database.sizeBytes + 2 * pendingBytes);
+    const { commitsByAppending, sizeBytes } = this.#database;
+    if (commitsByAppending) return Math.max(pendingWrites / APPENDED_WRITES_MAX, pendingBytes / APPENDED_BYTES_MAX);
+    // A page for each write, but no page twice. New pages are not full.
+    return Math.min(pendingWrites * PAGE_BYTES + pendingBytes, sizeBytes + 2 * pendingBytes) / DIRTY_BYTES_MAX;
   }
 
   /**
@@ -102,6 +114,7 @@ export class ByteStore {
    * it write again keeps the bytes written linear; until then the changelog has them.
    */
   get isWorthCheckpoint(): boolean {
+    if (this.#database.commitsByAppending) return true;
     const rewrittenBytes = Math.min(this.pendingWrites * PAGE_BYTES, this.#database.sizeBytes);
     return rewrittenBytes <= Math.max(this.pendingBytes, CHEAP_CHECKPOINT_BYTES);
   }
@@ -194,7 +207,7 @@ export class ByteStore {
     return { ...saved, currentAtMs: Math.min(saved.currentAtMs ?? Infinity, this.#database.modifiedMs) };
   }
 
-  /** Fsyncs the rows together with the checkpoint. All of them must be committed in the changelog. */
+  /** Stores the rows together with the checkpoint. All of them must be committed in the changelog. */
   checkpoint({ topicId, offsets, currentAtMs }: Checkpoint): void {
     assert(
       offsets.every((offset) => offset === null || offset >= 0),

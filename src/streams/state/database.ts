@@ -5,11 +5,7 @@ import { SortedKeys } from "./sorted-keys.ts";
 export type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
 /** Keys have 1 to 1,900 bytes. Reads see all writes, committed or not. */
-export interface Database {
-  /** On disk, at the last commit. */
-  readonly sizeBytes: number;
-  /** When its file was last written before it was opened. */
-  readonly modifiedMs: number;
+export interface Rows {
   get(key: Uint8Array): Uint8Array | undefined;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
@@ -17,7 +13,16 @@ export interface Database {
   scan(from: Uint8Array, to: Uint8Array, limit: number): Pair[];
   /** The last pair of such a range. */
   last(from: Uint8Array, to: Uint8Array): Pair | undefined;
-  /** Fsyncs the writes so far, atomically. */
+}
+
+export interface Database extends Rows {
+  /** Of a B-tree on disk, at the last commit. */
+  readonly sizeBytes: number;
+  /** When its file was last written before it was opened. */
+  readonly modifiedMs: number;
+  /** The next commit writes only the changes. Otherwise it writes each page that has one. */
+  readonly commitsByAppending?: boolean;
+  /** Stores the writes so far, atomically. */
   commit(): void;
   /** Deletes everything, for good. */
   clear(): Promise<void>;

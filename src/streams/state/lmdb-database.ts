@@ -2,31 +2,14 @@
  * A store's file. One LMDB write transaction stays open from a commit to the next, so a crash or an aborted Kafka
  * transaction leaves the file at its last commit, and the store needs only the rest of its changelog.
  */
-import { existsSync, rmSync, statfsSync, statSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, rmSync, statSync } from "node:fs";
 import type { RootDatabase } from "lmdb";
-import { messageOf } from "../../../base/message-of.ts";
-import { blockBytesOf } from "../../common/runtime/disk/free-space.ts";
 import { compareBytes } from "../bytes.ts";
-import { StreamsError } from "../errors.ts";
 import type { Database, Pair } from "./database.ts";
+import { DISK_FULL, isDiskFull, storeFailure } from "./file-failure.ts";
 
 export type Lmdb = typeof import("lmdb");
 export type BinaryDatabase = RootDatabase<Uint8Array, Uint8Array>;
-
-const FREE_BYTES_MIN = 1 << 20;
-const DISK_FULL = "its disk is full";
-
-function isDiskFull(path: string): boolean {
-  try {
-    const stats = statfsSync(dirname(path));
-    const { blocks, bfree, bavail } = stats;
-    // Root can use the reserved blocks. Some network file systems report no size.
-    return blocks > 0 && (process.geteuid?.() === 0 ? bfree : bavail) * blockBytesOf(stats) < FREE_BYTES_MIN;
-  } catch {
-    return false;
-  }
-}
 
 export function openFile(lmdb: Lmdb, path: string): BinaryDatabase {
   // LMDB maps a new lock file before it has any blocks, which ends the process with SIGBUS on a full disk.
@@ -75,7 +58,7 @@ export class LmdbDatabase implements Database {
       const shared = this.#file.getBinaryFast(key);
       return shared === undefined ? undefined : new Uint8Array(shared.subarray(0, shared.length));
     } catch (cause) {
-      throw this.#failed("read", cause);
+      throw storeFailure(this.#path, "read", cause);
     }
   }
 
@@ -83,7 +66,7 @@ export class LmdbDatabase implements Database {
     try {
       this.#writable().putSync(key, addressable(value));
     } catch (cause) {
-      throw this.#failed("write", cause);
+      throw storeFailure(this.#path, "write", cause);
     }
   }
 
@@ -91,7 +74,7 @@ export class LmdbDatabase implements Database {
     try {
       this.#writable().removeSync(key);
     } catch (cause) {
-      throw this.#failed("write", cause);
+      throw storeFailure(this.#path, "write", cause);
     }
   }
 
@@ -100,7 +83,7 @@ export class LmdbDatabase implements Database {
     try {
       for (const { key, value } of this.#file.getRange({ start, end, limit })) pairs.push([key, value]);
     } catch (cause) {
-      throw this.#failed("read", cause);
+      throw storeFailure(this.#path, "read", cause);
     }
     return pairs;
   }
@@ -112,7 +95,7 @@ export class LmdbDatabase implements Database {
       }
       return undefined;
     } catch (cause) {
-      throw this.#failed("read", cause);
+      throw storeFailure(this.#path, "read", cause);
     }
   }
 
@@ -121,7 +104,21 @@ export class LmdbDatabase implements Database {
       this.#finish(undefined);
       this.sizeBytes = sizeOf(this.#file);
     } catch (cause) {
-      throw this.#failed("write", cause);
+      throw storeFailure(this.#path, "write", cause);
+    }
+  }
+
+  /** Unlike `sizeBytes`, it includes the open transaction. */
+  currentBytes(): number {
+    return sizeOf(this.#file);
+  }
+
+  /** The file is deleted before the call returns, and closed afterwards. */
+  async destroy(): Promise<void> {
+    try {
+      for (const suffix of ["", "-lock"]) rmSync(`${this.#path}${suffix}`, { force: true });
+    } finally {
+      await this.close();
     }
   }
 
@@ -142,7 +139,7 @@ export class LmdbDatabase implements Database {
       this.sizeBytes = sizeOf(file);
       return file;
     } catch (cause) {
-      throw this.#failed("open", cause);
+      throw storeFailure(this.#path, "open", cause);
     }
   }
 
@@ -162,14 +159,5 @@ export class LmdbDatabase implements Database {
     const end = this.#end;
     this.#end = null;
     end?.(result);
-  }
-
-  #failed(operation: string, cause: unknown): StreamsError {
-    // LMDB reports a short write as an I/O error.
-    const problem =
-      operation !== "read" && isDiskFull(this.#path)
-        ? `${DISK_FULL}. Free some space and restart: the store is restored from its changelog.`
-        : `${messageOf(cause)}. If it is corrupt, delete it: it is restored from its changelog.`;
-    return new StreamsError(`Cannot ${operation} the store ${this.#path}: ${problem}`, { cause });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The files of one instance: `state.dir`/`application.id`/instance-N/TASK/STORE.mdb. An instance takes the first N
+ * The files of one instance: `state.dir`/`application.id`/instance-N/TASK/STORE.*. An instance takes the first N
  * that no other has locked, so several can share a `state.dir`.
  */
 import { randomUUID } from "node:crypto";
@@ -9,6 +9,7 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -16,9 +17,10 @@ import {
 import { join } from "node:path";
 import { messageOf } from "../../../base/message-of.ts";
 import { StreamsError } from "../errors.ts";
-import { BufferedDatabase } from "./buffered-database.ts";
 import type { Database } from "./database.ts";
-import { type Lmdb, LmdbDatabase, openFile } from "./lmdb-database.ts";
+import { DiskDatabase, LMDB_SUFFIX, ROCKSDB_SUFFIX, type StoreEngines } from "./disk-database.ts";
+import { type Lmdb, openFile } from "./lmdb-database.ts";
+import { loadRocksDb } from "./rocksdb-addon.ts";
 
 const INSTANCES_MAX = 1_000;
 const TASK_NAME = /^\d+_\d+$/;
@@ -29,28 +31,30 @@ const UUID = /^[\da-f-]{36}$/;
 /** LMDB's locks do not tell the instances of one thread apart. */
 const lockedHere = new Set<string>();
 
-/** On macOS and the BSDs, a process can keep only a few of LMDB's transactions open. */
-function buffersWrites(): boolean {
-  return /darwin|bsd/.test(process.platform) || process.env.ODRADEK_STREAMS_BUFFER_WRITES === "true";
-}
+type StoreOptions = Partial<Pick<StoreEngines, "lmdbBytesMax" | "warn">>;
 
 export class StateDirectory {
   readonly path: string;
   /** Survives a restart, so that the new process aborts the open transaction of the old one at once. */
   readonly processId: string;
-  readonly #lmdb: Lmdb;
+  readonly #engines: StoreEngines;
   readonly #unlock: () => Promise<void>;
 
   /** @throws StreamsError */
-  static async lock(stateDirectory: string, applicationId: string): Promise<StateDirectory> {
+  static async lock(
+    stateDirectory: string,
+    applicationId: string,
+    { lmdbBytesMax = Infinity, warn = console.warn }: StoreOptions = {},
+  ): Promise<StateDirectory> {
     const lmdb = await import("lmdb");
+    const engines = { lmdb, lmdbBytesMax, lmdbBytes: new Map(), loadRocksDb, warn };
     const home = join(stateDirectory, applicationId);
     try {
       mkdirSync(home, { recursive: true, mode: 0o700 });
       for (let index = 0; index < INSTANCES_MAX; index++) {
         const path = join(realpathSync(home), `instance-${index}`);
         const unlock = await tryLock(lmdb, path);
-        if (unlock !== null) return new StateDirectory(lmdb, path, unlock);
+        if (unlock !== null) return new StateDirectory(engines, path, unlock);
       }
       throw new Error(`${INSTANCES_MAX} instances use it already`);
     } catch (cause) {
@@ -70,7 +74,7 @@ export class StateDirectory {
         if (unlock === null) continue;
         try {
           const folders = readdirSync(path).filter((each) => TASK_NAME.test(each) || each === GLOBAL_TASK);
-          for (const folder of folders) rmSync(join(path, folder), { recursive: true, force: true });
+          for (const folder of folders) deleteTask(path, folder);
         } finally {
           await unlock();
         }
@@ -80,8 +84,8 @@ export class StateDirectory {
     }
   }
 
-  private constructor(lmdb: Lmdb, path: string, unlock: () => Promise<void>) {
-    this.#lmdb = lmdb;
+  private constructor(engines: StoreEngines, path: string, unlock: () => Promise<void>) {
+    this.#engines = engines;
     this.path = path;
     this.#unlock = unlock;
     const file = join(path, "process-id");
@@ -91,21 +95,20 @@ export class StateDirectory {
   }
 
   database(task: string, store: string): Database {
-    const [folder, name] = [join(this.path, task), `${store}.mdb`];
+    const folder = join(this.path, task);
     mkdirSync(folder, { recursive: true });
-    if (existsSync(join(folder, name)) && !readdirSync(folder).includes(name)) {
+    if (fileNames(store).some((name) => existsSync(join(folder, name)) && !readdirSync(folder).includes(name))) {
       throw new StreamsError(
         `Cannot open the store ${store}: file names in ${folder} ignore case, and another store has the same name in ` +
           "another case. Rename one of them, or delete the file of a store that no longer exists.",
       );
     }
-    const file = new LmdbDatabase(this.#lmdb, join(folder, name));
-    return buffersWrites() ? new BufferedDatabase(file) : file;
+    return new DiskDatabase(this.#engines, join(folder, store));
   }
 
   /** Without a store: whether the task has its folder. */
   hasFile(task: string, store?: string): boolean {
-    return existsSync(join(this.path, task, store === undefined ? "" : `${store}.mdb`));
+    return (store === undefined ? [""] : fileNames(store)).some((name) => existsSync(join(this.path, task, name)));
   }
 
   /** The ids of the tasks that have files. */
@@ -118,13 +121,23 @@ export class StateDirectory {
     for (const task of this.tasks().filter((name) => !inUse.has(name))) {
       const folder = join(this.path, task);
       const changedMs = Math.max(0, ...readdirSync(folder).map((name) => statSync(join(folder, name)).mtimeMs));
-      if (Date.now() - changedMs >= ageMs) rmSync(folder, { recursive: true, force: true });
+      if (Date.now() - changedMs >= ageMs) deleteTask(this.path, task);
     }
   }
 
   release(): Promise<void> {
     return this.#unlock();
   }
+}
+
+const fileNames = (store: string): string[] => [`${store}${LMDB_SUFFIX}`, `${store}${ROCKSDB_SUFFIX}`];
+
+/** It is renamed first, so that a crash leaves no RocksDB directory with only some of its files. */
+function deleteTask(instancePath: string, task: string): void {
+  const deleted = join(instancePath, "deleted");
+  rmSync(deleted, { recursive: true, force: true });
+  renameSync(join(instancePath, task), deleted);
+  rmSync(deleted, { recursive: true, force: true });
 }
 
 /**

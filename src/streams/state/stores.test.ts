@@ -25,11 +25,18 @@ function storeOf(database, more = {}) {
 const pairs = (entries) => Array.from(entries, ({ key, value }) => [key, value]);
 const LONG = "m".repeat(5_000);
 
-describe.each(["memory", "lmdb"])("in %s", (kind) => {
+describe.each(["memory", "lmdb", "rocksdb"])("in %s", (kind) => {
   async function withDatabase(use) {
     if (kind === "memory") return use(new MemoryDatabase());
-    const directory = await StateDirectory.lock(home, crypto.randomUUID());
+    const directory = await StateDirectory.lock(
+      home,
+      crypto.randomUUID(),
+      kind === "rocksdb" ? { lmdbBytesMax: 0 } : {},
+    );
     const database = directory.database("0_0", "s");
+    for (let n = 0; n < 100; n++) database.put(Uint8Array.of(0), Uint8Array.of(0));
+    database.commit();
+    expect(database.commitsByAppending).toBe(kind === "rocksdb");
     await use(database);
     await database.close();
     await directory.release();

@@ -18,7 +18,7 @@ import { reservePort } from "../../harness/ports.ts";
 import { until } from "../../harness/wait.ts";
 import { checkConnectorTutorial } from "./support/connector.ts";
 import { checkS3 } from "./support/s3.ts";
-import { checkWordCount } from "./support/streams.ts";
+import { checkWordCount, growStore } from "./support/streams.ts";
 import { checkWorkers, hasWorkers } from "./support/workers.ts";
 
 const canMount =
@@ -70,6 +70,14 @@ describe.skipIf(!isTarget(hostTarget))("the executable", () => {
   test("runs a Streams application with its stores", async () => {
     const summary = await untilReady(launch("start", ...onAnyPorts));
     await checkWordCount([binary, "streams", "run"], folder, portOf(summary));
+    const grown = await growStore(
+      [binary, "streams", "run"],
+      folder,
+      `localhost:${portOf(summary)}`,
+      "odradek/streams",
+      "lines",
+    );
+    expect(grown.files).toEqual(["rows.rdb"]);
   });
 
   test("runs connectors of the user's own", async () => {

@@ -12,6 +12,7 @@ import { run } from "../../harness/launched.ts";
 import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 import { BUNDLERS, bundlings, ESBUILD, runBundled } from "./support/bundlers.ts";
+import { growStore } from "./support/streams.ts";
 
 const root = join(import.meta.dir, "../../..");
 const folder = temporary("libraries").path;
@@ -161,6 +162,14 @@ test("the Streams package runs a topology with a store, without Bun or the AWS S
   await broker.createTopic({ name: "words" });
   await broker.seed("words", [{ key: "a", value: "b" }]);
   expect(await output(streams, "node", "-e", program, broker.brokers[0])).toBe("a 1");
+  const grow = (runtime) => growStore([runtime], streams, broker.brokers[0], "@odradek/streams", "words");
+  // Before Node 22.18, npm skips RocksDB. The warning has the command that installs it.
+  if (!readdirSync(join(streams, "node_modules/@harperfast")).join().includes("rocksdb")) {
+    const { files, warnings } = await grow("node");
+    expect(files).toEqual(["rows.mdb", "rows.mdb-lock"]);
+    run(streams, ...install, .../npm install (.+)/.exec(warnings)[1].split(" "));
+  }
+  for (const runtime of ["node", process.execPath]) expect((await grow(runtime)).files).toEqual(["rows.rdb"]);
 });
 
 describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {

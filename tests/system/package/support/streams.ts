@@ -1,6 +1,6 @@
 /** Runs examples/streams/word-count.mjs as a user would, against a node. */
 import { expect } from "bun:test";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Producer } from "../../../../src/client/producer/producer.ts";
 import { ClientProperties } from "../../../../src/client/properties.ts";
@@ -40,4 +40,33 @@ export async function checkWordCount(command: readonly string[], folder: string,
     0,
     expect.stringContaining("Running with the tasks [0_0, 1_0]"),
   ]);
+}
+
+/** Fills a store beyond `odradek.lmdb.max.bytes`, and resolves with the store's files and the warnings. */
+export async function growStore(
+  command: readonly string[],
+  folder: string,
+  bootstrap: string,
+  library: string,
+  topic: string,
+) {
+  const id = crypto.randomUUID();
+  const program = `import { Stores, Streams, StreamsBuilder } from "${library}";
+    const [builder, rows] = [new StreamsBuilder(), Stores.keyValueStore("rows")];
+    builder.stream("${topic}").processValues((context) => ({
+      process() {
+        const store = context.getStateStore(rows);
+        for (let n = 0; n < 1000; n++) store.put("k" + n, "v");
+        app.close();
+      },
+    }), { stores: [rows] });
+    const config = { "application.id": "${id}", "bootstrap.servers": "${bootstrap}", "state.dir": "state" };
+    const logger = { info() {}, warn: console.log };
+    const app = new Streams(builder.build(), { ...config, "odradek.lmdb.max.bytes": 0 }, { logger });
+    await app.start();`;
+  writeFileSync(join(folder, "grow.mjs"), program);
+  const child = Bun.spawn([...command, "grow.mjs"], { cwd: folder, timeout: 60_000 });
+  const warnings = await child.stdout.text();
+  expect(await child.exited).toBe(0);
+  return { files: readdirSync(join(folder, "state", id, "instance-0", "0_0")).sort(), warnings };
 }
