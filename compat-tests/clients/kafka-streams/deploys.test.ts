@@ -6,6 +6,7 @@ import { startApache } from "../../../tests/harness/brokers.ts";
 import { apacheAvailable, available, has } from "../../../tests/harness/place.ts";
 import { run } from "../../../tests/harness/process.ts";
 import { testDeploys } from "../../../tests/integration/streams/deploys.ts";
+import { testRejections } from "../../../tests/integration/streams/rejections.ts";
 import { settings, useBroker } from "../../../tests/integration/streams/support.ts";
 
 describe.skipIf(!apacheAvailable() || !available("kcat", has("kcat")))("on Apache Kafka", () => {
@@ -20,11 +21,13 @@ describe.skipIf(!apacheAvailable() || !available("kcat", has("kcat")))("on Apach
     await apache[Symbol.asyncDispose]();
   });
   const kcat = (topic, flags, input) => run(["kcat", "-b", apache.bootstrap, "-t", topic, "-K=", flags], { input });
-  testDeploys(() => ({
+  const cluster = () => ({
     brokers: [apache.bootstrap],
     createTopic: ({ name, partitions }) => createTopics(admin, [{ topic: name, numPartitions: partitions }]),
     seed: (topic, records) => kcat(topic, "-P", records.map(({ key, value }) => `${key}=${value}\n`).join("")),
     read: async (topic) =>
       [...(await kcat(topic, "-Ceq")).stdout.matchAll(/(.*)=(.*)/g)].map(([, key, value]) => ({ key, value })),
-  }));
+  });
+  testDeploys(cluster);
+  testRejections(cluster);
 });

@@ -109,3 +109,49 @@ test("a batch that was out of order behind a failed one expires with the cause o
   queue.expire(105);
   expect(errors).toEqual([failure, failure]);
 });
+
+test.each([true, false])(
+  "rejected records fail alone, also with late requests (transactional: %p)",
+  (isTransactional) => {
+    let finished = 0;
+    for (let seed = 1; seed <= 300; seed++) {
+      const [random, usage, log] = [new Prng(seed), { bytes: 0 }, new Log()];
+      const queue = new PartitionQueue(
+        "t",
+        0,
+        { ...settings, batch: { isTransactional }, isolatesRejections: true },
+        usage,
+      );
+      const all = [...Array(60).keys()];
+      const bad = all.filter(() => random.below(10) === 0);
+      const [failed, late] = [new Map(), []];
+      for (const n of all) {
+        const callback = (error) => error && failed.set(n, error.error);
+        if (!queue.tryAppend(record(n), callback)) queue.appendToNewBatch(record(n), callback, 0);
+      }
+      const receive = (bytes) =>
+        readRecords(bytes).some(({ value }) => bad.includes(Number(Buffer.from(value))))
+          ? new KafkaError("INVALID_RECORD")
+          : log.append(bytes);
+      for (let now = 0; usage.bytes > 0; now++) {
+        expect(now).toBeLessThan(2_000);
+        const inFlight = [];
+        while (inFlight.length < 5 && queue.readyAtMs(true) <= now) inFlight.push(queue.take({ id: 7, epoch: 0 }));
+        for (const each of inFlight) {
+          // A broker rejects the late requests of an earlier epoch.
+          for (const bytes of late)
+            if (batch.producerEpoch(bytes, 0) === batch.producerEpoch(each.close(), 0)) receive(bytes);
+          const isLate = random.below(50) === 0;
+          if (isLate) late.push(Uint8Array.from(each.close()));
+          const result = isLate ? new KafkaError("NETWORK_EXCEPTION") : receive(each.close());
+          if (typeof result === "number") queue.acknowledged(each, result);
+          else queue.failed(each, result, true, now);
+        }
+      }
+      if (isTransactional && late.length > 0 && [...failed.values()].includes("TRANSACTION_ABORTABLE")) continue;
+      finished++;
+      expect([log.values, [...failed.keys()]]).toEqual([all.filter((n) => !bad.includes(n)), bad]);
+    }
+    expect(finished).toBeGreaterThan(100);
+  },
+);

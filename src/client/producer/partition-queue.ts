@@ -29,7 +29,19 @@ export interface QueueSettings {
   readonly outageTimeoutMs?: number;
   /** One batch in flight at a time, which keeps the order through retries without idempotence. */
   readonly sendsAlone?: boolean;
+  /** A record that the broker rejects for its content fails alone, and its transaction can still be committed. */
+  readonly isolatesRejections?: boolean;
 }
+
+const contentErrors: ReadonlySet<string> = new Set([
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+]);
+
+/** The broker has rejected a batch for what its records hold. */
+export const isContentError = (error: Error): boolean => error instanceof KafkaError && contentErrors.has(error.error);
 
 /** The bytes that all queues of a producer hold. */
 export interface BufferUsage {
@@ -144,11 +156,13 @@ export class PartitionQueue {
     batch.lastError = error;
     if (isSequenceError(error)) {
       if (batch === this.sentAlone && !this.bumpEpoch()) this.complete(batch, error, -1);
+    } else if (this.settings.isolatesRejections === true && isContentError(error)) {
+      // A batch that had others in flight beside it is first sent again alone.
+      if (batch === this.sentAlone) this.isolate(batch, error);
     } else if (error.error === "MESSAGE_TOO_LARGE" && batch.count > 1) {
-      const halves = batch.split();
-      this.batches.splice(this.batches.indexOf(batch), 1, ...halves);
-      this.usage.bytes += halves.reduce((sum, half) => sum + half.sizeBytes, -batch.sizeBytes);
+      this.split(batch);
     } else if (errors[error.error].retriable && (!wasSent || batch.attempts++ < retries)) {
+      batch.mayBeAppended ||= wasSent;
       this.stalled(nowMs);
       this.outageError = error;
       this.retryAtMs = nowMs + exponentialBackoffMs(retryBackoffMs, this.consecutiveErrors++, retryBackoffMaxMs);
@@ -172,6 +186,35 @@ export class PartitionQueue {
       this.complete(oldest, new KafkaError("REQUEST_TIMED_OUT", message), -1);
     }
     return Infinity;
+  }
+
+  private split(batch: ProducerBatch): void {
+    const halves = batch.split();
+    this.batches.splice(this.batches.indexOf(batch), 1, ...halves);
+    this.usage.bytes += halves.reduce((sum, half) => sum + half.sizeBytes, -batch.sizeBytes);
+  }
+
+  /**
+   * Halves the oldest batch until the rejected record is alone, and fails that. The later batches take over its
+   * sequence, unless the leader may have one of them under its old sequence. Then the gap stays, and leads to a new
+   * epoch, which a transaction does not survive.
+   */
+  private isolate(batch: ProducerBatch, error: KafkaError): void {
+    const isCertain = !this.batches.some((each) => each.mayBeAppended);
+    if (!isCertain && this.settings.batch.isTransactional === true) {
+      this.complete(
+        batch,
+        new KafkaError("TRANSACTION_ABORTABLE", `A retried batch was rejected: ${error.message}`),
+        -1,
+      );
+    } else if (batch.count > 1) this.split(batch);
+    else {
+      if (isCertain && batch.baseSequence !== NO_SEQUENCE) {
+        this.sequence.rewind(batch.baseSequence);
+        for (const each of this.batches) each.baseSequence = NO_SEQUENCE;
+      }
+      this.complete(batch, error, -1);
+    }
   }
 
   /** False for a transactional producer, whose epoch belongs to its coordinator, and when the epochs are used up. */

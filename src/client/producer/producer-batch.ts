@@ -28,6 +28,8 @@ export class ProducerBatch {
   /** Assigned at the first send of an idempotent producer, and kept for retries. */
   baseSequence: number = batch.NO_SEQUENCE;
   attempts = 0;
+  /** An attempt has ended without a certain result. The leader may have the batch, or may still receive it. */
+  mayBeAppended = false;
   /** Why the last attempt failed. */
   lastError: Error | null = null;
   /** Before compression. */
@@ -85,7 +87,7 @@ export class ProducerBatch {
     });
   }
 
-  /** Two closed batches with the same records and sequences, for a batch that the broker rejected as too large. */
+  /** Two closed batches with the same records and sequences, for a batch that the broker has rejected. */
   split(): ProducerBatch[] {
     this.close();
     const records = readRecords(this.content as Uint8Array);
@@ -97,6 +99,7 @@ export class ProducerBatch {
       }
       if (this.baseSequence !== batch.NO_SEQUENCE)
         half.baseSequence = batch.incrementSequence(this.baseSequence, start);
+      half.mayBeAppended = this.mayBeAppended;
       half.close();
       return half;
     });

@@ -6,7 +6,7 @@ import { isRetriable } from "../errors.ts";
 import { whileOverdue } from "../overdue.ts";
 import { purpose } from "../requests/produce.ts";
 import type { TopicMetadata } from "../topic-metadata.ts";
-import type { PartitionQueue } from "./partition-queue.ts";
+import { isContentError, type PartitionQueue } from "./partition-queue.ts";
 import { produce } from "./produce-request.ts";
 import type { ProducerSession } from "./producer-session.ts";
 import type { ProducerSettings } from "./settings.ts";
@@ -117,7 +117,7 @@ export class Sender {
     cancel();
     count(-1);
     this.wake();
-    if (errors.length > 0) void this.#refreshMetadata();
+    if (!errors.every(isContentError)) void this.#refreshMetadata();
     const retried = errors.find(isRetriable);
     const nowMs = client.ports.clock.ticksMs();
     if (retried === undefined) this.#failingSinceMs.delete(leaderId);

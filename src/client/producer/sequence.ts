@@ -20,6 +20,11 @@ export class Sequence {
     return base;
   }
 
+  /** The next batch gets the sequence of one that the leader has certainly not appended. */
+  rewind(baseSequence: number): void {
+    this.#next = baseSequence;
+  }
+
   /** Writes the producer's fields and the CRC into the batch. */
   stamp(batch: Uint8Array, producer: ProducerId, baseSequence: number): void {
     setProducerState(batch, 0, producer.id, producer.epoch + this.#epochBumps, baseSequence);

@@ -28,6 +28,7 @@ import { neededCheckpoint, Restoration, type RestoreContext, type RestoreProgres
 import { CHECKPOINT_INTERVAL_MS, Session } from "./session.ts";
 import { Signal } from "./signal.ts";
 import { StoredOffsets } from "./stored-offsets.ts";
+import { TransactionLimit } from "./transaction-limit.ts";
 import { Writer } from "./writer.ts";
 
 export interface InstanceEvents {
@@ -68,8 +69,8 @@ export class Instance {
     this.#settings = settings;
     this.#events = events;
     this.#warn = throttled(new BunClock(), (message) => events.logger.warn(message));
-    this.failures = new Failures(settings.failures, events.logger, (topic, record) =>
-      (this.session as Session).writer.send(topic, record, record.key),
+    this.failures = new Failures(settings.failures, events.logger, (topic, record, onRejected) =>
+      (this.session as Session).writer.send(topic, record, record.key, onRejected),
     );
   }
 
@@ -252,6 +253,7 @@ export class Instance {
     this.#changelogs = changelogs;
     const shared = {
       changelogs,
+      limit: new TransactionLimit(settings.producer.int("transaction.timeout.ms", 0, 1)),
       ...context,
       plan: this.#plan,
       settings,

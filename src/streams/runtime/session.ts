@@ -14,12 +14,14 @@ import { type Assignment, type GroupMember, splitTaskId } from "./group-member.t
 import { type CheckpointScope, neededCheckpoint } from "./restore.ts";
 import type { Signal } from "./signal.ts";
 import { StandbyTask } from "./standby-task.ts";
+import type { TransactionLimit } from "./transaction-limit.ts";
 import type { Committer, Writer } from "./writer.ts";
 
 export interface SessionOptions extends Omit<TaskContext, "host" | "coordinator"> {
   readonly plan: Plan;
   readonly membership: GroupMember;
   readonly signal: Signal;
+  readonly limit: TransactionLimit;
   readonly host: Pick<TaskHost, "failures" | "globals" | "plan">;
 }
 
@@ -46,6 +48,7 @@ export class Session {
   #assignment: Assignment | null = null;
   #failure: unknown = null;
   #turn = 0;
+  #uncommittedRecords = 0;
   #commitAtMs: number;
   #checkpointAtMs: number;
   #purgeAtMs: number;
@@ -71,7 +74,12 @@ export class Session {
       requestCommit: () => {
         this.#commitAtMs = 0;
       },
-      send: (topic, record, partition) => writer.send(topic, record, partition),
+      send: settings.failures.continuesAfter.process
+        ? (topic, record, partition, node, origin) =>
+            writer.send(topic, record, partition, (cause) =>
+              options.host.failures.failed("process", node, origin, cause),
+            )
+        : (topic, record, partition) => writer.send(topic, record, partition),
       timeProblemOf: settings.failures.continuesAfter.process
         ? (topic, ms) => writer.timeProblemOf(topic, ms)
         : undefined,
@@ -105,7 +113,7 @@ export class Session {
     const stores = running.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
     const needed = neededCheckpoint(stores);
     const isStarting = running.some((each) => each.hasUncommittedStart);
-    const isDue = performance.now() >= this.#commitAtMs || isStarting;
+    const isDue = performance.now() >= this.#commitAtMs || isStarting || this.#isAtLimit;
     if (needed !== null || writer.needsCommit || isDue) await this.commit(needed);
     else if (writer.isFull) await writer.waitForSpace();
     if (hasWorked || isStarting) return 0;
@@ -125,9 +133,12 @@ export class Session {
       // All offsets, also unchanged ones: they are what makes the coordinator check that the member owns the tasks.
       // They also replace the offsets of an earlier transaction's request that has arrived late.
       const offsets = running.map((each) => each.offsets());
+      const startMs = performance.now();
       await writer.commit(this.#committer, offsets.flat());
+      this.#options.limit.committed(this.#uncommittedRecords, performance.now() - startMs);
       for (const [index, each] of running.entries()) each.committed(offsets[index] ?? []);
     }
+    this.#uncommittedRecords = 0;
     // From its end, so that slow commits still leave a whole interval for processing.
     this.#commitAtMs = performance.now() + settings.commitIntervalMs;
     if (checkpoint !== null || performance.now() >= this.#checkpointAtMs) {
@@ -139,6 +150,7 @@ export class Session {
 
   /** Without a commit. */
   async close(): Promise<void> {
+    if (this.writer.hasRejections) this.#options.limit.lostWithRejections();
     this.writer.close();
     const closed = await Promise.allSettled(this.#all().map((each) => each.close()));
     this.tasks.clear();
@@ -151,6 +163,10 @@ export class Session {
   fail(failure: unknown): void {
     this.#failure ??= failure;
     this.#options.signal.notify();
+  }
+
+  get #isAtLimit(): boolean {
+    return this.#uncommittedRecords >= this.#options.limit.records;
   }
 
   #check(): void {
@@ -248,12 +264,13 @@ export class Session {
     const tasks = this.#running().flatMap(({ task, awaitsFirstCommit }) => (awaitsFirstCommit ? [] : task));
     const endMs = performance.now() + SLICE_MS;
     let hasWorked = tasks.map((task) => task.poll()).includes(true);
-    for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull; ) {
+    for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull && !this.#isAtLimit; ) {
       const task = tasks[this.#turn++ % tasks.length] as (typeof tasks)[number];
       let count = 0;
       // A slow function must not keep the heartbeats waiting for a whole turn.
       while (count < RECORDS_PER_TURN && task.processNext()) if (++count % 8 === 1 && performance.now() >= endMs) break;
       this.processedRecords += count;
+      this.#uncommittedRecords += count;
       hasWorked ||= count > 0;
       idleTurns = count === 0 ? idleTurns + 1 : 0;
       if (count > 0 && performance.now() >= endMs) break;

@@ -1,6 +1,7 @@
 /**
- * What a topic's settings reject. The broker rejects a whole batch, and with it the transaction, when the input that
- * caused it is long gone. So an application that goes on after failures checks each record before it sends it.
+ * What a topic's settings reject. An application that goes on after failures checks each record before it sends it.
+ * That saves the round trips that find a record in a rejected batch, and keeps a row that its changelog would reject
+ * out of the store.
  */
 import { describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";

@@ -9,8 +9,10 @@ import type { Client } from "../../client/client.ts";
 import { commit, commitInTransaction } from "../../client/consumer/committed-offsets.ts";
 import { isError } from "../../client/consumer/membership.ts";
 import type { CoordinatorConnection } from "../../client/coordinator-connection.ts";
+import { isContentError } from "../../client/producer/partition-queue.ts";
 import { contentBytes, Producer } from "../../client/producer/producer.ts";
 import type { DeliveryCallback } from "../../client/producer/producer-batch.ts";
+import { producerSettings } from "../../client/producer/settings.ts";
 import { StreamsError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import { copyHeader } from "../state/state-store.ts";
@@ -41,11 +43,18 @@ const HELD_RECORD_BYTES = 400;
 
 type Send = readonly [topic: string, record: NewRecord, callback: DeliveryCallback, partition: number | undefined];
 
+const survivesRejections = ({ failures }: Settings): boolean =>
+  failures.continuesAfter.process || failures.deadLetterTopic !== null;
+
 export class Writer {
   /** The buffer is full: await `waitForSpace` before more input is processed. */
   isFull = false;
   /** Records were sent since the last commit. */
   hasSent = false;
+  /** The broker has rejected a record for its content since the last commit. */
+  hasRejections = false;
+  /** Their handlers, which must not run inside the producer. */
+  readonly #rejections: (() => void)[] = [];
   readonly #client: Client;
   readonly #producer: Producer;
   readonly #callbacks = new Map<string, DeliveryCallback>();
@@ -55,6 +64,7 @@ export class Writer {
   /** Output that is sent only at the commit, so that no transaction is open while asynchronous calls are awaited. */
   readonly #held: Send[] | null;
   #heldBytes = 0;
+  #needsFlush = false;
   /** By topic. Null if any failure stops the application, which the broker's rejection does too. */
   readonly #rules: Map<string, TopicRules | null> | null;
 
@@ -72,7 +82,8 @@ export class Writer {
     signal.addEventListener("abort", close);
     try {
       signal.throwIfAborted();
-      return new Writer(client, await Producer.create(client, warn), holdsOutput, settings);
+      const own = { ...producerSettings(client.properties), isolatesRejections: survivesRejections(settings) };
+      return new Writer(client, await Producer.create(client, warn, own), holdsOutput, settings);
     } catch (failure) {
       client.close();
       throw failure;
@@ -81,8 +92,8 @@ export class Writer {
     }
   }
 
-  private constructor(client: Client, producer: Producer, holdsOutput: boolean, { failures }: Settings) {
-    this.#rules = failures.continuesAfter.process || failures.deadLetterTopic !== null ? new Map() : null;
+  private constructor(client: Client, producer: Producer, holdsOutput: boolean, settings: Settings) {
+    this.#rules = survivesRejections(settings) ? new Map() : null;
     this.#client = client;
     this.#producer = producer;
     this.#held = holdsOutput ? [] : null;
@@ -127,7 +138,13 @@ export class Writer {
     return this.#rules?.get(topic)?.timeProblemOf(timestamp, Date.now()) ?? null;
   }
 
-  send(topic: string, record: NewRecord, keyOrPartition: Uint8Array | number | null): void {
+  /** If the broker rejects the record for its content, `onRejected` is called before the next commit. */
+  send(
+    topic: string,
+    record: NewRecord,
+    keyOrPartition: Uint8Array | number | null,
+    onRejected?: (cause: Error) => void,
+  ): void {
     const partition =
       keyOrPartition instanceof Uint8Array
         ? partitionForKey(keyOrPartition, this.#producer.partitionCount(topic))
@@ -137,7 +154,7 @@ export class Writer {
       callback !== undefined,
       "a topic is prepared before its first record, so that a failed write stops the commit",
     );
-    this.#send(topic, record, callback, partition);
+    this.#send(topic, record, onRejected === undefined ? callback : this.#rejectable(topic, onRejected), partition);
   }
 
   changelog(topic: string, partition: number): (record: NewRecord) => void {
@@ -160,21 +177,18 @@ export class Writer {
     this.isFull = false;
   }
 
-  /** @throws the first failure of a record */
+  /** Handles the records that the broker has rejected. @throws the first other failure of a record */
   check(): void {
     if (this.#failure !== null) throw this.#failure;
+    for (const handle of this.#rejections.splice(0)) handle();
   }
 
   /** The offsets are committed only after every record so far has been acknowledged. */
   async commit(member: Committer, offsets: readonly TaskOffset[]): Promise<void> {
     const isTransactional = this.#producer.settings.transactionalId !== null;
-    this.#heldBytes = 0;
-    for (const send of this.#held?.splice(0) ?? []) {
-      if (!this.#producer.send(...send)) await this.#producer.waitForSpace();
-      this.check();
-    }
-    await this.#producer.flush();
-    this.check();
+    // A rejection during one flush adds a dead letter for the next.
+    do await this.#flush();
+    while (this.#needsFlush);
     try {
       const attempt = (): Promise<unknown> =>
         isTransactional
@@ -191,6 +205,7 @@ export class Writer {
     }
     if (isTransactional) await this.#producer.transaction.end(true);
     this.hasSent = false;
+    this.hasRejections = false;
   }
 
   /** So that readers need not wait for the transaction to time out. */
@@ -202,6 +217,26 @@ export class Writer {
     this.#client.close();
   }
 
+  async #flush(): Promise<void> {
+    this.#needsFlush = false;
+    this.#heldBytes = 0;
+    for (const send of this.#held?.splice(0) ?? []) {
+      if (!this.#producer.send(...send)) await this.#producer.waitForSpace();
+      this.check();
+    }
+    await this.#producer.flush();
+    this.check();
+  }
+
+  #rejectable(topic: string, onRejected: (cause: Error) => void): DeliveryCallback {
+    return (cause) => {
+      if (cause === null) return;
+      if (!isContentError(cause)) return this.#failed(topic, cause);
+      this.hasRejections = true;
+      this.#rejections.push(() => onRejected(new Error(`Cannot write to ${topic}: ${cause.message}`, { cause })));
+    };
+  }
+
   #send(topic: string, record: NewRecord, callback: DeliveryCallback, partition: number | undefined): void {
     // A record that is too large fails while its input is still known.
     const bytes = contentBytes(record);
@@ -210,6 +245,7 @@ export class Writer {
     const problem = this.#rules?.get(topic)?.problemOf(record.key !== null, bytes, record.timestamp, Date.now());
     if (problem) throw new Error(`Cannot write to ${topic}: ${problem}`);
     this.hasSent = true;
+    this.#needsFlush = true;
     if (this.#held === null) {
       if (!this.#producer.send(topic, record, callback, partition)) this.isFull = true;
       return;

@@ -27,6 +27,8 @@ export interface Logger {
 const HEADER_CHARACTERS_MAX = 4_000;
 const WARNING_INTERVAL_MS = 10_000;
 
+type SendDeadLetter = (topic: string, record: NewRecord, onRejected: (cause: Error) => void) => void;
+
 export class Failures {
   droppedRecords = 0;
   failedRecords = 0;
@@ -34,10 +36,10 @@ export class Failures {
   waitsOutOutages = true;
   readonly settings: FailureSettings;
   readonly #logger: Logger;
-  readonly #send: (topic: string, record: NewRecord) => void;
+  readonly #send: SendDeadLetter;
   readonly #nextWarningMs = new Map<string, number>();
 
-  constructor(settings: FailureSettings, logger: Logger, send: (topic: string, record: NewRecord) => void) {
+  constructor(settings: FailureSettings, logger: Logger, send: SendDeadLetter) {
     this.settings = settings;
     this.#logger = logger;
     this.#send = send;
@@ -56,17 +58,14 @@ export class Failures {
       this.#logger.warn(`${sentence} The record is skipped.`);
       return;
     }
-    try {
-      this.#sendDeadLetter(deadLetterTopic, origin, cause);
-    } catch (failure) {
-      if (failure instanceof StreamsError) throw failure;
+    this.#sendFirstAccepted(deadLetterTopic, deadLetterForms(origin, cause), (failure) => {
       throw new RecordError(
         step,
         node,
         origin,
         `${messageOf(cause)}; its dead letter failed too: ${messageOf(failure)}`,
       );
-    }
+    });
     if (this.#isDue(`${step} ${node}`)) {
       this.#logger.warn(`${sentence} It goes to ${deadLetterTopic} (${this.failedRecords} records so far).`);
     }
@@ -97,26 +96,16 @@ export class Failures {
     if (this.#isDue(`waiting ${node}`)) this.#logger.warn(`${node} waits for its serde: ${messageOf(cause)}`);
   }
 
-  /** The input's own time or size can be the reason for its failure. Each attempt leaves out more of it. */
-  #sendDeadLetter(topic: string, origin: Origin | null, cause: unknown): void {
-    const without = (omitted: string, rest: Partial<Origin>): NewRecord => {
-      const letter = deadLetter(origin && { ...origin, timestamp: -1, ...rest }, cause);
-      const mark = { key: "__streams.errors.omitted", value: Buffer.from(omitted) };
-      return { ...letter, headers: [...(letter.headers ?? []), mark] };
-    };
-    const attempts = [
-      () => deadLetter(origin, cause),
-      () => without("timestamp", {}),
-      () => without("timestamp,value", { value: null }),
-      () => without("timestamp,value,key,headers", { value: null, key: null, headers: [] }),
-    ];
-    for (const attempt of attempts) {
-      try {
-        this.#send(topic, attempt());
-        return;
-      } catch (failure) {
-        if (failure instanceof StreamsError || attempt === attempts.at(-1)) throw failure;
-      }
+  /** A record can be rejected at once, or later by the broker. */
+  #sendFirstAccepted(topic: string, forms: readonly (() => NewRecord)[], giveUp: (failure: unknown) => never): void {
+    const [first, ...rest] = forms;
+    const onRejected = (failure: unknown): void =>
+      rest.length === 0 ? giveUp(failure) : this.#sendFirstAccepted(topic, rest, giveUp);
+    try {
+      this.#send(topic, (first as () => NewRecord)(), onRejected);
+    } catch (failure) {
+      if (failure instanceof StreamsError) throw failure;
+      onRejected(failure);
     }
   }
 
@@ -126,6 +115,21 @@ export class Failures {
     this.#nextWarningMs.set(kind, nowMs + WARNING_INTERVAL_MS);
     return true;
   }
+}
+
+/** The input's own time or size can be the reason for its failure. Each form leaves out more of it. */
+function deadLetterForms(origin: Origin | null, cause: unknown): (() => NewRecord)[] {
+  const without = (omitted: string, rest: Partial<Origin>): NewRecord => {
+    const letter = deadLetter(origin && { ...origin, timestamp: -1, ...rest }, cause);
+    const mark = { key: "__streams.errors.omitted", value: Buffer.from(omitted) };
+    return { ...letter, headers: [...(letter.headers ?? []), mark] };
+  };
+  return [
+    () => deadLetter(origin, cause),
+    () => without("timestamp", {}),
+    () => without("timestamp,value", { value: null }),
+    () => without("timestamp,value,key,headers", { value: null, key: null, headers: [] }),
+  ];
 }
 
 /** The input record as it was, with the headers of KIP-1034. */

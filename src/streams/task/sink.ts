@@ -5,13 +5,22 @@ import { syncResult } from "../errors.ts";
 import { openPair, serialize } from "../serdes.ts";
 import { homeOfSink, inputTopicsOf, partitionBytes } from "../topology/key-homes.ts";
 import { illegalName, type Plan } from "../topology/plan.ts";
-import type { NodeContext, SinkSpec, StreamRecord } from "../topology/specs.ts";
+import type { NodeContext, Origin, SinkSpec, StreamRecord } from "../topology/specs.ts";
 import { sinkTopics } from "../topology/topics.ts";
 
 export interface SinkHost {
   readonly plan: Plan;
-  /** To a partition, to that of a key, or to any. @throws for a record that is too large */
-  send(topic: string, record: NewRecord, partition: Uint8Array | number | null): void;
+  /**
+   * To a partition, to that of a key, or to any. If the broker rejects the record later, `origin` fails in `node`.
+   * @throws for a record that its topic is known to reject
+   */
+  send(
+    topic: string,
+    record: NewRecord,
+    partition: Uint8Array | number | null,
+    node: string,
+    origin: Origin | null,
+  ): void;
   /** Before the first record of a topic that the topology does not name. */
   prepare?(topic: string): Promise<void>;
 }
@@ -31,7 +40,13 @@ export function sinkOperator(spec: SinkSpec, context: NodeContext, host: SinkHos
     const partitionKey = key === null || keySerde.partitionKey === undefined ? key : keySerde.partitionKey(key);
     const homeKey = home === null || key === null ? null : partitionBytes(home, keySerde, record.key);
     const partition = partitionOf === undefined ? (homeKey ?? partitionKey) : partitionOf(record);
-    host.send(topic, { timestamp: record.timestamp, key, value, headers: record.headers }, partition);
+    host.send(
+      topic,
+      { timestamp: record.timestamp, key, value, headers: record.headers },
+      partition,
+      spec.name,
+      task.origin,
+    );
   };
   if (typeof topicOf === "string") {
     const [topic] = sinkTopics(task.applicationId, spec);

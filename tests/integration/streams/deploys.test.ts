@@ -20,7 +20,6 @@ const refusalOf = (starting) =>
     () => "started",
     ({ message }) => message,
   );
-const configure = (topic, ...changes) => withAdmin((client) => alterConfigs(client, "topic", topic, changes));
 
 async function deployedOnce(define) {
   const app = await application(define, { in: 1, out: 1 });
@@ -118,21 +117,6 @@ test("an instance that restarts gets the tasks whose files it has", async () => 
   await runAll();
   expect([await runAll(), await runAll()]).toEqual([0, 0]);
 });
-
-test.each(["exactly_once_v2", "at_least_once"])(
-  "with %s, outputs that a topic rejects are dead letters",
-  async (guarantee) => {
-    const timestampExtractor = ({ key }) => Date.now() + (key === "ahead" ? 7_200_000 : 0);
-    const copy = (builder, name) => builder.stream(name("in"), { timestampExtractor }).to(name("out"));
-    const app = await application(copy, { in: 1, out: 1, dead: 1 }, { "processing.guarantee": guarantee });
-    await configure(app.name("out"), ["cleanup.policy", "compact"], ["max.message.bytes", "50000"]);
-    await configure(app.name("dead"), ["max.message.bytes", "50000"]);
-    await app.seed("in", [...keys("a", null, "ahead"), { key: "large", value: "x".repeat(60_000) }, ...keys("z")]);
-    await app.start({ "errors.dead.letter.queue.topic.name": app.name("dead") });
-    await reaches(() => app.table("out"), { a: "v", z: "v" });
-    await reaches(() => app.table("dead"), { null: "v", ahead: "v", large: null });
-  },
-);
 
 test("the test kit rebalances a streams group", async () => {
   const app = await application(counting(), { in: 1, out: 1 });

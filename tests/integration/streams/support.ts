@@ -1,5 +1,6 @@
 /** Applications on a broker that a test file shares, each with topics of its own. */
 import { afterAll, afterEach, beforeAll } from "bun:test";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { ClientProperties } from "../../../src/client/properties.ts";
 import { Streams, StreamsBuilder } from "../../../src/streams/index.ts";
 import { connect } from "../../../src/streams/runtime/connection.ts";
@@ -81,7 +82,10 @@ export const wordCount = (builder, name) =>
 export const lines = (...values) => values.map((value) => ({ value }));
 export const reaches = (read, expected) => until(async () => Bun.deepEquals(await read(), expected), 50);
 
-export async function withAdmin(use) {
-  const client = await connect(new ClientProperties([["bootstrap.servers", broker.brokers.join()]]), () => {});
+export async function withAdmin(use, on = broker) {
+  const client = await connect(new ClientProperties([["bootstrap.servers", on.brokers.join()]]), () => {});
   await use(client).finally(() => client.close());
 }
+
+export const configure = (topic, changes, on = broker) =>
+  withAdmin((client) => alterConfigs(client, "topic", topic, Object.entries(changes)), on);
