@@ -7,14 +7,14 @@ import { StreamsError } from "./errors.ts";
 type Entry = readonly [name: string, value: string];
 
 const own = namesIn(`
-  application.id application.server commit.interval.ms deserialization.exception.handler
+  acceptable.recovery.lag application.id application.server commit.interval.ms deserialization.exception.handler
   errors.dead.letter.queue.topic.name max.task.idle.ms num.standby.replicas processing.exception.handler
   odradek.discarded.stores odradek.lmdb.max.bytes
   processing.guarantee repartition.purge.interval.ms replication.factor state.cleanup.delay.ms
   state.cleanup.dir.max.age.ms state.dir statestore.cache.max.bytes windowstore.changelog.additional.retention.ms`);
 
 const withoutEffect = namesIn(`
-  acceptable.recovery.lag allow.os.group.write.access buffered.records.per.partition built.in.metrics.version
+  allow.os.group.write.access buffered.records.per.partition built.in.metrics.version
   default.dsl.store dsl.store.format dsl.store.suppliers.class enable.transactional.statestores
   ensure.explicit.internal.resource.naming log.summary.interval.ms max.warmup.replicas poll.ms
   probing.rebalance.interval.ms rack.aware.assignment.non_overlap_cost rack.aware.assignment.strategy

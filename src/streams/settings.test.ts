@@ -9,6 +9,8 @@ const DEAD_LETTERS = "errors.dead.letter.queue.topic.name";
 test("the defaults are those of Java's Kafka Streams", () => {
   const { consumer, producer, defaultSerdes, ...others } = of({ "state.dir": undefined });
   expect(others).toEqual({
+    acceptableLag: 10_000,
+    lmdbBytesMax: 32 << 20,
     groupProtocol: null,
     sessionTimeoutMs: 45_000,
     heartbeatIntervalMs: 3_000,

@@ -51,6 +51,8 @@ export interface Settings {
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly standbyReplicas: number;
+  /** `acceptable.recovery.lag` */
+  readonly acceptableLag: number;
   /** `application.server` */
   readonly server: HostInfo | null;
   readonly applicationId: string;
@@ -145,6 +147,7 @@ function parse(entries: readonly (readonly [string, string])[]): Omit<Settings, 
     sessionTimeoutMs: consumer.int("session.timeout.ms", 45_000, 1),
     heartbeatIntervalMs: consumer.int("heartbeat.interval.ms", 3_000, 1),
     standbyReplicas: all.int("num.standby.replicas", 0),
+    acceptableLag: all.int("acceptable.recovery.lag", 10_000),
     server,
     applicationId: requireLegalName("application.id", applicationId),
     discardedStores: all.string("odradek.discarded.stores")?.match(/[^\s,]+/g) ?? [],

@@ -52,7 +52,7 @@ export interface StreamsMetrics {
   readonly failedRecords: number;
   /** The ids of the active tasks. */
   readonly tasks: readonly string[];
-  /** The ids of the tasks whose stores this instance keeps a copy of. */
+  /** The ids of the tasks whose stores this instance keeps a copy of, also to warm them up. */
   readonly standbyTasks: readonly string[];
   /** The number of changelog records that the standby tasks have applied. */
   readonly standbyRecords: number;

@@ -1,4 +1,4 @@
-/** odradek/streams changes its topology on Apache Kafka, whose coordinator rejects any update of one. */
+/** Deploys, rejected outputs and warm-ups of odradek/streams on Apache Kafka. */
 import { afterAll, beforeAll, describe } from "bun:test";
 import { Kafka, logLevel } from "kafkajs";
 import { createTopics } from "../../../tests/harness/admin.ts";
@@ -7,6 +7,7 @@ import { apacheAvailable, available, has } from "../../../tests/harness/place.ts
 import { run } from "../../../tests/harness/process.ts";
 import { testDeploys } from "../../../tests/integration/streams/deploys.ts";
 import { testRejections } from "../../../tests/integration/streams/rejections.ts";
+import { testScaling } from "../../../tests/integration/streams/scaling.ts";
 import { settings, useBroker } from "../../../tests/integration/streams/support.ts";
 
 describe.skipIf(!apacheAvailable() || !available("kcat", has("kcat")))("on Apache Kafka", () => {
@@ -30,4 +31,5 @@ describe.skipIf(!apacheAvailable() || !available("kcat", has("kcat")))("on Apach
   });
   testDeploys(cluster);
   testRejections(cluster);
+  testScaling(cluster);
 });

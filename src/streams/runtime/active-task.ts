@@ -15,6 +15,7 @@ import type { Subtopology } from "../topology/plan.ts";
 import type { SourceSpec } from "../topology/specs.ts";
 import { type MatchedTopics, sinkTopics, sourceTopics } from "../topology/topics.ts";
 import type { ChangelogWatch } from "./changelog-watch.ts";
+import type { ChangelogProgress } from "./group-member.ts";
 import type { ReadPartition } from "./reader.ts";
 import { Restoration, type RestoreContext } from "./restore.ts";
 import { checkTakeover } from "./takeover.ts";
@@ -97,6 +98,15 @@ export class ActiveTask {
     markStores(this.task.marks, this.#subtopology.stores);
     this.task.start();
     return true;
+  }
+
+  /** Null until it runs. */
+  get progress(): ChangelogProgress | null {
+    if (this.state !== "running") return null;
+    const endOf = ({ store, offsetSum }: Restoration): number =>
+      Math.max(offsetSum, this.#context.writer.changelogEnd(store.topic, this.partition));
+    const offset = this.restorations.reduce((sum, each) => sum + endOf(each), 0);
+    return { offset, endOffset: offset };
   }
 
   /** By the reader's metadata. The task has to be opened again to read the partition. */

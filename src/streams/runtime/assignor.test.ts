@@ -52,3 +52,29 @@ test("of two claims to a task, that of the later generation counts", () => {
   const claims = [2, 1].map((generation) => member({ active: ["0_0"], generation }));
   expect(assignTasks(tasksOf(1), claims, 0).map(({ active }) => active)).toEqual([["0_0"], []]);
 });
+
+test("a large task moves only to a member that has warmed it up, and the moves end balanced", () => {
+  for (let seed = 0; seed < 200; seed++) {
+    const random = new Prng(seed);
+    const [tasks, replicas] = [tasksOf(0, 1 + random.below(9), random.below(5)), random.below(2)];
+    let members = [];
+    for (let round = 0; round < 16; round++) {
+      const isCalm = round >= 10;
+      if (round === 0 || (!isCalm && random.below(3) === 0)) members.push(member({ warm: [] }));
+      const assigned = assignTasks(tasks, members, replicas);
+      for (const [index, { active }] of members.entries()) {
+        for (const id of active.filter((each) => !assigned[index].active.includes(each))) {
+          expect(members[assigned.findIndex(({ warmUp }) => warmUp.includes(id))].warm).toContain(id);
+        }
+      }
+      members = assigned.map(({ active, standby, warmUp }, index) => {
+        const copies = [...standby, ...warmUp];
+        const warm = copies.filter((id) => isCalm || members[index].warm.includes(id) || random.below(2) === 0);
+        return member({ active, large: active, standby: copies, warm });
+      });
+    }
+    const sizes = members.map(({ active }) => active.length);
+    expect(members.flatMap(({ active }) => active).sort()).toEqual(tasks.map(({ id }) => id).sort());
+    expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+  }
+});

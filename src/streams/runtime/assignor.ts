@@ -1,6 +1,7 @@
 /**
  * Spreads the tasks of a classic group evenly, and moves as few as it can. A task that has to move is assigned to no
- * member in this round: its owner commits and closes it, and rejoins. No I/O.
+ * member in this round: its owner commits and closes it, and rejoins. Before that, a task with much state stays with
+ * its owner until the next one has warmed it up. No I/O.
  */
 import { splitTaskId, type Tasks } from "./group-member.ts";
 
@@ -9,6 +10,15 @@ export interface Candidate extends Tasks {
   readonly generation: number;
   /** Tasks whose files it still has. */
   readonly stored: readonly string[];
+  /** Its running tasks that need a warm-up before they move. */
+  readonly large?: readonly string[];
+  /** Its standbys that have caught up. Release 0.8 has no warm-ups, and does not send this. */
+  readonly warm?: readonly string[];
+}
+
+export interface PlacedTasks extends Tasks {
+  /** The tasks that move to the member in a later round. */
+  readonly warmUp: readonly string[];
 }
 
 export interface AssignedTask {
@@ -27,7 +37,7 @@ export function assignTasks(
   tasks: readonly AssignedTask[],
   members: readonly Candidate[],
   standbyReplicas: number,
-): Tasks[] {
+): PlacedTasks[] {
   const loads = members.map((member): Load => ({ member, active: [], standby: [] }));
   const owners = new Map<string, Load>();
   for (const load of loads.toSorted((left, right) => left.member.generation - right.member.generation)) {
@@ -43,10 +53,20 @@ export function assignTasks(
     loads,
     standbyReplicas,
   );
-  return loads.map((load) => ({
-    active: load.active.filter((id) => (owners.get(id) ?? load) === load),
-    standby: load.standby,
-  }));
+  const incoming = (load: Load): string[] => load.active.filter((id) => (owners.get(id) ?? load) !== load);
+  const delayed = loads.flatMap((load) =>
+    incoming(load).filter(
+      (id) => owners.get(id)?.member.large?.includes(id) && load.member.warm?.includes(id) === false,
+    ),
+  );
+  return loads.map((load) => {
+    const [warmUp, held] = [incoming(load), delayed.filter((id) => owners.get(id) === load)];
+    return {
+      active: [...load.active.filter((id) => !warmUp.includes(id)), ...held],
+      standby: load.standby.filter((id) => !held.includes(id)),
+      warmUp,
+    };
+  });
 }
 
 function placeActive(ids: readonly string[], loads: readonly Load[], owners: ReadonlyMap<string, Load>): void {

@@ -30,6 +30,8 @@ export interface Subscription extends Candidate {
 export interface ClassicAssignment extends Assignment {
   readonly status: readonly Status[];
   readonly hosts: readonly HostTasks[];
+  /** Some task is about to move, so another rebalance follows, which waits for the heartbeat of every member. */
+  readonly isMoving?: boolean;
 }
 
 export const toUserData = (value: Subscription | ClassicAssignment): Uint8Array => Buffer.from(JSON.stringify(value));
@@ -93,6 +95,7 @@ export function assignAsLeader(
       ...(own ?? noTasks),
       matched,
       hosts,
+      isMoving: assigned.some(({ warmUp }) => warmUp.length > 0),
       status: own === undefined ? [otherTopology] : status,
     });
     return {

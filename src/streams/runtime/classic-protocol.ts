@@ -11,6 +11,7 @@ import {
   type GroupProtocol,
   HEARTBEAT_PURPOSE,
   LEAVE_LIMITS,
+  MOVING_INTERVAL_MS,
   NOT_READY_INTERVAL_MS,
 } from "./group-member.ts";
 import { groupTopology, inputsOf } from "./group-topology.ts";
@@ -28,6 +29,8 @@ export class ClassicProtocol implements GroupProtocol {
   #mustJoin = true;
   /** The active tasks of the last subscription. */
   #claimed: readonly string[] = [];
+  /** The standbys that had caught up by the last subscription. */
+  #warm: readonly string[] = [];
   /** Of the leader: the topics as it has assigned them. */
   #layout: Layout | null = null;
   #watchAtMs = 0;
@@ -87,28 +90,36 @@ export class ClassicProtocol implements GroupProtocol {
 
   /** The generation makes it differ from the last one, or the coordinator would not rebalance for a follower. */
   #subscription(): Uint8Array {
-    const { options, owned, epoch: generation } = this.#member;
+    const { options, owned, target, epoch: generation } = this.#member;
     const { plan, settings } = options;
     const topics = groupTopology(plan, settings, this.#assignment?.matched).subtopologies.flatMap(inputsOf);
     this.#claimed = this.#member.claims.active;
-    const tasks = { active: this.#claimed, standby: owned.standby, stored: options.storedTasks() };
+    const standby = [...owned.standby, ...(target?.warmUp ?? [])];
+    this.#warm = standby.filter((id) => this.#member.isWarm(id));
+    // A task that is being closed must not be assigned to its owner again.
+    const large = (target?.active ?? []).filter((id) => this.#member.isLarge(id));
+    const tasks = { active: this.#claimed, standby, large, warm: this.#warm, stored: options.storedTasks() };
     const userData = toUserData({ ...tasks, generation, fingerprint: fingerprintOf(plan), server: settings.server });
     return encodeSubscription(topics, [], generation, null, userData);
   }
 
   async #heartbeat(): Promise<void> {
     const { signal, options } = this.#member;
-    const { status } = this.#assignment as ClassicAssignment;
+    const { status, warmUp = [], isMoving } = this.#assignment as ClassicAssignment;
     const claims = new Set(this.#member.claims.active);
     // The task that it has given up is waiting for its new owner.
-    if (this.#claimed.some((id) => !claims.has(id))) {
+    const hasRevoked = this.#claimed.some((id) => !claims.has(id));
+    const hasWarmedUp = warmUp.every((id) => this.#member.isWarm(id)) && warmUp.some((id) => !this.#warm.includes(id));
+    if (hasRevoked || hasWarmedUp) {
       this.#mustJoin = true;
       return;
     }
     await this.#group.heartbeat({ purpose: HEARTBEAT_PURPOSE });
     this.#member.checkStatus(status);
     if (this.#layout !== null && performance.now() >= this.#watchAtMs) void this.#watch(this.#layout);
-    await signal.wait(Math.min(options.settings.heartbeatIntervalMs, this.#watchIntervalMs()));
+    await signal.wait(
+      Math.min(options.settings.heartbeatIntervalMs, isMoving ? MOVING_INTERVAL_MS : this.#watchIntervalMs()),
+    );
   }
 
   #watchIntervalMs(): number {

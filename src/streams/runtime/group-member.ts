@@ -1,6 +1,9 @@
 /** What an instance knows as a member of its group, with either protocol. */
 import { KafkaError } from "../../../protocol/errors.ts";
-import type { Status } from "../../../protocol/generated/streams-group-heartbeat.ts";
+import type {
+  Status,
+  StreamsGroupHeartbeatRequestTaskIds as TaskIds,
+} from "../../../protocol/generated/streams-group-heartbeat.ts";
 import type { Client } from "../../client/client.ts";
 import { CLOSE_TIMEOUT_MS } from "../../client/consumer/settings.ts";
 import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
@@ -20,6 +23,14 @@ export interface Tasks {
 
 export interface Assignment extends Tasks {
   readonly matched: MatchedTopics;
+  /** Tasks that move here once this instance has caught up with their changelogs. Until then they run as standbys. */
+  readonly warmUp?: readonly string[];
+}
+
+/** Of a running or standby task, summed over its changelogs. */
+export interface ChangelogProgress {
+  readonly offset: number;
+  readonly endOffset: number;
 }
 
 export interface HostTasks extends HostInfo, Tasks {}
@@ -33,6 +44,8 @@ export interface MemberOptions {
   storedTasks(): readonly string[];
   /** By task: the sum of the changelog offsets up to which its stores have got, in memory or in their files. */
   storedOffsets(): ReadonlyMap<string, number>;
+  /** Null unless the task runs here, or follows its changelogs as a standby. */
+  progressOf(task: string): ChangelogProgress | null;
   wake(): void;
   warn(message: string): void;
 }
@@ -48,6 +61,9 @@ export const noTasks: Tasks = { active: [], standby: [] };
 
 export const taskId = (subtopologyId: string, partition: number): string => `${subtopologyId}_${partition}`;
 
+export const idsOf = (tasks: readonly TaskIds[] | null): string[] =>
+  (tasks ?? []).flatMap(({ subtopologyId, partitions }) => partitions.map((each) => taskId(subtopologyId, each)));
+
 export function splitTaskId(id: string): { readonly subtopologyId: string; readonly partition: number } {
   const at = id.lastIndexOf("_");
   return { subtopologyId: id.slice(0, at), partition: Number(id.slice(at + 1)) };
@@ -56,6 +72,8 @@ export function splitTaskId(id: string): { readonly subtopologyId: string; reado
 /** A connection of their own, so that a slow commit does not delay them. */
 export const HEARTBEAT_PURPOSE = "heartbeat";
 export const LEAVE_LIMITS = { timeoutMs: CLOSE_TIMEOUT_MS, retry: { timeoutMs: CLOSE_TIMEOUT_MS } };
+/** While tasks are about to move. A task pauses from its revocation until the heartbeat of its next owner. */
+export const MOVING_INTERVAL_MS = 100;
 export const NOT_READY_INTERVAL_MS = 250;
 
 /** Those of streams groups, and from 100 on our own for classic groups. */
@@ -116,6 +134,17 @@ export class GroupMember {
   get claims(): Tasks {
     const active = new Set([...this.owned.active, ...(this.target?.active ?? [])]);
     return { active: [...active], standby: this.owned.standby.filter((id) => !active.has(id)) };
+  }
+
+  /** Whether another instance should warm this running task up before it takes it over. */
+  isLarge(task: string): boolean {
+    return (this.options.progressOf(task)?.endOffset ?? 0) > this.options.settings.acceptableLag;
+  }
+
+  /** Whether this instance could take a task over with little to restore. */
+  isWarm(task: string): boolean {
+    const progress = this.options.progressOf(task);
+    return progress !== null && progress.endOffset - progress.offset <= this.options.settings.acceptableLag;
   }
 
   /** For commits of the work that was done since `losses` had this value. */

@@ -135,6 +135,7 @@ export class Instance {
         processId,
         plan: this.#plan,
         storedOffsets: () => stored.current(this.session),
+        progressOf: (id) => (this.session?.tasks.get(id) ?? this.session?.standbys.get(id))?.progress ?? null,
         storedTasks: () => directory.tasks(),
         wake,
         warn: this.#warn,

@@ -18,6 +18,7 @@ function memberOn(transport) {
     settings,
     plan: { subtopologies: [] },
     storedOffsets: () => [],
+    progressOf: () => null,
     wake() {},
     warn() {},
   });

@@ -210,6 +210,12 @@ export class Restoration {
     return this.#offsets.reduce((sum: number, offset) => sum + Math.max(0, offset ?? 0), 0);
   }
 
+  /** Of all partitions together: the offsets that it has yet to apply, by the last fetch. */
+  get lag(): number {
+    const lagOf = ({ input, endOffset }: Restoring): number => Math.max(endOffset, input.endOffset) - input.position;
+    return this.#partitions.reduce((sum, each) => sum + Math.max(0, lagOf(each)), 0);
+  }
+
   get restored(): number {
     return this.#partitions.reduce((sum, { restored }) => sum + restored, 0);
   }

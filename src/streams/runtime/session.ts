@@ -200,7 +200,7 @@ export class Session {
     const { membership } = this.#options;
     // The target may change during the waits below, and its tasks are opened all the same.
     membership.own(membership.claims, this.#losses);
-    const [active, standby] = [new Set(target.active), new Set(target.standby)];
+    const [active, standby] = [new Set(target.active), new Set([...target.standby, ...(target.warmUp ?? [])])];
     const revoked = [...this.tasks].filter(
       ([id, each]) => !active.has(id) || each.hasNewInput || !each.reads(target.matched),
     );

@@ -8,7 +8,7 @@ import type { StateStore } from "../state/state-store.ts";
 import type { Subtopology } from "../topology/plan.ts";
 import { changelogTopic } from "../topology/topics.ts";
 import type { TaskContext } from "./active-task.ts";
-import { taskId } from "./group-member.ts";
+import { type ChangelogProgress, taskId } from "./group-member.ts";
 import { Restoration } from "./restore.ts";
 
 export class StandbyTask {
@@ -36,6 +36,13 @@ export class StandbyTask {
     const opened = this.#open();
     this.#opened = opened.catch(() => {});
     return opened;
+  }
+
+  /** Null while it opens. */
+  get progress(): ChangelogProgress | null {
+    if (this.restorations.length < this.#stores.length) return null;
+    const offset = this.restorations.reduce((sum, each) => sum + each.offsetSum, 0);
+    return { offset, endOffset: this.restorations.reduce((sum, each) => sum + each.lag, offset) };
   }
 
   /** Returns whether it got further. */

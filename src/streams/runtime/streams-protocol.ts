@@ -4,7 +4,7 @@ import { messageOf } from "../../../base/message-of.ts";
 import { groupBy } from "../../../base/portable.ts";
 import { randomUuid } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
-import { StreamsGroupDescribe } from "../../../protocol/generated/streams-group-describe.ts";
+import { type Member, StreamsGroupDescribe } from "../../../protocol/generated/streams-group-describe.ts";
 import {
   type EndpointToPartitions,
   StreamsGroupHeartbeat,
@@ -16,27 +16,29 @@ import {
 import { alterConfigs } from "../../client/admin/configs.ts";
 import { JOIN_EPOCH, leaveEpoch } from "../../client/consumer/heartbeat-membership.ts";
 import { isError } from "../../client/consumer/membership.ts";
+import { performance } from "../../common/runtime/real-timers.ts";
 import {
   type Assignment,
   type GroupMember,
   type GroupProtocol,
   type HostTasks,
+  idsOf,
   LEAVE_LIMITS,
+  MOVING_INTERVAL_MS,
   NOT_READY_INTERVAL_MS,
   noTasks,
   OtherTopology,
   HEARTBEAT_PURPOSE as purpose,
   splitTaskId,
-  taskId,
+  type Tasks,
 } from "./group-member.ts";
 import { groupTopology, inputsOf } from "./group-topology.ts";
+import { awaitedTasks, delaysRevocation } from "./warm-ups.ts";
 
 /** An assignment often follows a change closely, so the next heartbeats come sooner than the coordinator asks. */
 const FIRST_INTERVAL_MS = 20;
+const HOLDING_INTERVAL_MS = 500;
 const STANDBYS_CONFIG = "streams.num.standby.replicas";
-
-const idsOf = (tasks: readonly TaskIds[] | null): string[] =>
-  (tasks ?? []).flatMap(({ subtopologyId, partitions }) => partitions.map((each) => taskId(subtopologyId, each)));
 
 const bySubtopology = (ids: readonly string[]): TaskIds[] =>
   Array.from(
@@ -47,7 +49,13 @@ const bySubtopology = (ids: readonly string[]): TaskIds[] =>
 export class StreamsProtocol implements GroupProtocol {
   readonly #member: GroupMember;
   readonly #topology: Topology;
-  #assigned: Assignment = { ...noTasks, matched: {} };
+  /** By the coordinator. */
+  #assigned: Tasks = noTasks;
+  /** Revoked tasks that go on running until their next owners have warmed up. */
+  #held: { readonly tasks: readonly string[]; readonly sinceMs: number } | null = null;
+  /** Tasks that other members have yet to revoke for this one. */
+  #awaited: readonly string[] = [];
+  #plannedEpoch: number = JOIN_EPOCH;
   #reported = noTasks;
   #hostsEpoch = -1;
   #intervalMs = FIRST_INTERVAL_MS;
@@ -74,18 +82,23 @@ export class StreamsProtocol implements GroupProtocol {
       member.hasJoined = true;
       this.#received(response);
       if (this.#requestsSinceKnown > 1 && response.activeTasks === null) {
-        this.#received({ ...response, ...(await this.#describeAssignment()) });
+        // The coordinator sends an assignment only once, even if that response is lost.
+        this.#received({ ...response, ...(await this.#describe()).own.assignment });
       }
       this.#requestsSinceKnown = 0;
       this.#setStandbys();
-      const notReadyMs = member.target === null ? NOT_READY_INTERVAL_MS : Infinity;
-      const intervalMs = Math.min(response.heartbeatIntervalMs, this.#intervalMs, notReadyMs);
+      await this.#planMoves(response.heartbeatIntervalMs);
+      const intervalMs = Math.min(response.heartbeatIntervalMs, this.#intervalMs, this.#urgentIntervalMs());
       this.#intervalMs = intervalMs * 2;
       await member.signal.wait(intervalMs);
     } catch (failure) {
       if (isError(failure, "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER_ID")) this.#fenced();
       else if (isError(failure, "UNRELEASED_INSTANCE_ID")) await this.#waitForInstanceId();
-      else if (isError(failure, "INVALID_REQUEST") && this.#reportsOffsets && /TaskOffsets/.test(messageOf(failure)))
+      else if (
+        isError(failure, "INVALID_REQUEST") &&
+        this.#reportsOffsets &&
+        /Task(End)?Offsets/.test(messageOf(failure))
+      )
         this.#reportsOffsets = false;
       else if (isError(failure, "INVALID_REQUEST") && /topology updates/i.test(messageOf(failure)))
         throw new OtherTopology();
@@ -100,7 +113,10 @@ export class StreamsProtocol implements GroupProtocol {
   #fenced(): void {
     this.#member.lose();
     this.#member.epoch = JOIN_EPOCH;
-    this.#assigned = { ...noTasks, matched: {} };
+    this.#assigned = noTasks;
+    this.#held = null;
+    this.#awaited = [];
+    this.#plannedEpoch = JOIN_EPOCH;
     this.#hostsEpoch = -1;
     this.#intervalMs = FIRST_INTERVAL_MS;
   }
@@ -129,13 +145,13 @@ export class StreamsProtocol implements GroupProtocol {
     const member = this.#member;
     member.epoch = memberEpoch;
     if (status !== null) member.checkStatus(status);
-    if (activeTasks !== null)
-      this.#assigned = { active: idsOf(activeTasks), standby: idsOf(standbyTasks), matched: {} };
+    if (activeTasks !== null) this.#assigned = { active: idsOf(activeTasks), standby: idsOf(standbyTasks) };
     if (endpoints) {
       member.hosts = endpoints.map((each) => this.#hostOf(each));
       this.#hostsEpoch = response.endpointInformationEpoch;
     }
-    member.assign(this.#assigned);
+    this.#holdRevoked();
+    this.#assign();
   }
 
   #hostOf({ userEndpoint, activePartitions, standbyPartitions }: EndpointToPartitions): HostTasks {
@@ -150,15 +166,66 @@ export class StreamsProtocol implements GroupProtocol {
     return { ...userEndpoint, active: tasksOf(activePartitions), standby: tasksOf(standbyPartitions) };
   }
 
-  /** The coordinator sends an assignment only once, even if that response is lost. */
-  async #describeAssignment(): Promise<Pick<StreamsGroupHeartbeatResponse, "activeTasks" | "standbyTasks">> {
+  async #describe(): Promise<{ readonly members: readonly Member[]; readonly own: Member }> {
     const { options, coordinator, memberId } = this.#member;
     const groupIds = [options.settings.applicationId];
     const request = { groupIds, includeAuthorizedOperations: false, includeTopologyDescription: false };
     const { groups } = await coordinator.send(StreamsGroupDescribe, request, (each) => each.groups, { purpose });
-    const member = groups[0]?.members.find((each) => each.memberId === memberId);
-    if (member === undefined) throw new KafkaError("UNKNOWN_MEMBER_ID");
-    return member.assignment;
+    const members = groups[0]?.members ?? [];
+    const own = members.find((each) => each.memberId === memberId);
+    if (own === undefined) throw new KafkaError("UNKNOWN_MEMBER_ID");
+    return { members, own };
+  }
+
+  /** Finds the tasks to warm up, and decides whether the revoked ones can go. */
+  async #planMoves(heartbeatIntervalMs: number): Promise<void> {
+    const member = this.#member;
+    const { acceptableLag, pollIntervalMsMax: rebalanceTimeoutMs } = member.options.settings;
+    const hasState = member.options.plan.subtopologies.some(({ stores }) => stores.length > 0);
+    // A new target assignment changes the member's epoch, unless the member has tasks to revoke.
+    if (!hasState || (this.#held === null && this.#plannedEpoch === member.epoch)) return;
+    const { members, own } = await this.#describe();
+    this.#plannedEpoch = member.epoch;
+    this.#awaited = awaitedTasks(own);
+    if (this.#held !== null) {
+      const { tasks, sinceMs } = this.#held;
+      const held = { tasks, large: tasks.filter((id) => member.isLarge(id)), heldMs: performance.now() - sinceMs };
+      const limits = { acceptableLag, rebalanceTimeoutMs, heartbeatIntervalMs };
+      if (!delaysRevocation(members, own, held, limits)) this.#held = null;
+    }
+    this.#assign();
+  }
+
+  /** Only a task that the member has claimed without a break can be held, so the group has given it to no other. */
+  #holdRevoked(): void {
+    const member = this.#member;
+    const tasks = (member.target?.active ?? []).filter((id) => !this.#assigned.active.includes(id));
+    const holds = this.#reportsOffsets && tasks.some((id) => member.isLarge(id));
+    this.#held = holds ? { tasks, sinceMs: this.#held?.sinceMs ?? performance.now() } : null;
+  }
+
+  #assign(): void {
+    const member = this.#member;
+    const active = [...this.#assigned.active, ...(this.#held?.tasks ?? [])].sort();
+    this.#awaited = this.#awaited.filter((id) => !this.#assigned.active.includes(id));
+    const next = { active, standby: this.#assigned.standby, warmUp: this.#awaited, matched: {} };
+    // The coordinator repeats an assignment while tasks are held, and each new object would cause a heartbeat.
+    member.assign(JSON.stringify(next) === JSON.stringify(member.target) ? (member.target as Assignment) : next);
+  }
+
+  /** The longest wait for the next heartbeat. */
+  #urgentIntervalMs(): number {
+    const member = this.#member;
+    if (this.#awaited.some((id) => member.isWarm(id))) return MOVING_INTERVAL_MS;
+    if (member.target === null || this.#awaited.length > 0) return NOT_READY_INTERVAL_MS;
+    return this.#held === null ? Infinity : HOLDING_INTERVAL_MS;
+  }
+
+  #warmUpEndOffsets(): StreamsGroupHeartbeatRequest["taskEndOffsets"] {
+    return this.#awaited.flatMap((id) => {
+      const progress = this.#member.options.progressOf(id);
+      return progress === null ? [] : { ...splitTaskId(id), offset: progress.endOffset };
+    });
   }
 
   /** The coordinator gives a task to the instance that has the most of its state. */
@@ -190,7 +257,7 @@ export class StreamsProtocol implements GroupProtocol {
         userEndpoint: settings.server,
         clientTags: [],
         taskOffsets: this.#reportsOffsets ? this.#taskOffsets() : null,
-        taskEndOffsets: null,
+        taskEndOffsets: this.#reportsOffsets ? this.#warmUpEndOffsets() : null,
         shutdownApplication: false,
       };
     };

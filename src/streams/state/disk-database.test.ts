@@ -1,5 +1,5 @@
 import { afterAll, afterEach, expect, test } from "bun:test";
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import * as lmdb from "lmdb";
@@ -89,9 +89,11 @@ test.each([0, 1, 6])("a process that is killed after commit %d leaves a whole co
   const path = newPath();
   const script = `const { DiskDatabase } = await import("./disk-database.ts");
     const engines = { ...(await import("./rocksdb-addon.ts")), lmdb: await import("lmdb") };
-    const database = new DiskDatabase({ ...engines, lmdbBytesMax: 50_000, lmdbBytes: new Map() }, ${JSON.stringify(path)});
+    const limits = { lmdbBytesMax: 50_000, lmdbBytes: new Map() };
+    const database = new DiskDatabase({ ...engines, ...limits }, ${JSON.stringify(path)});
     for (let round = 0; round < 1_000; round++) {
-      for (let n = 0; n < 3_000; n++) database.put(Uint8Array.of(1, n, n >> 8), Uint8Array.of(0, 0, round >> 8, round));
+      const value = Uint8Array.of(0, 0, round >> 8, round);
+      for (let n = 0; n < 3_000; n++) database.put(Uint8Array.of(1, n, n >> 8), value);
       database.commit();
       if (round === ${last}) console.log("committed");
     }`;
@@ -155,4 +157,19 @@ test("without the addon, a store starts again in LMDB and stays there, with warn
   expect(rowsOf(database)).toHaveLength(1_000);
   expect(warnings).toEqual([expect.stringMatching(/^Discarding.*missing/), expect.stringMatching(/stays in LMDB/)]);
   await database.close();
+});
+
+test.skipIf(!existsSync("/proc/self/io"))("updates of random keys write less than three times their size", async () => {
+  const [path, random] = [newPath(), new Prng(1)];
+  const writtenBytes = () => Number(/wchar: (\d+)/.exec(readFileSync("/proc/self/io", "utf8"))[1]);
+  const filled = new DiskDatabase(enginesOf(), path);
+  fill(filled, 20_000, Buffer.alloc(200));
+  await filled.close();
+  const [database, before] = [new DiskDatabase(enginesOf(), path), writtenBytes()];
+  for (let n = 1; n <= 2_000; n++) {
+    database.put(keyOf(random.below(20_000)), crypto.getRandomValues(new Uint8Array(200)));
+    if (n % 200 === 0) database.commit();
+  }
+  await database.close();
+  expect((writtenBytes() - before) / (2_000 * 200)).toBeWithin(1, 3);
 });

@@ -1,19 +1,20 @@
-/** An application's ordinary month: deploys, restarts and records that the broker would reject. */
+/** An application's ordinary month: deploys, restarts and scaling out. */
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { Prng } from "../../../base/prng.ts";
-import { seedCount } from "../../../base/testing/long.ts";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
-import { alterOffsets, deleteGroup } from "../../../src/client/admin/groups.ts";
+import { alterOffsets, committedOffsets, deleteGroup } from "../../../src/client/admin/groups.ts";
 import { listTopics } from "../../../src/client/admin/topics.ts";
 import { Serdes } from "../../../src/streams/index.ts";
+import { startBroker } from "../../../src/test-broker/kit/index.ts";
 import { odradekIn } from "../../harness/node-process.ts";
 import { until } from "../../harness/wait.ts";
 import { counting, deploy, keys, testDeploys } from "./deploys.ts";
-import { application, broker, place, reaches, useBroker, withAdmin } from "./support.ts";
+import { testScaling } from "./scaling.ts";
+import { application, broker, place, reaches, settings, useBroker, withAdmin } from "./support.ts";
 
 useBroker();
 testDeploys(() => broker);
+testScaling(() => broker);
 
 const refusalOf = (starting) =>
   starting.then(
@@ -21,8 +22,8 @@ const refusalOf = (starting) =>
     ({ message }) => message,
   );
 
-async function deployedOnce(define) {
-  const app = await application(define, { in: 1, out: 1 });
+async function deployedOnce(define, on = broker) {
+  const app = await application(define, { in: 1, out: 1 }, {}, on);
   await app.seed("in", keys("a", "a"));
   const first = await app.start();
   await reaches(() => app.table("out"), { a: "2" });
@@ -84,6 +85,18 @@ test("another serde is refused, also by streams compare, and so is state without
   await reaches(() => app.table("out"), { a: "3" });
 });
 
+test("a start after eight days, when the offsets have expired, is refused", async () => {
+  const own = await startBroker({ settings });
+  try {
+    const app = await deployedOnce(counting(), own);
+    await own.advanceClock(8 * 86_400_000);
+    await withAdmin((client) => reaches(() => committedOffsets(client, app.id), []), own);
+    expect(await refusalOf(app.start())).toContain("has state, but the group has no committed offsets");
+  } finally {
+    await own.stop();
+  }
+});
+
 test("a repartition topic can be renamed only when its records are processed", async () => {
   const through = (topic) => (builder, name) =>
     builder
@@ -124,59 +137,3 @@ test("the test kit rebalances a streams group", async () => {
   await broker.rebalance(app.id);
   await until(() => app.log.join().includes("This instance was fenced"));
 });
-
-test.each(Array.from({ length: seedCount(2, 30) }, (_, seed) => seed + 1))(
-  "history %d of deploys, rescaling, aborted instances and bad records counts each record once",
-  async (seed) => {
-    const random = new Prng(seed);
-    const timestampExtractor = ({ value }) => Date.now() + (value === "bad" ? 7_200_000 : 0);
-    const version = (stores) => (builder, name) => {
-      const grouped = builder.stream(name("in"), { timestampExtractor }).groupByKey();
-      grouped.count({ store: "counts" }).toStream().mapValues(String).to(name("out"));
-      for (let n = 0; n < stores; n++) grouped.count({ store: `more-${n}` });
-    };
-    const group = {
-      "group.protocol": seed % 2 ? "streams" : "classic",
-      "heartbeat.interval.ms": 200,
-      "session.timeout.ms": 2_000,
-    };
-    const app = await application(
-      version(0),
-      { in: 3, out: 1, dead: 1 },
-      { ...group, "transaction.timeout.ms": 3_000 },
-    );
-    await withAdmin((client) => alterConfigs(client, "group", app.id, [["streams.session.timeout.ms", "2000"]]));
-    const [model, running] = [{}, []];
-    let [stores, bad] = [0, 0];
-    const add = async () =>
-      running.push(await deploy(app, version(stores), { "errors.dead.letter.queue.topic.name": app.name("dead") }));
-    // Without any time to close, an instance neither commits nor leaves.
-    const stop = (timeoutMs) =>
-      running
-        .shift()
-        ?.close(timeoutMs)
-        .catch(() => {});
-    const roll = async () => {
-      stores++;
-      for (const _ of [...running]) await add().then(() => stop());
-    };
-    const steps = [add, add, roll, () => stop(), () => stop(0)];
-    await add();
-    for (let step = 0; step < 6; step++) {
-      const records = Array.from({ length: 20 }, () => ({
-        key: `${random.below(9)}`,
-        value: random.below(8) ? "v" : "bad",
-      }));
-      for (const { key, value } of records)
-        value === "bad" ? bad++ : Object.assign(model, { [key]: `${Number(model[key] ?? 0) + 1}` });
-      await app.seed("in", records);
-      await steps[random.below(steps.length)]();
-    }
-    await add();
-    const observe = async () => [await app.table("out"), (await app.values("dead")).length, app.errors];
-    await until(observe, {
-      holds: (found) => Bun.deepEquals(found, [model, bad, []]),
-      details: () => app.log.join("\n"),
-    });
-  },
-);

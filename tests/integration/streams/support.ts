@@ -66,8 +66,9 @@ export async function application(define, topics, config = {}, on = broker) {
   };
   const seed = (topic, records) => on.seed(name(topic), records);
   const values = async (topic) => (await on.read(name(topic))).map(({ value }) => value);
+  const keys = async (topic) => (await on.read(name(topic))).map(({ key }) => key);
   const table = async (topic) => Object.fromEntries((await on.read(name(topic))).map(({ key, value }) => [key, value]));
-  return { id, name, create, start, seed, values, table, log, errors, restores };
+  return { id, name, create, start, seed, keys, values, table, log, errors, restores };
 }
 
 export const wordCount = (builder, name) =>

@@ -18,6 +18,9 @@ const app = new Streams(builder.build(), {
   "transaction.timeout.ms": 5_000,
   "session.timeout.ms": 6_000,
   "heartbeat.interval.ms": 500,
+  // The kills also meet warm-ups, and stores before, during and after their migration to RocksDB.
+  "acceptable.recovery.lag": 100,
+  "odradek.lmdb.max.bytes": 0,
 });
 setInterval(() => console.log(`tasks ${app.metrics().tasks.length}`), 100);
 await app.start();
