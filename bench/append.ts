@@ -6,14 +6,14 @@ import { rmSync } from "node:fs";
 import { type Cluster, startCluster } from "../tests/harness/cluster.ts";
 import { temporary } from "../tests/harness/place.ts";
 import { createReplicatedTopic, replicatedEndOffsets } from "./admin.ts";
-import { mainThreadSeconds, spreadOf, text } from "./measure.ts";
+import { mainThreadSeconds, processSeconds, spreadOf, text } from "./measure.ts";
 import type { Job, Result } from "./processes/load.ts";
 import type { SteadyJob } from "./processes/steady.ts";
 import { bundledProgram, generate, programAt } from "./subject.ts";
 
 const PARTITIONS = 100;
 const SECONDS = 2;
-const WARM_UP_ROUNDS = 2;
+const WARM_UP_ROUNDS = 4;
 
 type Load = (leaders: readonly string[], topic: string) => Promise<Pick<Result, "records" | "errors">>;
 
@@ -70,18 +70,22 @@ const groups: readonly (readonly [nodes: number, loads: Readonly<Record<string, 
 interface Round {
   /** For each record. */
   readonly micros: number;
+  /** The same with all threads. */
+  readonly processMicros: number;
   readonly recordsPerSecond: number;
 }
 
 async function measure({ nodes }: Cluster, load: Load, topic: string): Promise<Round> {
   const leaders = nodes.map(({ bootstrap }) => bootstrap);
   const seconds = (): number => nodes.reduce((sum, { pid }) => sum + mainThreadSeconds(pid), 0);
+  const allSeconds = (): number => nodes.reduce((sum, { pid }) => sum + processSeconds(pid), 0);
   const count = async (): Promise<number> => (await replicatedEndOffsets(leaders, topic, PARTITIONS)) ?? Number.NaN;
-  const [countBefore, secondsBefore] = [await count(), seconds()];
+  const [countBefore, secondsBefore, allBefore] = [await count(), seconds(), allSeconds()];
   const { records, errors } = await load(leaders, topic);
   const micros = ((seconds() - secondsBefore) * 1e6) / records;
+  const processMicros = ((allSeconds() - allBefore) * 1e6) / records;
   if (errors > 0 || (await count()) !== countBefore + records) throw new Error(`${topic} lacks records`);
-  return { micros, recordsPerSecond: records / SECONDS };
+  return { micros, processMicros, recordsPerSecond: records / SECONDS };
 }
 
 /** Returns the rounds by load and program. */
@@ -124,7 +128,8 @@ const microsText = (rounds: readonly Round[]): string => text(spreadOf(rounds.ma
 function besideText(own: readonly Round[], other: readonly Round[]): string {
   const ratio = (key: keyof Round): string =>
     text(spreadOf(other.map((each, n) => (own[n] as Round)[key] / each[key])));
-  return `${microsText(other)}; ratio ${ratio("micros")}; ratio of the rates ${ratio("recordsPerSecond")}`;
+  const ratios = `ratio ${ratio("micros")}, with all threads ${ratio("processMicros")}`;
+  return `${microsText(other)}; ${ratios}; ratio of the rates ${ratio("recordsPerSecond")}`;
 }
 
 export async function runAppendBench(commit: string | undefined, rounds: number, words = ""): Promise<void> {

@@ -17,7 +17,7 @@ import { gate } from "./gate.ts";
 import { profileRows } from "./profile.ts";
 import { withPublishedRounds } from "./report/doc-tables.ts";
 import { rowTable, summary } from "./report/report.ts";
-import { checkCanAdd, keep, keptBeside, type Run, writeTables } from "./results.ts";
+import { checkCanAdd, isReplicated, keep, keptBeside, type Run, writeTables } from "./results.ts";
 import type { Measured, Row } from "./row.ts";
 import { backlogRows } from "./rows/backlog.ts";
 import { commandRows } from "./rows/command.ts";
@@ -141,7 +141,7 @@ function withoutOtherCommit(measured: Measured): Measured {
 async function main(): Promise<void> {
   if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
   const { rows: named, isHeadline } = chosen();
-  if (options["odradek-only"] && options.write)
+  if (options["odradek-only"] && options.write && !named.every(({ name }) => isReplicated(name)))
     throw new Error("The published tables need Apache: drop --odradek-only");
   const wanted = options["odradek-only"]
     ? named.map((row): Row => ("nodes" in row ? { ...row, withoutApache: true } : row))
@@ -195,6 +195,7 @@ if (options.help) {
   console.log("npm run bench -- scale [SCENARIO…] [--odradek-only] [--write]");
   console.log("npm run bench -- append [COMMIT [WORDS]] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");
+  console.log("npm run bench -- idle [COMMIT] [--rounds N]");
   console.log("npm run bench -- mirror");
   console.log("npm run bench -- distance [ROW]");
   console.log("npm run bench -- backup");
@@ -211,9 +212,14 @@ if (names[0] === "append") {
   await (await import("./append.ts")).runAppendBench(names[1], Number(options.rounds), names[2]);
   process.exit(0);
 }
+if (names[0] === "idle") {
+  await (await import("./idle.ts")).runIdleBench(names[1], Number(options.rounds));
+  process.exit(0);
+}
 if (names[0] === "services") {
   await (await import("./services/main.ts")).runServicesBench({
     commit: names[1],
+    withApache: !options["odradek-only"],
     rounds: Number(options.rounds),
     recordsPerSecond: Number(options.rate),
     warmUpSeconds: Number(options["warm-up"] ?? 120),

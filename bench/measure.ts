@@ -19,6 +19,12 @@ export function usageOf(pid: number): Usage {
   };
 }
 
+/** Of all threads, to a hundredth of a second. */
+export function processSeconds(pid: number): number {
+  const { userSeconds, systemSeconds } = usageOf(pid);
+  return userSeconds + systemSeconds;
+}
+
 /** Of the process's main thread. */
 export const mainThreadSeconds = (pid: number): number =>
   Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8"), 10) / 1e9;

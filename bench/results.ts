@@ -43,8 +43,14 @@ const measuredOf = ({ run: _, failure, subjects, ...row }: Kept): Measured => ({
 const kept = (): Kept[] =>
   existsSync(store) ? (JSON.parse(readFileSync(store, "utf8")) as { rows: Kept[] }).rows : [];
 
-/** The kept rows of Apache's tools are all of one commit, and the other rows are all of one commit. */
-const groupOf = (name: string): string => (name.startsWith("perf-test-") ? "Apache's perf tests" : "The other rows");
+/** The manual shows these rows without Apache's figures. */
+export const isReplicated = (name: string): boolean => name.startsWith("replicated-");
+
+/** The kept rows of a group are all of one commit. */
+function groupOf(name: string): string {
+  if (isReplicated(name)) return "The table of three replicas";
+  return name.startsWith("perf-test-") ? "Apache's perf tests" : "The other rows";
+}
 
 const sharesGroup = (name: string, names: readonly string[]): boolean =>
   names.some((each) => groupOf(each) === groupOf(name));

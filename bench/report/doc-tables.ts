@@ -49,7 +49,7 @@ const replicated: readonly Pick[] = [
   rate("replicated-wide", "1 KB records, 25 partitions a request (records/s)"),
   rate("replicated-serial", "One request at a time (records/s)"),
   rate("replicated-fetch", "Fetch cached records (records/s)"),
-  ["replicated-steady", "consumedP50Ms", "Until consumed at 4,000 records/s, p50 (ms)"],
+  ["replicated-steady", "consumedP50Ms", "Until consumed at 1,000 records/s, p50 (ms)"],
   ["replicated-steady", "consumedP99Ms", "The same, p99 (ms)"],
 ];
 

@@ -56,4 +56,4 @@ function rowOf(nodes: 1 | 3, recordsPerSecond: number, p50Aim: number, p99Aim: n
   };
 }
 
-export const steadyRows: readonly DeploymentRow[] = [rowOf(1, 10_000, 1.5, 1.1), rowOf(3, 4_000, 1.1, 1)];
+export const steadyRows: readonly DeploymentRow[] = [rowOf(1, 10_000, 1.5, 1.1), rowOf(3, 1_000, 1.1, 1)];

@@ -10,7 +10,7 @@ import { temporary } from "../../tests/harness/place.ts";
 import { reservePort } from "../../tests/harness/ports.ts";
 import { createReplicatedTopic } from "../admin.ts";
 import { keystoreSettings, localhostCertificate, oneLine } from "../certificate.ts";
-import { mainThreadSeconds, usageOf, wakeUpsOf } from "../measure.ts";
+import { mainThreadSeconds, processSeconds, wakeUpsOf } from "../measure.ts";
 import type { Run } from "../results.ts";
 import { bundledProgram, programAt } from "../subject.ts";
 import { ServicesClients, type ServicesJob } from "./clients.ts";
@@ -31,6 +31,7 @@ type Variant = (typeof variants)[number];
 
 export interface ServicesOptions {
   readonly commit: string | undefined;
+  readonly withApache: boolean;
   readonly rounds: number;
   readonly recordsPerSecond: number;
   /** For each system, in all variants together. */
@@ -86,8 +87,7 @@ function jobOf(system: System, variant: Variant, recordsPerSecond: number, secon
 
 async function measure(clients: ServicesClients, { cluster }: System, job: ServicesJob): Promise<ServicesFigures> {
   const sum = (of: (pid: number) => number): number => cluster.nodes.reduce((all, { pid }) => all + of(pid), 0);
-  const cpuSeconds = (pid: number): number => usageOf(pid).userSeconds + usageOf(pid).systemSeconds;
-  const read = () => ({ cpu: sum(cpuSeconds), loop: sum(mainThreadSeconds), wakeUps: sum(wakeUpsOf) });
+  const read = () => ({ cpu: sum(processSeconds), loop: sum(mainThreadSeconds), wakeUps: sum(wakeUpsOf) });
   const before = read();
   const { records, consumed } = await clients.run(job);
   const after = read();
@@ -106,7 +106,7 @@ export async function runServicesBench(options: ServicesOptions): Promise<void> 
   const systems: System[] = [];
   const clients = new ServicesClients();
   try {
-    systems.push(await deploy("Apache", "apache", "", path));
+    if (options.withApache) systems.push(await deploy("Apache", "apache", "", path));
     systems.push(await deploy("Odradek", "odradek", bundledProgram(), path));
     if (commit !== undefined) systems.push(await deploy(commit, "odradek", await programAt(commit, path), path));
     for (const system of systems) {
@@ -121,7 +121,7 @@ export async function runServicesBench(options: ServicesOptions): Promise<void> 
       for (const variant of variants) {
         const bySystem = results.byVariant[variant.title] ?? {};
         results.byVariant[variant.title] = bySystem;
-        for (const system of systems) {
+        for (const system of round % 2 === 0 ? systems : systems.toReversed()) {
           const figures = await measure(clients, system, jobOf(system, variant, recordsPerSecond, ROUND_SECONDS));
           bySystem[system.label] = [...(bySystem[system.label] ?? []), figures];
         }
