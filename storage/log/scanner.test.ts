@@ -23,3 +23,22 @@ test.each([
   await scanner.stop();
   expect(scanned).toBe(expected);
 });
+
+test("little data is scanned after the start and then hourly, but at once when the rate is raised", async () => {
+  const clock = new FakeClock();
+  let rate = 1 << 20;
+  const log = {
+    logEndOffset: 1,
+    async *scan() {
+      yield 1;
+    },
+  };
+  const random = { below: () => 0 };
+  const scanner = new CorruptionScanner({ clock, random, logs: () => [log], scanBytesPerSecond: () => rate });
+  const passesAfter = (seconds) => clock.run(seconds * 1_000, 1_000).then(() => scanner.scannedBytes);
+  scanner.start();
+  expect([await passesAfter(100), await passesAfter(3_400), await passesAfter(400)]).toEqual([1, 1, 2]);
+  rate = 1 << 30;
+  expect(await passesAfter(10)).toBeGreaterThan(2);
+  await scanner.stop();
+});

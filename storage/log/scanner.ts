@@ -7,6 +7,9 @@ const PASS_BYTES = 64 << 20;
 /** The least that a step counts as: it may have to open a file. */
 const STEP_BYTES_MIN = 64 << 10;
 const PASS_PAUSE_MIN_MS = 1_000;
+/** Passes begin at least this far apart, unless the operator has raised the rate to have the logs checked sooner. */
+const PASS_INTERVAL_MIN_MS = 3_600_000;
+const DEFAULT_BYTES_PER_SECOND = 1 << 20;
 /** How soon a new rate applies. */
 const SLEEP_MAX_MS = 2_000;
 
@@ -43,8 +46,16 @@ export class CorruptionScanner {
     while (!this.stopped) {
       await this.sleep(PASS_PAUSE_MIN_MS);
       await this.pay(PASS_BYTES);
+      const nextPassMs = this.options.clock.ticksMs() + PASS_INTERVAL_MIN_MS;
       await this.pass();
+      await this.restUntil(nextPassMs);
     }
+  }
+
+  private async restUntil(untilMs: number): Promise<void> {
+    const { clock, scanBytesPerSecond } = this.options;
+    const isRaised = (): boolean => (scanBytesPerSecond?.() ?? 0) > DEFAULT_BYTES_PER_SECOND;
+    while (!this.stopped && clock.ticksMs() < untilMs && !isRaised()) await this.sleep(SLEEP_MAX_MS);
   }
 
   /** It begins at a random log, so that a broker that restarts often does not always scan the same ones. */

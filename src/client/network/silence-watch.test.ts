@@ -4,6 +4,7 @@ import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { MemoryNet } from "../../../base/testing/memory-net.ts";
 import { Heartbeat } from "../../../protocol/generated/heartbeat.ts";
 import { Channel } from "./channel.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 import { FakePeer } from "./testing/fake-peer.ts";
 
 /** A channel to a peer that never responds to heartbeats. While `network.isCut`, new connections get no reply. */
@@ -97,4 +98,18 @@ test("the slow TLS handshakes of an overloaded peer are no outage", async () => 
   network.handshakeMs = 100;
   await run(2_000);
   expect([channel.state, failures]).toEqual(["ready", []]);
+});
+
+test("four prompt responses a second let no timer fire", async () => {
+  const clock = new FakeClock();
+  const after = clock.after.bind(clock);
+  let fired = 0;
+  clock.after = (ms, fire) => after(ms, () => fire(fired++));
+  const watch = new SilenceWatch(new MemoryNet(), clock, { host: "127.0.0.1", port: 1 }, () => {});
+  for (let n = 0; n < 20; n++) {
+    watch.expect(0);
+    watch.rest();
+    clock.advance(250);
+  }
+  expect(fired).toBe(0);
 });

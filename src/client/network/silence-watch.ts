@@ -14,6 +14,8 @@ const PROBE_MS = 500;
 const INTERVAL_MS = 1_500;
 /** The old connection may recover by itself at the same moment. */
 const GRACE_MS = 50;
+/** A timer that is this much too early is set again. On a quiet connection it would wake the process for nothing. */
+const STALE_TIMER_MS = 100;
 
 export class SilenceWatch {
   private readonly net: Pick<Net, "connect">;
@@ -34,12 +36,12 @@ export class SilenceWatch {
     this.onStuck = onStuck;
   }
 
-  /** The peer should send something within this time. Most calls leave the timer as it is. */
+  /** The peer should send something within this time. On a busy connection, most calls leave the timer as it is. */
   expect(waitMs: number, isConnecting = false): void {
     this.rest();
     this.wasUnreachable = isConnecting; // the connection attempt itself is the first probe
     this.probeAtMs = this.clock.ticksMs() + Math.min(waitMs + PROBE_MS, INTERVAL_MS);
-    if (this.probeAtMs < this.timerAtMs) this.setTimer();
+    if (this.probeAtMs < this.timerAtMs || this.probeAtMs > this.timerAtMs + STALE_TIMER_MS) this.setTimer();
   }
 
   /** Nothing is expected. */

@@ -218,7 +218,7 @@ export const ownRows = [
     doc: "The memory for responses that clients have not read yet, in bytes. Fetch responses become smaller as it fills, and above it large ones wait; followers and the quorum are still served. 0 means an eighth of the container's memory limit, and at most 256 MiB." },
   { name: "odradek.scan.bytes.per.second", type: "long", default: 1_048_576, min: 0, importance: "medium",
     dynamic: "cluster-wide", status: "works",
-    doc: "The rate at which a broker reads its logs in the background to find corruption; 0 turns that off. The default reads a terabyte in 11 days." },
+    doc: "The rate at which a broker reads its logs in the background to find corruption; 0 turns that off. The default reads a terabyte in 11 days. Unless it is raised, a pass begins at most once an hour." },
   { name: "odradek.schema.registry.listener", type: "string", default: "", importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "HOST:PORT on which a broker serves the schema registry alone, such as localhost:8081, with the security of the HTTP gateway. The gateway serves the registry too, so by default no port is bound." },
