@@ -77,7 +77,12 @@ export function requestFrame<Request, Response>(
   to: Writer = new Writer(),
 ): Uint8Array[] {
   to.int32(0);
-  writeRequestHeader(to, message, { apiKey: message.key, apiVersion: version, ...sender });
+  writeRequestHeader(to, message, {
+    apiKey: message.key,
+    apiVersion: version,
+    correlationId: sender.correlationId,
+    clientId: sender.clientId,
+  });
   message.writeRequest(to, request, version);
   return to.finishFrame();
 }

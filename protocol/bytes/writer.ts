@@ -41,6 +41,13 @@ export class Writer {
     this.buffer = new Uint8Array(capacity);
   }
 
+  /** @internal A writer that fills this memory before it allocates any. */
+  static into(memory: Uint8Array): Writer {
+    const writer = new Writer(0);
+    writer.buffer = memory;
+    return writer;
+  }
+
   /** The bytes written so far. */
   get length(): number {
     return this.chunkBytes + this.at - this.start;
@@ -199,7 +206,7 @@ export class Writer {
 
   float64(value: number): void {
     const at = this.reserve(8);
-    new DataView(this.buffer.buffer, at, 8).setFloat64(0, value);
+    new DataView(this.buffer.buffer, this.buffer.byteOffset + at, 8).setFloat64(0, value);
   }
 
   /** 0 to 2^32-1. */

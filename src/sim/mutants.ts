@@ -246,6 +246,12 @@ export const mutants: readonly Mutant[] = [
     replace: "pass.release();",
   },
   {
+    name: "the leased records of a fetch are released before the response is encoded",
+    file: "src/broker/partition/fetch/pass.ts",
+    find: "  leaseForEncoding(): Uint8Array | null {",
+    replace: "  leaseForEncoding(): Uint8Array | null { this.memory?.release(); this.memory = null;",
+  },
+  {
     name: "DeleteRecords deletes one record too many",
     file: "src/broker/partition/log-start.ts",
     find: 'if (this.replica.log.advanceLogStart(bound, "records deleted")) {',

@@ -100,7 +100,7 @@ export class Reads {
   copyOf(range: Range, into?: Uint8Array): Uint8Array {
     this.check(range);
     const { segment, position, length } = range;
-    if (segment.gathered.holds(position)) return segment.gathered.read(position, length);
+    if (segment.gathered.holds(position)) return segment.gathered.read(position, length, into);
     const { disk } = this.deps;
     return this.guard(() => {
       const file = segment.fileUpTo(position + length);

@@ -59,13 +59,14 @@ export class GatheredAppends {
     return position >= this.from && !this.isBlocked;
   }
 
-  read(position: number, length: number): Uint8Array {
-    const bytes = new Uint8Array(length);
+  read(position: number, length: number, bytes: Uint8Array = new Uint8Array(length)): Uint8Array {
+    assert(position >= this.from && position + length <= this.end, "a read fills all of its memory");
     let end = this.end - position;
     for (let n = this.chunks.length - 1; end > 0; n--) {
       const chunk = this.chunks[n] as Uint8Array;
       const start = end - chunk.length;
-      if (start < length) bytes.set(chunk.subarray(Math.max(0, -start), length - start), Math.max(0, start));
+      if (start >= 0 && end <= length) bytes.set(chunk, start);
+      else if (start < length) bytes.set(chunk.subarray(Math.max(0, -start), length - start), Math.max(0, start));
       end = start;
     }
     return bytes;

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { schedulerOf } from "../../../base/scheduler.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { isFileRange } from "../../../protocol/bytes/file-range.ts";
+import { Writer } from "../../../protocol/bytes/writer.ts";
 import { errorName } from "../../../protocol/errors.ts";
 import type { FetchPartition, FetchRequest, FetchResponse, PartitionData } from "../../../protocol/generated/fetch.ts";
 import * as batch from "../../../protocol/records/batch.ts";
@@ -103,6 +104,32 @@ test("large reads are sent as views, and released after the response", async () 
   expect(batch.isValid(records, 0)).toBe(true);
   plane.sent();
   expect(batch.isValid(records, 0)).toBe(false); // the memory disk poisons what was released
+});
+
+test("small reads and their encoded response are in leased memory, until the response is sent", async () => {
+  const { plane } = await planeWith();
+  for (const index of [0, 1]) await append(plane, index, 1, 3_000);
+  const lent = new Set();
+  const pool = {
+    take: (length) => [...lent.add(new Uint8Array(length).fill(0xee))].at(-1),
+    giveBack: (bytes) => lent.delete(bytes),
+  };
+  const offered = [];
+  const context = { ...plane.context(fetch, 12), delivery: "view", pool, encodeInto: (memory) => offered.push(memory) };
+  const both = request([partition(0, 0), partition(1, 0)]);
+  const response = await fetch.handle(plane.services, both, context);
+  const [leased, plain] = [Writer.into(offered[0]), new Writer()].map((to) => {
+    fetch.message.writeResponse(to, response, 12);
+    return to.finishBytes();
+  });
+  expect(leased).toEqual(plain);
+  const records = partitionsOf(response).map((each) => each.records);
+  expect(records.map((bytes) => batch.isValid(bytes, 0))).toEqual([true, true]);
+  for (const { buffer } of [leased, ...records]) expect([...lent].some((block) => block.buffer === buffer)).toBe(true);
+  plane.sent();
+  expect(lent.size).toBe(0);
+  void fetch.handle(plane.services, { ...both, minBytes: 1 << 20, maxWaitMs: 500 }, context);
+  expect(lent.size).toBe(0); // a fetch that waits holds none
 });
 
 /** Fetches one large batch on a connection that takes this delivery. */

@@ -12,7 +12,7 @@
 import { KafkaError } from "../../../protocol/errors.ts";
 import { Fetch, type FetchRequest } from "../../../protocol/generated/fetch.ts";
 import { ConsumerFetch, deniedTopics } from "./fetch/consumer-fetch.ts";
-import { FollowerFetch } from "./fetch/follower-fetch.ts";
+import { FollowerFetch, isProbe, respondToProbe } from "./fetch/follower-fetch.ts";
 import { errorResponseFor, replicaOf, type SentFetch } from "./fetch/messages.ts";
 import { api } from "./handler/api.ts";
 import { checkTopicId } from "./handler/forwarding.ts";
@@ -32,8 +32,8 @@ export const fetch = api<FetchRequest, SentFetch>({
   handle(services, request, context) {
     // A controller's listener serves the metadata log, to the other nodes.
     if (context.listenerKind === "controller") return services.raft.fetch(request);
-    const Run = replicaOf(request, context.apiVersion) >= 0 ? FollowerFetch : ConsumerFetch;
-    return new Run(services, request, context).run();
+    if (replicaOf(request, context.apiVersion) < 0) return new ConsumerFetch(services, request, context).run();
+    return isProbe(request) ? respondToProbe(services, context) : new FollowerFetch(services, request, context).run();
   },
   async forward(services, request, context, send) {
     // A follower's fetch, or one that continues a session, reads more than the topics that are checked here.

@@ -102,7 +102,7 @@ export class Dispatch implements Transport<Request, Outcome> {
     if (header.apiKey === API_VERSIONS_KEY) connection.software ??= softwareIn(request as ApiVersionsRequest);
     connection.observer?.(api.message.name, connection);
     const call = new Request(header, connection, slot, api.message.name, frame.length, quotaStartMs);
-    return invoke(this.#services, api, request, call, this);
+    return invoke<Request, Outcome>(this.#services, api, request, call, this);
   }
 
   arrivedMs(): number {
@@ -167,12 +167,15 @@ export class Dispatch implements Transport<Request, Outcome> {
 
   respond(
     api: AnyApi,
-    header: Pick<RequestHeader, "apiVersion" | "correlationId">,
+    header: Pick<RequestHeader, "apiVersion" | "correlationId"> & { readonly meter?: ReplySlot },
     response: HandlerResult<unknown>,
   ): Outcome {
     if (response === noReply) return noParts;
     if (response === closeConnection) return null;
-    const writer = this.#writer;
+    // The memory of a response whose connection has closed may already belong to another request.
+    if (header.meter?.isSent === true) return noParts;
+    const memory = header.meter?.encodingMemory ?? null;
+    const writer = memory === null ? this.#writer : Writer.into(memory);
     const largeBytesBefore = writer.largeBufferBytes;
     try {
       writer.int32(0); // the frame's size

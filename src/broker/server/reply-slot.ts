@@ -23,6 +23,8 @@ export class ReplySlot {
   usage: RequestUsage | null = null;
   /** Null if no metrics listener is set. */
   times: RequestTimes | null = null;
+  /** What the handler has leased for the encoded response. */
+  encodingMemory: Uint8Array | null = null;
   #whenSent: (() => void)[] | null = null;
   #sent = false;
 
@@ -30,6 +32,11 @@ export class ReplySlot {
     this.lease = lease;
     this.isProduce = isProduce;
     this.overlaps = isProduce;
+  }
+
+  /** Before the handler has completed, this means that the connection is gone. */
+  get isSent(): boolean {
+    return this.#sent;
   }
 
   holdMemory(output: OutputBudget, bytes: number, nowMs: number): void {

@@ -23,7 +23,7 @@ async function connected(settings = {}) {
           resolve({ number, bytes: new Uint8Array(0) });
           return settle();
         };
-        requests.push({ bytes, lease: context.lease, release: () => context.releaseRecords?.(), respond });
+        requests.push({ bytes, context, lease: context.lease, release: () => context.releaseRecords?.(), respond });
       }),
   });
   const address = { host: "127.0.0.1", port: 1 };
@@ -149,4 +149,15 @@ test.each([
   read(produce(20_000), produce(100), produce(100).subarray(0, 50));
   other.data(fetch.subarray(0, 50));
   expect(isPaused).toBe(pauses);
+});
+
+test("a response is encoded into the memory that its handler offers, but not once the connection has closed", async () => {
+  const { events, read, requests } = await connected();
+  read(produce(1), produce(1));
+  const offered = [new Uint8Array(16), new Uint8Array(16)];
+  for (const [n, { context }] of requests.entries()) context.encodeInto(offered[n]);
+  await requests[0].respond();
+  events.closed();
+  await requests[1].respond();
+  expect(offered.map((bytes) => bytes[3])).toEqual([12, 0]);
 });

@@ -5,6 +5,7 @@
  */
 import { assert } from "../../../base/assert.ts";
 import type { Lease } from "../../../base/lease.ts";
+import type { FrameMemory } from "../../../protocol/frame-cutter.ts";
 import type { RequestMemory } from "./request-memory.ts";
 
 /** An upper estimate of the memory overhead per decoded array element. */
@@ -40,6 +41,10 @@ export class RequestLease implements Lease {
     this.chargedBytes = frame.length;
     buffer.readers++;
     memory.charge(frame.length);
+  }
+
+  get pool(): FrameMemory {
+    return this.#memory;
   }
 
   /** While a large read is held, the runtime takes fresh pages for the next. Their faults cost more than a copy. */

@@ -2,6 +2,7 @@
 
 import type { Lease } from "../../../base/lease.ts";
 import type { RequestHeader } from "../../../protocol/frame.ts";
+import type { FrameMemory } from "../../../protocol/frame-cutter.ts";
 import type { AuthMethod, TokenGroups } from "../../../protocol/principals.ts";
 import type { ListenerKind } from "../apis/handler/api.ts";
 import type { OutputBudget } from "../apis/handler/output-budget.ts";
@@ -106,6 +107,14 @@ export class Request implements Call {
   get lease(): Lease | undefined {
     const { lease } = this.meter;
     return lease.isWorthRetaining ? lease : undefined;
+  }
+
+  get pool(): FrameMemory {
+    return this.meter.lease.pool;
+  }
+
+  encodeInto(memory: Uint8Array): void {
+    this.meter.encodingMemory = memory;
   }
 
   get output(): OutputBudget | undefined {

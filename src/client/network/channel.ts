@@ -17,6 +17,7 @@ import { withResolvers } from "../../../base/portable.ts";
 import type { Address, Cancel, Clock, Link, Net, Random } from "../../../base/ports.ts";
 import { DecodeError } from "../../../protocol/bytes/decode-error.ts";
 import { Reader } from "../../../protocol/bytes/reader.ts";
+import { Writer } from "../../../protocol/bytes/writer.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { readResponseHeader, requestFrame } from "../../../protocol/frame.ts";
 import { FrameCutter, FrameError } from "../../../protocol/frame-cutter.ts";
@@ -114,6 +115,10 @@ export interface SendOptions {
 export type ChannelState = "idle" | "setup" | "ready" | "backOff" | "closed";
 
 const FRAME_BYTES_MAX = 0x7fff_ffff;
+const WRITER_BYTES = 16 << 10;
+
+/** All channels cut their requests from one buffer, because a new one costs more than a small request's encoding. */
+let idleWriter: Writer | null = null;
 
 interface Pending {
   readonly message: AnyMessage;
@@ -389,7 +394,10 @@ export class Channel {
     const { message, request } = pending;
     const value = requestIn(request, version);
     const correlationId = this.nextCorrelationId;
-    const chunks = requestFrame(message, value, version, { correlationId, clientId: this.options.clientId });
+    const writer = idleWriter ?? new Writer(WRITER_BYTES);
+    idleWriter = null; // if the encoder throws, the writer has half a request
+    const chunks = requestFrame(message, value, version, { correlationId, clientId: this.options.clientId }, writer);
+    if (writer.largeBufferBytes === 0) idleWriter = writer;
     pending.version = version;
     if (pending.times !== null) pending.times.sentMs = this.options.clock.ticksMs();
     pending.correlationId = correlationId;

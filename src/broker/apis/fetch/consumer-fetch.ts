@@ -60,6 +60,7 @@ export class ConsumerFetch extends FetchRun {
       delivery: context.delivery ?? "copy",
       output: context.output,
       allocate: context.allocate,
+      pool: context.pool,
     });
   }
 

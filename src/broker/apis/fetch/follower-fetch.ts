@@ -14,7 +14,7 @@ import type { ParkedFetch } from "../../partition/waiters.ts";
 import type { RequestContext } from "../handler/api.ts";
 import type { Services } from "../handler/services.ts";
 import { allows } from "../security/access.ts";
-import { replicaOf, type SentFetch } from "./messages.ts";
+import { replicaOf, responseOf, type SentFetch } from "./messages.ts";
 import { type FetchResult, FetchRun, type PartitionReads } from "./run.ts";
 
 /** A response with nothing but a new high watermark waits this long, so that the next records can share it. */
@@ -29,6 +29,22 @@ const wokenFollower: WorkKind = { name: "responding to woken fetches", priority:
  * A follower reads beyond the high watermark, where truncations are routine, and therefore gets a copy.
  */
 const deliveryOf = ({ delivery = "copy" }: RequestContext): Delivery => (delivery === "sendFile" ? "view" : delivery);
+
+/** Returns whether the client may fetch as a follower. If so, its connection gets the priority of replication. */
+function admitFollower(services: Services, context: RequestContext): boolean {
+  const isAllowed = allows(services, context, "CLUSTER_ACTION", "CLUSTER", CLUSTER_NAME);
+  if (isAllowed) context.servesFollower?.();
+  return isAllowed;
+}
+
+/** A fetch without partitions or a session. Every broker sends every other four of them a second (follower/probe.ts). */
+export const isProbe = ({ topics, sessionId, sessionEpoch }: FetchRequest): boolean =>
+  sessionEpoch === -1 && sessionId === 0 && topics.length === 0;
+
+export function respondToProbe(services: Services, context: RequestContext): SentFetch {
+  admitFollower(services, context);
+  return responseOf({ error: "NONE", sessionId: 0, reads: [] });
+}
 
 export class FollowerFetch extends FetchRun {
   /** Whether a timer will end this follower's fetch shortly, to report a new high watermark. */
@@ -51,12 +67,12 @@ export class FollowerFetch extends FetchRun {
       delivery: deliveryOf(context),
       output: undefined,
       allocate: undefined,
+      pool: context.pool,
     });
   }
 
   protected authorize(): void {
-    const isAllowed = allows(this.services, this.context, "CLUSTER_ACTION", "CLUSTER", CLUSTER_NAME);
-    if (isAllowed) this.context.servesFollower?.();
+    const isAllowed = admitFollower(this.services, this.context);
     for (const target of this.session.targets) {
       if (isAllowed) this.accept(target);
       else this.reject(target, "TOPIC_AUTHORIZATION_FAILED");

@@ -126,8 +126,9 @@ export abstract class FetchRun {
   protected finishOrPark(pass: FetchPass, waitMs: number): FetchResult {
     const isEnough = pass.bytes >= this.limits.minBytes && !awaitsRemote(pass);
     if (waitMs <= 0 || isEnough || pass.urgent || this.hasTooManyUnknown) return this.finish(pass);
+    const readBytes = pass.partitions.map(recordBytesOf);
     pass.release();
-    return this.park(pass, waitMs);
+    return this.park(pass, readBytes, waitMs);
   }
 
   protected read(mayBeCold: boolean, isFirst = false, skipsRecords = false): FetchPass {
@@ -155,20 +156,24 @@ export abstract class FetchRun {
     });
   }
 
-  /** The views and ranges stay valid until the response is sent. */
+  /** The views, ranges and leased memory stay valid until the response is sent. */
   protected send(pass: FetchPass): FetchResult {
     pass.heldBy(this.context);
-    this.context.afterSent(() => pass.release());
+    const encoded = pass.leaseForEncoding();
+    if (encoded !== null) this.context.encodeInto?.(encoded);
     const { apiVersion } = this.context;
     const read = pass.partitions.map((data, i) => {
       return { target: this.targets[i] as FetchTarget, data: withSupportedError(data, apiVersion) };
     });
-    return this.respond(read, this.erroneous.length === 0 ? read : [...read, ...this.erroneous]);
+    try {
+      return this.respond(read, this.erroneous.length === 0 ? read : [...read, ...this.erroneous]);
+    } finally {
+      this.context.afterSent(() => pass.release()); // at once if the connection has closed
+    }
   }
 
-  private park(first: FetchPass, waitMs: number): Promise<SentFetch> {
+  private park({ remoteWaits }: FetchPass, readBytes: readonly number[], waitMs: number): Promise<SentFetch> {
     return new Promise((resolve, reject) => {
-      const { remoteWaits } = first;
       const { clock, replicas } = this.services;
       const deadlineMs = remoteWaits === null ? 0 : clock.ticksMs() + waitMs;
       const respond = (): void => {
@@ -192,7 +197,7 @@ export abstract class FetchRun {
         const loaded = remoteWaits?.get(target);
         const replica = replicas.get(target.topic as string, target.partition);
         if (loaded !== undefined) void loaded.then(() => parked.complete());
-        else if (replica !== undefined) this.watch(parked, target, replica, first.partitions[i]?.records?.length ?? 0);
+        else if (replica !== undefined) this.watch(parked, target, replica, readBytes[i] ?? 0);
       }
       for (const { target, replica } of this.unread) this.watch(parked, target, replica, 0);
       parked.until(clock.after(waitMs, () => parked.complete()));
@@ -235,5 +240,7 @@ export abstract class FetchRun {
     return replica === undefined ? null : idleState(replica, reads, this.limits);
   }
 }
+
+const recordBytesOf = ({ records }: FetchedPartition): number => records?.length ?? 0;
 
 export const awaitsRemote = ({ remoteWaits, bytes }: FetchPass): boolean => remoteWaits !== null && bytes === 0;

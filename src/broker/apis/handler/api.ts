@@ -4,6 +4,7 @@
  */
 
 import type { Lease } from "../../../../base/lease.ts";
+import type { FrameMemory } from "../../../../protocol/frame-cutter.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import type { AuthMethod, TokenGroups } from "../../../../protocol/principals.ts";
 import type { Delivery } from "../../partition/fetch/pass.ts";
@@ -53,6 +54,10 @@ export interface RequestContext {
   readonly delivery?: Delivery | undefined;
   /** Only for a Fetch of one partition from inside the process: provides the memory that its records are read into. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
+  /** The node's reusable buffers. Missing for a call within this process. */
+  readonly pool?: FrameMemory | undefined;
+  /** Offers memory for the encoded response. It must stay reserved until `afterSent`. */
+  encodeInto?(memory: Uint8Array): void;
   /** The node's limit on unsent responses. Missing for a call within this process. */
   readonly output?: OutputBudget | undefined;
   /** Called for an authorized replica fetch: the connection's later requests go before those of clients. */

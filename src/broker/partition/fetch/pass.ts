@@ -1,7 +1,10 @@
 /** The result of reading each partition of a fetch once, and the files and memory that it holds. */
 import type { ResponsePart } from "../../../../protocol/bytes/file-range.ts";
+import { REFERENCE_BYTES_MIN } from "../../../../protocol/bytes/writer.ts";
+import type { FrameMemory } from "../../../../protocol/frame-cutter.ts";
 import type { LogRead, ViewHolder } from "../../../../storage/segment/log-read.ts";
 import type { Replica } from "../replica.ts";
+import { BLOCK_BYTES_MIN, LeasedMemory } from "./leased-memory.ts";
 import type { FetchTarget } from "./sessions.ts";
 
 /**
@@ -18,6 +21,9 @@ export interface OutputMemory {
 
 /** Beyond this, a response leaves smaller pieces in their files too, so that a slow reader holds little memory. */
 export const COPIED_BYTES_MAX = 128 << 10;
+
+/** More than a partition and its topic usually take in a response, without the records. A writer grows if it must. */
+const PARTITION_BYTES = 96;
 
 /** One partition of the response, with the field names of FetchResponse. */
 export interface FetchedPartition {
@@ -56,6 +62,9 @@ export class FetchPass {
   /** The records that were read into memory. */
   copiedBytes = 0;
   private counted: { readonly output: OutputMemory; bytes: number } | null = null;
+  private memory: LeasedMemory | null = null;
+  /** The leased records that the encoder copies, instead of referring to them. */
+  private inlinedBytes = 0;
   private readonly reads: LogRead[] = [];
   private readonly preparing: Promise<void>[] = [];
 
@@ -83,6 +92,19 @@ export class FetchPass {
     output.changed(bytes);
   }
 
+  /** Returns memory for one partition's records, which is valid until `release`. */
+  lease(pool: FrameMemory, length: number): Uint8Array {
+    if (length < REFERENCE_BYTES_MIN) this.inlinedBytes += length;
+    this.memory ??= new LeasedMemory(pool);
+    return this.memory.allocate(length);
+  }
+
+  /** Returns memory that the encoded response fits, which is valid until `release`; null for a small response. */
+  leaseForEncoding(): Uint8Array | null {
+    if (this.memory === null || this.inlinedBytes < BLOCK_BYTES_MIN) return null;
+    return this.memory.allocate(this.inlinedBytes + (this.partitions.length + 1) * PARTITION_BYTES);
+  }
+
   /** How many more bytes of records the response may hold in memory. */
   memoryLeft(output: OutputMemory | undefined): number {
     return output === undefined ? Infinity : Math.max(0, output.shareBytes - this.copiedBytes);
@@ -97,6 +119,8 @@ export class FetchPass {
     this.uncount();
     for (const read of this.reads) read.release();
     this.reads.length = 0;
+    this.memory?.release();
+    this.memory = null;
   }
 
   keep(read: LogRead, preparing: Promise<void> | null): void {

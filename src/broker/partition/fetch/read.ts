@@ -11,6 +11,7 @@ import { ZERO_UUID } from "../../../../base/uuid.ts";
 import type { FileRange, ResponsePart } from "../../../../protocol/bytes/file-range.ts";
 import { REFERENCE_BYTES_MIN, WRITE_BYTES_MIN } from "../../../../protocol/bytes/writer.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
+import type { FrameMemory } from "../../../../protocol/frame-cutter.ts";
 import type { EpochEnd } from "../../../../storage/log/leader-epochs.ts";
 import type { AbortedTransaction, LogRead } from "../../../../storage/segment/log-read.ts";
 import { errorCodeOf, fetchErrorCodeOf } from "../error-codes.ts";
@@ -49,6 +50,8 @@ export interface FetchLimits {
   readonly output?: OutputMemory | undefined;
   /** Provides memory to read the records into. A mapped view would count toward the next garbage collection. */
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
+  /** Lends the memory for copied records. It is not used for a reader that owns its copy. */
+  readonly pool?: FrameMemory | undefined;
 }
 
 const noRecords = new Uint8Array(0);
@@ -323,7 +326,7 @@ function readRecords(
   pass: FetchPass,
 ): ReadResult {
   const { log } = replica;
-  const { isolation, delivery, allocate, output } = limits;
+  const { isolation, delivery, allocate, pool, output } = limits;
   if (offset === log.logEndOffset) return nothingRead; // the usual case for a follower
   const end = visibleEnd(replica, isolation);
   const read = log.read(offset, maxBytes, end, minOneBatch, limits.skipsEmptyBatches);
@@ -346,7 +349,10 @@ function readRecords(
   if (takesMemory) pass.copied(read.sizeBytes, output);
   // While pages are cold only the size counts: the next pass replaces this one.
   if (preparing !== null) return { records: rangeOf(read, false), aborted };
-  if (form === "copy") return { records: read.copy(allocate?.(read.sizeBytes)), aborted };
+  if (form === "copy") {
+    const isLeased = pool !== undefined && delivery !== "copy";
+    return { records: read.copy(isLeased ? pass.lease(pool, read.sizeBytes) : allocate?.(read.sizeBytes)), aborted };
+  }
   read.check();
   read.hold();
   return { records: form === "view" ? (read.view?.bytes ?? noRecords) : rangeOf(read, form === "sendFile"), aborted };

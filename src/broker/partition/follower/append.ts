@@ -37,7 +37,7 @@ export function appendFetched(
   let at = 0;
   while (at < end) {
     const next = fitting(log, bytes, at, end);
-    log.append(bytes.subarray(at, next), "replication", undefined, mayWait);
+    log.append(next - at === bytes.length ? bytes : bytes.subarray(at, next), "replication", undefined, mayWait);
     at = next;
   }
   return end;

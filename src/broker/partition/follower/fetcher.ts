@@ -314,12 +314,12 @@ export class Fetcher {
     }
     this.failures = 0;
     this.responses.record(1, this.sentMs);
-    let large: Uint8Array | null = null;
+    let records: Uint8Array | null = null;
     let sizeBytes = 0;
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         sizeBytes += data.records?.length ?? 0;
-        if ((data.records?.length ?? 0) >= DISCARDED_BYTES_MIN) large = data.records;
+        if ((data.records?.length ?? 0) > 0) records = data.records;
         const followed = this.partitions.get(topicId, data.partitionIndex);
         if (followed?.isRequested) this.handlePartition(followed, data);
         // The partition was removed or got a new leader epoch, so data that the session counts as delivered was
@@ -327,7 +327,7 @@ export class Fetcher {
         else if (data.errorCode === code("NONE")) this.session.failed();
       }
     }
-    if (large !== null) this.options.channel.discard?.(large);
+    if (records !== null && sizeBytes >= DISCARDED_BYTES_MIN) this.options.channel.discard?.(records);
     this.responseSize.received(sizeBytes, this.options.clock.ticksMs() - this.sentMs);
     this.options.betweenFetches?.(sizeBytes >= BACKLOG_BYTES);
     if (this.closed) return;
