@@ -200,7 +200,7 @@ if (options.help) {
   console.log("npm run bench -- distance [ROW]");
   console.log("npm run bench -- backup");
   console.log("npm run bench -- forwarding");
-  console.log("npm run bench -- client [bun | COMMIT]");
+  console.log("npm run bench -- client [bun | COMMIT | quiet [NAME=MODULE ...]]");
   console.log("npm run bench -- iceberg [keys] [--odradek-only]");
   console.log("npm run bench -- streams [windows | keys | state [MB]]");
   console.log("npm run bench -- connect [schemas | mysql] [--odradek-only]");
@@ -238,6 +238,10 @@ if (names[0] === "mirror") {
 }
 if (names[0] === "client" && /^[\da-f]{7,40}$/.test(names[1] ?? "")) {
   await (await import("./clients/earlier.ts")).compareClientWith(names[1] as string);
+  process.exit(0);
+}
+if (names[0] === "client" && names[1] === "quiet") {
+  await (await import("./clients/quiet.ts")).runQuietBench(names.slice(2));
   process.exit(0);
 }
 if (names[0] === "client") {

@@ -5,11 +5,10 @@ import { temporary } from "../../tests/harness/place.ts";
 import { checkOut } from "../../tests/harness/releases.ts";
 import { connect } from "../mirror.ts";
 import { startOurs } from "../subject.ts";
-import { PARTITIONS, RECORDS, runWorker } from "./main.ts";
+import { median, PARTITIONS, RECORDS, runWorker } from "./main.ts";
 
 const ROUNDS = 7;
 const PHASES = ["produce", "consume"] as const;
-const median = (values: number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] as number;
 
 export async function compareClientWith(commit: string): Promise<void> {
   const folder = temporary("client-bench");

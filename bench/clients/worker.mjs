@@ -9,8 +9,13 @@ const ROUND_TRIPS = 500;
 const value = Buffer.alloc(100, "v");
 const keys = Array.from({ length: 1_000 }, (_, n) => Buffer.from(`key-${n}`));
 
+const cpuMicroseconds = () => process.cpuUsage().user + process.cpuUsage().system;
+const beforeImport = cpuMicroseconds();
+const loaded = library === "platformatic" ? await import(modulePath) : createRequire(import.meta.url)(modulePath);
+const importCpu = cpuMicroseconds() - beforeImport;
+
 async function kafkajsInterface() {
-  const { Kafka, Partitioners } = createRequire(import.meta.url)(modulePath);
+  const { Kafka, Partitioners } = loaded;
   const kafka = new Kafka({ brokers: [bootstrap], logLevel: 0, connectionTimeout: 30_000, retry: { retries: 10 } });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
@@ -26,8 +31,25 @@ async function kafkajsInterface() {
   };
 }
 
+async function confluent() {
+  const kafka = new loaded.KafkaJS.Kafka({ kafkaJS: { brokers: [bootstrap], logLevel: 0 } });
+  // By default it would wait 5 ms in each awaited send.
+  const producer = kafka.producer(phase === "produce" ? {} : { "linger.ms": 0 });
+  await producer.connect();
+  return {
+    message: (key) => ({ key, value }),
+    send: (messages) => producer.send({ topic, messages }),
+    async consume(groupId, onValue) {
+      const consumer = kafka.consumer({ kafkaJS: { groupId, fromBeginning: true } });
+      await consumer.connect();
+      await consumer.subscribe({ topics: [topic] });
+      await consumer.run({ eachMessage: async ({ message }) => onValue(message.value) });
+    },
+  };
+}
+
 async function platformatic() {
-  const { Consumer, Producer } = await import(modulePath);
+  const { Consumer, Producer } = loaded;
   const options = { clientId: "bench", bootstrapBrokers: [bootstrap] };
   const producer = new Producer(options);
   return {
@@ -41,8 +63,7 @@ async function platformatic() {
   };
 }
 
-const client = await (library === "platformatic" ? platformatic() : kafkajsInterface());
-const cpuMicroseconds = () => process.cpuUsage().user + process.cpuUsage().system;
+const client = await ({ platformatic, confluent }[library] ?? kafkajsInterface)();
 /** The first fifth of the sends warms the code up, and is not counted. */
 const warmCount = count / 5;
 
@@ -74,6 +95,27 @@ const phases = {
     await pass(topic);
     return { cpu: (cpuMicroseconds() - startCpu) / count };
   },
+  import: () => ({ cpu: importCpu }),
+  async send() {
+    let startCpu = 0;
+    for (let sent = 0; sent < count; sent++) {
+      if (sent === warmCount) startCpu = cpuMicroseconds();
+      await client.send([client.message(keys[sent % keys.length])]);
+    }
+    return { cpu: (cpuMicroseconds() - startCpu) / (count - warmCount) };
+  },
+  /** Another process sends, and each value is its time. Records from before the first delivery are a backlog. */
+  trickle: () =>
+    new Promise((resolve, reject) => {
+      let [seen, startCpu, firstMs] = [0, 0, 0];
+      const onValue = (sentMs) => {
+        firstMs ||= Date.now();
+        if (Number(sentMs) < firstMs) return;
+        if (++seen === warmCount) startCpu = cpuMicroseconds();
+        if (seen === count) resolve({ cpu: (cpuMicroseconds() - startCpu) / (count - warmCount) });
+      };
+      client.consume(`${topic}-${process.pid}`, onValue).catch(reject);
+    }),
   async latency() {
     let arrived = () => {};
     await client.consume(topic, () => arrived());

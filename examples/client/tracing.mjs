@@ -1,16 +1,11 @@
 // OpenTelemetry spans for sends and handlers, with the trace in the messages' headers. Import it once, after your SDK.
-import { AsyncLocalStorage } from "node:async_hooks";
 import { tracingChannel } from "node:diagnostics_channel";
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 
 const tracer = trace.getTracer("@odradek/client");
-const handling = new AsyncLocalStorage();
 
-/** In a handler: the context of its span, as the parent of your own. Elsewhere: the active context. */
-export function currentContext() {
-  const active = context.active();
-  return trace.getSpan(active) === undefined ? (handling.getStore() ?? active) : active;
-}
+/** In a handler, the context of its span. Your own spans take that as their parent by themselves. */
+export const currentContext = () => context.active();
 
 const ending = {
   error: ({ span, error }) => span.setStatus({ code: SpanStatusCode.ERROR, message: String(error) }),
@@ -28,11 +23,12 @@ tracingChannel("odradek.client.send").subscribe({
 });
 
 const headerGetter = { keys: Object.keys, get: (headers, name) => headers[name]?.toString() };
-const processing = tracingChannel("odradek.client.process");
-processing.start.bindStore(handling, (call) => {
-  // A batch continues the trace of its first message.
-  const parent = propagation.extract(ROOT_CONTEXT, call.messages[0].headers, headerGetter);
-  call.span = tracer.startSpan(`process ${call.topic}`, { kind: SpanKind.CONSUMER }, parent);
-  return trace.setSpan(parent, call.span);
+tracingChannel("odradek.client.process").subscribe({
+  start(call) {
+    // A batch continues the trace of its first message.
+    const parent = propagation.extract(ROOT_CONTEXT, call.messages[0].headers, headerGetter);
+    call.span = tracer.startSpan(`process ${call.topic}`, { kind: SpanKind.CONSUMER }, parent);
+    call.wrap = (handle) => context.with(trace.setSpan(parent, call.span), handle);
+  },
+  ...ending,
 });
-processing.subscribe(ending);

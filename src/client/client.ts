@@ -10,7 +10,7 @@ import { KafkaError } from "../../protocol/errors.ts";
 import { FindCoordinator, type FindCoordinatorRequest } from "../../protocol/generated/find-coordinator.ts";
 import { Metadata, type MetadataRequest, type MetadataResponse } from "../../protocol/generated/metadata.ts";
 import type { Message, RequestOf } from "../../protocol/message.ts";
-import { ClientError, check, isRejection, isRetriable } from "./errors.ts";
+import { ClientError, check, formatAddress, isMissingTopic, isRejection, isRetriable } from "./errors.ts";
 import { ChannelError } from "./network/channel-error.ts";
 import { whileOverdue } from "./overdue.ts";
 import type { ClientProperties } from "./properties.ts";
@@ -35,6 +35,10 @@ export interface ClientOptions {
   readonly explain?: (failure: ChannelError) => string;
   /** A request without a `purpose` stops waiting for a silent broker once that has left the cluster. */
   readonly abandonsFencedBrokers?: boolean;
+  /** `retry` tries a new connection even if waiting for the first one has used up `retryTimeoutMs`. */
+  readonly retriesAtLeastOnce?: boolean;
+  /** Limits the retries for a topic or partition that the cluster says does not exist. Default: no limit of its own. */
+  readonly missingTopicTimeoutMs?: number | undefined;
 }
 
 export type SocketClient = Client<SocketTransport>;
@@ -64,6 +68,7 @@ export class Client<Via extends Transport = Transport> {
   readonly requestTimeoutMs: number;
   readonly apiTimeoutMs: number;
   readonly retryTimeoutMs: number;
+  readonly missingTopicTimeoutMs: number;
   /**
    * While this is set, a `retry` without a timeout of its own does not give up. Each failure after `retryTimeoutMs` is
    * reported here instead.
@@ -96,6 +101,7 @@ export class Client<Via extends Transport = Transport> {
     this.requestTimeoutMs = properties.int("request.timeout.ms", 30_000);
     this.apiTimeoutMs = properties.int("default.api.timeout.ms", Math.max(60_000, this.requestTimeoutMs));
     this.retryTimeoutMs = options.retryTimeoutMs ?? this.apiTimeoutMs;
+    this.missingTopicTimeoutMs = options.missingTopicTimeoutMs ?? Infinity;
     this.transport = createTransport(this);
   }
 
@@ -110,6 +116,13 @@ export class Client<Via extends Transport = Transport> {
     const broker = this.#brokers.get(nodeId);
     if (broker === undefined) throw new KafkaError("REPLICA_NOT_AVAILABLE", `Broker ${nodeId} is not available.`);
     return broker;
+  }
+
+  /** For an overdue request: gives up the connection if the last metadata has its broker at another address. */
+  abandonIfMoved(node: ClusterNode | undefined, purpose: string): void {
+    const current = node && this.#brokers.get(node.nodeId);
+    if (node === undefined || current === undefined || formatAddress(current) === formatAddress(node)) return;
+    this.transport.abandon?.(node, purpose, `no response, and the broker has moved to ${formatAddress(current)}`);
   }
 
   /** One attempt. Resolves with the response, whatever its error codes. Requests to a known node keep their order. */
@@ -133,7 +146,7 @@ export class Client<Via extends Transport = Transport> {
     return async () => {
       if (node === undefined) return;
       if (this.#brokers.size > 1) await this.metadata([], false, "liveness");
-      if (this.#brokers.has(node.nodeId)) return;
+      if (this.#brokers.has(node.nodeId)) return this.abandonIfMoved(node, "");
       this.#abandonedMs = this.ports.clock.ticksMs();
       this.transport.abandon?.(node, "", "no response, and the broker has left the cluster");
     };
@@ -193,6 +206,7 @@ export class Client<Via extends Transport = Transport> {
     const startMs = clock.ticksMs();
     const backoffMaxMs = this.properties.int("retry.backoff.max.ms", 1_000);
     const backoffFirstMs = this.properties.int("retry.backoff.ms", 100);
+    let missingSinceMs = Infinity;
     for (let failures = 0; ; failures++) {
       try {
         return await attempt();
@@ -202,9 +216,12 @@ export class Client<Via extends Transport = Transport> {
         let leftMs =
           Math.max(startMs, this.#abandonedMs) + Math.min(timeoutMs, bootstrapMs ?? Infinity) - clock.ticksMs();
         if (this.#closed || failures >= retries || isRejection(failure) || !when(failure)) throw this.explain(failure);
+        missingSinceMs = isMissingTopic(failure) ? Math.min(missingSinceMs, clock.ticksMs()) : Infinity;
+        if (clock.ticksMs() - missingSinceMs >= this.missingTopicTimeoutMs) throw failure;
         if (leftMs <= 0) {
-          if (this.onLongOutage === null || options.timeoutMs !== undefined) throw this.explain(failure);
-          this.onLongOutage(this.explain(failure));
+          const isFirstLoss = failures === 0 && failure instanceof ChannelError && timeoutMs > 0;
+          if (this.onLongOutage !== null && options.timeoutMs === undefined) this.onLongOutage(this.explain(failure));
+          else if (!isFirstLoss || !this.#options.retriesAtLeastOnce) throw this.explain(failure);
           leftMs = Infinity;
         }
         if (failure instanceof ChannelError) {

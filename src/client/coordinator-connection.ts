@@ -6,7 +6,7 @@
 import { KafkaError } from "../../protocol/errors.ts";
 import type { Message, RequestOf } from "../../protocol/message.ts";
 import type { Client, ClusterNode, RetryOptions } from "./client.ts";
-import { check, isOutage, isRetriable } from "./errors.ts";
+import { check, formatAddress, isOutage, isRetriable } from "./errors.ts";
 import { whileOverdue } from "./overdue.ts";
 import type { SendOptions } from "./transport.ts";
 
@@ -89,10 +89,10 @@ export class CoordinatorConnection {
     const cancel = whileOverdue(client.ports.clock, 0, async () => {
       if (client.transport.abandon === undefined) return;
       client.transport.avoid?.(node);
-      const { nodeId } = await client.coordinator(this.#type, this.#key);
-      if (nodeId === node.nodeId) return;
+      const current = await client.coordinator(this.#type, this.#key);
+      if (current.nodeId === node.nodeId && formatAddress(current) === formatAddress(node)) return;
       this.#moveCount++;
-      client.transport.abandon(node, purpose, `no response, and the coordinator is now broker ${nodeId}`);
+      client.transport.abandon(node, purpose, `no response, and the coordinator is now broker ${current.nodeId}`);
     });
     try {
       return await client.send(node, message, request, { ...options, purpose });

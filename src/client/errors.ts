@@ -27,6 +27,16 @@ export function isRetriable(failure: unknown): boolean {
   return failure instanceof ChannelError && failure.failure !== "closed" && failure.failure !== "unsupportedVersion";
 }
 
+export function isMissingTopic(failure: unknown): boolean {
+  return failure instanceof KafkaError && failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
+}
+
+/** For a request about several partitions, of which the broker does not know at least one. */
+export function missingPartitionError(names: readonly string[]): KafkaError {
+  const subject = names.length === 1 ? "Partition" : "One of the partitions";
+  return new KafkaError("UNKNOWN_TOPIC_OR_PARTITION", `${subject} ${names.join(", ")} does not exist.`);
+}
+
 /** The failure that a `ClientError` explains. */
 export function causeOf(failure: unknown): unknown {
   return failure instanceof ClientError ? failure.cause : failure;

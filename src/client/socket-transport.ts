@@ -43,18 +43,26 @@ export async function loadSecurity({ properties, ports, readFile, surroundings }
   return { protocol, tls, login };
 }
 
+export interface TransportOptions {
+  readonly observer?: RequestObserver;
+  /** See `ChannelSettings`. */
+  readonly checksAfterIdle?: boolean;
+  /** Called when no known node responds, because the cluster may have moved. It may set `bootstrap`. Never rejects. */
+  readonly findBootstrap?: (() => Promise<void>) | undefined;
+}
+
 export class SocketTransport implements Transport {
   readonly ports: ClientPorts;
   readonly security: Security;
   bootstrap: readonly Address[];
   readonly #client: Client;
-  readonly #observer: RequestObserver | undefined;
+  readonly #options: TransportOptions;
   readonly #channels = new Map<string, Channel>();
   #lastResponder: Address | null = null;
   #avoided: Address | undefined;
 
-  constructor(client: Client, ports: ClientPorts, security: Security, observer?: RequestObserver) {
-    this.#observer = observer;
+  constructor(client: Client, ports: ClientPorts, security: Security, options: TransportOptions = {}) {
+    this.#options = options;
     this.#client = client;
     this.ports = ports;
     this.security = security;
@@ -87,8 +95,9 @@ export class SocketTransport implements Transport {
         address: { host: address.host, port: address.port },
         clientId: properties.string("client.id") ?? "odradek",
         login: security.login,
-        observer: this.#observer,
+        observer: this.#options.observer,
         settings: {
+          checksAfterIdle: this.#options.checksAfterIdle ?? false,
           requestTimeoutMs,
           setupTimeoutMs: properties.int("socket.connection.setup.timeout.ms", 10_000),
           backoffMs: properties.int("reconnect.backoff.ms", 50),
@@ -114,7 +123,10 @@ export class SocketTransport implements Transport {
     return this.channel(address, purpose).send(message, request, versionMax, { timeoutMs, expectsResponse });
   }
 
-  /** One round over the nodes until one responds: the last that did, the bootstrap addresses, the known brokers. */
+  /**
+   * One round over the nodes until one responds: the last that did, the bootstrap addresses, the known brokers, and
+   * then any new addresses from `findBootstrap`.
+   */
   sendToAny<Request, Response>(
     message: Message<Request, Response>,
     request: RequestOf<Request>,
@@ -131,19 +143,36 @@ export class SocketTransport implements Transport {
     const failures: unknown[] = [];
     let isSettled = false;
     let cancelTimer: Cancel = () => {};
+    let { findBootstrap } = this.#options;
+    let found: Promise<void> | undefined;
+    const addNewAddresses = (): void => {
+      findBootstrap = undefined;
+      for (const each of this.bootstrap) {
+        if (!candidates.has(formatAddress(each))) untried.push(each);
+        candidates.set(formatAddress(each), each);
+      }
+    };
     const tryNext = async (): Promise<void> => {
+      if (untried.length === 0 && findBootstrap !== undefined) {
+        found ??= findBootstrap().then(addNewAddresses);
+        await found;
+      }
       cancelTimer();
+      if (failures.length === candidates.size) return reject(failures[0]);
       const address = untried.shift();
-      if (address === undefined) return;
-      if (options.isLookup && untried.length > 0) cancelTimer = this.ports.clock.after(OVERDUE_MS, tryNext);
+      if (address === undefined || isSettled) return;
+      const hasNext = untried.length > 0 || findBootstrap !== undefined;
+      if (options.isLookup && hasNext) cancelTimer = this.ports.clock.after(OVERDUE_MS, tryNext);
       try {
         const response = await this.send(address, message, request, options);
         if (!isSettled) this.#lastResponder = address;
         resolve(response);
       } catch (failure) {
         if (!isRetriable(failure) || isRejection(failure)) reject(failure);
-        else if (failures.push(failure) === candidates.size) reject(failures[0]);
-        else if (!isSettled) return tryNext();
+        else if (!isSettled) {
+          failures.push(failure);
+          return tryNext();
+        }
       }
       isSettled = true;
       cancelTimer();

@@ -59,15 +59,19 @@ export class TopicMetadata {
     const response = await this.#client.metadata(names, creates);
     this.#refreshedMs = this.#client.ports.clock.ticksMs();
     if (names === null) this.topics.clear();
+    let rejection: KafkaError | undefined;
     for (const topic of response.topics) {
       const name = topic.name ?? "";
       const failure = failureOf(topic);
       if (failure !== null && !isRetriable(failure)) {
-        throw new KafkaError(failure.error, `Cannot use topic ${name}: ${failure.message}`);
+        // The other topics still get their leaders.
+        rejection ??= new KafkaError(failure.error, `Cannot use topic ${name}: ${failure.message}`);
+        continue;
       }
       const partitions = topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
       if (partitions.length === 0) this.topics.delete(name);
       else this.topics.set(name, { name, topicId: topic.topicId, isInternal: topic.isInternal, partitions });
     }
+    if (rejection !== undefined) throw rejection;
   }
 }

@@ -7,6 +7,7 @@ import { startApache, startOdradek } from "../../../tests/harness/brokers.ts";
 import { startOldKafka } from "../../../tests/harness/old-kafka.ts";
 import { until } from "../../../tests/harness/wait.ts";
 import { digits, harness, values } from "../../../tests/system/client/harness.ts";
+import { additions } from "./odradek-client-additions.ts";
 import { scenarios } from "./odradek-client-scenarios.ts";
 
 const ours = { ...library };
@@ -22,6 +23,7 @@ const settings = {
   ...settingsWith("org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
   "group.consumer.min.heartbeat.interval.ms": "100",
   "group.consumer.heartbeat.interval.ms": "200",
+  "group.streams.initial.rebalance.delay.ms": "0",
   "group.share.min.record.lock.duration.ms": "4000",
   "group.share.record.lock.duration.ms": "4000",
   "share.coordinator.state.topic.num.partitions": "1",
@@ -70,6 +72,13 @@ for (const [name, start] of Object.entries(clusters)) {
     }, 400_000);
     afterAll(() => broker?.dispose());
     const named = (text: string) => (name === "Odradek" ? text : `${text} ${LONG_ONLY}`);
+
+    for (const [title, addition] of name.includes("Kafka 2.") ? [] : Object.entries(additions)) {
+      test(named(title), async () => {
+        await using h = harness(ours, broker.bootstrap);
+        await addition(h);
+      });
+    }
 
     for (const [title, scenario] of Object.entries(scenarios)) {
       test(named(title), async () => {

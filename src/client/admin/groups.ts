@@ -105,7 +105,7 @@ export function describeGroup(client: Client, groupId: string): Promise<GroupDes
   });
 }
 
-function assignedPartitions({ topicPartitions }: Assignment): TopicPartition[] {
+export function assignedPartitions({ topicPartitions }: Assignment): TopicPartition[] {
   return topicPartitions.flatMap(({ topicName, partitions }) =>
     partitions.map((partition) => ({ topic: topicName, partition })),
   );
@@ -169,12 +169,17 @@ export function deleteGroup(client: Client, groupId: string): Promise<void> {
   });
 }
 
-export function committedOffsets(client: Client, groupId: string): Promise<CommittedOffset[]> {
-  return askCoordinator(client, groupId, async (coordinator) => {
-    const response = await client.send(coordinator, OffsetFetch, offsetFetchRequest(groupId, null, false), BY_NAME);
-    check(response.groups[0] ?? response);
-    return fetchedOffsets(response);
-  });
+export function committedOffsets(client: Client, groupId: string, retry?: RetryOptions): Promise<CommittedOffset[]> {
+  return askCoordinator(
+    client,
+    groupId,
+    async (coordinator) => {
+      const response = await client.send(coordinator, OffsetFetch, offsetFetchRequest(groupId, null, false), BY_NAME);
+      check(response.groups[0] ?? response);
+      return fetchedOffsets(response);
+    },
+    retry,
+  );
 }
 
 /** Commits as no member, by topic name and without leader epochs. With a `known` coordinator: one attempt. */

@@ -27,6 +27,8 @@ export interface ConnectionOptions {
   readonly events: ConnectionEvents<string>;
   /** Later layers override earlier ones. */
   readonly retry: readonly (RetryOptions | undefined)[];
+  /** See `ClientOptions`. */
+  readonly missingTopicTimeoutMs?: number | undefined;
   /** Of a Java client. Those that are null or undefined are left out. */
   readonly properties: Readonly<Record<string, string | number | boolean | null | undefined>>;
 }
@@ -34,6 +36,10 @@ export interface ConnectionOptions {
 /** Requests are retried at least this often, so that the end of an outage is noticed soon. */
 const BACKOFF_MAX_MS = 1_000;
 const BACKOFF_FIRST_MS = 100;
+/** While no broker responds, a `brokers` function is called again this long after it has returned. */
+const FIND_INTERVAL_MS = 1_000;
+/** Or this long after a call that has not returned. */
+const FIND_HUNG_MS = 10_000;
 const brokerList = rule(
   "an array of host:port that is not empty",
   (value) => Array.isArray(value) && value.length > 0 && value.every(is.name.accepts),
@@ -49,6 +55,8 @@ export class Connection {
   readonly #context: Context;
   readonly #options: ConnectionOptions;
   #client: Promise<SocketClient> | null = null;
+  #nextFindMs = -Infinity;
+  #found: Promise<void> = Promise.resolve();
 
   constructor(context: Context, options: ConnectionOptions) {
     this.#context = context;
@@ -92,14 +100,6 @@ export class Connection {
       () => {},
     );
     this.#client = null;
-  }
-
-  /** Calls a `brokers` function again, because the cluster may come back from an outage at other addresses. */
-  async findBrokersAgain(): Promise<void> {
-    const client = await this.#client;
-    if (client === null) return;
-    const name = "bootstrap.servers";
-    client.transport.bootstrap = new ClientProperties([[name, await this.#bootstrapServers()]]).addresses(name);
   }
 
   /** Resolves when `work` has settled or the time has passed. */
@@ -152,6 +152,23 @@ export class Connection {
     };
   }
 
+  /** Calls a `brokers` function again. One that is slow holds up no request, and its result serves a later one. */
+  #findBrokersAgain(transport: SocketTransport): Promise<void> {
+    const { clock } = this.ports;
+    const find = async (): Promise<void> => {
+      const name = "bootstrap.servers";
+      this.#nextFindMs = clock.ticksMs() + FIND_HUNG_MS;
+      try {
+        transport.bootstrap = new ClientProperties([[name, await this.#bootstrapServers()]]).addresses(name);
+      } catch (failure) {
+        this.warn(translate(failure).message);
+      }
+      this.#nextFindMs = clock.ticksMs() + FIND_INTERVAL_MS;
+    };
+    if (clock.ticksMs() >= this.#nextFindMs) this.#found = this.within(FIND_INTERVAL_MS, find());
+    return this.#found;
+  }
+
   async #bootstrapServers(): Promise<string> {
     const { config } = this.#context;
     const brokers = typeof config.brokers === "function" ? await brokersFrom(config.brokers) : config.brokers;
@@ -180,15 +197,21 @@ export class Connection {
       retryTimeoutMs: this.retry.totalMs,
       onRetry: this.warn,
       abandonsFencedBrokers: true,
+      retriesAtLeastOnce: true,
+      missingTopicTimeoutMs: this.#options.missingTopicTimeoutMs,
       explain: (failure: unknown) => translate(failure).message,
     };
     // TLS is part of `ports.net`; the protocol's name is for messages.
     const protocol = config.ssl ? (login ? "SASL_SSL" : "SSL") : login ? "SASL_PLAINTEXT" : "PLAINTEXT";
     const security: Security = { protocol, tls: undefined, login };
-    return new Client(
-      options,
-      (client) => new SocketTransport(client, ports, security, this.events.observer(clientId)),
-    );
+    return new Client(options, (client) => {
+      const transport: SocketTransport = new SocketTransport(client, ports, security, {
+        observer: this.events.observer(clientId),
+        checksAfterIdle: true,
+        findBootstrap: typeof config.brokers === "function" ? () => this.#findBrokersAgain(transport) : undefined,
+      });
+      return transport;
+    });
   }
 }
 

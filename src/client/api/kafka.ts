@@ -12,7 +12,7 @@ import { loginOf } from "./login.ts";
 import { checkOptions, fromFlag, is, type Rules, rule } from "./options.ts";
 import { environmentLogLevel, platformPorts } from "./platform.ts";
 import { createProducer } from "./producer/producer.ts";
-import type { Admin, AdminConfig } from "./types/admin.ts";
+import type { AdminConfig, KafkaAdmin } from "./types/admin.ts";
 import type { KafkaConfig, Logger } from "./types/config.ts";
 import type { ConsumerConfig, KafkaConsumer, KafkaShareConsumer, ShareConsumerConfig } from "./types/consumer.ts";
 import type { Producer, ProducerConfig } from "./types/producer.ts";
@@ -87,7 +87,7 @@ export class Kafka {
   }
 
   /** Creates an admin client, which manages topics, groups, configs and ACLs. */
-  admin(config: AdminConfig = {}): Admin {
+  admin(config: AdminConfig = {}): KafkaAdmin {
     return createAdmin(this.#context, config);
   }
 

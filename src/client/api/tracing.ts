@@ -6,6 +6,11 @@ export interface Tracer {
   trace<Result>(context: object, work: () => Promise<Result>): Promise<Result>;
 }
 
+interface Wrapping {
+  /** A subscriber may set it at `start`. OpenTelemetry has no store to bind: it activates a span only around a call. */
+  readonly wrap?: <Result>(work: () => Result) => Result;
+}
+
 function tracer(name: string): Tracer {
   const channel = tracingChannel(name);
   return {
@@ -19,7 +24,13 @@ function tracer(name: string): Tracer {
         error.hasSubscribers
       );
     },
-    trace: (context, work) => channel.tracePromise(work, context) as unknown as ReturnType<typeof work>,
+    trace: (context, work) => {
+      const wrapped = (): ReturnType<typeof work> => {
+        const { wrap } = context as Wrapping;
+        return wrap === undefined ? work() : wrap(work);
+      };
+      return channel.tracePromise(wrapped, context) as unknown as ReturnType<typeof work>;
+    },
   };
 }
 

@@ -173,7 +173,11 @@ export class FetchLoop {
     const { client, watch } = this.#options;
     const round = new Round(this.#options, brokerId, feeds);
     this.#rounds.set(brokerId, round);
-    const cancel = whileOverdue(client.ports.clock, maxWaitMs, () => this.#lookForSuccessors(brokerId));
+    const broker = client.brokers.get(brokerId);
+    const cancel = whileOverdue(client.ports.clock, maxWaitMs, async () => {
+      await this.#lookForSuccessors(brokerId);
+      client.abandonIfMoved(broker, this.#options.purpose ?? "fetch");
+    });
     try {
       if (brokerId === NO_BROKER) {
         throw new KafkaError("LEADER_NOT_AVAILABLE", "The partition does not exist or has no leader.");

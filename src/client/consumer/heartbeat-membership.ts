@@ -110,7 +110,9 @@ export class HeartbeatMembership extends Membership {
     }
     const removed = [...this.#owned].filter(([key]) => !target.has(key)).map(([, partition]) => partition);
     const added = [...target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition);
-    if (removed.length + added.length === 0 && (this.#hasReported || this.#type === "share")) return false;
+    // Every member of a share group gets a partition soon, unless none of its topics exists.
+    const expectsPartitions = this.#type === "share" && this.subscription.metadata.topics.size > 0;
+    if (removed.length + added.length === 0 && (this.#hasReported || expectsPartitions)) return false;
     if (this.#hasReported) this.listener.rebalancing?.();
     this.#hasReported = true;
     // The heartbeats meanwhile list all of these, or the coordinator could give one to another member.

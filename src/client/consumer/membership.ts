@@ -19,7 +19,7 @@ export interface AssignmentListener {
   renewed?(sentMs: number): void;
   /** The assignment is about to change. */
   rebalancing?(): void;
-  /** Called after each rebalance, also if nothing was added. In a share group, only when the assignment changes. */
+  /** Called after each rebalance, also if nothing was added. A share group first waits for a partition. */
   assigned(added: readonly AssignedPartition[]): Promise<void>;
   /** `isLost`: the member was fenced, and the partitions may have another owner already. */
   revoked(removed: readonly TopicPartition[], isLost: boolean): Promise<void>;

@@ -46,6 +46,12 @@ export class PartitionProgress {
     return this.#resolved;
   }
 
+  /** The first offset that the application has yet to process; -1 until a reset policy has found it. */
+  get nextOffset(): number {
+    const delivery = this.#delivery;
+    return delivery?.seekCount === this.#seekCount ? Math.max(delivery.nextOffset, this.#resolved) : this.feed.offset;
+  }
+
   /** The group's offset, as far as this member knows; the offset -1 if it has none. */
   get committed(): Position {
     return this.#committed;

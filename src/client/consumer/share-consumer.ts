@@ -227,7 +227,7 @@ export class ShareConsumer {
     const renewalInMs = Math.max(0, renewedMs + session.lockDurationMs / RENEWALS_PER_LOCK - clock.ticksMs());
     const renews = renewalInMs <= UPKEEP_INTERVAL_MS;
     const upkeep = async (): Promise<void> => {
-      await this.#upkeep(nodeId, session, renews).finally(this.#findLeadersIfLate(0));
+      await this.#upkeep(nodeId, session, renews).finally(this.#findLeadersIfLate(nodeId, 0));
       this.#upkeeps.delete(nodeId);
       this.#scheduleUpkeep(nodeId, session, renews ? clock.ticksMs() : renewedMs);
     };
@@ -250,7 +250,7 @@ export class ShareConsumer {
 
   async #fetch(nodeId: number, partitions: readonly SharePartition[]): Promise<void> {
     let failures: ReadonlyMap<string, unknown>;
-    const cancel = this.#findLeadersIfLate(this.#settings.maxWaitMs);
+    const cancel = this.#findLeadersIfLate(nodeId, this.#settings.maxWaitMs);
     try {
       if (nodeId < 0) throw new KafkaError("LEADER_NOT_AVAILABLE", "The partition does not exist or has no leader.");
       const session = getOrInsert(this.#sessions, nodeId, () => this.#newSession(nodeId));
@@ -276,9 +276,11 @@ export class ShareConsumer {
   }
 
   /** A broker that does not respond may have lost its partitions, and their new leaders get the next fetches. */
-  #findLeadersIfLate(waitMs: number): Cancel {
+  #findLeadersIfLate(nodeId: number, waitMs: number): Cancel {
+    const broker = this.#client.brokers.get(nodeId);
     return whileOverdue(this.#client.ports.clock, waitMs, async () => {
       await this.#refresh([...this.#assigned.values()]);
+      this.#client.abandonIfMoved(broker, "fetch");
       this.#poller.notify();
     });
   }

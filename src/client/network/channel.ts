@@ -21,10 +21,13 @@ import { Writer } from "../../../protocol/bytes/writer.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { readResponseHeader, requestFrame } from "../../../protocol/frame.ts";
 import { FrameCutter, FrameError } from "../../../protocol/frame-cutter.ts";
+import { ApiVersions } from "../../../protocol/generated/api-versions.ts";
 import { SaslAuthenticate } from "../../../protocol/generated/sasl-authenticate.ts";
 import { type Message, type RequestOf, requestIn } from "../../../protocol/message.ts";
+import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import { type AnyMessage, commonVersion, type PeerVersions, responseVersion } from "./api-versions.ts";
 import { ChannelError, type ChannelFailure, REQUEST_TIMED_OUT, type SetupStep } from "./channel-error.ts";
+import { IDLE_MS, watchIdleCheck } from "./idle-check.ts";
 import type { PeerLogin } from "./login.ts";
 import { Outbox } from "./outbox.ts";
 import { Session } from "./session.ts";
@@ -41,6 +44,8 @@ export interface ChannelSettings {
   readonly inFlightMax: number;
   /** Replaces a connection that stays silent after a network outage: see `SilenceWatch`. */
   readonly probesWhenSilent: boolean;
+  /** Replaces a connection that has died while it was idle: see idle-check.ts. */
+  readonly checksAfterIdle: boolean;
 }
 
 const defaultChannelSettings: ChannelSettings = {
@@ -50,6 +55,7 @@ const defaultChannelSettings: ChannelSettings = {
   backoffMaxMs: 1_000,
   inFlightMax: 5,
   probesWhenSilent: false,
+  checksAfterIdle: false,
 };
 
 export interface ChannelEvents {
@@ -156,6 +162,9 @@ export class Channel {
   /** When a part of a request last left after a wait, or a part of a response arrived. */
   private progressMs = Number.NEGATIVE_INFINITY;
   private isMidResponse = false;
+  private lastArrivalMs = 0;
+  /** Set while the queued requests wait for the check of an idle connection. */
+  private cancelIdleCheck: Cancel | null = null;
   /** When the only request in flight was written; null once its response has begun. */
   private askedMs: number | null = null;
   private fastestMs: number | null = null;
@@ -223,6 +232,7 @@ export class Channel {
     pending.cancelTimer = this.options.clock.after(timeoutMs, () => this.timedOut(pending, timeoutMs));
     this.queued.push(pending);
     if (this.current === "idle") this.connect();
+    else if (this.needsIdleCheck) this.startIdleCheck();
     else this.sendQueued();
     this.reportQueue();
     return promise;
@@ -246,6 +256,7 @@ export class Channel {
 
   /** Gives up on a silent peer: the connection or its setup ends as after a timeout. */
   abandon(reason: string): void {
+    if (this.cancelIdleCheck !== null) this.rejectAll("timeout", `${this.target}: ${reason}`);
     if (this.current === "ready" || this.current === "setup") this.disconnect("us", reason, "timeout");
   }
 
@@ -264,6 +275,29 @@ export class Channel {
       this.inFlight.length = 0; // only requests of the setup
       this.connect();
     }
+  }
+
+  private get needsIdleCheck(): boolean {
+    if (!this.settings.checksAfterIdle || this.current !== "ready" || this.inFlight.length > 0) return false;
+    return this.options.clock.ticksMs() - this.lastArrivalMs >= IDLE_MS && !this.session?.isRenewing;
+  }
+
+  private startIdleCheck(): void {
+    this.cancelIdleCheck = watchIdleCheck({
+      clock: this.options.clock,
+      probe: (onEnd) => {
+        const second = new Channel({ ...this.options, login: undefined, events: { connected: onEnd, failed: onEnd } });
+        second.connect();
+        return () => second.close();
+      },
+      onDead: () => this.reconnect(),
+    });
+    this.writeNow(ApiVersions, ownVersionsRequest, 0, () => this.endIdleCheck());
+  }
+
+  private endIdleCheck(): void {
+    this.cancelIdleCheck?.();
+    this.cancelIdleCheck = null;
   }
 
   private expectResponse(): void {
@@ -365,6 +399,7 @@ export class Channel {
   }
 
   private sendQueued(): void {
+    if (this.cancelIdleCheck !== null) return;
     if (this.session?.isRenewing) {
       if (this.inFlight.length === 0) this.session.renew();
       return;
@@ -442,6 +477,7 @@ export class Channel {
     const nowMs = this.options.clock.ticksMs();
     if (isMidResponse || this.isMidResponse) this.progressMs = nowMs;
     this.isMidResponse = isMidResponse;
+    this.lastArrivalMs = nowMs;
     if (this.askedMs !== null) this.fastestMs = Math.min(this.fastestMs ?? Infinity, nowMs - this.askedMs);
     this.askedMs = null;
   }
@@ -477,7 +513,8 @@ export class Channel {
     const at = this.queued.indexOf(pending);
     if (at >= 0) {
       this.queued.splice(at, 1);
-      this.reject(pending, "timeout", `Could not connect to ${this.target} within ${timeoutMs} ms`);
+      const what = this.cancelIdleCheck === null ? "Could not connect to" : "No response from";
+      this.reject(pending, "timeout", `${what} ${this.target} within ${timeoutMs} ms`);
       this.reportEnd(pending, null);
       return;
     }
@@ -521,6 +558,7 @@ export class Channel {
   private dropLink(): void {
     const { link } = this;
     this.silence?.stop();
+    this.endIdleCheck();
     this.session?.close();
     this.session = null;
     this.link = null;

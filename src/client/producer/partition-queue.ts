@@ -14,6 +14,8 @@ import { exponentialBackoffMs } from "../../../base/backoff.ts";
 import { errors, KafkaError } from "../../../protocol/errors.ts";
 import { NO_SEQUENCE } from "../../../protocol/records/batch.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
+import { missingPartitionError } from "../errors.ts";
+import { partitionName } from "../topic-partitions.ts";
 import { type Delivery, type DeliveryCallback, type LogState, ProducerBatch } from "./producer-batch.ts";
 import { isSequenceError, type ProducerId, Sequence } from "./sequence.ts";
 
@@ -62,6 +64,8 @@ export class PartitionQueue {
   private consecutiveErrors = 0;
   private retryAtMs = 0;
   private failingSinceMs = Infinity;
+  /** Since when the metadata has lacked the partition, while a batch was waiting. */
+  private missingSinceMs = Infinity;
   /** Why batches expire. A batch's own last error may be a sequence error, which only follows from another's. */
   private outageError: KafkaError | null = null;
   /** The next batch starts with room for this much. */
@@ -119,6 +123,7 @@ export class PartitionQueue {
   take(producer: ProducerId | null): ProducerBatch {
     const batch = this.peek();
     const bytes = batch.close();
+    this.missingSinceMs = Infinity;
     this.lastBatchBytes = batch.sizeBytes;
     if (producer !== null) {
       if (batch.baseSequence === NO_SEQUENCE) batch.baseSequence = this.sequence.take(batch.count);
@@ -141,6 +146,15 @@ export class PartitionQueue {
   /** The partition has no leader to send the next batch to. */
   stalled(nowMs: number): void {
     this.failingSinceMs = Math.min(this.failingSinceMs, nowMs);
+  }
+
+  /** For a partition without a leader: fails all batches once it has not existed for `timeoutMs`. */
+  expireIfMissing(isMissing: boolean, nowMs: number, timeoutMs: number): void {
+    this.missingSinceMs = isMissing ? Math.min(this.missingSinceMs, nowMs) : Infinity;
+    if (nowMs - this.missingSinceMs < timeoutMs || this.inFlightCount > 0) return;
+    this.missingSinceMs = Infinity;
+    const error = missingPartitionError([partitionName(this)]);
+    for (const batch of [...this.batches]) this.complete(batch, error, -1);
   }
 
   /** Fails a batch that is not in flight, unless it has expired already. */
@@ -178,7 +192,8 @@ export class PartitionQueue {
       if (deadlineMs > nowMs) return deadlineMs;
       if (deadlineMs === outageEndMs && this.settings.outageTimeoutMs !== undefined) {
         const leaderless = new KafkaError("LEADER_NOT_AVAILABLE", `${this.topic}-${this.partition} has no leader.`);
-        this.complete(oldest, this.outageError ?? leaderless, -1);
+        const missing = this.missingSinceMs < Infinity ? missingPartitionError([partitionName(this)]) : null;
+        this.complete(oldest, missing ?? this.outageError ?? leaderless, -1);
         continue;
       }
       const cause = this.outageError?.message ?? "The partition has no leader.";

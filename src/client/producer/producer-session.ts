@@ -1,6 +1,6 @@
 /** The producer id of an idempotent producer, and the open transaction of a transactional one. */
 
-import { KafkaError } from "../../../protocol/errors.ts";
+import { code, KafkaError } from "../../../protocol/errors.ts";
 import { AddOffsetsToTxn, type AddOffsetsToTxnRequest } from "../../../protocol/generated/add-offsets-to-txn.ts";
 import { AddPartitionsToTxn } from "../../../protocol/generated/add-partitions-to-txn.ts";
 import { EndTxn } from "../../../protocol/generated/end-txn.ts";
@@ -8,8 +8,8 @@ import { InitProducerId, type InitProducerIdRequest } from "../../../protocol/ge
 import type { Client } from "../client.ts";
 import { isError } from "../consumer/membership.ts";
 import { CoordinatorConnection } from "../coordinator-connection.ts";
-import { ClientError, check, isRetriable } from "../errors.ts";
-import { byTopic } from "../topic-partitions.ts";
+import { ClientError, check, isMissingTopic, isRetriable, missingPartitionError } from "../errors.ts";
+import { byTopic, partitionName } from "../topic-partitions.ts";
 import type { PartitionQueue } from "./partition-queue.ts";
 import type { ProducerId } from "./sequence.ts";
 import type { ProducerSettings } from "./settings.ts";
@@ -17,6 +17,8 @@ import type { ProducerSettings } from "./settings.ts";
 /** The last versions of the transaction protocol in which the client adds partitions itself (before KIP-890). */
 const ADD_PARTITIONS_VERSION_MAX = 3;
 const END_TXN_VERSION_MAX = 4;
+/** The result of the other partitions, if one has an error. That error is the one to report. */
+const NOT_ATTEMPTED = code("OPERATION_NOT_ATTEMPTED");
 const BUMP_VERSION_MIN = 3;
 /** As Java's producer sends it. */
 const NO_TRANSACTION_TIMEOUT_MS = 0x7fff_ffff;
@@ -109,15 +111,23 @@ export class Transaction {
       // A partition that is rejected because of another one's error is worth another attempt.
       const when = (failure: unknown): boolean =>
         isRetriable(failure) || (failure instanceof KafkaError && failure.error === "OPERATION_NOT_ATTEMPTED");
-      await this.#coordinator.send(
-        AddPartitionsToTxn,
-        request,
-        (response) =>
-          response.resultsByTopicV3AndBelow
-            .flatMap((topic) => topic.resultsByPartition)
-            .map((result) => ({ errorCode: result.partitionErrorCode })),
-        { versionMax: ADD_PARTITIONS_VERSION_MAX, retry: { when } },
-      );
+      await this.#coordinator
+        .send(
+          AddPartitionsToTxn,
+          request,
+          (response) =>
+            response.resultsByTopicV3AndBelow
+              .flatMap((topic) => topic.resultsByPartition)
+              .map((result) => ({ errorCode: result.partitionErrorCode }))
+              .sort((a, b) => Number(a.errorCode === NOT_ATTEMPTED) - Number(b.errorCode === NOT_ATTEMPTED)),
+          { versionMax: ADD_PARTITIONS_VERSION_MAX, retry: { when } },
+        )
+        .catch((failure: unknown) => {
+          if (!isMissingTopic(failure)) throw failure;
+          // All later calls reject in the same way, so their batches must not be retried.
+          const cause = missingPartitionError(missing.map(partitionName));
+          throw new ClientError(cause.message, { cause });
+        });
       for (const queue of missing) this.#partitions.add(queue);
     });
     return this.#lastAdd;

@@ -69,6 +69,8 @@ export class Sender {
     );
     for (const queue of byLeader.get(-1) ?? []) queue.stalled(nowMs);
     this.#warnIfLeaderless(byLeader.get(-1)?.[0], nowMs);
+    for (const queue of byLeader.get(-1) ?? [])
+      queue.expireIfMissing(!this.#exists(queue), nowMs, client.missingTopicTimeoutMs);
     if (byLeader.delete(-1) || (byLeader.size > 0 && metadata.isStale)) void this.#refreshMetadata();
     for (const [leaderId, led] of byLeader) {
       const unblocked = led.filter((queue) => queue.maySendTo(leaderId));
@@ -96,11 +98,14 @@ export class Sender {
     return true;
   }
 
+  #exists({ topic, partition }: PartitionQueue): boolean {
+    return this.#options.metadata.topics.get(topic)?.partitions[partition] !== undefined;
+  }
+
   #warnIfLeaderless(queue: PartitionQueue | undefined, nowMs: number): void {
     if (queue === undefined || nowMs - queue.peek().createdMs < WARN_AFTER_MS) return;
     const { topic, partition } = queue;
-    const exists = this.#options.metadata.topics.get(topic)?.partitions[partition] !== undefined;
-    const reason = exists ? "has no leader" : "does not exist";
+    const reason = this.#exists(queue) ? "has no leader" : "does not exist";
     this.#options.warn(`Cannot produce to ${topic}-${partition}, retrying: the partition ${reason}.`);
   }
 
@@ -136,6 +141,7 @@ export class Sender {
     client.transport.avoid?.(leader);
     await this.#refreshMetadata();
     if (leader === undefined) return;
+    client.abandonIfMoved(leader, purpose);
     const sent = [...queues.values()].flat().filter((queue) => queue.isInFlightTo(leader.nodeId));
     const moved = sent.filter(
       ({ topic, partition }) =>

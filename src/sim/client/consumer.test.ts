@@ -38,7 +38,8 @@ scenario("eachBatch gets again what it has not resolved, and its batches and eve
 });
 
 for (const [options, commits] of [
-  [{}, "5"],
+  // Each message takes as long as the time between two heartbeats.
+  [{}, "1,2,3,4,5"],
   [{ autoCommitThreshold: 2 }, "2,4,5"],
   [{ autoCommitInterval: 2_500 }, "3,5"],
   [{ autoCommit: false, autoCommitThreshold: 1 }, ""],

@@ -207,8 +207,23 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
       nest: { reply: { total: 6 }, event: { note: "hello" } },
       subscriptions: "extra",
       spans: ["send patched", "process patched", "process patched"],
-      parents: { "send first": null, "process first": "send first", "send second": "process first" },
+      parents: {
+        "send first": null,
+        "process first": "send first",
+        "send second": "process first",
+        own: "process first",
+      },
     });
+  }, 400_000);
+
+  test(`zstd works under Jest, which has no import() ${LONG_ONLY}`, () => {
+    const path = newProject("jest", "--ignore-scripts", tarballs[0], "jest@30.5.2");
+    const program = `test("zstd", async () => {
+      const codec = require("@odradek/client").CompressionCodecs[4]();
+      expect(String(await codec.decompress(await codec.compress({ buffer: Buffer.from("text") })))).toBe("text");
+    }, 60_000);`;
+    writeFileSync(join(path, "zstd.test.js"), program);
+    run(path, "node", "node_modules/jest/bin/jest.js");
   }, 400_000);
 
   test(`a bundled NestJS service with a failing message outlasts an outage of two minutes ${LONG_ONLY}`, async () => {

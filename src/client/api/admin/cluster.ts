@@ -1,6 +1,6 @@
 /** The admin client's methods for the cluster, configs and ACLs. */
 import { groupBy } from "../../../../base/portable.ts";
-import { AlterConfigs } from "../../../../protocol/generated/alter-configs.ts";
+import { AlterConfigs, type AlterConfigsResponse } from "../../../../protocol/generated/alter-configs.ts";
 import { CreateAcls } from "../../../../protocol/generated/create-acls.ts";
 import { DeleteAcls, type DeleteAclsFilter } from "../../../../protocol/generated/delete-acls.ts";
 import { DescribeAcls } from "../../../../protocol/generated/describe-acls.ts";
@@ -8,6 +8,10 @@ import {
   DescribeConfigs,
   type DescribeConfigsResourceResult,
 } from "../../../../protocol/generated/describe-configs.ts";
+import {
+  type AlterableConfig,
+  IncrementalAlterConfigs,
+} from "../../../../protocol/generated/incremental-alter-configs.ts";
 import type { Message } from "../../../../protocol/message.ts";
 import { askNode, describeCluster } from "../../admin/cluster.ts";
 import type { Client } from "../../client.ts";
@@ -20,11 +24,12 @@ import {
   ConfigSource,
   ResourcePatternTypes,
 } from "../constants.ts";
-import { is } from "../options.ts";
+import { expect, is } from "../options.ts";
 import type {
   AclEntry,
   AclFilter,
   AlterConfigResponse,
+  ConfigChange,
   ConfigEntries,
   DeleteAclResponse,
   DescribeAclResponse,
@@ -45,7 +50,7 @@ const aclRules = {
 const aclTypes = ["resourceType", "resourcePatternType", "operation", "permissionType"] as const;
 
 /** The lookup finds a broker that responds, so that the request does not wait for a paused one. */
-async function askResponsive<Request, Response>(
+export async function askResponsive<Request, Response>(
   client: Client,
   message: Message<Request, Response>,
   request: Request,
@@ -93,6 +98,23 @@ function entryOf({
       configSource: each.source as ConfigSource,
     })),
   };
+}
+
+/** By their number on the wire. */
+const configOperations = ["set", "delete", "append", "subtract"] as const;
+
+function changeOf(given: ConfigChange, checked: Check): AlterableConfig {
+  const rules = { name: is.name, value: is.string, operation: is.oneOf(...configOperations) };
+  const { name, value = null, operation = "set" } = checked("a config entry", given, rules, "name");
+  if (operation !== "delete") expect(`value of ${name}`, value, is.string);
+  return { name, value, configOperation: configOperations.indexOf(operation) };
+}
+
+function alterResultOf(responses: readonly AlterConfigsResponse[]): AlterConfigResponse {
+  const resources = responses.flatMap((response) => response.responses);
+  resources.forEach(check);
+  const throttleTime = Math.max(0, ...responses.map(({ throttleTimeMs }) => throttleTimeMs));
+  return { resources, throttleTime } as AlterConfigResponse;
 }
 
 function filterOf(given: AclFilter, checked: Check): DeleteAclsFilter {
@@ -159,12 +181,26 @@ export const clusterMethods = {
       })),
       validateOnly: options.validateOnly ?? false,
     }));
-    const resources = responses.flatMap((response) => response.responses);
-    resources.forEach(check);
-    return {
-      resources,
-      throttleTime: Math.max(0, ...responses.map(({ throttleTimeMs }) => throttleTimeMs)),
-    } as AlterConfigResponse;
+    return alterResultOf(responses);
+  },
+
+  async incrementalAlterConfigs({ client, checked }, given) {
+    const options = checked(
+      "incrementalAlterConfigs",
+      given,
+      { resources: is.array, validateOnly: is.boolean },
+      "resources",
+    );
+    const resources = options.resources
+      .map((each) =>
+        checked("a resource", each, { ...resourceRules, configEntries: is.array }, "type", "name", "configEntries"),
+      )
+      .map((each) => ({ ...each, configs: each.configEntries.map((entry) => changeOf(entry, checked)) }));
+    const responses = await askOwners(client, resources, IncrementalAlterConfigs, (own) => ({
+      resources: own.map(({ type, name, configs }) => ({ resourceType: type, resourceName: name, configs })),
+      validateOnly: options.validateOnly ?? false,
+    }));
+    return alterResultOf(responses);
   },
 
   async describeAcls({ client, checked }, filter) {

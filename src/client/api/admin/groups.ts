@@ -1,60 +1,34 @@
 /** The admin client's methods for groups and their offsets. */
 
 import { code, KafkaError } from "../../../../protocol/errors.ts";
-import { DescribeGroups } from "../../../../protocol/generated/describe-groups.ts";
-import { alterOffsets, askCoordinator, committedOffsets, deleteGroup, listGroups } from "../../admin/groups.ts";
+import { alterOffsets, committedOffsets, deleteGroup, listGroups, nullIfNoGroup } from "../../admin/groups.ts";
 import { offsetTimes } from "../../admin/leaders.ts";
+import { alterShareGroupOffsets, shareGroupOffsets } from "../../admin/share-groups.ts";
 import type { TopicPartition } from "../../admin/topics.ts";
 import type { Client } from "../../client.ts";
 import { isError } from "../../consumer/membership.ts";
 import { parseStartMark } from "../../consumer/start-marks.ts";
-import { check } from "../../errors.ts";
 import { byTopic, partitionName } from "../../topic-partitions.ts";
-import { asBuffer } from "../bytes.ts";
 import { KafkaJSDeleteGroupsError, KafkaJSNonRetriableError } from "../errors.ts";
 import { checkTopicPartition, expect, is, parseOffset } from "../options.ts";
 import { protocolError } from "../translate-errors.ts";
-import type { GroupDescriptions } from "../types/admin.ts";
-import type { GroupDescription } from "../types/config.ts";
+import { describeGroups, isShareGroup } from "./group-descriptions.ts";
 import { type AdminMethods, nameList } from "./method.ts";
 import { offsetsAt, partitionsOfTopic } from "./topics.ts";
 
 type Target = TopicPartition & { readonly offset: number };
 
-/** Up to this version, a group that does not exist has the state Dead instead of an error. */
-const DESCRIBE_VERSION_MAX = 5;
+/** The metadata of an offset, unless it is this client's own start mark. */
+export const applicationMetadata = (metadata: string): string | null =>
+  metadata && parseStartMark(metadata) === null ? metadata : null;
 
-export async function describeGroups(client: Client, groupIds: readonly string[]): Promise<GroupDescriptions> {
-  expect("list of group ids", groupIds, nameList);
-  const describe = (groupId: string): Promise<GroupDescription[]> =>
-    askCoordinator(
-      client,
-      groupId,
-      async (coordinator) => {
-        const request = { groups: [groupId], includeAuthorizedOperations: false };
-        const { groups } = await client.send(coordinator, DescribeGroups, request, {
-          versionMax: DESCRIBE_VERSION_MAX,
-        });
-        groups.forEach(check);
-        return groups.map(({ errorCode, groupState: state, protocolType, protocolData: protocol, members }) => ({
-          errorCode,
-          groupId,
-          state: state as GroupDescription["state"],
-          protocolType,
-          protocol,
-          members: members.map(({ memberId, clientId, clientHost, memberMetadata, memberAssignment }) => ({
-            memberId,
-            clientId,
-            clientHost,
-            memberMetadata: asBuffer(memberMetadata),
-            memberAssignment: asBuffer(memberAssignment),
-          })),
-        }));
-        // A running consumer's client would otherwise wait an outage out.
-      },
-      { timeoutMs: client.retryTimeoutMs },
-    );
-  return { groups: (await Promise.all(groupIds.map(describe))).flat() };
+/** For a share group these are its start offsets, before which every message is finished. */
+async function offsetsOf(client: Client, groupId: string): Promise<(Target & { readonly metadata: string })[]> {
+  const committed = (await committedOffsets(client, groupId).catch(nullIfNoGroup)) ?? [];
+  if (committed.length > 0 || !(await isShareGroup(client, groupId))) return committed;
+  return (await shareGroupOffsets(client, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>
+    offset === null ? [] : { topic, partition, offset, metadata: "" },
+  );
 }
 
 /** Replaces -2 with the start of the log, and -1 with its end. */
@@ -70,8 +44,14 @@ async function resolved<Item extends Target>(client: Client, targets: readonly I
 }
 
 async function setOffsets(client: Client, groupId: string, targets: readonly Target[]): Promise<void> {
-  await alterOffsets(client, groupId, await resolved(client, targets)).catch((cause: unknown) => {
-    if (!isError(cause, "UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION")) throw cause;
+  const offsets = await resolved(client, targets);
+  const altered = alterOffsets(client, groupId, offsets).catch(async (cause: unknown) => {
+    if (!isError(cause, "GROUP_ID_NOT_FOUND") || !(await isShareGroup(client, groupId))) throw cause;
+    await alterShareGroupOffsets(client, groupId, offsets);
+  });
+  await altered.catch((cause: unknown) => {
+    if (!isError(cause, "UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION", "NON_EMPTY_GROUP"))
+      throw cause;
     throw new KafkaJSNonRetriableError(`The offsets of group ${groupId} cannot be set while it has members.`);
   });
 }
@@ -108,7 +88,7 @@ export const groupMethods = {
       { groupId: is.name, topics: nameList, resolveOffsets: is.boolean },
       "groupId",
     );
-    const committed = await committedOffsets(client, options.groupId);
+    const committed = await offsetsOf(client, options.groupId);
     const byName = new Map(committed.map((each) => [partitionName(each), each]));
     const named = (await Promise.all((options.topics ?? []).map((topic) => partitionsOfTopic(client, topic)))).flat();
     const all =
@@ -120,7 +100,7 @@ export const groupMethods = {
       partitions: own.map(({ partition, offset, metadata }) => ({
         partition,
         offset: String(offset),
-        metadata: metadata && parseStartMark(metadata) === null ? metadata : null,
+        metadata: applicationMetadata(metadata),
       })),
     }));
   },

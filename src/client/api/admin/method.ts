@@ -1,10 +1,10 @@
 /** What the files of the admin client's methods share. */
 import type { Client } from "../../client.ts";
 import { is, type Rules, rule } from "../options.ts";
-import type { Admin, IResourceConfigEntry } from "../types/admin.ts";
+import type { IResourceConfigEntry, KafkaAdmin } from "../types/admin.ts";
 import type { Connectable } from "../types/config.ts";
 
-export type RequestName = Exclude<keyof Admin, keyof Connectable<unknown> | "events">;
+export type RequestName = Exclude<keyof KafkaAdmin, keyof Connectable<unknown> | "events">;
 
 export interface Call {
   readonly client: Client;
@@ -13,7 +13,7 @@ export interface Call {
 
 /** Each method with a `Call` as its first parameter. It rejects with failures of the client layer. */
 export type AdminMethods = {
-  [Name in RequestName]: (call: Call, ...args: Parameters<Admin[Name]>) => ReturnType<Admin[Name]>;
+  [Name in RequestName]: (call: Call, ...args: Parameters<KafkaAdmin[Name]>) => ReturnType<KafkaAdmin[Name]>;
 };
 
 /** Checks options, of which those in `required` must be given. Returns them as `checkOptions` does. */

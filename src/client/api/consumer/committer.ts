@@ -26,6 +26,8 @@ export interface CommitterOptions {
 }
 
 const COMMIT_TIMEOUT_MS = 30_000;
+/** A heartbeat adds no commit this soon after another. */
+const PROGRESS_INTERVAL_MS = 500;
 
 export class Committer {
   readonly isAutomatic: boolean;
@@ -82,9 +84,15 @@ export class Committer {
     return this.#inTurn(() => this.uncommitted());
   }
 
-  /** A quiet partition has no next batch whose commit would make up for one that has failed. */
-  repeatFailed(): void {
-    if (this.#isBehind) void this.commitResolved();
+  /**
+   * At each heartbeat. It saves the progress within a long batch, and repeats a failed commit: a quiet partition has no
+   * next batch whose commit would make up for that.
+   */
+  commitProgress(): void {
+    const { client, config } = this.#options;
+    const hasOwnRule = config.autoCommitInterval !== undefined || config.autoCommitThreshold !== undefined;
+    const isDue = !hasOwnRule && client.ports.clock.ticksMs() - this.#lastMs >= PROGRESS_INTERVAL_MS;
+    if (this.#isBehind || (this.isAutomatic && isDue && this.uncommitted().length > 0)) void this.commitResolved();
   }
 
   /** Commits what is resolved, with `autoCommit`. Calls share a request that has not left yet. Never rejects. */

@@ -1,7 +1,9 @@
 /** The public consumer: its subscription, and the methods that steer its running session. */
 import type { Client } from "../../client.ts";
 import { StartPositions } from "../../consumer/start-positions.ts";
-import { describeGroups } from "../admin/groups.ts";
+import { isMissingTopic, missingPartitionError } from "../../errors.ts";
+import { partitionName } from "../../topic-partitions.ts";
+import { describeGroups } from "../admin/group-descriptions.ts";
 import { Connection, type Context } from "../connection.ts";
 import { KafkaJSError, KafkaJSNonRetriableError } from "../errors.ts";
 import type { LocalMembers } from "../local-members.ts";
@@ -25,7 +27,9 @@ import type {
   ConsumerRunConfig,
   ConsumerSubscribeTopic,
   ConsumerSubscribeTopics,
+  KafkaConsumer,
   PauseTarget,
+  TopicPartition,
   TopicPartitionOffset,
   TopicPartitionOffsetAndMetadata,
 } from "../types/consumer.ts";
@@ -35,6 +39,8 @@ import { consumerEvents } from "./events.ts";
 import { GroupSession } from "./group-session.ts";
 import { MessageIterator } from "./iterator.ts";
 import { MatchedTopics } from "./matched-topics.ts";
+import type { OwnedPartition } from "./owned-partition.ts";
+import { committedPositions, lagOf } from "./positions.ts";
 import { isRetryTopicName, retryPlan } from "./retry-plan.ts";
 import { checkRunOptions, commitRules } from "./run-options.ts";
 import { groupProperties, groupRules, runSettings } from "./settings.ts";
@@ -58,7 +64,7 @@ interface Run {
   readonly iterator: MessageIterator | null;
 }
 
-export function createConsumer(context: Context, given: ConsumerConfig): Consumer {
+export function createConsumer(context: Context, given: ConsumerConfig): KafkaConsumer {
   const config = checkOptions("consumer", given, groupRules, context.logger.warn);
   const properties = groupProperties(config);
   const connection = new Connection(context, {
@@ -70,11 +76,13 @@ export function createConsumer(context: Context, given: ConsumerConfig): Consume
   const state = new ConsumerState(connection, config, context.members, () => consumer);
   const describe = async (client: Client): Promise<GroupDescription> =>
     (await describeGroups(client, [config.groupId])).groups[0] as GroupDescription;
-  const consumer: Consumer = {
+  const owned = (): OwnedPartition[] => [...(state.session?.owned.values() ?? [])].filter(({ isLost }) => !isLost);
+  const assignment = (): TopicPartition[] => owned().map(({ feed: { topic, partition } }) => ({ topic, partition }));
+  const consumer: KafkaConsumer = {
     ...connection.methods<ConsumerEventMap>(() => state.stop()),
     events: consumerEvents,
     subscribe: (subscription) => state.subscribe(subscription),
-    run: (runConfig = {}) => state.run(runConfig),
+    run: (runConfig = {}) => state.run(runConfig as ConsumerRunConfig),
     messages: (commitConfig = {}) => state.messages(commitConfig),
     [Symbol.asyncIterator]: () => state.messages({}),
     stop: () => state.stop(),
@@ -84,6 +92,10 @@ export function createConsumer(context: Context, given: ConsumerConfig): Consume
     pause: (targets = []) => state.setPaused(targets, true),
     resume: (targets = []) => state.setPaused(targets, false),
     paused: () => state.session?.paused() ?? [],
+    assignment,
+    committed: (partitions = assignment()) =>
+      connection.call((client) => committedPositions(client, config.groupId, partitions)),
+    lag: () => connection.call((client) => lagOf(client, owned())),
   };
   return consumer;
 }
@@ -175,11 +187,14 @@ class ConsumerState {
       expect("metadata", metadata ?? "", is.string);
       return checkTopicPartition({ topic, partition, offset: parseOffset(offset), metadata: metadata ?? "" });
     });
-    await this.#started().supervisor.started;
+    // The first join ends only after `onRebalance`, which may be the caller.
+    if (!this.session?.rebalanceCallback?.isRunning) await this.#started().supervisor.started;
     if (this.session === null)
       throw new KafkaJSError("The offsets were not committed: the consumer is not in its group.");
     await this.session.committer.commitGiven(offsets).catch((failure: unknown) => {
-      throw this.#connection.explainRetried(failure);
+      throw this.#connection.explainRetried(
+        isMissingTopic(failure) ? missingPartitionError(offsets.map(partitionName)) : failure,
+      );
     });
   }
 
@@ -240,6 +255,7 @@ class ConsumerState {
       members,
       assigners: partitionAssigners ?? [PartitionAssigners.roundRobin, PartitionAssigners.range],
       settings: runSettings(this.#config, config, sourceCounts, connection.warn),
+      onRebalance: this.#config.onRebalance,
       inContext: captureContext(),
       onControls: () => this.session?.followControls(),
     };

@@ -17,7 +17,7 @@ import type { Connection } from "../connection.ts";
 import type { LocalMembers } from "../local-members.ts";
 import type { InContext } from "../platform.ts";
 import type { TopicPartitions } from "../types/config.ts";
-import type { Cluster, ConsumerRunConfig, PartitionAssigner } from "../types/consumer.ts";
+import type { Cluster, ConsumerConfig, ConsumerRunConfig, PartitionAssigner } from "../types/consumer.ts";
 import { assignorsOf } from "./assigners.ts";
 import { BatchDispatcher } from "./batch-dispatcher.ts";
 import { Committer } from "./committer.ts";
@@ -28,6 +28,7 @@ import { KeyDispatcher } from "./key-dispatcher.ts";
 import type { MatchedTopics } from "./matched-topics.ts";
 import { OwnedPartition } from "./owned-partition.ts";
 import { findStuckHandler, onlyStuckHandlersRun, type ProgressWatch } from "./progress-watch.ts";
+import { RebalanceCallback } from "./rebalance-callback.ts";
 import type { RetryPlan } from "./retry-plan.ts";
 import { RetryTopics } from "./retry-topics.ts";
 import { nested, SessionEvents } from "./session-events.ts";
@@ -51,6 +52,7 @@ export interface GroupSessionOptions {
   readonly matched: MatchedTopics | null;
   readonly retryPlan: RetryPlan | null;
   readonly settings: RunSettings;
+  readonly onRebalance: ConsumerConfig["onRebalance"];
   /** The asynchronous context of `run`'s caller. */
   readonly inContext: InContext;
   /** `controls` has changed. The session may be a later one by now. */
@@ -68,6 +70,7 @@ export class GroupSession implements Session, HandlerHost {
   readonly retryTopics: RetryTopics | null;
   readonly owned: ReadonlyMap<string, OwnedPartition>;
   readonly member: TransactionMember;
+  readonly rebalanceCallback: RebalanceCallback | undefined;
   isRunning = true;
   hasFailed = false;
   readonly #options: GroupSessionOptions;
@@ -90,7 +93,7 @@ export class GroupSession implements Session, HandlerHost {
   #onFailure: (error: Error) => Promise<unknown> = async () => {};
 
   constructor(client: Client, options: GroupSessionOptions) {
-    const { connection, config, resets, starts, retryPlan, matched } = options;
+    const { connection, config, resets, starts, retryPlan, matched, onRebalance, inContext } = options;
     const { rebalanceTimeoutMs, serverAssignor, progressTimeoutMs } = options.settings;
     const groupId = client.properties.string("group.id") as string;
     const onFatal = (failure: unknown): void => this.fail(failure);
@@ -134,6 +137,8 @@ export class GroupSession implements Session, HandlerHost {
     this.turns = new TurnTaker(client.ports.clock);
     this.retryTopics = retryPlan && new RetryTopics(retryPlan, this);
     this.member = new TransactionMember({ host: this, group, topics: resets });
+    this.rebalanceCallback =
+      onRebalance && new RebalanceCallback({ host: this, timeoutMs: rebalanceTimeoutMs, inContext, onRebalance });
     this.#options = options;
     this.#group = group;
     this.#events = new SessionEvents(connection, groupId, group.membership);
@@ -213,6 +218,7 @@ export class GroupSession implements Session, HandlerHost {
     const deadline = this.#deadline;
     this.#dispatcher.advance();
     await this.#waitForHandlers();
+    await Promise.race([this.#reportRemoved([...this.owned.values()]), deadline.handlers.promise]);
     const committed = this.#commitLast([...this.owned.values()]);
     await connection.within(2 * CLOSE_TIMEOUT_MS, Promise.race([committed, deadline.commit.promise]));
     if (this.committer.isAutomatic && this.committer.uncommitted().length > 0) {
@@ -336,7 +342,7 @@ export class GroupSession implements Session, HandlerHost {
         this.#renewedUntilMs = Math.max(this.#renewedUntilMs, sentMs + this.#group.settings.sessionTimeoutMs);
         // Nothing is fetched once the session is over, so only a later heartbeat can tell that an outage has ended.
         this.#events.heartbeat(() => wasOver || this.#group.hasUnreadablePartition);
-        if (this.isRunning) this.committer.repeatFailed();
+        if (this.isRunning) this.committer.commitProgress();
         if (wasOver) clock.turnEnd(() => this.#dispatcher.advance());
       },
       rebalancing: () => this.#events.rebalancing(),
@@ -349,11 +355,18 @@ export class GroupSession implements Session, HandlerHost {
     if (added.length < all.length) this.#events.unsubscribed(all, [...resets.keys()]);
     const starts = await this.#group.findStarts(added);
     if (!this.isRunning) return;
-    const unsaved = starts.map((start) => this.#group.add(start)).filter(({ isUncommitted }) => isUncommitted);
+    const partitions = starts.map((start) => this.#group.add(start));
+    const unsaved = partitions.filter(({ isUncommitted }) => isUncommitted);
     this.followControls();
     // This also repeats the commits that a cooperative group has rejected while it rebalanced.
     const saved = this.committer.commitResolved();
     for (const owned of unsaved) this.hold(owned, saved);
+    const reported = this.rebalanceCallback?.assigned(partitions);
+    if (reported !== undefined) {
+      for (const owned of partitions) this.hold(owned, reported);
+      await reported;
+      if (!this.isRunning) return;
+    }
     if (unsaved.length > 0) await saved;
     this.#events.joined([...this.owned.values()].map(({ feed }) => feed));
     this.#onJoined();
@@ -370,10 +383,15 @@ export class GroupSession implements Session, HandlerHost {
     const { clock } = this.client.ports;
     this.#revocationLimitMs = clock.ticksMs() + this.#options.settings.rebalanceTimeoutMs / 2;
     await Promise.all(removed.map(({ handling }) => handling));
+    await this.#reportRemoved(removed);
     if (clock.ticksMs() >= this.#revocationLimitMs) clock.turnEnd(() => this.#dispatcher.advance());
     this.#revocationLimitMs = Infinity;
     await this.#commitLast(removed);
     this.#group.remove(removed);
+  }
+
+  #reportRemoved(removed: readonly OwnedPartition[]): Promise<void> | undefined {
+    return this.rebalanceCallback?.removed(removed, this.client.ports.clock.ticksMs() >= this.#renewedUntilMs);
   }
 
   /** Before these partitions go to another member, which must not start at an offset of a deleted topic. */

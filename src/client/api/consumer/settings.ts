@@ -32,6 +32,7 @@ export const groupRules: Rules<ConsumerConfig> = {
   groupRemoteAssignor: is.name,
   groupInstanceId: is.name,
   matchNewTopics: is.boolean,
+  onRebalance: is.function,
 };
 
 /**

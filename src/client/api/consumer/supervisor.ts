@@ -28,7 +28,7 @@ export interface Session {
   outageLasts?(): void;
 }
 
-/** While an outage outlasts `retry`, a `brokers` function and `restartOnFailure` are called this often. */
+/** While an outage outlasts `retry`, `restartOnFailure` is called this often. */
 const OUTAGE_REPORT_INTERVAL_MS = 10_000;
 /** How long the events of an outage wait for `restartOnFailure`. */
 const DECISION_WAIT_MS = 1_000;
@@ -165,8 +165,6 @@ export class Supervisor<Own extends Session> {
     this.#nextOutageReportMs = Infinity;
     const error = connection.explainRetried(failure);
     connection.warn(`The cluster is unavailable; the consumer keeps its positions and waits: ${error.message}`);
-    // A `brokers` function that hangs must not keep `restartOnFailure` waiting.
-    connection.findBrokersAgain().catch((cause: unknown) => connection.warn(translate(cause).message));
     if (await this.#mayOutlast(error)) this.#nextOutageReportMs = clock.ticksMs() + OUTAGE_REPORT_INTERVAL_MS;
   }
 

@@ -39,6 +39,8 @@ const BATCH_BYTES = 256 << 10;
 const REQUEST_BYTES_MAX = 64 << 20;
 /** A broker remembers this many batches of an idempotent producer. */
 const IN_FLIGHT_MAX = 5;
+/** Endless retries are for outages. A topic that is being created appears much sooner than this. */
+const MISSING_TOPIC_TIMEOUT_MS = 20_000;
 
 /** What exists from `connect` to `disconnect`. */
 interface Session {
@@ -79,6 +81,7 @@ function connectionOf(context: Context, config: ProducerConfig, isIdempotent: bo
     namespace: "Producer",
     events,
     retry: [isEndless ? { retries: Infinity } : undefined, config.retry],
+    missingTopicTimeoutMs: isEndless && config.retry?.retries === undefined ? MISSING_TOPIC_TIMEOUT_MS : undefined,
     properties: {
       "enable.idempotence": isIdempotent,
       "linger.ms": config.linger ?? 0,

@@ -5,7 +5,9 @@ import type { Client } from "../../client.ts";
 import { commitInTransaction } from "../../consumer/committed-offsets.ts";
 import { isError } from "../../consumer/membership.ts";
 import { CoordinatorConnection } from "../../coordinator-connection.ts";
+import { isMissingTopic, missingPartitionError } from "../../errors.ts";
 import type { Producer } from "../../producer/producer.ts";
+import { partitionName } from "../../topic-partitions.ts";
 import type { Connection } from "../connection.ts";
 import type { CompressionTypes } from "../constants.ts";
 import { KafkaJSNonRetriableError } from "../errors.ts";
@@ -153,6 +155,7 @@ export class Transactions {
         when: (failure) => local !== null && isError(failure, "ILLEGAL_GENERATION", "STALE_MEMBER_EPOCH"),
       })
       .catch((failure: unknown) => {
+        if (isMissingTopic(failure)) throw missingPartitionError(offsets.map(partitionName));
         // In the public form, because the client layer would take this code for an outage.
         throw isError(failure, "UNKNOWN_TOPIC_ID") ? translate(failure) : failure;
       });

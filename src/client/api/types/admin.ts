@@ -363,3 +363,48 @@ export interface Admin extends Connectable<ConnectionEventMap<"admin">> {
     options?: Timed & { topics?: TopicPartitions[] | null | undefined },
   ): Promise<ListPartitionReassignmentsResponse>;
 }
+
+/** A change of one config. */
+export interface ConfigChange {
+  /** The config's name. */
+  name: string;
+  /** The new value, or the items to append or subtract. Only "delete" needs none. */
+  value?: string | undefined;
+  /** "delete" restores the default. "append" and "subtract" are for lists, such as `cleanup.policy`. Default: "set". */
+  operation?: "set" | "delete" | "append" | "subtract" | undefined;
+}
+
+/** The clients that a quota applies to. Null stands for the default, for each name without its own quota. */
+export interface QuotaEntity {
+  /** The name of a user, without `User:`. */
+  user?: string | null;
+  /** A client id, alone or together with `user`. */
+  clientId?: string | null;
+  /** An IP address, which cannot be combined with the other two. */
+  ip?: string | null;
+}
+
+/** What `kafka.admin()` returns. It is a type of its own, so that a mock of `Admin` needs only kafkajs's methods. */
+export interface KafkaAdmin extends Admin {
+  /** Changes the given configs of each resource, and leaves its others as they are. It needs Kafka 2.3 or later. */
+  incrementalAlterConfigs(options: {
+    resources: { type: ConfigResourceTypes; name: string; configEntries: ConfigChange[] }[];
+    validateOnly?: boolean | undefined;
+  }): Promise<AlterConfigResponse>;
+  /**
+   * Returns the quotas whose entity has the fields of `entity`, by default all. With `strict`, it must have no other
+   * fields. It needs Kafka 2.6 or later.
+   */
+  describeClientQuotas(options?: {
+    entity?: QuotaEntity | undefined;
+    strict?: boolean | undefined;
+  }): Promise<{ entity: QuotaEntity; values: Record<string, number> }[]>;
+  /**
+   * Sets quotas such as `producer_byte_rate`, and removes those whose value is null. If the broker rejects the change of
+   * one entity, the call rejects, but the others are changed.
+   */
+  alterClientQuotas(options: {
+    quotas: { entity: QuotaEntity; values: Record<string, number | null> }[];
+    validateOnly?: boolean | undefined;
+  }): Promise<void>;
+}

@@ -10,7 +10,8 @@ export type BrokersFunction = () => string[] | Promise<string[]>;
 /** The options of `new Kafka()`. All times are in ms. */
 export interface KafkaConfig {
   /**
-   * The `host:port` of some brokers, from which the client learns of the others. A function is called at each connect.
+   * The `host:port` of some brokers, from which the client learns of the others. A function is called at each connect,
+   * and again while no known broker responds.
    */
   brokers: string[] | BrokersFunction;
   /** Turns TLS on: true, or the options of `tls.connect`. */
@@ -348,7 +349,7 @@ export interface GroupDescription {
   members: MemberDescription[];
   /** The name of the assigner that the group uses. */
   protocol: string;
-  /** The kind of its members, such as "consumer" or "connect". */
+  /** The kind of its members, such as "consumer", "share", "streams" or "connect". */
   protocolType: string;
   /** A `ConsumerGroupState`, or a state of a newer kind of group, such as "Reconciling". */
   state: Unchecked;

@@ -74,6 +74,37 @@ export interface ConsumerConfig extends ShareConsumerConfig {
    * `metadataMaxAge`, and reads them from their beginning. Default: true.
    */
   matchNewTopics?: boolean | undefined;
+  /**
+   * Called when the consumer gets partitions, before their first message, and when it gives them up, after their last.
+   * The rebalance waits for it, for up to `rebalanceTimeout`. If it fails, the consumer emits `CRASH` and starts again.
+   */
+  onRebalance?: ((rebalance: Rebalance) => Promise<void> | void) | undefined;
+}
+
+/** A change of a consumer's partitions. */
+export interface Rebalance {
+  /** Offsets of "revoked" partitions can still be committed. "lost" ones may have another owner already. */
+  type: "assigned" | "revoked" | "lost";
+  /** The partitions that are added or removed; never empty. */
+  partitions: TopicPartition[];
+}
+
+/** A group's committed offset in one partition. */
+export interface CommittedPosition extends TopicPartition {
+  /** The offset of the next message to read, or null if the group has none. */
+  offset: string | null;
+  /** The text that was committed with the offset, or null. */
+  metadata: string | null;
+}
+
+/** How far a consumer is behind in one partition. */
+export interface PartitionLag extends TopicPartition {
+  /** The first offset that the consumer has not processed. */
+  offset: string;
+  /** The end of the log. Without `readUncommitted`, the start of the oldest open transaction if there is one. */
+  high: string;
+  /** The number of offsets between the two. */
+  lag: number;
 }
 
 /** What an assigner may ask about the topics of the group. */
@@ -252,13 +283,13 @@ export interface RetryTopicsConfig {
 /** When a consumer commits the offsets of processed messages. */
 export interface CommitConfig extends Abortable {
   /**
-   * Whether they are committed after each batch, before a rebalance and at `stop`. If false, call `commitOffsets`.
-   * Default: true.
+   * Whether they are committed after each batch, at each heartbeat during a long one, before a rebalance and at `stop`.
+   * If false, call `commitOffsets`. Default: true.
    */
   autoCommit?: boolean | undefined;
-  /** Also commits within a batch, when this many ms have passed since the last commit. */
+  /** Commits within a batch when this many ms have passed since the last commit, instead of at each heartbeat. */
   autoCommitInterval?: number | null | undefined;
-  /** Also commits within a batch, when this many messages have been processed since the last commit. */
+  /** Commits within a batch when this many messages are processed and uncommitted, instead of at each heartbeat. */
   autoCommitThreshold?: number | null | undefined;
 }
 
@@ -550,6 +581,12 @@ export interface ShareConsumer
 export interface KafkaConsumer extends Consumer {
   /** As `Consumer.run`. The handler always gets a `signal`. */
   run(config?: ConsumerRunOptions): Promise<void>;
+  /** Returns the partitions that the consumer has now, including those of its retry topics. */
+  assignment(): TopicPartition[];
+  /** Asks the broker for the group's offsets in these partitions, by default in those of `assignment()`. */
+  committed(partitions?: TopicPartition[]): Promise<CommittedPosition[]>;
+  /** Asks the brokers where the partitions of `assignment()` end, and returns how far the consumer is behind. */
+  lag(): Promise<PartitionLag[]>;
 }
 
 /** The options of a share consumer's `run`, with a handler that relies on its `signal`. */

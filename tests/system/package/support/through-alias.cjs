@@ -91,7 +91,12 @@ async function tracing() {
   await producer.send({ topic: "first", messages: [{ value: "v" }] });
   await consumer.subscribe({ topics: ["first"], fromBeginning: true });
   await new Promise((resolve) => {
-    consumer.run({ eachMessage: () => producer.send({ topic: "second", messages: [{ value: "w" }] }).then(resolve) });
+    const eachMessage = async () => {
+      await producer.send({ topic: "second", messages: [{ value: "w" }] });
+      provider.getTracer("application").startSpan("own").end();
+      resolve();
+    };
+    consumer.run({ eachMessage });
   });
   await Promise.all([consumer.disconnect(), producer.disconnect()]);
   await provider.forceFlush();
