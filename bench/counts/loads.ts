@@ -10,7 +10,7 @@ import { buildBatch } from "../../protocol/records/builder.ts";
 import { forEachBatch } from "../../protocol/records/cursor.ts";
 import { consumerFetch, consumerPartition } from "../../protocol/testing/consumer-fetch.ts";
 import type { Channel } from "../../src/client/network/channel.ts";
-import { FetchSessionHandler } from "../../src/client/requests/fetch-session.ts";
+import { FetchSessionHandler } from "../../src/client/network/fetch-session.ts";
 import { traceHeaders as headers, jsonValue } from "../frames.ts";
 import type { Bed } from "./bed.ts";
 

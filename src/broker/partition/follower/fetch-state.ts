@@ -1,6 +1,6 @@
 /** What a replica fetcher knows of one partition. */
 import type { CommitListener } from "../../../../storage/log/commit-ticket.ts";
-import type { FetchParams } from "../../../client/requests/fetch-session.ts";
+import type { FetchParams } from "../../../client/network/fetch-session.ts";
 import type { ChangeWatcher } from "../change-watchers.ts";
 import type { Replica } from "../replica.ts";
 

@@ -20,8 +20,8 @@ import {
   type PartitionData,
 } from "../../../../protocol/generated/fetch.ts";
 import { ownVersionsRequest } from "../../../../protocol/versions-request.ts";
+import { FetchSessionHandler, keyOf, type SessionRequest } from "../../../client/network/fetch-session.ts";
 import { BACKLOG_BYTES, isDistant } from "../../../client/network/long-links.ts";
-import { FetchSessionHandler, keyOf, type SessionRequest } from "../../../client/requests/fetch-session.ts";
 import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
 import { type FetchState, fetchParamsOf, isThrottled } from "./fetch-state.ts";

@@ -4,15 +4,16 @@
  */
 
 import { NameMap } from "../../../base/name-map.ts";
-import { groupBy } from "../../../base/portable.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { code } from "../../../protocol/errors.ts";
 import type { FetchPartition, FetchTopic, ForgottenTopic } from "../../../protocol/generated/fetch.ts";
 
 /** The fetch parameters of one partition. */
 export interface FetchParams {
-  /** From `keyOf`. */
+  /** Identifies the partition, as `keyOf` does. */
   readonly key: string;
+  /** For a request before version 13, which names its topics. */
+  readonly topic?: string;
   readonly topicId: string;
   readonly partition: number;
   readonly fetchOffset: number;
@@ -97,13 +98,15 @@ function isNew(before: FetchParams | undefined, now: FetchParams): boolean {
   );
 }
 
+const topicKeyOf = ({ topic, topicId }: FetchParams): string => topic ?? topicId;
+
 function byTopic(wanted: readonly FetchParams[]): FetchTopic[] {
   const topics = new Map<string, FetchTopic>();
   for (const each of wanted) {
-    let topic = topics.get(each.topicId);
+    let topic = topics.get(topicKeyOf(each));
     if (topic === undefined) {
-      topic = { topic: "", topicId: each.topicId, partitions: [] };
-      topics.set(each.topicId, topic);
+      topic = { topic: each.topic ?? "", topicId: each.topicId, partitions: [] };
+      topics.set(topicKeyOf(each), topic);
     }
     topic.partitions.push(toFetchPartition(each));
   }
@@ -122,9 +125,8 @@ const toFetchPartition = (wanted: FetchParams): FetchPartition => ({
 });
 
 function forgottenByTopic(removed: readonly FetchParams[]): ForgottenTopic[] {
-  return [...groupBy(removed, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
-    topic: "",
-    topicId,
-    partitions: ofTopic.map(({ partition }) => partition),
+  return byTopic(removed).map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map(({ partition }) => partition),
   }));
 }
