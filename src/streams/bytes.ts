@@ -34,6 +34,8 @@ export function latin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
+export const fromLatin1 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
+
 /** The lowest key that is greater than `key`. */
 export function successor(key: Uint8Array): Uint8Array {
   return concat(key, new Uint8Array(1));

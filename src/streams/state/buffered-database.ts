@@ -2,14 +2,12 @@
  * Keeps a store's writes in memory until the commit, so that its file has a write transaction only during that call.
  * On macOS each open transaction holds a System V semaphore, and a process may hold ten (`kern.sysv.semume`).
  */
-import { compareBytes, latin1, successor } from "../bytes.ts";
+import { compareBytes, fromLatin1, latin1, successor } from "../bytes.ts";
 import type { Database, Pair } from "./database.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 
 /** Above every key, whose characters are bytes. */
 const AFTER_ALL_KEYS = "\u0100";
-
-const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
 
 /** Keys and values are held as Latin-1 strings, which take a fraction of the memory of small arrays. */
 export class BufferedDatabase implements Database {
@@ -39,7 +37,7 @@ export class BufferedDatabase implements Database {
   get(key: Uint8Array): Uint8Array | undefined {
     const id = latin1(key);
     const value = this.#written.get(id);
-    if (value !== undefined) return bytesOf(value);
+    if (value !== undefined) return fromLatin1(value);
     return this.#deleted.has(id) ? undefined : this.#file.get(key);
   }
 
@@ -72,7 +70,7 @@ export class BufferedDatabase implements Database {
   }
 
   commit(): void {
-    for (const id of this.#deleted) this.#file.delete(bytesOf(id));
+    for (const id of this.#deleted) this.#file.delete(fromLatin1(id));
     for (const id of this.#writtenKeys.range("", AFTER_ALL_KEYS, Infinity)) this.#file.put(...this.#writtenPair(id));
     this.#file.commit();
     this.#discard();
@@ -89,7 +87,7 @@ export class BufferedDatabase implements Database {
   }
 
   #writtenPair(id: string): Pair {
-    return [bytesOf(id), bytesOf(this.#written.get(id) as string)];
+    return [fromLatin1(id), fromLatin1(this.#written.get(id) as string)];
   }
 
   /** The file's rows that are not deleted: at least `limit`, if there are so many. */

@@ -2,9 +2,10 @@
  * A large store's RocksDB directory. The writes since the last commit are in a transaction in memory, and a commit
  * appends them to the write-ahead log as one batch. After a crash the store is therefore at one of its commits.
  */
-import { assert } from "../../../base/assert.ts";
+import { performance } from "../../common/runtime/real-timers.ts";
 import { compareBytes } from "../bytes.ts";
 import type { Pair, Rows } from "./database.ts";
+import { EmptyRanges } from "./empty-ranges.ts";
 import { storeFailure } from "./file-failure.ts";
 import type { AddonBuffer, AddonDatabase, AddonTransaction, RocksDbAddon } from "./rocksdb-addon.ts";
 
@@ -45,11 +46,10 @@ export class RocksDatabase implements Rows {
   readonly #path: string;
   readonly #database: AddonDatabase;
   #open: AddonTransaction | null = null;
-  /**
-   * By the first byte of a key: a key below which no row has that byte. Expiry and `suppress` delete the first row
-   * again and again, and each scan would otherwise pass over all tombstones that compaction has not removed yet.
-   */
-  readonly #lowestKeys: (Uint8Array | undefined)[] = [];
+  readonly #emptyRanges = new EmptyRanges(
+    (from, to) => this.#read(from, to, 0),
+    () => performance.now(),
+  );
 
   constructor(addon: RocksDbAddon, path: string) {
     this.#addon = addon;
@@ -78,8 +78,7 @@ export class RocksDatabase implements Rows {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    const lowest = this.#lowestKeys[key[0] as number];
-    if (lowest !== undefined && compareBytes(key, lowest) < 0) this.#lowestKeys[key[0] as number] = new Uint8Array(key);
+    this.#emptyRanges.written(key);
     try {
       const fits = value.length > 0 && value.length <= valueBuffer.length;
       this.#transaction().putSync(filled(keyBuffer, key), fits ? filled(valueBuffer, value) : Buffer.from(value));
@@ -97,20 +96,12 @@ export class RocksDatabase implements Rows {
   }
 
   scan(from: Uint8Array, to: Uint8Array, limit: number): Pair[] {
-    assert(from.length > 0 && limit > 0, "a scan starts at a key, and asks for a row at least");
-    const prefix = from[0] as number;
-    const lowest = this.#lowestKeys[prefix] ?? (from.length === 1 ? from : null);
-    if (lowest === null || compareBytes(from, lowest) > 0) return this.#read(from, to, limit, 0);
-    const pairs = this.#read(lowest, to, limit, 0);
-    const emptyTo = pairs[0]?.[0] ?? to;
-    if (compareBytes(emptyTo, lowest) > 0) {
-      this.#lowestKeys[prefix] = emptyTo[0] === prefix ? new Uint8Array(emptyTo) : Uint8Array.of(prefix + 1);
-    }
-    return pairs;
+    return this.#emptyRanges.scan(from, to, limit);
   }
 
   last(from: Uint8Array, to: Uint8Array): Pair | undefined {
-    return this.#read(from, to, 1, this.#addon.constants.ITERATOR_REVERSE_FLAG)[0];
+    const [pair] = this.#read(from, to, this.#addon.constants.ITERATOR_REVERSE_FLAG);
+    return pair;
   }
 
   /** Without an fsync, a power loss can take the store back to an earlier commit. Its changelog has the rest. */
@@ -150,9 +141,8 @@ export class RocksDatabase implements Rows {
     return this.#open;
   }
 
-  #read(from: Uint8Array, to: Uint8Array, limit: number, direction: number): Pair[] {
-    const pairs: Pair[] = [];
-    if (compareBytes(from, to) >= 0) return pairs;
+  *#read(from: Uint8Array, to: Uint8Array, direction: number): Generator<Pair> {
+    if (compareBytes(from, to) >= 0) return;
     const { constants } = this.#addon;
     const flags = direction | constants.ITERATOR_INCLUDE_VALUES_FLAG | constants.ITERATOR_CONTEXT_IS_TRANSACTION_FLAG;
     try {
@@ -165,14 +155,16 @@ export class RocksDatabase implements Rows {
         from.length,
         from.length + to.length,
       );
-      while (pairs.length < limit) {
-        const next = iterator.next();
-        if (typeof next === "object") pairs.push([next.key, next.value]);
-        else if (next !== constants.ITERATOR_RESULT_FAST) return pairs;
-        else pairs.push([copyOf(keyBuffer, pairLengths[0] as number), copyOf(valueBuffer, pairLengths[1] as number)]);
+      try {
+        for (;;) {
+          const next = iterator.next();
+          if (typeof next === "object") yield [next.key, next.value];
+          else if (next !== constants.ITERATOR_RESULT_FAST) return;
+          else yield [copyOf(keyBuffer, pairLengths[0] as number), copyOf(valueBuffer, pairLengths[1] as number)];
+        }
+      } finally {
+        iterator.return();
       }
-      iterator.return();
-      return pairs;
     } catch (cause) {
       throw storeFailure(this.#path, "read", cause);
     }
