@@ -52,7 +52,7 @@ export const CLI_ORDER: readonly (readonly string[])[] = [
 
 /** Folders that import less than their tier allows: all that each may import besides itself. The first match counts. */
 const NARROWER: readonly (readonly [folder: string, imports: readonly string[]])[] = [
-  ["storage", ["base", "protocol/bytes", "protocol/records", "protocol/errors"]],
+  ["storage", ["base", "protocol/bytes", "protocol/records", "protocol/errors", "protocol/own/extension"]],
   // Raft's core is pure; only its driver knows of files and requests.
   ["src/broker/raft/driver", ["base", "protocol", "storage", "src/broker/raft"]],
   ["src/broker/raft", ["base"]],

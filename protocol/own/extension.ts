@@ -10,3 +10,9 @@ export interface Extension {
   /** What the releases before `since` do with it. */
   readonly earlier: string;
 }
+
+/** One that a node has on its disk. compat-tests/apache/extensions/ checks its fate with the real Apache Kafka. */
+export interface StoredExtension extends Extension {
+  /** After Apache Kafka has run on the node's directories. "restored": it is dropped, and Odradek brings it back. */
+  readonly fate: "kept" | "dropped" | "restored";
+}

@@ -4,8 +4,8 @@
  * drop when they write the file. POSITIONS is the XOR of the positions of all set bits, so it locates a flipped one.
  */
 import { crc32c } from "../../protocol/records/crc32c.ts";
+import { CHECKSUM_TOPIC } from "./own-files.ts";
 
-export const CHECKSUM_TOPIC = "__odradek_checksum";
 const DIGITS = 10;
 const LINE_BYTES = CHECKSUM_TOPIC.length + 2 * (1 + DIGITS) + 1;
 

@@ -5,7 +5,8 @@
 
 import { NameMap } from "../../base/name-map.ts";
 import type { Disk } from "../../base/ports.ts";
-import { CHECKSUM_TOPIC, checksumLine, verifiedText } from "./checkpoint-checksum.ts";
+import { checksumLine, verifiedText } from "./checkpoint-checksum.ts";
+import { CHECKSUM_TOPIC } from "./own-files.ts";
 
 export const RECOVERY_POINTS_FILE = "recovery-point-offset-checkpoint";
 export const LOG_STARTS_FILE = "log-start-offset-checkpoint";

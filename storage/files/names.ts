@@ -21,16 +21,6 @@ export const DELETE_DIRECTORY_SUFFIX = "-delete";
 export const FUTURE_DIRECTORY_SUFFIX = "-future";
 export const STRAY_DIRECTORY_SUFFIX = "-stray";
 
-/**
- * Marks a moved log that may still lack the end of the original in another log directory. It is removed once the copy
- * is the only log. Apache ignores the file.
- */
-export const COPY_MARK_FILE = "odradek.copy";
-/** In a log that was compacted: see expiry-marks.ts. Apache ignores the file. */
-export const EXPIRY_MARKS_FILE = "odradek.expired";
-/** In a log that was loaded with corrupt batches. */
-export const SALVAGE_MARK_FILE = "odradek.salvaged";
-
 /** Offsets in names have 20 digits, so that names sort as numbers. */
 export function offsetName(offset: number): string {
   return String(offset).padStart(20, "0");

@@ -13,8 +13,9 @@
 import { int32, int64, putInt32, putInt64 } from "../../protocol/records/batch.ts";
 import { crc32c } from "../../protocol/records/crc32c.ts";
 import { DELETED_SUFFIX } from "../files/names.ts";
+import { JOURNAL_PREFIX } from "../files/own-files.ts";
 
-export const JOURNAL_FILES: readonly string[] = ["odradek.journal.0", "odradek.journal.1"];
+export const JOURNAL_FILES: readonly string[] = [`${JOURNAL_PREFIX}0`, `${JOURNAL_PREFIX}1`];
 /** Direct I/O needs it, and a torn block then shares no page with the block before it. */
 export const ALIGNMENT = 4096;
 export const ID_BYTES = 8;
@@ -25,7 +26,6 @@ const VERSION = 1;
 const HEADER_BYTES = 32;
 const ENTRY_HEADER_BYTES = 8;
 const ADDRESS_NAME_AT = ID_BYTES + 9;
-const TOKEN_PREFIX = "odradek.journal.";
 
 export interface JournalHeader {
   readonly lap: number;
@@ -46,14 +46,14 @@ export const aligned = (length: number, unit: number = ALIGNMENT): number => Mat
 
 /** Every broker deletes the `.deleted` files of a log when it loads it: Apache Kafka, and every release of Odradek. */
 export function tokenFileName(token: Uint8Array): string {
-  return TOKEN_PREFIX + Buffer.from(token).toString("hex") + DELETED_SUFFIX;
+  return JOURNAL_PREFIX + Buffer.from(token).toString("hex") + DELETED_SUFFIX;
 }
 
 /** A token's name after a roll or truncation. It shows that no other broker has loaded the log since. */
-export const REVOKED_TOKEN_FILE: string = `${TOKEN_PREFIX}revoked${DELETED_SUFFIX}`;
+export const REVOKED_TOKEN_FILE: string = `${JOURNAL_PREFIX}revoked${DELETED_SUFFIX}`;
 
 export const isTokenFileName = (name: string): boolean =>
-  name.startsWith(TOKEN_PREFIX) && name.endsWith(DELETED_SUFFIX);
+  name.startsWith(JOURNAL_PREFIX) && name.endsWith(DELETED_SUFFIX);
 
 export function putHeader(into: Uint8Array, { lap, id }: JournalHeader): void {
   putInt32(into, 4, MAGIC);

@@ -6,6 +6,7 @@ import { NameMap } from "../../base/name-map.ts";
 import type { Disk } from "../../base/ports.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { parseLogDirectoryName } from "../files/names.ts";
+import { SKIPPED_JOURNAL_PREFIX } from "../files/own-files.ts";
 import { lastOffsetOf } from "../segment/batch-facts.ts";
 import { isTokenFileName, type JournalEntry } from "./format.ts";
 import { entriesIn, segmentPath } from "./read.ts";
@@ -87,7 +88,7 @@ export function keepAside(disk: Disk, directory: string, paths: readonly string[
   for (const [n, path] of paths.entries()) disk.rename(path, keptPath(directory, last + 1 + n));
 }
 
-const keptPath = (directory: string, number: number): string => `${directory}/odradek.skipped-journal.${number}`;
+const keptPath = (directory: string, number: number): string => `${directory}/${SKIPPED_JOURNAL_PREFIX}${number}`;
 
 function keptNumbers(disk: Disk, directory: string): number[] {
   const numbers = disk.list(directory).flatMap(({ name }) => KEPT_FILE.exec(name)?.[1] ?? []);

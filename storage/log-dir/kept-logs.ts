@@ -16,15 +16,12 @@ import {
   offsetOf,
   STRAY_DIRECTORY_SUFFIX,
 } from "../files/names.ts";
+import { KEPT_SUFFIX, type KeptKind } from "../files/own-files.ts";
 import { removeFile, removeTree } from "../files/remove-tree.ts";
 import { fileNames } from "../log/interrupted-work.ts";
 import type { Log } from "../log/log.ts";
-import type { SetAsideKind } from "../log/log-options.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import type { RepairManifest } from "./repair-manifests.ts";
-
-/** "replaced": the former files of a replica that is being copied again. "dropped": bytes that no replica could read. */
-export type KeptKind = SetAsideKind | "replaced" | "dropped";
 
 /** Why a kept log may be deleted. */
 export type Deletion =
@@ -41,7 +38,6 @@ export type Deletion =
   /** The partition was deleted, or has moved to other brokers. */
   | { readonly why: "unassigned"; readonly repair: RepairManifest };
 
-export const KEPT_SUFFIX = ".kept";
 /** Exists once all files are hidden. Any file without the suffix is then one that Apache Kafka has created. */
 const HIDDEN_MARK = `odradek${KEPT_SUFFIX}`;
 const NAME = /\.(committed|unconfirmed|replaced|dropped)_\w+-stray$/;

@@ -7,12 +7,8 @@ import { assert } from "../../base/assert.ts";
 import type { Clock, Disk } from "../../base/ports.ts";
 import { replaceFile } from "../files/checkpoint.ts";
 import { withDiskSpace } from "../files/disk-full.ts";
-import {
-  COPY_MARK_FILE,
-  FUTURE_DIRECTORY_SUFFIX,
-  parseLogDirectoryName,
-  STRAY_DIRECTORY_SUFFIX,
-} from "../files/names.ts";
+import { FUTURE_DIRECTORY_SUFFIX, parseLogDirectoryName, STRAY_DIRECTORY_SUFFIX } from "../files/names.ts";
+import { COPY_MARK_FILE } from "../files/own-files.ts";
 import { removeFile, removeTree } from "../files/remove-tree.ts";
 import type { Log } from "../log/log.ts";
 

@@ -3,6 +3,7 @@
  * Apache Kafka and earlier releases ignore it. The names of the directories show how far the repair has come.
  */
 import { readCheckedJson, writeCheckedJson } from "../files/checked-json.ts";
+import { REPAIR_MANIFEST_PREFIX } from "../files/own-files.ts";
 import { removeFile } from "../files/remove-tree.ts";
 import { fileNames } from "../log/interrupted-work.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
@@ -62,6 +63,7 @@ export class RepairManifests {
   }
 
   private pathOf(topicId: string, partition: number): string {
-    return `${this.options.path}/odradek.repair.${Buffer.from(topicId, "base64url").toString("hex")}-${partition}`;
+    const id = Buffer.from(topicId, "base64url").toString("hex");
+    return `${this.options.path}/${REPAIR_MANIFEST_PREFIX}${id}-${partition}`;
   }
 }

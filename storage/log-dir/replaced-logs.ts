@@ -7,7 +7,8 @@
 import { assert } from "../../base/assert.ts";
 import { getOrInsert } from "../../base/portable.ts";
 import { readCheckedJson } from "../files/checked-json.ts";
-import { EXPIRY_MARKS_FILE, INDEX_SUFFIX, LOG_SUFFIX, logDirectoryName, logName, offsetOf } from "../files/names.ts";
+import { INDEX_SUFFIX, LOG_SUFFIX, logDirectoryName, logName, offsetOf } from "../files/names.ts";
+import { EXPIRY_MARKS_FILE, KEPT_SUFFIX } from "../files/own-files.ts";
 import type { ExpiredOffsets } from "../log/expiry-marks.ts";
 import { fileNames } from "../log/interrupted-work.ts";
 import { LeaderEpochs } from "../log/leader-epochs.ts";
@@ -17,7 +18,7 @@ import { isCorruption } from "../segment/corrupt-file.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { Segment } from "../segment/segment.ts";
 import { defaultLogSettings } from "../settings.ts";
-import { type Deletion, isSpareOf, KEPT_SUFFIX, type KeptLogs, keptName, keptSegments } from "./kept-logs.ts";
+import { type Deletion, isSpareOf, type KeptLogs, keptName, keptSegments } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import type { RepairManifest } from "./repair-manifests.ts";
 import type { SetAside } from "./set-aside.ts";

@@ -7,12 +7,13 @@ import { nextSlice } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { isDiskFull } from "../files/disk-full.ts";
 import { logName } from "../files/names.ts";
+import { KEPT_SUFFIX } from "../files/own-files.ts";
 import type { Log } from "../log/log.ts";
 import type { SetAsideKind, SetAsideRequest } from "../log/log-options.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { DiskReserve } from "./disk-reserve.ts";
-import { type Deletion, KEPT_SUFFIX, type KeptLogs, keptKindOf, keptName, keptSegments } from "./kept-logs.ts";
+import { type Deletion, type KeptLogs, keptKindOf, keptName, keptSegments } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 
 export interface SetAsideLog {

@@ -8,7 +8,8 @@ import {
   putFile,
   RECOVERY_POINTS_FILE,
 } from "../files/checkpoint.ts";
-import { COPY_MARK_FILE, logName } from "../files/names.ts";
+import { logName } from "../files/names.ts";
+import { COPY_MARK_FILE } from "../files/own-files.ts";
 import { PARTITION_METADATA_FILE, partitionMetadataText, readPartitionMetadata } from "../log/partition-metadata.ts";
 import { fixture, silent } from "../testing/log-fixture.ts";
 import { CLEAN_SHUTDOWN_FILE, readCleanShutdown } from "./clean-shutdown.ts";

@@ -5,7 +5,7 @@
  */
 import { readCheckedJson, writeCheckedJson } from "../files/checked-json.ts";
 import { diskFullError, isDiskFull } from "../files/disk-full.ts";
-import { EXPIRY_MARKS_FILE } from "../files/names.ts";
+import { EXPIRY_MARKS_FILE } from "../files/own-files.ts";
 import type { LogOptions } from "./log-options.ts";
 
 /** The highest offsets at which this log, or a log that it was copied from, has removed one; -1 if it has not. */

@@ -10,7 +10,7 @@ import { DiskError } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { baseOffset, NO_TIMESTAMP } from "../../protocol/records/batch.ts";
 import { diskFullError } from "../files/disk-full.ts";
-import { EXPIRY_MARKS_FILE } from "../files/names.ts";
+import { EXPIRY_MARKS_FILE } from "../files/own-files.ts";
 import type { AppendOrigin } from "../producer-state/append-origin.ts";
 import type { ProducerChanges, ProducerState } from "../producer-state/producer-state.ts";
 import { noTransaction, type TransactionFacts } from "../producer-state/verification.ts";

@@ -14,13 +14,13 @@ import {
   LOG_SUFFIX,
   logName,
   offsetOf,
-  SALVAGE_MARK_FILE,
   SWAP_SUFFIX,
   snapshotName,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
   txnIndexName,
 } from "../files/names.ts";
+import { SALVAGE_MARK_FILE } from "../files/own-files.ts";
 import { isTokenFileName } from "../journal/format.ts";
 import { ensureReplayed } from "../journal/read.ts";
 import { rebuildProducers, SLICE_BYTES } from "../producer-state/producer-rebuild.ts";

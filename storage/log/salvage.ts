@@ -7,7 +7,7 @@ import type { Disk } from "../../base/ports.ts";
 import type { Steps } from "../../base/slices.ts";
 import { NO_LEADER_EPOCH } from "../../protocol/records/batch.ts";
 import { readText, replaceFile } from "../files/checkpoint.ts";
-import { SALVAGE_MARK_FILE } from "../files/names.ts";
+import { SALVAGE_MARK_FILE } from "../files/own-files.ts";
 import type { ProducerState } from "../producer-state/producer-state.ts";
 import { PROBABLE_BYTES_MAX, probableBatch } from "../segment/batch-correction.ts";
 import { lastOffsetOf, maxTimestampOf } from "../segment/batch-facts.ts";

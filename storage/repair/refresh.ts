@@ -5,7 +5,7 @@
 import { assert } from "../../base/assert.ts";
 import { nextSlice } from "../../base/slices.ts";
 import { replaceFile } from "../files/checkpoint.ts";
-import { SALVAGE_MARK_FILE } from "../files/names.ts";
+import { SALVAGE_MARK_FILE } from "../files/own-files.ts";
 import { removeFile } from "../files/remove-tree.ts";
 import { checkBatches } from "../log/read-check.ts";
 import { ProducerState } from "../producer-state/producer-state.ts";

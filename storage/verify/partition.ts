@@ -6,7 +6,6 @@ import { RecordCursor } from "../../protocol/records/cursor.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
-  EXPIRY_MARKS_FILE,
   INDEX_SUFFIX,
   indexName,
   LOG_SUFFIX,
@@ -20,6 +19,7 @@ import {
   timeIndexName,
   txnIndexName,
 } from "../files/names.ts";
+import { EXPIRY_MARKS_FILE } from "../files/own-files.ts";
 import { isTokenFileName } from "../journal/format.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE } from "../log/leader-epochs.ts";
 import { PARTITION_METADATA_FILE } from "../log/partition-metadata.ts";

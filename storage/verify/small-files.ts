@@ -4,7 +4,7 @@ import type { Disk } from "../../base/ports.ts";
 import { readCheckedJson } from "../files/checked-json.ts";
 import { parseCheckpoint, readBytes, readOffsets, readText } from "../files/checkpoint.ts";
 import { verifiedText } from "../files/checkpoint-checksum.ts";
-import { EXPIRY_MARKS_FILE } from "../files/names.ts";
+import { EXPIRY_MARKS_FILE } from "../files/own-files.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE } from "../log/leader-epochs.ts";
 import { PARTITION_METADATA_FILE, readPartitionMetadata } from "../log/partition-metadata.ts";
 import type { VerifyReport } from "./report.ts";

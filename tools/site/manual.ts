@@ -125,6 +125,7 @@ const navigation: Manual["navigation"] = {
     "docs/generated/odradek-testing.md": "odradek/testing",
     "docs/generated/http-routes.md": "HTTP routes",
     "docs/generated/apis.md": "Kafka APIs",
+    "docs/generated/extensions.md": "Extensions of Kafka's formats",
     "docs/generated/errors.md": "Errors",
     "docs/generated/metrics.md": "Metrics",
     "docs/limits.md": "Limits",

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { COPY_MARK_FILE } from "../../../storage/files/names.ts";
+import { COPY_MARK_FILE } from "../../../storage/files/own-files.ts";
 import { createTopics } from "../../../tests/harness/admin.ts";
 import { type Broker, startApache, startOdradek } from "../../../tests/harness/brokers.ts";
 import { apacheAvailable, temporary } from "../../../tests/harness/place.ts";

@@ -4,9 +4,8 @@
  */
 import type { Disk } from "../../../base/ports.ts";
 import { readText } from "../../../storage/files/checkpoint.ts";
+import { CONFIG_POINTER_FILE } from "../../../storage/files/own-files.ts";
 import { ConfigError } from "../../common/files/config-error.ts";
-
-export const CONFIG_POINTER_FILE = "odradek.config";
 
 /** @throws ConfigError */
 export function refuseConfiguredDirectory(disk: Disk, directory: string): void {

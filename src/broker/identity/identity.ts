@@ -15,6 +15,7 @@ import {
 import { randomUuid } from "../../../base/uuid.ts";
 import type { UserScramCredentialRecord } from "../../../protocol/generated/records/metadata/user-scram-credential-record.ts";
 import { ignoreDiskFull } from "../../../storage/files/disk-full.ts";
+import { JOINED_FILE, SPARE_SPACE_FILE } from "../../../storage/files/own-files.ts";
 import { LOCK_FILE } from "../../../storage/log-dir/log-dir.ts";
 import type { StaticConfig } from "../config/static-config.ts";
 import { bootstrapFeatures, bootstrapRecords } from "../metadata/bootstrap.ts";
@@ -22,13 +23,12 @@ import { isReserved } from "../metadata/controller/brokers.ts";
 import { checkFeatureLevel } from "../metadata/known-records.ts";
 import { type MetadataRecord, record } from "../metadata/records/record.ts";
 import { bootstrapSnapshotId, snapshotFileName } from "../raft/driver/snapshot.ts";
-import { SPARE_SPACE_FILE } from "../raft/driver/spare-space.ts";
 import type { Endpoint, VoterSet } from "../raft/state.ts";
 import { parseVoters } from "../raft/voter-argument.ts";
 import { supportedKraftVersions } from "../raft/voters.ts";
 import { explainUnformatted, refuseZooKeeperData } from "./data-location.ts";
 import { BOOTSTRAP_FILE, formatDirectories, METADATA_LOG, makeDurableDirectory, readBootstrap } from "./format.ts";
-import { JOINED_FILE, refuseJoined } from "./joined.ts";
+import { refuseJoined } from "./joined.ts";
 import {
   META_PROPERTIES_FILE,
   type MetaProperties,

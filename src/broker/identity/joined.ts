@@ -1,12 +1,10 @@
 /** The file that marks the log directories of a broker that joined its cluster through `zookeeper.connect`. */
 import { type Disk, DiskError } from "../../../base/ports.ts";
 import { replaceFile } from "../../../storage/files/checkpoint.ts";
+import { JOINED_FILE } from "../../../storage/files/own-files.ts";
 import { formatProperties, parseProperties } from "../../common/files/properties.ts";
 import { makeDurableDirectory } from "./format.ts";
 import { readRawMetaProperties } from "./meta-properties.ts";
-
-/** Apache Kafka ignores it. */
-export const JOINED_FILE = "odradek-joined.properties";
 
 export interface Joined {
   readonly clusterId: string;

@@ -14,8 +14,8 @@ import {
  * in which any controller stores facts of a broker's own file.
  */
 export const REPORTS_LOG_ENDS = "odradek.log.ends";
-const FSYNCS = "odradek.flush.before.ack";
-const STATIC_MIN_INSYNC = "odradek.min.insync.replicas";
+export const FSYNCS = "odradek.flush.before.ack";
+export const STATIC_MIN_INSYNC = "odradek.min.insync.replicas";
 const LEVEL_MAX = 0x7fff;
 
 export const MIN_INSYNC = "min.insync.replicas";

@@ -2,11 +2,12 @@
  * Makes the only broker of a ZooKeeper endpoint a cluster of its own, after the endpoint has lost its data. Like every
  * broker, it has kept a copy of the metadata log on its own volume.
  */
+
+import { JOINED_FILE } from "../../../../storage/files/own-files.ts";
 import { removeFile } from "../../../../storage/files/remove-tree.ts";
 import { LOCK_FILE } from "../../../../storage/log-dir/log-dir.ts";
 import type { StaticConfig } from "../../config/static-config.ts";
 import { allDirectories } from "../data-location.ts";
-import { JOINED_FILE } from "../joined.ts";
 import type { RepairPorts } from "./metadata-files.ts";
 import { CannotRecover, executeRecovery, planRecovery } from "./quorum-recovery.ts";
 

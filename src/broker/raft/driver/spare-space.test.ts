@@ -2,7 +2,8 @@ import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
 import { FakeClock } from "../../../../base/testing/fake-clock.ts";
 import { MemoryDisk } from "../../../../base/testing/memory-disk.ts";
-import { SPARE_SPACE_FILE, SpareSpace } from "./spare-space.ts";
+import { SPARE_SPACE_FILE } from "../../../../storage/files/own-files.ts";
+import { SpareSpace } from "./spare-space.ts";
 
 test("gives its space to writes on a full disk until none is left, and grows back", async () => {
   const [disk, clock] = [new MemoryDisk(), new FakeClock()];

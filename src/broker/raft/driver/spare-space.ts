@@ -5,8 +5,8 @@
  */
 import type { Cancel, Clock, Disk, FileId, Ports, Random } from "../../../../base/ports.ts";
 import { isDiskFull, unlessDiskFull } from "../../../../storage/files/disk-full.ts";
+import { SPARE_SPACE_FILE } from "../../../../storage/files/own-files.ts";
 
-export const SPARE_SPACE_FILE = "odradek.spare";
 const SPARE_BYTES = 4 << 20;
 /** Small, because the logs' writes compete for what is released. */
 const STEP_BYTES = 16 << 10;

@@ -2,8 +2,8 @@
 import { cpSync, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { messageOf } from "../../../../base/message-of.ts";
+import { CONFIG_POINTER_FILE } from "../../../../storage/files/own-files.ts";
 import { LOCK_FILE } from "../../../../storage/log-dir/log-dir.ts";
-import { CONFIG_POINTER_FILE } from "../../../broker/identity/config-pointer.ts";
 import { makeDurableDirectory } from "../../../broker/identity/format.ts";
 import { META_PROPERTIES_FILE } from "../../../broker/identity/meta-properties.ts";
 import { readStoredMetadata } from "../../../broker/identity/repair/metadata-files.ts";

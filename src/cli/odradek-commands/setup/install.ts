@@ -4,7 +4,7 @@
  */
 import { existsSync, lstatSync, mkdirSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { dirname } from "node:path";
-import { CONFIG_POINTER_FILE } from "../../../broker/identity/config-pointer.ts";
+import { CONFIG_POINTER_FILE } from "../../../../storage/files/own-files.ts";
 import { formatDirectories, makeDurableDirectory } from "../../../broker/identity/format.ts";
 import { randomDirectoryId } from "../../../broker/identity/identity.ts";
 import { bootstrapRecords } from "../../../broker/metadata/bootstrap.ts";
