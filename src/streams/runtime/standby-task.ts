@@ -47,7 +47,14 @@ export class StandbyTask {
 
   /** Returns whether it got further. */
   restore(): boolean {
-    return this.restorations.map((each) => each.step()).includes(true);
+    let hasMoved = false;
+    for (const each of this.restorations) {
+      const wasDone = each.isDone;
+      if (each.step()) hasMoved = true;
+      // Otherwise the whole store would be written when the task becomes active, while its records wait.
+      if (each.isDone && !wasDone) each.checkpoint(true);
+    }
+    return hasMoved;
   }
 
   /** All that it holds is committed. */

@@ -1,0 +1,46 @@
+/** A state directory goes from release 0.8, which has only LMDB, to this version and back. */
+import { expect, test } from "bun:test";
+import { mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import * as current from "../../src/streams/index.ts";
+import { checkOut, hasCommit, RELEASE_0_8 } from "../../tests/harness/releases.ts";
+import { counting, keys } from "../../tests/integration/streams/deploys.ts";
+import { application, broker, place, reaches, useBroker } from "../../tests/integration/streams/support.ts";
+
+useBroker();
+
+test.skipIf(!hasCommit(RELEASE_0_8))("a store migrates without its changelog, and survives a downgrade", async () => {
+  const directory = join(place.path, RELEASE_0_8);
+  mkdirSync(directory);
+  await checkOut(RELEASE_0_8, directory);
+  const previous = await import(join(directory, "src/streams/index.ts"));
+  const app = await application(counting(), { in: 1, out: 1 });
+  const names = Array.from({ length: 300 }, (_, n) => `k${n}`);
+  let count = 0;
+  const countOnce = async (library) => {
+    const builder = new library.StreamsBuilder();
+    counting()(builder, app.name);
+    const config = {
+      "application.id": app.id,
+      "bootstrap.servers": broker.brokers.join(),
+      "state.dir": place.path,
+      "processing.guarantee": "exactly_once_v2",
+      ...(library === current && { "odradek.lmdb.max.bytes": 0 }),
+    };
+    const restored = [];
+    const options = { logger: { info() {}, warn() {} }, onRestore: (progress) => restored.push(progress.restored) };
+    const instance = new library.Streams(builder.build(), config, options);
+    await instance.start();
+    await app.seed("in", keys(...names));
+    count++;
+    await reaches(() => app.table("out"), Object.fromEntries(names.map((key) => [key, `${count}`])));
+    await instance.close();
+    const files = readdirSync(join(place.path, app.id, "instance-0", "0_0")).filter((name) => name.endsWith("db"));
+    return [restored.at(-1), ...files.sort()];
+  };
+  expect(await countOnce(previous)).toEqual([0, "counts.mdb"]);
+  expect(await countOnce(current)).toEqual([0, "counts.rdb"]);
+  expect(await countOnce(current)).toEqual([0, "counts.rdb"]);
+  expect(await countOnce(previous)).toEqual([900, "counts.mdb", "counts.rdb"]);
+  expect(await countOnce(current)).toEqual([0, "counts.rdb"]);
+});
