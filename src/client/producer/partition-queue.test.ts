@@ -119,7 +119,7 @@ test.each([true, false])(
       const queue = new PartitionQueue(
         "t",
         0,
-        { ...settings, batch: { isTransactional }, isolatesRejections: true },
+        { ...settings, batchSizeBytes: 70 + (seed % 50), batch: { isTransactional }, isolatesRejections: true },
         usage,
       );
       const all = [...Array(60).keys()];
