@@ -1,7 +1,7 @@
 /** The process: arguments, streams and signals of the machine, handed to the command line. */
 import { version } from "../package.json";
 import { type Arguments, parseArguments, usage } from "./cli/arguments.ts";
-import { findTool, toolSummaries, tools } from "./cli/command-list.ts";
+import { findTool, tools } from "./cli/command-list.ts";
 import { sentenceOf } from "./cli/frame/failure.ts";
 import { thisInstallation } from "./cli/frame/installation.ts";
 import { programName } from "./cli/frame/program-name.ts";
@@ -53,7 +53,7 @@ async function run(): Promise<number> {
     terminal.printError(`${sentenceOf(failure) ?? failure}\n`);
     return word === "verify" ? 2 : 1;
   }
-  if (args.command === "help") terminal.print(`${usage}\n${toolSummaries()}`);
+  if (args.command === "help") terminal.print(await helpFor(argv));
   else if (args.command === "version") terminal.print(`${terminal.version}\n`);
   else if (args.command === "verify") return verifyWith(args);
   else if (args.command === "recover") return recoverWith(args);
@@ -64,6 +64,11 @@ async function run(): Promise<number> {
     return (await import("./cli/node/start-zookeeper.ts")).runZooKeeper(args, await startParts(args));
   else return startWith(args);
   return 0;
+}
+
+async function helpFor(argv: readonly string[]): Promise<string> {
+  if (argv.some((word) => ["start", "verify", "recover"].includes(word))) return usage;
+  return (await import("./cli/command-groups.ts")).commandOverview();
 }
 
 async function containerProgram(args: readonly string[]): Promise<number | readonly string[]> {

@@ -313,9 +313,3 @@ export function isScriptName(word: string): boolean {
   if (Object.hasOwn(tools, word)) return false;
   return word.startsWith("kafka-") || findTool(word)?.script === word.replace(/\.sh$/, "");
 }
-
-/** For `odradek --help`. */
-export function toolSummaries(): string {
-  const lines = Object.entries(tools).map(([name, { summary }]) => `  ${name.padEnd(30)}${summary}\n`);
-  return `Kafka's tools, as odradek NAME or kafka-NAME.sh; each has --help:\n\n${lines.join("")}`;
-}
