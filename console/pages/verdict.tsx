@@ -48,7 +48,7 @@ export function Health({ health: { status, summary, verdict } }: Pick<Cluster, "
 }
 
 function Finding({ finding, nowMs }: { readonly finding: StatusFinding; readonly nowMs: number }): JSX.Element {
-  const { severity, effect, fix, commands = [] } = finding;
+  const { severity, effect, fix, manual, commands = [] } = finding;
   return (
     <li>
       <Badge tone={tones[severity]}>{severity}</Badge>
@@ -62,6 +62,7 @@ function Finding({ finding, nowMs }: { readonly finding: StatusFinding; readonly
           </p>
         )}
         {commands.length > 0 && <Snippet text={commands.join("\n")} />}
+        {manual !== undefined && <p class="muted">Manual: {manual}</p>}
       </div>
     </li>
   );

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type Cluster, startCluster } from "../harness/cluster.ts";
 import { root, temporary } from "../harness/place.ts";
 import { run } from "../harness/process.ts";
+import { steps } from "../harness/shell.ts";
 import { until } from "../harness/wait.ts";
 
 const { path, remove } = temporary("how-to");
@@ -44,7 +45,7 @@ test("quotas are set, shown and removed", async () => {
 test("a throttled move completes, and --verify removes its throttle", async () => {
   const topics = "bin/kafka-topics.sh --bootstrap-server localhost:9092 --topic orders";
   await shell(`${topics} --create --replica-assignment 1:2`);
-  const [plan, execute, verify] = commandsOf("clusters.md", "Move partitions with a throttle");
+  const [plan, execute, verify] = steps("docs/balancing.md", "Move partitions with a throttle");
   await shell(plan);
   expect(await shell(execute)).toContain("throttle limit was set to 20000000");
   await until(async () => (await shell(verify)).includes("Clearing topic-level throttles"));

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { available, has, root } from "../harness/place.ts";
-import { blocks, Shell } from "../harness/shell.ts";
+import { blocks, Shell, steps } from "../harness/shell.ts";
 import { until } from "../harness/wait.ts";
 
 const TIMEOUT_MS = 300_000;
@@ -24,11 +24,10 @@ const produce = (topic: string, server = "localhost:9092") =>
 const copy = (file: string) => shell.append(file, readFileSync(join(root, file), "utf8"));
 
 test.skipIf(!available("openssl", has("openssl")))(
-  "security.md: TLS, PLAIN, SCRAM and ACLs",
+  "tls.md, sasl.md and acls.md",
   async () => {
-    const page = (heading: string) => blocks("docs/security.md", heading);
-    const [certificates, server, client, firstRecord] = page("TLS");
-    const [renewal] = page("Replace a certificate");
+    const [certificates, server, client, firstRecord] = steps("docs/tls.md", "Start a node with TLS");
+    const [renewal] = steps("docs/tls.md", "Replace a certificate");
     await shell.run(certificates);
     shell.append("server.properties", server);
     shell.append("client.properties", client);
@@ -38,12 +37,12 @@ test.skipIf(!available("openssl", has("openssl")))(
     await shell.run(renewal);
     await first.stop();
 
-    const [plain, admin] = page("PLAIN");
-    const [authorizer, acls, asAlice] = page("ACLs");
+    const [plain, admin] = steps("docs/sasl.md", "PLAIN");
+    const [authorizer, acls, asAlice] = steps("docs/acls.md", "Give a user access to a topic");
     shell.append("server.properties", plain + authorizer);
     shell.append("admin.properties", admin);
     const second = await shell.start("odradek start server.properties");
-    await shell.run(page("SCRAM")[0]);
+    await shell.run(steps("docs/sasl.md", "SCRAM")[0]);
     expect(await shell.run(acls)).toContain("principal=User:alice");
     expect(await shell.run(asAlice)).toBe("hello\n");
     const doctor = "odradek doctor --bootstrap-server localhost:9092 --command-config";
@@ -51,7 +50,7 @@ test.skipIf(!available("openssl", has("openssl")))(
     expect(await shell.run(`${doctor} alice.properties`)).toMatch(/SKIPPED +Cannot check whether clients.*but \d/s);
     await second.stop();
 
-    shell.append("server.properties", page("Between nodes")[0]);
+    shell.append("server.properties", blocks("docs/security.md", "Between nodes")[0]);
     await shell.start("odradek start server.properties");
     expect(await shell.run(`${doctor} admin.properties`)).toEndWith("No problem found.\n");
   },
@@ -114,7 +113,7 @@ test(
 test(
   "clusters.md: three machines",
   async () => {
-    const [properties, ids, formatAndStart, status] = blocks("docs/clusters.md", "On several machines");
+    const [properties, ids, formatAndStart, status] = steps("docs/clusters.md", "On several machines");
     // Machine N is a directory, and has the ports N9092 and N9093 of loopback.
     await shell.close();
     shell = new Shell();
@@ -132,7 +131,9 @@ test(
       return shell.start(start.replace("server.properties", `${id}/server.properties`));
     });
     for (const { output } of await Promise.all(machines)) expect(output).not.toContain("cannot work");
-    expect(await shell.run(status)).toMatch(/LeaderId: +[123]/);
+    // The exit code also depends on how full this machine's disk is.
+    const verdict = () => shell.run(status).catch(({ message }) => message);
+    await until(async () => (await verdict()).includes("The cluster survives the loss of any node."));
     await produce("hello", "kafka1:9092");
     expect(await consume("hello", "kafka2:9092")).toBe("hello\n");
   },
@@ -142,7 +143,7 @@ test(
 test.skipIf(!available("openssl", has("openssl")) || process.platform !== "linux")(
   "security.md: a secure cluster, and a fourth node that keeps the third's addresses",
   async () => {
-    const [prepare, properties, formatAndStart, admin, doctor] = blocks("docs/security.md", "A secure cluster");
+    const [prepare, properties, formatAndStart, admin, doctor] = steps("docs/security.md", "A secure cluster");
     // Machine N is a directory and the address 127.0.0.N, which only its own certificate names.
     await shell.movePorts(9094);
     shell.replace(/kafka(\d):/g, "127.0.0.$1:");
@@ -169,6 +170,12 @@ test.skipIf(!available("openssl", has("openssl")) || process.platform !== "linux
       holds: (text) => text.endsWith("No problem found.\n"),
       retries: () => true,
     });
+
+    const [asNode, reset] = steps("docs/security.md", "I forgot the admin's password");
+    shell.append("node.properties", asNode);
+    expect(await shell.run(reset)).toBe("Completed updating config for user admin.\n");
+    shell.append("admin.properties", admin.replace("change-me", "change-me-again"));
+    await until(() => consume("hello", "kafka1:9092 --command-config admin.properties"), { retries: () => true });
 
     shell.append("4/server.properties", fileOf(4, "kafka3"));
     await shell.run(

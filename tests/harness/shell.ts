@@ -6,12 +6,22 @@ import { freePorts } from "./ports.ts";
 import { run } from "./process.ts";
 import { until } from "./wait.ts";
 
-/** The code blocks between a heading and the next one; "" stands for the page's title. */
-export function blocks(page: string, heading: string): string[] {
+function sectionOf(page: string, heading: string): string {
   const text = readFileSync(join(root, page), "utf8");
   const section = text.split(/^##+ /m).find((each) => heading === "" || each.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`${page} has no section ${heading}`);
-  return [...section.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block as string);
+  return section;
+}
+
+/** The code blocks between a heading and the next one; "" stands for the page's title. */
+export function blocks(page: string, heading: string): string[] {
+  return [...sectionOf(page, heading).matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block]) => block as string);
+}
+
+/** The commands and files in the numbered steps of a section, without its sample output. */
+export function steps(page: string, heading: string): string[] {
+  const found = sectionOf(page, heading).matchAll(/^ {3}```(?:sh|properties)\n(.*?)^ {3}```/gms);
+  return [...found].map(([, block]) => (block as string).replace(/^ {3}/gm, ""));
 }
 
 export interface Server {

@@ -143,31 +143,40 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     tracing: "OpenTelemetry",
     queues: "share groups; acknowledge single messages",
   },
+  "docs/production-cluster.md": {
+    "a-production-cluster": "set up a cluster; install on servers; high availability",
+    "give-an-application-a-user": "credentials for a new service or team",
+  },
   "docs/clusters.md": {
     "on-one-machine": "local cluster; several or three brokers on a laptop",
     "on-several-machines": "production cluster; multi-node cluster; high availability",
-    "add-and-remove-nodes": "add a broker; remove a broker; scale a cluster",
-    "move-partitions-with-a-throttle": "reassign partitions; move a partition to another broker",
     "racks-and-fetching-from-followers": "rack awareness; availability zones",
+  },
+  "docs/nodes.md": {
+    "add-a-broker": "add a node; scale a cluster; more capacity",
+    "removing-a-node": "remove a broker; decommission a broker; scale down",
     "replace-a-dead-broker-or-its-disk": "disk failure",
-    failover: "broker dies; broker goes down",
     "replace-or-move-a-controller": "change a controller's host name or IP address",
   },
   "docs/balancing.md": {
-    "balancing-draining-and-rolling-restarts":
+    "balance-the-cluster":
       "rebalance partitions across brokers; uneven leaders; new broker is empty; preferred leader election; one broker has more data",
-    "rolling-restarts":
-      "restart a broker; restart without downtime; broker maintenance; apply a changed server.properties",
-    "removing-a-node": "decommission a broker; scale down",
+    "empty-a-broker": "drain a broker",
+    "move-partitions-with-a-throttle": "reassign partitions; move a partition to another broker",
   },
-  "docs/upgrade-and-recovery.md": {
+  "docs/upgrade.md": {
+    "rolling-restarts":
+      "restart a broker; restart without downtime; broker maintenance; apply a changed server.properties; reboot or patch the machines",
     upgrade: "upgrade to a new version; upgrade without downtime",
     "go-back-to-the-previous-release": "roll back a version; downgrade",
+  },
+  "docs/recovery.md": {
     "full-disk": "out of disk space; free disk space",
-    corruption: "corrupt segment or index",
-    "after-a-crash": "recover after a crash or power loss; unclean shutdown; unclean leader election",
+    "after-a-crash": "recover after a crash or power loss; unclean shutdown; broker dies; broker goes down",
+    "after-a-blackout": "offline partition; partition has no leader; unclean leader election; all brokers are down",
     "lost-controller-majority": "quorum lost; no active controller",
   },
+  "docs/corruption.md": { corruption: "corrupt segment or index" },
   "docs/monitoring.md": {
     metrics: "Prometheus; JMX; out of memory; high memory usage",
     "event-loop": "high CPU usage; slow broker",
@@ -178,12 +187,20 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
   },
   "docs/security.md": {
     security: "secure a cluster; SASL or SSL; security protocols; SASL_PLAINTEXT or SASL_SSL",
+    "i-forgot-the-admins-password": "reset a lost password; locked out",
+  },
+  "docs/tls.md": {
     tls: "SSL; encrypt traffic; mutual TLS; create certificates",
+    "turn-on-tls-in-a-running-cluster": "enable TLS on an existing cluster without downtime; from plaintext to SSL",
+    "replace-a-certificate": "expired certificate; rotate or renew a certificate",
+  },
+  "docs/sasl.md": {
     sasl: "authentication; require a username and password; does SASL encrypt traffic",
     scram: "create or add a user with a password; change a password; delete a user; list users",
-    "replace-a-certificate": "expired certificate",
-    acls: "give a user access to a topic; read-only user; permissions; list ACLs; allow or block IP addresses; super user",
     oauthbearer: "OAuth; JWT",
+  },
+  "docs/acls.md": {
+    acls: "read-only user; permissions; list ACLs; allow or block IP addresses; super user",
     "groups-and-presets": "roles",
   },
   "docs/sizing.md": {

@@ -74,7 +74,7 @@ const long = [
   ...filesIn("tests/system/", "connect/snapshot-count", "deploy/apply/brokers", "console/demo"),
   ...filesIn("tests/system/connect/postgres/", "failover", "incremental", "migration", "verified"),
   ...filesIn("tests/system/ldap/", "clients", "console", "directories"),
-  ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "site/site"),
+  ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "procedures", "site/site"),
   ...filesIn("tests/system/", "mirror/exactly-once", "test-kit/options", "transactions/kills"),
 ];
 

@@ -22,6 +22,8 @@ export interface StatusFinding {
   readonly fix?: string | undefined;
   /** Shell commands that remove the finding if they are run as they are, in this order. */
   readonly commands?: readonly string[] | undefined;
+  /** The procedure in the manual, such as "docs/recovery.md#after-a-crash". */
+  readonly manual?: string | undefined;
   /** When it began, if that is known. */
   readonly sinceMs?: number | undefined;
   /** When the judging broker first found it. It began then or earlier. */

@@ -28,7 +28,7 @@ const STARTUP_PROBE_AFTER_MS = 500;
 
 const startupFixes = {
   "waiting-for-quorum":
-    "Start a majority of the controllers. If they run, this node's log says why it cannot connect to them. If their disks are lost, see docs/upgrade-and-recovery.md.",
+    "Start a majority of the controllers. If they run, this node's log says why it cannot connect to them. If their disks are lost, see docs/recovery.md.",
   "node-starting": "Wait for it. Its log shows how far it is, or why the controller rejects it.",
 } as const;
 

@@ -17,7 +17,7 @@ export async function managesTrust(client: Client): Promise<boolean> {
 /** @throws ClientError for a refusal */
 export async function sendTrustCommand(client: Client, command: TrustCommand): Promise<TrustReport> {
   if (!(await managesTrust(client))) {
-    throw new ClientError('odradek init has not made this cluster. See "Add and remove nodes" in docs/clusters.md.');
+    throw new ClientError('odradek init has not made this cluster. See "Add a broker" in docs/nodes.md.');
   }
   // A node cannot be trusted to lock itself out, and one that is being replaced may not respond.
   const target = command.action === "lock-out" ? command.nodeId : command.action === "invite" ? command.replaces : null;

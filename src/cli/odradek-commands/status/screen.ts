@@ -41,7 +41,7 @@ const more = (count: number, noun: string): string[] =>
   count > 0 ? [`--all shows ${counted(count, `more ${noun}`)}.`] : [];
 
 function findingLines(finding: StatusFinding, nowMs: number, showsAll: boolean): string[] {
-  const { severity, effect = "", fix, commands = [], symptoms = [] } = finding;
+  const { severity, effect = "", fix, manual, commands = [], symptoms = [] } = finding;
   const shown = showsAll ? commands : commands.slice(0, COMMANDS_MAX);
   const lines = [
     ...wrapped(`${datedMessage(finding, nowMs, (timeMs) => timeText(timeMs, nowMs))} ${effect}`),
@@ -49,6 +49,7 @@ function findingLines(finding: StatusFinding, nowMs: number, showsAll: boolean):
     ...(fix === undefined ? [] : wrapped(`Fix: ${fix}`)),
     ...shown.map((command) => `Run: ${command}`),
     ...more(commands.length - shown.length, "command"),
+    ...(manual === undefined ? [] : [`Manual: ${manual}`]),
   ];
   return lines.map((line, index) => (index === 0 ? severity.toUpperCase().padEnd(INDENT.length) : INDENT) + line);
 }

@@ -7,6 +7,7 @@ const fields = {
   code: text,
   message: text,
   publicMessage: text,
+  manual: text,
   effect: text,
   fix: text,
   commands: list(text),
@@ -18,6 +19,7 @@ const fields = {
 };
 const optional = [
   "publicMessage",
+  "manual",
   "effect",
   "fix",
   "commands",

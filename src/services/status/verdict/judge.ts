@@ -14,6 +14,7 @@ import { metadataRules } from "./metadata-rules.ts";
 import { mirrorRules } from "./mirror-rules.ts";
 import { nodeRules, uncheckedRules } from "./node-rules.ts";
 import { nodeStatuses } from "./node-states.ts";
+import { procedureOf } from "./procedures.ts";
 import { redundancyRules, temporaryRisks } from "./redundancy-rules.ts";
 import { restartRules } from "./restart-rules.ts";
 import { spaceRules } from "./space-rules.ts";
@@ -65,7 +66,9 @@ export function* judge(facts: StatusFacts): Steps<ClusterVerdict> {
 
 /** Orders the findings, and sums them up. */
 export function conclude(parts: Omit<ClusterVerdict, "state" | "summary" | "survivesAnyNode">): ClusterVerdict {
-  const findings = severities.flatMap((severity) => parts.findings.filter((each) => each.severity === severity));
+  const findings = severities
+    .flatMap((severity) => parts.findings.filter((each) => each.severity === severity))
+    .map((finding) => ({ ...finding, manual: finding.manual ?? procedureOf(finding.code) }));
   const count = (...wanted: Severity[]): number => findings.filter(({ severity }) => wanted.includes(severity)).length;
   const [problems, risks, unchecked] = [count("outage", "problem"), count("risk"), count("unchecked")];
   const worst = findings[0]?.severity ?? "note";

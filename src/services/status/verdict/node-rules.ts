@@ -43,10 +43,10 @@ function downFinding(facts: StatusFacts, nodes: number[], symptoms: StatusFindin
 }
 
 function lostDiskAdvice(facts: StatusFacts, [first]: readonly number[]): string {
-  if (!facts.quorum.hasLeader) return "see Lost controller majority in docs/upgrade-and-recovery.md";
+  if (!facts.quorum.hasLeader) return "see Lost controller majority in docs/recovery.md";
   const takesInvitations = reportsIn(facts).some(({ certificateLifetimeMs }) => certificateLifetimeMs !== undefined);
   if (takesInvitations) return `replace it with \`odradek invite --replace ${first}\``;
-  return "see Replace a dead broker in docs/clusters.md";
+  return "see Replace a dead broker in docs/nodes.md";
 }
 
 function fencedFinding(facts: StatusFacts, id: number): StatusFinding {

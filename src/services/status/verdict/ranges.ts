@@ -4,7 +4,7 @@ import type { DamagedReplica } from "../../../client/network/salvage.ts";
 import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { problem, someOf } from "./wording.ts";
 
-const MANUAL = "See Corruption in docs/upgrade-and-recovery.md.";
+const MANUAL = "See docs/corruption.md.";
 
 /** "offsets 3 to 5, 9" */
 export function describeOffsets(ranges: DamagedReplica["offsets"]): string {

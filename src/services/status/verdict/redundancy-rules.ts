@@ -15,7 +15,7 @@ import { commandLine, counted, listed, nodesText, sortedIds } from "./wording.ts
 
 /** With more topics, one command for all of them replaces the list. */
 const TOPICS_IN_COMMAND = 10;
-const ADD_NODES = "Add nodes until there are three: see docs/clusters.md.";
+const ADD_NODES = "Add nodes until there are three: see docs/nodes.md.";
 /** The risks that say what the loss of a node would cost. */
 const LASTING_CODES = ["one-replica", "no-spare-replica", "min-isr-too-high", "few-voters", "default-min-isr"];
 
@@ -142,7 +142,7 @@ function quorumRisks(facts: StatusFacts): StatusFinding[] {
   if (nodes.length < 3) {
     const cost = nodes.length === 1 ? "lose the cluster's metadata" : "stop all elections and metadata changes";
     const message = `Losing node ${listed(nodes, "or")} would ${cost}: the quorum has ${counted(nodes.length, "voter")}.`;
-    return [risk("few-voters", { nodes, message, fix: "Give the quorum three controllers: see docs/clusters.md." })];
+    return [risk("few-voters", { nodes, message, fix: "Give the quorum three controllers: see docs/nodes.md." })];
   }
   return racksOf(facts).flatMap(({ rack, nodes: members }) => {
     const inside = nodes.filter((id) => members.includes(id));
@@ -150,7 +150,7 @@ function quorumRisks(facts: StatusFacts): StatusFinding[] {
     return risk("rack-voters", {
       nodes: inside,
       message: `Losing rack ${rack} would stop all elections and metadata changes: ${nodesText(inside)} are ${inside.length} of the ${nodes.length} voters.`,
-      fix: "Spread the controllers over three racks: see Replace or move a controller in docs/clusters.md.",
+      fix: "Spread the controllers over three racks: see Replace or move a controller in docs/nodes.md.",
     });
   });
 }

@@ -36,7 +36,7 @@ function findingOf(broker: number, same: readonly ReplicaRepair[]): StatusFindin
   const subject = `${names} in ${path} again, ${causes[cause]}`;
   if (state === "waiting") {
     const message = `Broker ${broker} must copy ${subject}. It waits for ${waitsFor}.`;
-    return problem("repair-waits", message, "Its log names the files. See Corruption in docs/upgrade-and-recovery.md.");
+    return problem("repair-waits", message, "Its log names the files. See docs/corruption.md.");
   }
   const message = `Broker ${broker} ${state === "copying" ? "is copying" : "has copied"} ${subject}.`;
   return { severity: "note", code: `replica-${state}`, message };
