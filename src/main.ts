@@ -68,7 +68,7 @@ async function run(): Promise<number> {
 
 async function helpFor(argv: readonly string[]): Promise<string> {
   if (argv.some((word) => ["start", "verify", "recover"].includes(word))) return usage;
-  return (await import("./cli/command-groups.ts")).commandOverview();
+  return (await import("./cli/command-groups.ts")).commandOverview(tools);
 }
 
 async function containerProgram(args: readonly string[]): Promise<number | readonly string[]> {

@@ -46,7 +46,7 @@ export const CLI_ORDER: readonly (readonly string[])[] = [
   ["offline"],
   ["kafka-scripts"],
   ["node", "odradek-commands"],
-  ["arguments.ts", "command-list.ts"],
+  ["arguments.ts", "command-groups.ts", "command-list.ts"],
   ["run-command.ts"],
 ].map((row) => row.map((folder) => `src/cli/${folder}`));
 

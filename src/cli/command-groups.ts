@@ -1,5 +1,4 @@
 /** The text of `odradek --help`: the commands by task, with the everyday ones first. */
-import { tools } from "./command-list.ts";
 
 /** `arguments.ts` parses these. */
 const nodeCommands: Readonly<Record<string, string>> = {
@@ -26,7 +25,7 @@ const groups: Readonly<Record<string, string>> = {
     zookeeper-server-stop zk-server zk-cli zookeeper-shell`,
 };
 
-export function commandOverview(): string {
+export function commandOverview(tools: Readonly<Record<string, { readonly summary: string }>>): string {
   const lineOf = (name: string): string => `  ${name.padEnd(30)}${nodeCommands[name] ?? tools[name]?.summary}`;
   const lists = Object.entries(groups).flatMap(([task, names]) => [`${task}:`, ...names.split(/\s+/).map(lineOf), ""]);
   return [

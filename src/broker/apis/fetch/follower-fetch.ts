@@ -37,7 +37,9 @@ function admitFollower(services: Services, context: RequestContext): boolean {
   return isAllowed;
 }
 
-/** A fetch without partitions or a session. Every broker sends every other four of them a second (follower/probe.ts). */
+/**
+ * A fetch without partitions or a session. Every broker sends every other four of them a second (follower/probe.ts).
+ */
 export const isProbe = ({ topics, sessionId, sessionEpoch }: FetchRequest): boolean =>
   sessionEpoch === -1 && sessionId === 0 && topics.length === 0;
 

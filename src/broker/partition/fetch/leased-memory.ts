@@ -1,6 +1,7 @@
 /**
- * The memory of one fetch response: its copied records, and the bytes into which it is encoded. It is cut from blocks of
- * the node's pool. A new array for each partition costs more than the copy into it, and its pages are not yet mapped.
+ * The memory of one fetch response: its copied records, and the bytes into which it is encoded. It is cut from blocks
+ * of the node's pool. A new array for each partition costs more than the copy into it, and its pages are not yet
+ * mapped.
  */
 import { assert } from "../../../../base/assert.ts";
 import type { FrameMemory } from "../../../../protocol/frame-cutter.ts";
@@ -22,7 +23,9 @@ export class LeasedMemory {
     this.pool = pool;
   }
 
-  /** The bytes still have their earlier content, which may be another client's. The caller overwrites all that it sends. */
+  /**
+   * The bytes still have their earlier content, which may be another client's. The caller overwrites all that it sends.
+   */
   allocate(length: number): Uint8Array {
     assert(!this.isReleased, "a response takes no memory after its release");
     if (this.current === null || this.at + length > this.current.length) {

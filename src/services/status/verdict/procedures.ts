@@ -1,6 +1,8 @@
 /** The section of the manual that says what to do about each finding. */
 
-/** By section of a page in docs/. A code that ends in a hyphen stands for all that begin with it, and are not listed. */
+/**
+ * By section of a page in docs/. A code that ends in a hyphen stands for all that begin with it, and are not listed.
+ */
 export const CODES_BY_PROCEDURE: Readonly<Record<string, string>> = {
   "recovery.md#after-a-crash": "node-down node-fenced voter-down node-starting",
   "recovery.md#recover-from-a-failure": "no-controller waiting-for-quorum",

@@ -119,8 +119,8 @@ export class Reads {
   }
 
   /**
-   * Fires the one-time watches whose event the client has missed. A computed znode has no zxid, so it counts as changed.
-   * As in ZooKeeper, persistent and recursive watches get no such event: their owner reads the znodes again.
+   * Fires the one-time watches whose event the client has missed. A computed znode has no zxid, so it counts as
+   * changed. As in ZooKeeper, persistent and recursive watches get no such event: their owner reads the znodes again.
    */
   private setWatches(
     request: Request<"setWatches" | "setWatches2">,
