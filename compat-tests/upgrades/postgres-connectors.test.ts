@@ -7,13 +7,20 @@ import { startOdradek } from "../../tests/harness/brokers.ts";
 import { startConnectWorker } from "../../tests/harness/connect-worker.ts";
 import { folder, temporary } from "../../tests/harness/place.ts";
 import { hasPostgres, startPostgres } from "../../tests/harness/postgres.ts";
-import { checkOut, hasCommit, RELEASE_0_5, RELEASE_0_6, RELEASE_0_7 } from "../../tests/harness/releases.ts";
+import {
+  checkOut,
+  hasCommit,
+  RELEASE_0_5,
+  RELEASE_0_6,
+  RELEASE_0_7,
+  RELEASE_0_8,
+} from "../../tests/harness/releases.ts";
 import { connect, valuesOf } from "../../tests/harness/topics.ts";
 import { until } from "../../tests/harness/wait.ts";
 
 eachCase(test.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_5)), {
-  always: [RELEASE_0_7],
-  long: [RELEASE_0_5, RELEASE_0_6],
+  always: [RELEASE_0_8],
+  long: [RELEASE_0_5, RELEASE_0_6, RELEASE_0_7],
 })(
   "both copies follow the source without a second snapshot, and through a later migration and a lost slot (%s)",
   async (release: string) => {

@@ -18,6 +18,7 @@ export const RELEASED_COMMITS: readonly string[] = [
   RELEASE_0_5,
   RELEASE_0_6,
   RELEASE_0_7,
+  RELEASE_0_8,
 ];
 
 /** The releases that have backups, group ACLs, and the MySQL source. */
@@ -26,6 +27,7 @@ export const RELEASES_SINCE_0_4: readonly [version: string, commit: string][] = 
   ["0.5", RELEASE_0_5],
   ["0.6", RELEASE_0_6],
   ["0.7", RELEASE_0_7],
+  ["0.8", RELEASE_0_8],
 ];
 
 /** False in a shallow clone or a source archive. The caller then skips its test. */
