@@ -1,4 +1,6 @@
-/** A compacted topic is written and cleaned all the time, while its nodes go from 0.8 to this commit, back and forth. */
+/**
+ * A compacted topic is written and cleaned all the time, while its nodes go from 0.8 to this commit, back and forth.
+ */
 import { expect, test } from "bun:test";
 import { Prng } from "../../base/prng.ts";
 import { longOnly } from "../../base/testing/long.ts";
