@@ -73,3 +73,20 @@ test.skipIf(!apacheAvailable() || !hasCommit(RELEASE_0_8))(
   },
   600_000,
 );
+
+test.skipIf(!apacheAvailable()).each(["4.0.1", "4.2.0"])(
+  "Apache Kafka %s accepts the copies and the canary",
+  async (release) => {
+    await using cluster = await startCluster({ nodes: 1, features: "4.0", settings: hurried });
+    const node = cluster.node(1);
+    await command(node, `topics --create --topic kept --config ${SETTING}=true`);
+    await replace(node, "apache", undefined, release);
+    // Enabling ELR makes the controller go through the settings of every broker id.
+    await command(node, "features upgrade --feature eligible.leader.replicas.version=1");
+    expect(node.process.output()).not.toMatch(/Encountered .*fault/);
+    await replace(node, "odradek");
+    using client = await clientOf(node);
+    expect(await write(client, "kept", ["no schema"]).catch(({ error }) => error)).toBe("INVALID_RECORD");
+  },
+  600_000,
+);
