@@ -6,18 +6,20 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundle } from "./bundle.ts";
 import { ADDONS, prepareForBundlers } from "./bundler-friendly.ts";
+import { linkClient } from "./link-client.ts";
 import { staleBundledPackages } from "./locked-packages.ts";
 import { pruneBundledPackages } from "./prune-bundled.ts";
 
 const root = join(import.meta.dir, "..");
 const tsc = join(root, "node_modules", ".bin", "tsc");
 
-function buildLibraries(): void {
+async function buildLibraries(): Promise<void> {
   const lib = join(root, "dist", "lib");
   rmSync(lib, { recursive: true, force: true });
   // `npm run typecheck` and tests/system/package/ check the types; an error there must not break `npm install`.
   const { success, stdout, stderr } = Bun.spawnSync([tsc, "-p", "tsconfig.lib.json", "--noCheck"], { cwd: root });
   if (!success) throw new Error(`tsc failed: ${stdout}${stderr}`);
+  await linkClient(lib);
   prepareForBundlers(lib, new Bun.Glob("**/*.js").scanSync(lib), ADDONS);
   writeFileSync(join(lib, "package.json"), '{ "type": "commonjs" }\n');
   // The sources import bin/locate.cjs by a relative path, and it finds the package by its own location.
@@ -35,5 +37,5 @@ if (stale.length > 0) {
 if (isPacking || existsSync(tsc)) {
   pruneBundledPackages(root);
   bundle();
-  buildLibraries();
+  await buildLibraries();
 }

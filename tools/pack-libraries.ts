@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { dirname, join, normalize, posix } from "node:path";
 import manifest from "../package.json";
 import { ADDONS, packageOf, prepareForBundlers } from "./bundler-friendly.ts";
+import { linkClient } from "./link-client.ts";
 
 interface Library {
   readonly name: string;
@@ -13,8 +14,6 @@ interface Library {
   /** Without its extension. */
   readonly entry: string;
   readonly manual: string;
-  /** Files that are reachable, but that the library never loads. A bundler must find them, so they are left empty. */
-  readonly unused: readonly string[];
   /** Dependencies that only some users need, and install themselves. */
   readonly peers: readonly string[];
   /** Optional dependencies whose name the library computes from the platform. */
@@ -27,8 +26,6 @@ const libraries: readonly Library[] = [
     description: "A Kafka client for Node and Bun, with the interface of kafkajs.",
     entry: "src/lib/client",
     manual: "docs/client.md",
-    // Logins from Java's properties and key stores.
-    unused: ["src/client/security.js"],
     peers: ["ajv"],
   },
   {
@@ -36,7 +33,6 @@ const libraries: readonly Library[] = [
     description: "Kafka Streams for Node and Bun.",
     entry: "src/streams/index",
     manual: "docs/streams.md",
-    unused: [],
     peers: [],
     platformPackages: /^@harperfast\/rocksdb-js-/,
   },
@@ -52,18 +48,14 @@ function run(command: string[], cwd: string): string {
 }
 
 /** The files that a compiled file or a declaration file reaches, and the packages that they name. */
-function reach(
-  compiled: string,
-  first: string,
-  unused: readonly string[],
-): { files: Set<string>; packages: Set<string> } {
+function reach(compiled: string, first: string): { files: Set<string>; packages: Set<string> } {
   const extension = first.endsWith(".js") ? ".js" : ".d.ts";
   const pattern = extension === ".js" ? /\brequire\("([^"]+)"\)/g : /(?:\bfrom |\bimport\()"([^"]+)"/g;
   const [files, packages] = [new Set([first]), new Set<string>()];
   for (const file of files) {
     for (const [, path = ""] of readFileSync(join(compiled, file), "utf8").matchAll(pattern)) {
       const target = normalize(join(dirname(file), path)).replace(/(\.[jt]s)?$/, extension);
-      if (path.startsWith(".") && !unused.includes(target)) files.add(target);
+      if (path.startsWith(".")) files.add(target);
       else if (!/^(\.|node:|bun(:|$))/.test(path)) packages.add(packageOf(path));
     }
   }
@@ -137,12 +129,10 @@ function readmeOf(page: string, markdown: string): string {
 
 async function pack(library: Library, compiled: string, output: string): Promise<string> {
   const folder = join(output, library.name);
-  const code = reach(compiled, `${library.entry}.js`, library.unused);
-  const types = reach(compiled, `${library.entry}.d.ts`, []);
+  const code = reach(compiled, `${library.entry}.js`);
+  const types = reach(compiled, `${library.entry}.d.ts`);
   rmSync(folder, { recursive: true, force: true });
   for (const file of [...code.files, ...types.files]) cpSync(join(compiled, file), join(folder, "lib", file));
-  for (const file of library.unused)
-    writeFileSync(join(folder, "lib", file), `// @odradek/${library.name} does not use this file.\n`);
   prepareForBundlers(join(folder, "lib"), code.files, [...ADDONS, ...library.peers]);
   const packages = new Set([...code.packages, ...types.packages]);
   const files = {
@@ -163,6 +153,7 @@ export async function packLibraries(output: string = join(root, "dist", "package
   mkdirSync(compiled, { recursive: true });
   try {
     run([tsc, "-p", "tsconfig.lib.json", "--noCheck", "--stripInternal", "--outDir", compiled], root);
+    await linkClient(compiled);
     const tarballs: string[] = [];
     for (const library of libraries) tarballs.push(await pack(library, compiled, output));
     return tarballs;

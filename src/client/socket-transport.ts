@@ -58,6 +58,8 @@ export class SocketTransport implements Transport {
   readonly #client: Client;
   readonly #options: TransportOptions;
   readonly #channels = new Map<string, Channel>();
+  /** By purpose. It saves building a key for each request. */
+  readonly #lastUsed = new Map<string, Channel>();
   #lastResponder: Address | null = null;
   #avoided: Address | undefined;
 
@@ -83,6 +85,15 @@ export class SocketTransport implements Transport {
   /** The connection to an address. Its `send` rejects with ChannelError. */
   channel(address: Address, purpose = ""): Channel {
     if (this.#client.isClosed) throw new ClientError("The client is closed.");
+    const last = this.#lastUsed.get(purpose);
+    if (last?.address.port === address.port && last.address.host === address.host && last.state !== "closed")
+      return last;
+    const channel = this.#findOrCreate(address, purpose);
+    this.#lastUsed.set(purpose, channel);
+    return channel;
+  }
+
+  #findOrCreate(address: Address, purpose: string): Channel {
     const key = keyOf(address, purpose);
     if (this.#channels.get(key)?.state === "closed") this.#channels.delete(key);
     return getOrInsert(this.#channels, key, () => {

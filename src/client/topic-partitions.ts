@@ -12,5 +12,6 @@ export function byTopic<Item extends { readonly topic: string }, Entry>(
   items: Iterable<Item>,
   entry: (topic: string, items: Item[]) => Entry,
 ): Entry[] {
+  if (Array.isArray(items) && items.length === 1) return [entry((items[0] as Item).topic, [items[0] as Item])];
   return [...groupBy(items, ({ topic }) => topic)].map(([topic, own]) => entry(topic, own));
 }

@@ -80,6 +80,24 @@ for (const [name, start] of Object.entries(clusters)) {
       });
     }
 
+    test(named("a consumer of many partitions fetches in a session, also after a pause and a seek"), async () => {
+      await using h = harness(ours, broker.bootstrap);
+      const [topic, producer, seen, sizes] = [await h.topic("t", 12), await h.producer(), [], []];
+      const consumer = await h.consumer(topic);
+      consumer.on(consumer.events.REQUEST, ({ payload }) => payload.apiName === "Fetch" && sizes.push(payload.size));
+      await consumer.run({ eachMessage: ({ message }) => void seen.push(message) });
+      await until(() => sizes.length > 1);
+      consumer.pause([{ topic, partitions: [0] }]);
+      await producer.send({ topic, messages: digits(2).map((value) => ({ value, partition: value })) });
+      await until(() => seen.length === 1);
+      consumer.seek({ topic, partition: 1, offset: "0" });
+      await until(() => seen.length === 2);
+      consumer.resume([{ topic }]);
+      await until(() => seen.length === 3);
+      expect(values(seen)).toEqual(["1", "1", "0"]);
+      expect(Math.max(...sizes.slice(1))).toBeLessThan(sizes[0]);
+    });
+
     for (const [title, scenario] of Object.entries(scenarios)) {
       test(named(title), async () => {
         const resultOf = async (lib) => {

@@ -58,6 +58,7 @@ export class Events {
   observer(clientId: string): RequestObserver {
     const { REQUEST, REQUEST_TIMEOUT, REQUEST_QUEUE_SIZE } = this.#names;
     return {
+      isListening: () => this.#listeners.has(REQUEST) || this.#listeners.has(REQUEST_TIMEOUT),
       queued: (address, queueSize) =>
         this.emit(REQUEST_QUEUE_SIZE, () => ({ broker: formatAddress(address), clientId, queueSize })),
       ended: ({ address, message, version, correlationId, createdMs, sentMs, responseBytes }) =>

@@ -90,8 +90,9 @@ export function checkOptions<Options extends object>(
   }
   const checked = {} as Options;
   for (const name in rules) {
-    const [value, own] = [options[name], rules[name]];
+    const value = options[name];
     if (value === undefined || value === null) continue;
+    const own = rules[name];
     if ((value === "" || value === false) && !own.accepts(own.convert?.(value) ?? value)) continue;
     checked[name] = expect(`option ${name} of ${subject}`, value, own);
   }

@@ -64,17 +64,20 @@ export async function commit(
   onSentByName: () => void = () => {},
 ): Promise<string[]> {
   if (positions.length === 0) return [];
-  const request = () =>
-    offsetCommitRequest({ groupId, instanceId, memberId: member.memberId, epoch: member.epoch }, positions);
+  const request = offsetCommitRequest(
+    { groupId, instanceId, memberId: member.memberId, epoch: member.epoch },
+    positions,
+  );
+  const { topics } = request;
   const committed = await coordinator.send(
     OffsetCommit,
     (version) => {
       if (version <= BY_NAME.versionMax) onSentByName();
-      return request();
+      return { ...request, memberId: member.memberId, generationIdOrMemberEpoch: member.epoch };
     },
     resultsOfKnownTopics,
     {
-      versionMax: hasIds(request().topics) ? Infinity : BY_NAME.versionMax,
+      versionMax: hasIds(topics) ? Infinity : BY_NAME.versionMax,
       timeoutMs,
       retry: { timeoutMs, when: (each) => isRetriable(each) || isError(each, "STALE_MEMBER_EPOCH") },
     },

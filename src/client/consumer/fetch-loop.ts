@@ -6,7 +6,7 @@
  * new leader does not wait for the old one's response, which a paused broker never sends.
  */
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
-import { groupBy } from "../../../base/portable.ts";
+import { getOrInsert, groupBy } from "../../../base/portable.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import type { PartitionData } from "../../../protocol/generated/fetch.ts";
@@ -16,10 +16,11 @@ import { whileOverdue } from "../overdue.ts";
 import { type FetchOptions, type FetchResult, sendFetch } from "../requests/fetch.ts";
 import type { ConsumerRecord } from "../requests/fetched-records.ts";
 import { sendRawFetch } from "../requests/raw-fetch.ts";
+import { SessionFetcher } from "../requests/session-fetch.ts";
 import type { TopicMetadata } from "../topic-metadata.ts";
 import { partitionName } from "../topic-partitions.ts";
 import type { Outages } from "./outages.ts";
-import { type FeedOptions, PartitionFeed, type Position } from "./partition-feed.ts";
+import { type FeedOptions, type FeedQuery, PartitionFeed, type Position } from "./partition-feed.ts";
 import { Round, type RoundOptions } from "./round.ts";
 import type { FetchSettings, OffsetReset } from "./settings.ts";
 
@@ -65,6 +66,8 @@ const BUSY_WAIT_MS = 10;
 /** The wait doubles up to this while the responses are empty. */
 const BUSY_WAIT_MAX_MS = 80;
 const NO_BROKER = -1;
+/** A broker has a limited number of fetch sessions, and one for fewer partitions saves next to nothing. */
+const SESSION_PARTITIONS_MIN = 8;
 
 export class FetchLoop {
   readonly #options: FetchLoopOptions;
@@ -73,6 +76,7 @@ export class FetchLoop {
   readonly #buffered = new Set<PartitionFeed>();
   /** By broker id. */
   readonly #rounds = new Map<number, Round>();
+  readonly #sessions = new Map<number, SessionFetcher<FeedQuery>>();
   readonly #busyWaitsMs = new Map<number, number>();
 
   constructor(options: FetchLoopOptions) {
@@ -138,13 +142,14 @@ export class FetchLoop {
   fetch(isEager: boolean, hasRoom: (feed: PartitionFeed) => boolean = () => true): void {
     const { settings, watch } = this.#options;
     for (const round of this.#rounds.values()) {
-      for (const feed of [...round.feeds, ...round.failures.keys()]) {
-        if (this.#brokerOf(feed) !== round.brokerId) round.release(feed);
-      }
+      for (const feed of round.feeds) if (this.#brokerOf(feed) !== round.brokerId) round.release(feed);
+      for (const feed of round.failures.keys()) if (this.#brokerOf(feed) !== round.brokerId) round.release(feed);
     }
-    const unpaused = [...this.#feeds].filter((feed) => !feed.isPaused);
-    for (const [brokerId, all] of groupBy(unpaused, (feed) => this.#brokerOf(feed))) {
-      if (this.#rounds.has(brokerId)) continue;
+    let requestedCount = 0;
+    for (const round of this.#rounds.values()) requestedCount += round.feeds.size;
+    if (requestedCount === this.#feeds.size) return;
+    for (const [brokerId, all] of groupBy(this.#feeds, (feed) => (feed.isPaused ? null : this.#brokerOf(feed)))) {
+      if (brokerId === null || this.#rounds.has(brokerId)) continue;
       const empty = all.filter(
         (feed) => feed.buffered === null && !feed.isBusy && feed.owner?.isReady !== false && hasRoom(feed),
       );
@@ -234,9 +239,15 @@ export class FetchLoop {
     const topicId = this.#options.metadata.topics?.get(feed.topic)?.topicId ?? ZERO_UUID;
     const previous = feed.topicId;
     // A broker before 2.8 has no ids.
-    if (!feed.followsRecreation || topicId === ZERO_UUID || feed.deletedTopicIds.includes(topicId)) return;
+    if (
+      topicId === previous ||
+      !feed.followsRecreation ||
+      topicId === ZERO_UUID ||
+      feed.deletedTopicIds.includes(topicId)
+    )
+      return;
     feed.topicId = topicId;
-    if (previous === undefined || previous === topicId) return;
+    if (previous === undefined) return;
     feed.deletedTopicIds.push(previous);
     feed.endOffset = -1;
     this.#options.warn?.(`Topic ${feed.topic} was deleted and created again, so its positions are reset.`);
@@ -247,20 +258,18 @@ export class FetchLoop {
   async #fetch(round: Round, maxWaitMs: number): Promise<void> {
     const { client, settings, outages, rewrite, raw, purpose = "fetch" } = this.#options;
     const { brokerId, feeds } = round;
-    const positions = [...feeds]
-      .filter(({ offset }) => offset >= 0)
-      .map((feed) => {
-        const { topic, partition, topicId = ZERO_UUID, offset, position, validatedEpoch: leaderEpoch } = feed;
-        return { feed, position, topic, partition, topicId, offset, leaderEpoch };
-      });
+    const positions: FeedQuery[] = [];
+    for (const feed of feeds) if (feed.offset >= 0) positions.push(feed.query);
     if (positions.length === 0) return;
-    const unanswered = new Map(positions.map((each) => [partitionName(each), each]));
     const served: PartitionFeed[] = [];
     const outOfRange: PartitionFeed[] = [];
     const summary = { feeds, filledCount: 0, sizeBytes: 0 };
-    const receive = (name: string, result: KafkaError | Received, take: (feed: PartitionFeed) => void): void => {
-      const { feed, position } = unanswered.get(name) ?? {};
-      unanswered.delete(name);
+    const receive = (
+      query: FeedQuery | undefined,
+      result: KafkaError | Received,
+      take: (feed: PartitionFeed) => void,
+    ): void => {
+      const { feed, position } = query ?? {};
       if (!(result instanceof KafkaError)) summary.sizeBytes += result.sizeBytes;
       if (feed === undefined || feed.position !== position) return;
       if (result instanceof KafkaError && result.error === "OFFSET_OUT_OF_RANGE") outOfRange.push(feed);
@@ -275,11 +284,18 @@ export class FetchLoop {
     };
     const options = { ...settings, maxWaitMs, timeoutMs: client.requestTimeoutMs + maxWaitMs, rewrite };
     const onResponse = this.#options.onFetch?.(brokerId);
-    if (raw === undefined) {
+    const session = this.#sessionFor(brokerId, positions.length);
+    if (session !== undefined) {
+      for (const [query, result] of await session.fetch(positions, options)) {
+        receive(query, result, (feed) => this.#buffer(feed, result as FetchResult));
+      }
+    } else if (raw === undefined) {
+      const queryOf = onceByName(positions);
       for (const [name, result] of await sendFetch(client, brokerId, positions, options)) {
-        receive(name, result, (feed) => this.#buffer(feed, result as FetchResult));
+        receive(queryOf(name), result, (feed) => this.#buffer(feed, result as FetchResult));
       }
     } else {
+      const queryOf = onceByName(positions);
       const throttleMs = await sendRawFetch(
         client,
         brokerId,
@@ -287,7 +303,7 @@ export class FetchLoop {
         { ...options, purpose },
         (name, data, isByName) => {
           const result = failureOf(data) ?? { ...data, sizeBytes: data.records?.length ?? 0 };
-          receive(name, result, (feed) => raw(feed, data, isByName));
+          receive(queryOf(name), result, (feed) => raw(feed, data, isByName));
         },
       );
       if (throttleMs > 0) await client.sleep(Math.min(throttleMs, client.requestTimeoutMs));
@@ -310,6 +326,16 @@ export class FetchLoop {
     }
   }
 
+  /** A caller with `raw` decides the order of its partitions in each response, which a session leaves to the broker. */
+  #sessionFor(brokerId: number, partitionCount: number): SessionFetcher<FeedQuery> | undefined {
+    const { client, raw } = this.#options;
+    // A node does not forward a fetch session (ADR 21).
+    const isInNode = client.transport.leaderOf !== undefined;
+    if (raw !== undefined || isInNode) return undefined;
+    if (partitionCount < SESSION_PARTITIONS_MIN) return this.#sessions.get(brokerId);
+    return getOrInsert(this.#sessions, brokerId, () => new SessionFetcher(client, brokerId));
+  }
+
   #received(feed: PartitionFeed, received: Received): void {
     const { client, metadata, settings } = this.#options;
     feed.highWatermark = received.highWatermark;
@@ -326,6 +352,16 @@ export class FetchLoop {
     feed.buffered = records;
     moveToEnd(this.#buffered, feed);
   }
+}
+
+/** Finds the query of a partition in a response. If the response repeats a partition, only the first counts. */
+function onceByName(queries: readonly FeedQuery[]): (name: string) => FeedQuery | undefined {
+  const unanswered = new Map(queries.map((query) => [query.name, query]));
+  return (name) => {
+    const query = unanswered.get(name);
+    unanswered.delete(name);
+    return query;
+  };
 }
 
 function moveToEnd(order: Set<PartitionFeed>, feed: PartitionFeed): void {

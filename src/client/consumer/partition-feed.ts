@@ -2,6 +2,8 @@
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import type { TopicPartition } from "../admin/topics.ts";
 import type { ConsumerRecord, FetchedRecords } from "../requests/fetched-records.ts";
+import type { SessionPosition } from "../requests/session-fetch.ts";
+import { partitionName } from "../topic-partitions.ts";
 import { ReadEpochs } from "./read-epochs.ts";
 import type { OffsetReset } from "./settings.ts";
 
@@ -38,9 +40,16 @@ export interface FeedOptions {
   readonly owner?: PositionOwner;
 }
 
+/** What a Fetch request has asked for one partition. */
+export interface FeedQuery extends SessionPosition {
+  readonly feed: PartitionFeed;
+  readonly position: Position | OffsetReset;
+}
+
 export class PartitionFeed implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
+  readonly name: string;
   readonly reset: OffsetReset;
   readonly owner: PositionOwner | undefined;
   readonly followsRecreation: boolean;
@@ -68,10 +77,12 @@ export class PartitionFeed implements TopicPartition {
   /** `validatedEpoch` at the last `read`. */
   #readValidatedEpoch = -1;
   readonly #readEpochs = new ReadEpochs();
+  #query: FeedQuery | null = null;
 
   constructor({ topic, partition }: TopicPartition, position: Position | OffsetReset, options: FeedOptions) {
     this.topic = topic;
     this.partition = partition;
+    this.name = partitionName(this);
     this.position = position;
     this.reset = options.reset;
     this.owner = options.owner;
@@ -82,6 +93,21 @@ export class PartitionFeed implements TopicPartition {
   /** Of the next record; -1 until a reset has found it. */
   get offset(): number {
     return typeof this.position === "object" ? this.position.offset : -1;
+  }
+
+  /** It stays the same object while nothing changes, which tells a fetch session that the last result still holds. */
+  get query(): FeedQuery {
+    const { position, topicId = ZERO_UUID, validatedEpoch: leaderEpoch } = this;
+    const last = this.endOffset < 0 ? null : this.#query;
+    if (last?.position === position && last.topicId === topicId && last.leaderEpoch === leaderEpoch) return last;
+    const { name, topic, partition, offset } = this;
+    this.#query = { feed: this, position, name, topic, partition, topicId, offset, leaderEpoch };
+    return this.#query;
+  }
+
+  /** The result of the last query was not used, so the next one must get a result even if nothing has changed. */
+  renewQuery(): void {
+    this.#query = null;
   }
 
   /** The epoch whose end shows whether the position is part of this leader's log; null if that needs no check. */

@@ -36,10 +36,12 @@ export class Round {
   }
 
   fail(feed: PartitionFeed, failure: unknown): void {
+    feed.renewQuery();
     if (this.feeds.delete(feed)) this.failures.set(feed, failure);
   }
 
   release(feed: PartitionFeed): void {
+    feed.renewQuery();
     if (this.feeds.delete(feed) || this.failures.delete(feed)) feed.isBusy = false;
   }
 
@@ -58,14 +60,14 @@ export class Round {
   async validate(): Promise<void> {
     const { client, metadata } = this.#options;
     for (;;) {
-      const queries = [...this.feeds].flatMap((feed) => {
+      const queries = [];
+      for (const feed of this.feeds) {
         const { topic, partition, position } = feed;
         const currentLeaderEpoch = metadata.leaderOf(topic, partition).leaderEpoch;
         const leaderEpoch = feed.uncheckedEpoch(currentLeaderEpoch);
-        if (leaderEpoch !== null) return { feed, position, topic, partition, leaderEpoch, currentLeaderEpoch };
-        feed.validatedEpoch = currentLeaderEpoch;
-        return [];
-      });
+        if (leaderEpoch === null) feed.validatedEpoch = currentLeaderEpoch;
+        else queries.push({ feed, position, topic, partition, leaderEpoch, currentLeaderEpoch });
+      }
       if (queries.length === 0) return;
       const results = new Map(await sendEpochEnds(client, this.brokerId, queries, this.#options.purpose));
       for (const { feed, position, currentLeaderEpoch } of queries) {
@@ -90,17 +92,18 @@ export class Round {
   /** Finds the offsets of the partitions whose position is a reset policy. */
   async reset(): Promise<void> {
     const { clock } = this.#options.client.ports;
-    const queries = [...this.feeds].flatMap((feed) => {
+    const queries = [];
+    for (const feed of this.feeds) {
       const { position: reset } = feed;
-      if (typeof reset === "object") return [];
+      if (typeof reset === "object") continue;
       if (reset === "none") {
         const message = "It has no valid offset, and auto.offset.reset is none.";
         this.fail(feed, new KafkaError("OFFSET_OUT_OF_RANGE", message));
-        return [];
+        continue;
       }
       const timestamp = typeof reset === "number" ? Math.max(0, clock.nowMs() - reset) : offsetTimes[reset];
-      return { feed, reset, timestamp };
-    });
+      queries.push({ feed, reset, timestamp });
+    }
     if (queries.length === 0) return;
     const results = await this.#listOffsets(queries);
     for (const { feed, reset } of queries) {

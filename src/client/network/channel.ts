@@ -81,6 +81,8 @@ export interface RequestTrace {
 }
 
 export interface RequestObserver {
+  /** While false, no trace is built. */
+  isListening(): boolean;
   ended(trace: RequestTrace): void;
   /** The number of requests that wait for their turn has changed. */
   queued(address: Address, count: number): void;
@@ -489,8 +491,8 @@ export class Channel {
   }
 
   private reportEnd({ message, version, correlationId, times }: Pending, responseBytes: number | null): void {
-    if (times === null) return;
-    this.options.observer?.ended({ address: this.address, message, version, correlationId, ...times, responseBytes });
+    if (times === null || !this.options.observer?.isListening()) return;
+    this.options.observer.ended({ address: this.address, message, version, correlationId, ...times, responseBytes });
   }
 
   private handleResponse(frame: Uint8Array): void {

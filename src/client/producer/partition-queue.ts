@@ -79,6 +79,10 @@ export class PartitionQueue {
     this.usage = usage;
   }
 
+  get isEmpty(): boolean {
+    return this.batches.length === 0;
+  }
+
   /** Adds the record to the open batch. False if there is none, or the record does not fit. */
   tryAppend(record: NewRecord, callback: DeliveryCallback, delivery = this.settings.batch): boolean {
     const open = this.batches[this.batches.length - 1];

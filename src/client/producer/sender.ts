@@ -60,17 +60,15 @@ export class Sender {
     const ignoresLinger = this.#options.ignoresLinger();
     const isReady = (queue: PartitionQueue): boolean => queue.readyAtMs(ignoresLinger) <= nowMs;
     const isSendable = (queue: PartitionQueue): boolean => isReady(queue) && !this.#awaitsRewrite(queue);
-    const all = [...queues.values()].flat();
+    const all = withBatches(queues);
     // The batches of a closed client fail now, also those that wait for a leader.
     for (const queue of all) queue.expire(client.isClosed ? Infinity : nowMs);
     const byLeader = groupBy(
       all.filter(isSendable),
       (queue) => metadata.leaderOf(queue.topic, queue.partition).leaderId,
     );
-    for (const queue of byLeader.get(-1) ?? []) queue.stalled(nowMs);
-    this.#warnIfLeaderless(byLeader.get(-1)?.[0], nowMs);
-    for (const queue of byLeader.get(-1) ?? [])
-      queue.expireIfMissing(!this.#exists(queue), nowMs, client.missingTopicTimeoutMs);
+    const leaderless = byLeader.get(-1);
+    if (leaderless !== undefined) this.#waitForLeaders(leaderless, nowMs);
     if (byLeader.delete(-1) || (byLeader.size > 0 && metadata.isStale)) void this.#refreshMetadata();
     for (const [leaderId, led] of byLeader) {
       const unblocked = led.filter((queue) => queue.maySendTo(leaderId));
@@ -96,6 +94,14 @@ export class Sender {
       ?.catch((failure: Error) => queue.drop(batch, failure))
       .then(() => this.wake());
     return true;
+  }
+
+  #waitForLeaders(queues: readonly PartitionQueue[], nowMs: number): void {
+    this.#warnIfLeaderless(queues[0], nowMs);
+    for (const queue of queues) {
+      queue.stalled(nowMs);
+      queue.expireIfMissing(!this.#exists(queue), nowMs, this.#options.client.missingTopicTimeoutMs);
+    }
   }
 
   #exists({ topic, partition }: PartitionQueue): boolean {
@@ -142,7 +148,7 @@ export class Sender {
     await this.#refreshMetadata();
     if (leader === undefined) return;
     client.abandonIfMoved(leader, purpose);
-    const sent = [...queues.values()].flat().filter((queue) => queue.isInFlightTo(leader.nodeId));
+    const sent = withBatches(queues).filter((queue) => queue.isInFlightTo(leader.nodeId));
     const moved = sent.filter(
       ({ topic, partition }) =>
         metadata.topics.get(topic)?.partitions[partition]?.isrNodes.includes(leader.nodeId) === false,
@@ -171,8 +177,15 @@ export class Sender {
   }
 }
 
+function withBatches(queues: SenderOptions["queues"]): PartitionQueue[] {
+  const found: PartitionQueue[] = [];
+  for (const ofTopic of queues.values()) for (const queue of ofTopic) if (!queue.isEmpty) found.push(queue);
+  return found;
+}
+
 /** The queues whose next batches fit into one request, oldest first; at least one. */
-function oldestWithin(queues: readonly PartitionQueue[], requestBytesMax: number): PartitionQueue[] {
+function oldestWithin(queues: readonly PartitionQueue[], requestBytesMax: number): readonly PartitionQueue[] {
+  if (queues.length === 1) return queues;
   let bytes = 0;
   const sorted = queues.toSorted((a, b) => a.peek().createdMs - b.peek().createdMs);
   const { acks, replicationTimeoutMs } = (sorted[0] as PartitionQueue).peek().options;

@@ -1,6 +1,6 @@
-/** One consumer's Fetch request, without a session, to one broker. No other client builds one. */
+/** One consumer's Fetch request, without a session, to one broker. session-fetch.ts adds a session to it. */
 import { ZERO_UUID } from "../../../base/uuid.ts";
-import { Fetch, type FetchRequest, type PartitionData } from "../../../protocol/generated/fetch.ts";
+import { Fetch, type FetchRequest, type FetchResponse, type PartitionData } from "../../../protocol/generated/fetch.ts";
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import type { Client } from "../client.ts";
 import { failureOf } from "../errors.ts";
@@ -55,11 +55,9 @@ export async function sendFetch(
   positions: readonly FetchPosition[],
   options: FetchOptions,
 ): Promise<PartitionResults<FetchResult>> {
-  const { timeoutMs, signal, isLeaderOnly } = options;
   const request = fetchRequest(positions, options);
   const usesIds = request.topics.every(({ topicId }) => topicId !== ZERO_UUID);
-  const versionMax = isLeaderOnly ? LEADER_ONLY_VERSION_MAX : usesIds ? Infinity : BY_NAME_VERSION_MAX;
-  const response = await client.send(brokerId, Fetch, request, { purpose: "fetch", versionMax, timeoutMs, signal });
+  const response = await sendFetchRequest(client, brokerId, request, usesIds, options);
   const failure = failureOf(response);
   if (failure !== null) return positions.map((position) => [partitionName(position), failure]);
   const byName = new Map(positions.map((position) => [partitionName(position), position]));
@@ -76,7 +74,18 @@ export async function sendFetch(
   return results;
 }
 
-function resultOf(
+export function sendFetchRequest(
+  client: Pick<Client, "send">,
+  brokerId: number,
+  request: FetchRequest,
+  usesIds: boolean,
+  { timeoutMs, signal, isLeaderOnly }: FetchOptions,
+): Promise<FetchResponse> {
+  const versionMax = isLeaderOnly ? LEADER_ONLY_VERSION_MAX : usesIds ? Infinity : BY_NAME_VERSION_MAX;
+  return client.send(brokerId, Fetch, request, { purpose: "fetch", versionMax, timeoutMs, signal });
+}
+
+export function resultOf(
   { topic, partition, offset: fetchOffset }: FetchPosition,
   data: PartitionData,
   { isolationLevel, checkCrcs = true }: FetchOptions,

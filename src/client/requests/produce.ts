@@ -24,8 +24,6 @@ export interface ProduceOptions {
   readonly graceMs?: number;
   /** The broker's time for replication, instead of `request.timeout.ms`. */
   readonly replicationTimeoutMs?: number | undefined;
-  /** Receives what the broker said of each partition. */
-  readonly responses?: Map<string, PartitionProduceResponse>;
 }
 
 /** The last version in which the client adds partitions to its transaction (before KIP-890). It names topics. */
@@ -33,14 +31,32 @@ const VERSION_MAX = 11;
 const ACKS_ALL = -1;
 export const purpose = "produce";
 
+/** What a leader has said of a batch that it has accepted. With acks=0, all three are -1. */
+export type Appended = Pick<PartitionProduceResponse, "baseOffset" | "logAppendTimeMs" | "logStartOffset">;
+
+const UNACKNOWLEDGED: Appended = { baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
+
 /** One attempt, with at most one batch for each partition. Each gets its base offset (-1 with acks=0) or an error. */
 export async function sendProduce(
   client: Client,
   brokerId: number,
   batches: readonly PartitionBatch[],
-  produceOptions: ProduceOptions = {},
+  options: ProduceOptions = {},
 ): Promise<PartitionResults<number>> {
-  const { acks = ACKS_ALL, transactionalId = null, graceMs = 0, responses: received = new Map() } = produceOptions;
+  return (await sendBatches(client, brokerId, batches, options)).map((result, at) => [
+    partitionName(batches[at] as PartitionBatch),
+    result instanceof KafkaError ? result : result.baseOffset,
+  ]);
+}
+
+/** As `sendProduce`, with whole results in the order of the batches. */
+export async function sendBatches(
+  client: Client,
+  brokerId: number,
+  batches: readonly PartitionBatch[],
+  produceOptions: ProduceOptions,
+): Promise<(Appended | KafkaError)[]> {
+  const { acks = ACKS_ALL, transactionalId = null, graceMs = 0 } = produceOptions;
   const { replicationTimeoutMs = client.requestTimeoutMs } = produceOptions;
   const topicData = byTopic(batches, (name, items) => ({
     name,
@@ -50,24 +66,27 @@ export async function sendProduce(
   const request = { transactionalId, acks, timeoutMs: replicationTimeoutMs, topicData };
   if (acks === 0) {
     const result = await sendUnacknowledged(client, brokerId, request);
-    return batches.map((batch) => [partitionName(batch), result]);
+    return batches.map(() => result);
   }
   const usesIds = transactionalId === null && topicData.every(({ topicId }) => topicId !== ZERO_UUID);
   const timeoutMs = client.requestTimeoutMs + graceMs;
   const options = { purpose, versionMax: usesIds ? Infinity : VERSION_MAX, timeoutMs };
   const { responses } = await client.send(brokerId, Produce, request, options);
+  const first = responses[0]?.partitionResponses[0];
+  if (batches.length === 1 && first?.index === batches[0]?.partition) return [resultOf(first)];
+  const received = new Map<string, PartitionProduceResponse>();
   for (const { name, topicId, partitionResponses } of responses) {
     const topic = name || topicData.find((each) => each.topicId === topicId)?.name;
     for (const each of partitionResponses) received.set(`${topic}-${each.index}`, each);
   }
-  return batches.map(partitionName).map((name) => [name, resultOf(received.get(name))]);
+  return batches.map((batch) => resultOf(received.get(partitionName(batch))));
 }
 
-function resultOf(response: PartitionProduceResponse | undefined): number | KafkaError {
+function resultOf(response: PartitionProduceResponse | undefined): Appended | KafkaError {
   if (response === undefined) return new KafkaError("UNKNOWN_SERVER_ERROR", "The response omits the partition.");
   const errorMessage = response.recordErrors[0]?.batchIndexErrorMessage ?? response.errorMessage;
   const failure = failureOf({ errorCode: response.errorCode, errorMessage });
-  return failure === null || failure.error === "DUPLICATE_SEQUENCE_NUMBER" ? response.baseOffset : failure;
+  return failure === null || failure.error === "DUPLICATE_SEQUENCE_NUMBER" ? response : failure;
 }
 
 /**
@@ -78,11 +97,11 @@ async function sendUnacknowledged(
   client: Client,
   brokerId: number,
   request: ProduceRequest,
-): Promise<number | KafkaError> {
+): Promise<Appended | KafkaError> {
   const broker = await client.broker(brokerId);
   const written = client.send(broker, Produce, request, { purpose, versionMax: VERSION_MAX, expectsResponse: false });
   const read = client.send(broker, ApiVersions, ownVersionsRequest, { purpose, versionMax: 0 }).then(
-    () => -1,
+    () => UNACKNOWLEDGED,
     () => new KafkaError("UNKNOWN_SERVER_ERROR", "The broker closed the connection; with acks=0 it gives no reason."),
   );
   await written;

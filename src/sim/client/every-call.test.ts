@@ -3,6 +3,7 @@
  * cluster that has moved, connections that died while idle, and a topic that does not exist.
  */
 import { expect, setDefaultTimeout, test } from "bun:test";
+import { eachCase } from "../../../base/testing/long.ts";
 import { parseStatic } from "../../broker/config/static.ts";
 import { PORT } from "../node.ts";
 import { ClientCluster } from "./client-cluster.ts";
@@ -163,11 +164,11 @@ const settings = {
 };
 
 /** Opens the clients, lets `trouble` happen, and makes all calls at once. */
-function outcomesAfter(trouble) {
+function outcomesAfter(trouble, size = 1) {
   const rows = Object.entries(table).flatMap(([kind, { open, calls }]) =>
     Object.entries(calls).map(([method, call]) => ({ kind, method, open, call, tookMs: Infinity, error: null })),
   );
-  ClientCluster.run({ settings }, async (cluster) => {
+  ClientCluster.run({ settings, size }, async (cluster) => {
     const { world } = cluster;
     const address = { host: cluster.site.nodes[0].host, port: PORT };
     const { kafka, host } = cluster.process({
@@ -210,36 +211,45 @@ test("the table has every public call", () => {
   expect(shown(rows.filter(({ error, tookMs }) => error || tookMs > 2_000))).toEqual([]);
 });
 
-test.each(["refuses connections", "is silent"])("every call follows a cluster whose old address %s", (old) => {
-  const rows = outcomesAfter(async ({ cluster, address, host }) => {
-    const [node] = cluster.site.nodes;
-    if (old === "is silent") cluster.site.network.block(host, `${node.host}:${PORT}`);
-    await node.stop();
-    address.port = PORT + 10;
-    const listeners = `PLAINTEXT://${node.host}:${address.port},CONTROLLER://${node.host}:${PORT + 1}`;
-    node.config = parseStatic({
-      file: new Map(node.config.originals),
-      overrides: [["listeners", listeners]],
-      workingDirectory: "/",
-    });
-    await cluster.restart();
-  });
-  expect(shown(rows.filter(({ error, tookMs }) => error || tookMs > 8_000))).toEqual([]);
-});
+const moves = (size) => ["refuses connections", "is silent"].map((old) => [size, old]);
 
-test("every call succeeds in seconds after a NAT has dropped the idle connections", () => {
-  const rows = outcomesAfter(async ({ cluster, host }) => {
-    const { network } = cluster.site;
-    const own = [...network.connections].filter(({ local }) => local.host === host);
-    await cluster.world.sleep(2_000);
-    const before = own.map(({ readBytes }) => readBytes);
-    await cluster.world.sleep(10_000);
-    const idle = own.filter(({ readBytes }, index) => readBytes === before[index]);
-    expect(idle.length).toBeGreaterThan(60);
-    for (const { local, remote } of idle) network.block(remote.host, `${host}:${local.port}`);
-  });
-  expect(shown(rows.filter(({ error, tookMs }) => error || tookMs > 4_000))).toEqual([]);
-});
+eachCase(test, { always: moves(1), long: moves(3) })(
+  "every call follows %d nodes whose old address %s",
+  (size, old) => {
+    const rows = outcomesAfter(async ({ cluster, address, host }) => {
+      address.port = PORT + 10;
+      for (const node of cluster.site.nodes) {
+        if (old === "is silent") cluster.site.network.block(host, `${node.host}:${PORT}`);
+        await node.stop();
+        const listeners = `PLAINTEXT://${node.host}:${address.port},CONTROLLER://${node.host}:${PORT + 1}`;
+        node.config = parseStatic({
+          file: new Map(node.config.originals),
+          overrides: [["listeners", listeners]],
+          workingDirectory: "/",
+        });
+        await cluster.restart();
+      }
+    }, size);
+    expect(shown(rows.filter(({ error, tookMs }) => error || tookMs > 8_000))).toEqual([]);
+  },
+);
+
+eachCase(test, { always: [1], long: [3] })(
+  "every call succeeds soon after a NAT has dropped the idle connections to %d nodes",
+  (size) => {
+    const rows = outcomesAfter(async ({ cluster, host }) => {
+      const { network } = cluster.site;
+      const own = [...network.connections].filter(({ local }) => local.host === host);
+      await cluster.world.sleep(2_000);
+      const before = own.map(({ readBytes }) => readBytes);
+      await cluster.world.sleep(10_000);
+      const idle = own.filter(({ readBytes }, index) => readBytes === before[index]);
+      expect(idle.length).toBeGreaterThan(60);
+      for (const { local, remote } of idle) network.block(remote.host, `${host}:${local.port}`);
+    }, size);
+    expect(shown(rows.filter(({ error, tookMs }) => error || tookMs > 4_000))).toEqual([]);
+  },
+);
 
 test.each(["mistyped", "deleted"])("every call ends within a minute if its topic is %s", (fault) => {
   const rows = outcomesAfter(async ({ cluster, rows }) => {

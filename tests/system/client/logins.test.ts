@@ -11,6 +11,7 @@ import { ClientProperties } from "../../../src/client/properties.ts";
 import { nodeNet } from "../../../src/common/runtime/net/node-net.ts";
 import { Authority } from "../../../src/common/security/testing/certificates.ts";
 import { Kafka } from "../../../src/lib/client.ts";
+import { linkClient } from "../../../tools/link-client.ts";
 import { type Broker, startOdradek } from "../../harness/brokers.ts";
 import { clientSecret, IdentityProvider, issuer } from "../../harness/identity-provider.ts";
 import { temporary } from "../../harness/place.ts";
@@ -232,4 +233,22 @@ test("MSK IAM presents the signer's token, from the option and from Java's prope
     { region: "eu-north-1", awsRoleArn: "r" },
     { region: "eu-north-1" },
   ]);
+});
+
+test("under Node, the linked client logs in, and reads a message of many TLS records intact", async () => {
+  const program = `const { Kafka } = require(${JSON.stringify(await linkClient(place.path))});
+    const kafka = new Kafka(JSON.parse(process.argv[1]));
+    const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: "node" })];
+    const value = require("node:crypto").randomBytes(500_000);
+    (async () => {
+      await producer.connect();
+      await producer.send({ topic: "node", messages: [{ value }] });
+      await consumer.subscribe({ topics: ["node"], fromBeginning: true });
+      console.log((await consumer.messages().next()).value.message.value.equals(value) ? "intact" : "changed");
+      await Promise.all([producer.disconnect(), consumer.disconnect()]);
+    })();`;
+  const config = { brokers: [broker.bootstrap], ssl, sasl: plain, logLevel: 0, retry: { retries: 10 } };
+  const env = { ...process.env, NODE_PATH: `${import.meta.dir}/../../../node_modules` };
+  const child = Bun.spawn(["node", "-e", program, JSON.stringify(config)], { env, timeout: 100_000 });
+  expect([await child.stdout.text(), await child.exited]).toEqual(["intact\n", 0]);
 });

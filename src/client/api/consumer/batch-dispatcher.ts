@@ -1,6 +1,5 @@
 /** Hands fetched batches to the handler, one at a time for each partition, and retries its failures. */
 import type { PartitionFeed } from "../../consumer/partition-feed.ts";
-import { partitionName } from "../../topic-partitions.ts";
 import { BatchRun } from "./batch-run.ts";
 import { type Dispatcher, type HandlerHost, handlerFailed, readFailed } from "./handlers.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
@@ -36,7 +35,7 @@ export class BatchDispatcher implements Dispatcher {
   }
 
   #ownedOf(feed: PartitionFeed): OwnedPartition {
-    return this.#host.owned.get(partitionName(feed)) as OwnedPartition;
+    return this.#host.owned.get(feed.name) as OwnedPartition;
   }
 
   async #handle(run: BatchRun): Promise<void> {
@@ -56,7 +55,7 @@ export class BatchDispatcher implements Dispatcher {
     this.running.delete(run);
     if (delayMs !== null) host.hold(owned, host.client.sleep(delayMs));
     host.handled(owned);
-    if (!owned.isRevoked && !host.hasFailed) void host.committer.commitResolved();
+    if (!owned.isRevoked && !host.hasFailed) host.committer.commitAfterBatch();
     this.advance();
   }
 }

@@ -19,6 +19,7 @@ export interface CommitterOptions {
   readonly client: Client;
   readonly group: GroupConsumer;
   readonly config: CommitConfig;
+  isRunning(): boolean;
   /** Whether the topic's failed messages come back from retry topics. */
   hasRetryTopics(topic: string): boolean;
   /** An automatic commit was rejected for good. */
@@ -26,6 +27,7 @@ export interface CommitterOptions {
 }
 
 const COMMIT_TIMEOUT_MS = 30_000;
+const COMMIT_DELAY_MS = 100;
 /** A heartbeat adds no commit this soon after another. */
 const PROGRESS_INTERVAL_MS = 500;
 
@@ -36,6 +38,7 @@ export class Committer {
   readonly #options: CommitterOptions;
   #lastMs: number;
   #isBehind = false;
+  #isScheduled = false;
   #queued: Promise<void> | null = null;
 
   constructor(options: CommitterOptions) {
@@ -93,6 +96,27 @@ export class Committer {
     const hasOwnRule = config.autoCommitInterval !== undefined || config.autoCommitThreshold !== undefined;
     const isDue = !hasOwnRule && client.ports.clock.ticksMs() - this.#lastMs >= PROGRESS_INTERVAL_MS;
     if (this.#isBehind || (this.isAutomatic && isDue && this.uncommitted().length > 0)) void this.commitResolved();
+  }
+
+  /** In a trickle each message is a batch, and a commit for each would double the number of requests. */
+  commitAfterBatch(): void {
+    if (!this.isAutomatic) return;
+    const nowMs = this.#options.client.ports.clock.ticksMs();
+    const isQuiet = !this.#isScheduled && nowMs - this.#lastMs >= COMMIT_DELAY_MS;
+    if (isQuiet || this.isDue(nowMs) || !this.#options.isRunning()) void this.commitResolved();
+    else this.commitLater();
+  }
+
+  /** The offsets that are resolved meanwhile share the commit. */
+  commitLater(): void {
+    const { client, isRunning } = this.#options;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    void client.sleep(COMMIT_DELAY_MS).then(() => {
+      this.#isScheduled = false;
+      // A session that has ended commits once more, before it leaves its group.
+      if (isRunning()) void this.commitResolved();
+    });
   }
 
   /** Commits what is resolved, with `autoCommit`. Calls share a request that has not left yet. Never rejects. */

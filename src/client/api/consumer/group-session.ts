@@ -133,7 +133,15 @@ export class GroupSession implements Session, HandlerHost {
     this.loop = group.loop;
     this.owned = group.owned;
     const hasRetryTopics = (topic: string): boolean => Boolean(retryPlan?.stages.get(topic)?.next);
-    this.committer = new Committer({ connection, client, group, config, hasRetryTopics, onFatal });
+    this.committer = new Committer({
+      connection,
+      client,
+      group,
+      config,
+      hasRetryTopics,
+      onFatal,
+      isRunning: () => this.isRunning,
+    });
     this.turns = new TurnTaker(client.ports.clock);
     this.retryTopics = retryPlan && new RetryTopics(retryPlan, this);
     this.member = new TransactionMember({ host: this, group, topics: resets });

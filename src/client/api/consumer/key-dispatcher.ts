@@ -23,8 +23,6 @@ const WINDOW_MESSAGES_PER_HANDLER = 4;
  * handlers hang cannot starve the others: with 32 MiB and 16 partitions, each can always have 1 MiB.
  */
 const BUFFER_MEMORY_BYTES = 32 << 20;
-/** Handlers finish one by one, and their offsets share a commit. */
-const COMMIT_DELAY_MS = 100;
 /**
  * Before it gives a partition up, the consumer handles the waiting messages that finished ones have overtaken, because
  * those would otherwise be delivered again. It begins none after this time.
@@ -130,7 +128,6 @@ export class KeyDispatcher implements Dispatcher {
   /** A window that has started a handler moves to the end, so that the partitions take turns. */
   readonly #windows = new Map<OwnedPartition, Window>();
   #isAdvanceScheduled = false;
-  #isCommitScheduled = false;
 
   constructor(host: HandlerHost, concurrency: number) {
     this.#host = host;
@@ -350,13 +347,6 @@ export class KeyDispatcher implements Dispatcher {
     const host = this.#host;
     const { client, committer } = host;
     if (host.isRunning && committer.isDue(client.ports.clock.ticksMs())) void committer.commitResolved();
-    else if (!this.#isCommitScheduled) {
-      this.#isCommitScheduled = true;
-      void client.sleep(COMMIT_DELAY_MS).then(() => {
-        this.#isCommitScheduled = false;
-        // A session that has ended commits once more, before it leaves its group.
-        if (host.isRunning) void committer.commitResolved();
-      });
-    }
+    else committer.commitLater();
   }
 }

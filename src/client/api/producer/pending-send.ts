@@ -97,7 +97,8 @@ const isWritable = (value: unknown): boolean =>
 
 export function recordOf(message: Message, nowMs: number, addedHeaders: IHeaders | undefined): NewRecord {
   const timestamp = message.timestamp === "" ? nowMs : Number(message.timestamp ?? nowMs);
-  const [key, value] = [bytesOf(message.key), bytesOf(message.value)];
+  const key = bytesOf(message.key);
+  const value = bytesOf(message.value);
   const given = addedHeaders === undefined ? message.headers : { ...message.headers, ...addedHeaders };
   if (given === undefined || given === null) return { timestamp, key, value };
   const headers: RecordHeader[] = [];

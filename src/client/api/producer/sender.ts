@@ -47,13 +47,15 @@ export function createSender({
   compression: usual,
   deliver,
 }: SenderOptions): Sender {
-  const deliveries = new Map<string, Delivery>();
+  const deliveries = new Map<number, Delivery>();
 
   function deliveryOf(options: SendOptions): Delivery {
-    const [acks, compression, timeout] = [options.acks ?? -1, options.compression ?? usual, options.timeout ?? null];
+    const { acks = -1, compression = usual, timeout = null } = options;
     if (isIdempotent && acks !== -1) throw new KafkaJSNonRetriableError("An idempotent producer needs acks: -1.");
     if (deliveries.size >= DELIVERIES_MAX) deliveries.clear();
-    return getOrInsert(deliveries, `${acks} ${compression} ${isReplaced(compression)} ${timeout}`, () => ({
+    // One decimal digit for each of the small options: a string would have to be built and hashed for each send.
+    const key = (timeout ?? -1) * 1_000 + (acks + 1) * 100 + compression * 10 + Number(isReplaced(compression));
+    return getOrInsert(deliveries, key, () => ({
       ...compressionOf(compression),
       ...(timeout !== null && { replicationTimeoutMs: timeout }),
       acks,

@@ -33,7 +33,7 @@ const networkErrors: ReadonlySet<string> = new Set([
   "ENETDOWN",
 ]);
 
-const tlsModule = (): typeof import("node:tls") => require("node:tls");
+export const tlsModule = (): typeof import("node:tls") => require("node:tls");
 
 class NodeLink implements Link {
   readonly remote: Address;
