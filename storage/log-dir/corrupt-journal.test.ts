@@ -13,9 +13,17 @@ test.each([
   disk.makeDirectory("/logs");
   await store(CORRUPT_JOURNAL_FILE, "orders-0/odradek.journal.00.deleted\n");
   await store(`${CORRUPT_JOURNAL_FILE}.1.0`, "records");
+  const journals = () => disk.list("/logs").filter(({ name }) => name.startsWith(CORRUPT_JOURNAL_FILE));
+  const kept = isKept ? [{ name: expect.stringContaining(".1.0") }] : [];
   for (const text of [checkpoint, "0\n+0\n"]) {
     await store(HIGH_WATERMARKS_FILE, text);
     expect(logsOfCorruptJournal({ ...options, path: "/logs" }).size).toBe(0);
-    expect(disk.info(`/logs/${CORRUPT_JOURNAL_FILE}.1.0`) !== null).toBe(isKept);
+    expect(journals()).toMatchObject(kept);
   }
+
+  // The repair of a later corrupt journal deletes only that one.
+  await store(CORRUPT_JOURNAL_FILE, "payments-0/odradek.journal.01.deleted\n");
+  await store(`${CORRUPT_JOURNAL_FILE}.2.0`, "records");
+  logsOfCorruptJournal({ ...options, path: "/logs" });
+  expect(journals()).toMatchObject(kept);
 });

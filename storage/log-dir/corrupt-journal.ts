@@ -5,7 +5,7 @@
  */
 import { isLeftByApache, readText, replaceFile } from "../files/checkpoint.ts";
 import { parseLogDirectoryName } from "../files/names.ts";
-import { CORRUPT_JOURNAL_FILE } from "../files/own-files.ts";
+import { CORRUPT_JOURNAL_FILE, KEPT_SUFFIX } from "../files/own-files.ts";
 import { removeFile } from "../files/remove-tree.ts";
 import { isTokenFileName, REVOKED_TOKEN_FILE } from "../journal/format.ts";
 import { JournalCorrupt, journalPaths } from "../journal/read.ts";
@@ -55,15 +55,17 @@ export function logsOfCorruptJournal({ disk, path, logger }: LogDirectoryOptions
   if (list === null) return new Set();
   const tokens = list.split("\n").filter((token) => token !== "" && disk.info(`${path}/${token}`) !== null);
   const names = disk.list(path).map(({ name }) => name);
+  const journals = names.filter((name) => name.startsWith(`${CORRUPT_JOURNAL_FILE}.`) && !name.endsWith(KEPT_SUFFIX));
   if (tokens.length === 0 && isLeftByApache(disk, path)) {
     // Apache Kafka deletes the tokens without copying anything, so the journal may have the last copy of a record.
     logger.error(
       `Apache Kafka has loaded logs of ${path} whose journal was corrupt, so they may lack records. ` +
-        `The journal stays in ${CORRUPT_JOURNAL_FILE}.* until you delete it`,
+        `The journal stays in ${CORRUPT_JOURNAL_FILE}.*${KEPT_SUFFIX} until you delete it`,
     );
+    for (const name of journals) disk.rename(`${path}/${name}`, `${path}/${name}${KEPT_SUFFIX}`);
     removeFile(disk, `${path}/${CORRUPT_JOURNAL_FILE}`);
   } else if (tokens.length === 0 && !names.some((each) => keptKindOf(each) === "replaced")) {
-    for (const name of names) if (name.startsWith(CORRUPT_JOURNAL_FILE)) removeFile(disk, `${path}/${name}`);
+    for (const name of [...journals, CORRUPT_JOURNAL_FILE]) removeFile(disk, `${path}/${name}`);
   }
   return new Set(tokens.map((token) => token.slice(0, token.indexOf("/"))));
 }

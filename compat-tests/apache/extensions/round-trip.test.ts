@@ -196,7 +196,7 @@ describe.skipIf(!apacheAvailable())("a round trip through Apache Kafka", () => {
     await throughApache(node);
     await node.start("odradek");
     await node.restart();
-    expect(journals()).toEqual(before);
+    expect(journals()).toEqual(before.map((name) => (name.includes("corrupt") ? `${name}.kept` : name)));
     using client = await clientOf(node);
     for (const topic of ["a", "c"]) expect((await valuesOf(client, topic)).slice(0, 100)).toEqual(hundred);
   });
