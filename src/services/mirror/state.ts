@@ -80,6 +80,8 @@ export interface TopicRow {
   readonly sourceStartOffsets?: readonly number[];
   /** By partition. */
   readonly missed?: readonly Missed[];
+  /** By partition: a checkpoint of the leaders' `copiedEpoch`; null if none has reported one. */
+  readonly copiedEpochs?: readonly (number | null)[];
   readonly isPromoted: boolean;
   /** By partition: where the copy ended at the promotion. */
   readonly promotedEndOffsets?: readonly number[];

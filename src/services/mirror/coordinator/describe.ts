@@ -17,6 +17,7 @@ export interface Progress {
   readonly sourceSeenMs: number | null;
   readonly caughtUpMs: number | null;
   readonly missed: readonly Missed[];
+  readonly copiedEpochs: readonly (number | null)[];
 }
 
 const oldest = (times: readonly (number | null)[]): number | null =>
@@ -35,11 +36,13 @@ export function progressOf(mirror: Mirror, topic: TopicImage, statuses: Statuses
     const latest = sightings.sort((a, b) => (a.timeMs ?? 0) - (b.timeMs ?? 0)).at(-1) ?? { offset: null, timeMs: null };
     const [stored = NONE_MISSED, reported = NONE_MISSED] = [row?.missed?.[partition], status?.missed];
     const missed = reported.count > stored.count ? reported : stored;
-    return { ...latest, missed, caughtUpMs: status?.caughtUpMs ?? row?.caughtUpMs ?? null };
+    const copiedEpoch = status?.copiedEpoch ?? row?.copiedEpochs?.[partition] ?? null;
+    return { ...latest, missed, copiedEpoch, caughtUpMs: status?.caughtUpMs ?? row?.caughtUpMs ?? null };
   });
   return {
     sourceEndOffsets: partitions.map(({ offset }) => offset),
     missed: partitions.some(({ missed }) => missed.count > 0) ? partitions.map(({ missed }) => missed) : [],
+    copiedEpochs: partitions.map(({ copiedEpoch }) => copiedEpoch),
     sourceSeenMs: oldest(partitions.map(({ timeMs }) => timeMs)),
     caughtUpMs: oldest(partitions.map(({ caughtUpMs }) => caughtUpMs)),
   };

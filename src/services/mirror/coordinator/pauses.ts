@@ -50,7 +50,9 @@ export async function recordProgress(mirror: Mirror, survey: Survey): Promise<vo
     const isGrowing = String(progress.sourceEndOffsets) !== String(before.sourceEndOffsets);
     const dueMs = (mirror.checkpointedMs.get(topic.name) ?? -Infinity) + CHECKPOINT_MS[isGrowing ? "growing" : "idle"];
     const hasNewGap = missedIn(progress.missed) > missedIn(before.missed);
-    if (pause === null && !hasNewGap && (nowMs < dueMs || progress.sourceSeenMs === before.sourceSeenMs)) continue;
+    const hasNewEpoch = progress.copiedEpochs.some((epoch, n) => epoch !== (before.copiedEpochs?.[n] ?? null));
+    const isUrgent = pause !== null || hasNewGap || hasNewEpoch;
+    if (!isUrgent && (nowMs < dueMs || progress.sourceSeenMs === before.sourceSeenMs)) continue;
     if (pause !== null) context.ports.logger.warn(`Mirror ${name} paused topic ${topic.name}. ${pause.message}`);
     mirror.checkpointedMs.set(topic.name, nowMs);
     patches.push([topic.name, { ...progress, pause: pause ?? before.pause }]);

@@ -20,6 +20,8 @@ import { rewrite } from "./truncation.ts";
 
 /** The leader stops fetching while its ISR or its disk is this far behind. */
 const UNCOMMITTED_BYTES_MAX = 16 << 20;
+const PRODUCED_RECORDS_HINT =
+  "If producers wrote to this copy while Apache Kafka ran, `odradek mirror failover` keeps their records.";
 
 export interface SourceLeader {
   readonly leaderId: number;
@@ -179,8 +181,18 @@ export class CopiedPartition {
     return remote !== null && lastOffsetOf(remote, 0) === log.logEndOffset - 1 ? remote : lastBatch(log);
   }
 
-  /** In a failback, until the log has been compared with the source or an operator has truncated it. */
+  /**
+   * Apache Kafka lets producers write to a mirror topic. Their records get this cluster's leader epoch, which is above
+   * every epoch that was copied before. The checkpoint lags by one round of the coordinator, so this is not proof.
+   */
+  get #mayHaveProducedRecords(): boolean {
+    const copiedEpoch = this.row.copiedEpochs?.[this.partition] ?? Infinity;
+    return this.#latest === null && lastEpoch(this.replica.log) > copiedEpoch;
+  }
+
+  /** In a failback or after Apache Kafka, until the log has been compared with the source or was truncated. */
   get #mayHaveOwnRecords(): boolean {
+    if (this.#mayHaveProducedRecords) return true;
     const { log } = this.replica;
     const { addedMs, adoptedEpochs, startOffsets } = this.row;
     if (addedMs !== null || startOffsets.length > 0 || log.logEndOffset === log.logStartOffset) return false;
@@ -194,7 +206,7 @@ export class CopiedPartition {
   }
 
   /**
-   * Pauses a failback if the source has deleted everything below `offset`, where the logs seem to part. A source
+   * Pauses the copy if the source has deleted everything below `offset`, where the logs seem to part. A source
    * reports its log start as the end of a leader epoch that it no longer has, so they may have parted earlier.
    * Following that log start would then remove records that only this cluster has.
    */
@@ -243,7 +255,8 @@ export class CopiedPartition {
   }
 
   /** `truncatesTo`: from where `resume --truncate` removes records. Without it, the topic is copied again. */
-  stop(reason: PauseReason, message: string, truncatesTo?: number): void {
+  stop(reason: PauseReason, cause: string, truncatesTo?: number): void {
+    const message = this.#mayHaveProducedRecords ? `${cause} ${PRODUCED_RECORDS_HINT}` : cause;
     const { logStartOffset, logEndOffset: losesTo } = this.replica.log;
     const losesFrom = truncatesTo ?? logStartOffset;
     this.source = null;
@@ -426,6 +439,7 @@ export class CopiedPartition {
     const { topic, partition, row, halt, error, isPaused, isMissing, caughtUpMs, lagSinceMs } = this;
     const { topicId, log } = this.replica;
     const seen = this.#latest !== null && this.#latest.timeMs >= (row.sourceSeenMs ?? 0) ? this.#latest : null;
+    const sourceEpoch = Math.max(this.highestSourceEpoch, lastEpoch(log));
     return {
       topic,
       topicId,
@@ -440,6 +454,7 @@ export class CopiedPartition {
       missed: this.gaps.addedTo(row.missed?.[partition]),
       uncompactedFrom: this.replica.rules.compacted ? this.#uncompactedFrom : 0,
       ...(this.#lacks && this.#lacks.from < this.#lacks.to && { lacks: this.#lacks }),
+      ...(this.#latest && this.isLed && { copiedEpoch: Math.min(sourceEpoch, this.replica.leaderEpoch - 1) }),
       startOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
       endOffset: log.logEndOffset,

@@ -19,6 +19,11 @@ export interface PartitionStatus {
   readonly missed?: Missed;
   /** From here on, the source had compacted nothing when it was copied. Absent from a leader of 0.8. */
   readonly uncompactedFrom?: number;
+  /**
+   * The log's records up to this leader epoch come from the source. It is below the leader's own epoch. Absent
+   * until the log has been compared with the source, and from a leader of 0.8.
+   */
+  readonly copiedEpoch?: number;
   /** In a failback: offsets that the source still has, and that this log had deleted before. `to` is exclusive. */
   readonly lacks?: { readonly from: number; readonly to: number };
   readonly isPaused: boolean;
