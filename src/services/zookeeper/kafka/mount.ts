@@ -90,6 +90,14 @@ export class KafkaMount implements Mount, ViewState {
     return isOwn(path) || this.segmentsOf(path) !== null;
   }
 
+  sourceOf(path: string): object | undefined {
+    const [top, second, name, more] = this.segmentsOf(path) ?? [];
+    if (second !== "topics" || name === undefined || more !== undefined) return undefined;
+    const topic = this.image.topicsByName.get(name);
+    if (top === "brokers") return topic;
+    return top === "config" && topic !== undefined ? this.image.configs : undefined;
+  }
+
   read(path: string): ComputedNode | null {
     const node = this.node(path);
     if (node === null) return null;

@@ -4,7 +4,7 @@ import type { Identity, Request, Stat } from "../protocol/messages.ts";
 
 export interface ComputedNode {
   readonly data: Uint8Array | null;
-  /** Missing fields are 0. `dataLength` and `numChildren` are always computed. */
+  /** Missing fields are 0. `dataLength`, `numChildren` and `cversion` are always computed. */
   readonly stat?: Partial<Stat>;
 }
 
@@ -29,6 +29,8 @@ export interface Mount {
   owns(path: string): boolean;
   /** False if no descendant of the path can be computed. A recursive watch then need not look for any. */
   ownsBelow(path: string): boolean;
+  /** An immutable object from which the znode and all its descendants are computed, if there is one. */
+  sourceOf?(path: string): object | undefined;
   /** For owned paths; null if the znode does not exist. */
   read(path: string): ComputedNode | null;
   /** For any znode that exists, owned or not: the names of its computed children. The stored ones are added. */

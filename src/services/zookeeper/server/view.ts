@@ -1,4 +1,5 @@
 /** The znodes as clients see them: the stored tree, and over it the computed znodes of the mount. */
+import { javaHash } from "../../../../base/java-hash.ts";
 import { distinct } from "../../../../base/name-map.ts";
 import { childOf, isValidPath } from "../protocol/paths.ts";
 import type { State } from "../tree/state.ts";
@@ -56,10 +57,20 @@ export class View {
       const computed = this.mount?.read(path) ?? null;
       if (computed === null) return undefined;
       const { data, stat } = computed;
-      return { ...EMPTY_ZNODE, ...stat, data, dataLength: data?.length ?? 0, numChildren: this.children(path).length };
+      return this.withChildren(path, { ...EMPTY_ZNODE, ...stat, data, dataLength: data?.length ?? 0 });
     }
     const node = this.state.tree.get(path);
     if (node === undefined || this.computedChildren(path).length === 0) return node;
-    return { ...node, numChildren: this.children(path).length };
+    return this.withChildren(path, node);
+  }
+
+  /**
+   * After a reconnect, Curator's cache lists a znode's children again only if its `cversion` has changed. The mount
+   * counts no changes, so a hash of the names takes the place of the count.
+   */
+  private withChildren(path: string, node: Znode): Znode {
+    const names = this.children(path);
+    const cversion = (node.cversion + javaHash(names.toSorted().join("/"))) & 0x7fff_ffff;
+    return { ...node, numChildren: names.length, cversion };
   }
 }
