@@ -118,6 +118,8 @@ export const additions = {
     ]);
     await becomes(own, ["cleanup.policy=compact"]);
     await expect(alter([{ name: "retention.ms" }])).rejects.toThrow("value of retention.ms");
+    const misnamed = { name: "cleanup.policy", value: "delete", configOperation: 3 };
+    await expect(alter([misnamed])).rejects.toThrow("Unknown field configOperation");
     await expect(alter([{ name: "retention.ms", value: "soon" }])).rejects.toMatchObject({ type: "INVALID_CONFIG" });
   },
 

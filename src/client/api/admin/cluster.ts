@@ -24,6 +24,7 @@ import {
   ConfigSource,
   ResourcePatternTypes,
 } from "../constants.ts";
+import { KafkaJSNonRetriableError } from "../errors.ts";
 import { expect, is } from "../options.ts";
 import type {
   AclEntry,
@@ -105,6 +106,10 @@ const configOperations = ["set", "delete", "append", "subtract"] as const;
 
 function changeOf(given: ConfigChange, checked: Check): AlterableConfig {
   const rules = { name: is.name, value: is.string, operation: is.oneOf(...configOperations) };
+  // If `operation` under another name were ignored, a value to subtract would be set instead.
+  const unknown = Object.keys(expect("config entry", given, is.object)).find((field) => !Object.hasOwn(rules, field));
+  if (unknown !== undefined)
+    throw new KafkaJSNonRetriableError(`Unknown field ${unknown} of a config entry: use name, value and operation.`);
   const { name, value = null, operation = "set" } = checked("a config entry", given, rules, "name");
   if (operation !== "delete") expect(`value of ${name}`, value, is.string);
   return { name, value, configOperation: configOperations.indexOf(operation) };
