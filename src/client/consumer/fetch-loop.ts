@@ -104,6 +104,13 @@ export class FetchLoop {
     for (const round of this.#rounds.values()) round.release(feed);
   }
 
+  /** For a loop that fetches no more: frees its slots in the brokers' caches of fetch sessions. Never rejects. */
+  async closeSessions(): Promise<void> {
+    const { brokers } = this.#options.client;
+    const known = [...this.#sessions].filter(([brokerId]) => brokers.has(brokerId));
+    await Promise.allSettled(known.map(([, session]) => session.close()));
+  }
+
   /** The partition that has waited longest with records, among those that are not paused. */
   nextBuffered(accepts?: (feed: PartitionFeed) => boolean): PartitionFeed | null {
     for (const feed of this.#buffered) {

@@ -44,6 +44,11 @@ export class FetchSessionHandler {
   /** By key, as last sent. */
   private readonly sent = new NameMap<FetchParams>();
 
+  /** Null if the broker has given this fetcher no session. */
+  get sessionId(): number | null {
+    return this.id === NO_SESSION ? null : this.id;
+  }
+
   /** Whether the next request has to name every partition. */
   get isFull(): boolean {
     return this.epoch === NEW;

@@ -85,6 +85,16 @@ export function sendFetchRequest(
   return client.send(brokerId, Fetch, request, { purpose: "fetch", versionMax, timeoutMs, signal });
 }
 
+/** The request does not use the connection for fetches, where it would wait behind the last one. */
+export async function closeFetchSession(
+  client: Pick<Client, "send">,
+  brokerId: number,
+  sessionId: number,
+  timeoutMs: number,
+): Promise<void> {
+  await client.send(brokerId, Fetch, { ...fetchRequest([], { maxBytes: 0 }), sessionId }, { timeoutMs });
+}
+
 export function resultOf(
   { topic, partition, offset: fetchOffset }: FetchPosition,
   data: PartitionData,

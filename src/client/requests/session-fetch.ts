@@ -10,6 +10,7 @@ import type { Client } from "../client.ts";
 import { check, failureOf } from "../errors.ts";
 import { type FetchParams, FetchSessionHandler } from "../network/fetch-session.ts";
 import {
+  closeFetchSession,
   type FetchOptions,
   type FetchPosition,
   type FetchResult,
@@ -34,6 +35,9 @@ interface Entry<Position> {
   unchanged: FetchResult | null;
 }
 
+/** A broker also evicts unused sessions by itself, so closing one is not worth a slow shutdown. */
+const CLOSE_TIMEOUT_MS = 500;
+
 const NO_RECORDS = new FetchedRecords({
   topic: "",
   partition: -1,
@@ -53,6 +57,7 @@ export class SessionFetcher<Position extends SessionPosition> {
   readonly #topicNames = new Map<string, string>();
   #requestCount = 0;
   #isInFlight = false;
+  #isClosed = false;
 
   constructor(client: Pick<Client, "send">, brokerId: number) {
     this.#client = client;
@@ -72,6 +77,7 @@ export class SessionFetcher<Position extends SessionPosition> {
         const wasFull = this.#handler.isFull;
         const response = await this.#send(changed, positions.length, options);
         if (this.#handler.handleResponse(response)) return await this.#resultsOf(response, changed, options);
+        if (this.#isClosed) return new Map();
         // Otherwise the broker has lost or evicted the session, which is no failure of its partitions.
         if (wasFull) check(response);
       }
@@ -81,6 +87,12 @@ export class SessionFetcher<Position extends SessionPosition> {
     } finally {
       this.#isInFlight = false;
     }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const { sessionId } = this.#handler;
+    if (sessionId !== null) await closeFetchSession(this.#client, this.#brokerId, sessionId, CLOSE_TIMEOUT_MS);
   }
 
   /** Returns the entries with a new position. */

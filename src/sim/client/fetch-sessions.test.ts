@@ -21,6 +21,21 @@ test("a trickle from 100 partitions takes small responses, and fewer commits tha
     expect(sizes.OffsetCommit.length).toBeLessThan(15);
   }));
 
+test("a consumer that stops frees the broker's only session slot for the next", () => {
+  const script = async (s) => {
+    await s.cluster.createTopic("wide", 20);
+    for (let count = 0; count < 2; count++) {
+      const { consumer } = await s.start({ topics: ["wide"] });
+      const sizes = [];
+      consumer.on(consumer.events.REQUEST, ({ payload }) => payload.apiName === "Fetch" && sizes.push(payload.size));
+      await s.sleep(2_000);
+      expect(sizes.at(-1)).toBeLessThan(100);
+      await consumer.stop();
+    }
+  };
+  Scenario.run(script, 1, { "max.incremental.fetch.session.cache.slots": "1" });
+});
+
 const PARTITIONS = 24;
 
 test.each(Array.from({ length: seedCount(3, 30) }, (_, n) => n + 1))(

@@ -16,10 +16,14 @@ for (const [protocol, config] of Object.entries(groupProtocols)) {
       const { consumer } = await s.member({ config });
       let done = 0;
       const eachMessage = () => s.sleep(20).then(() => void done++);
-      const eachBatch = async ({ batch, resolveOffset }) => {
-        for (const { offset } of batch.messages) await eachMessage().then(() => resolveOffset(offset));
+      const eachBatch = async ({ batch, resolveOffset, commitOffsetsIfNecessary }) => {
+        for (const { offset } of batch.messages) {
+          await eachMessage();
+          resolveOffset(offset);
+          await commitOffsetsIfNecessary();
+        }
       };
-      await consumer.run(handler === "eachBatch" ? { eachBatch } : { eachMessage });
+      await consumer.run(handler === "eachBatch" ? { eachBatch, autoCommitInterval: 1_000 } : { eachMessage });
       await s.sleep(10_000);
       expect(await s.committed()).toBeWithin(400, done + 1);
       const [{ offset, high, lag }] = (await consumer.lag()).filter(({ partition }) => partition === 0);
@@ -79,6 +83,35 @@ for (const [protocol, config] of Object.entries(groupProtocols)) {
     expect(types).toEqual(["assigned", "lost", "assigned"]);
   });
 }
+
+scenario("offsets that eachBatch resolves before its bulk write are committed only when it ends", async (s) => {
+  for (const prefix of "abc") await s.send(numbered(prefix, 10));
+  const { consumer } = await s.member({ config: { maxBytesPerPartition: 1 } });
+  const eachBatch = async ({ batch, resolveOffset, heartbeat, commitOffsetsIfNecessary }) => {
+    resolveOffset(batch.lastOffset());
+    await heartbeat();
+    await commitOffsetsIfNecessary();
+    // The commit that the first two batches share falls into the third, and so do heartbeats.
+    if (batch.firstOffset() === "20") await s.sleep(5_000);
+  };
+  await consumer.run({ eachBatch });
+  await s.sleep(4_000);
+  expect(await s.committed()).toBe(20);
+  await s.sleep(2_000);
+  expect(await s.committed()).toBe(30);
+});
+
+scenario("the delayed commit of a batch does not undo a later commitOffsets", async (s) => {
+  await s.send(numbered("m", 10));
+  const member = await s.member();
+  const { consumer } = member;
+  const ended = new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, resolve));
+  await Promise.all([s.run(member), ended]);
+  await s.sleep(1);
+  await consumer.commitOffsets([{ ...first, offset: "3" }]);
+  await s.sleep(2_000);
+  expect(await s.committed()).toBe(3);
+});
 
 for (const [what, fail, text] of [
   ["throws", () => Promise.reject(new Error("no database")), "no database"],

@@ -154,6 +154,20 @@ for (const isOutage of [false, true]) {
   );
 }
 
+scenario("without shutdownTimeout, stop gives a job that hangs five minutes, and then releases it", async (s) => {
+  await configure(s);
+  await s.send(["a"]);
+  const starts = [];
+  const { consumer } = await startWorker(s, starts, { eachMessage: () => new Promise(() => {}) });
+  await s.until(() => starts.length > 0);
+  const startMs = s.nowMs;
+  await Promise.race([consumer.stop(), s.sleep(310_000)]);
+  expect(s.nowMs - startMs).toBeWithin(300_000, 305_000);
+  await startWorker(s, starts);
+  await s.until(() => starts.length === 2);
+  expect(starts).toEqual(["a 1", "a 2"]);
+});
+
 for (const restartsBroker of [false, true]) {
   scenario(
     `jobs are delivered that were sent while the only worker restarted (broker too: ${restartsBroker})`,

@@ -84,6 +84,7 @@ export class BatchRun implements RunningHandler {
       if (failure !== INTERRUPTED && (this.#rebalanceError === null || failure !== this.#rebalanceError)) throw failure;
     } finally {
       this.#hasEnded = true;
+      this.owned.backgroundCommitLimit = Infinity;
       if (!this.#wasSought && this.#nextOffset !== this.#endOffset) this.owned.feed.rewind(this.#nextOffset);
     }
   }
@@ -181,6 +182,7 @@ export class BatchRun implements RunningHandler {
         isRunning: () => !tell(!this.#host.isRunning),
         isStale: () => tell(this.#wasSought || this.owned.isRevoked || this.cancellation.reason !== null),
       });
+    this.owned.backgroundCommitLimit = this.owned.resolved;
     await callHandler(this.#host, this, this.#batch.messages, handle);
     this.cancellation.throwIfCutOff();
     if ((config.eachBatchAutoResolve ?? true) && !this.#wasToldToStop) this.#resolve(this.#lastOffset);

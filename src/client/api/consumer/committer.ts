@@ -13,11 +13,12 @@ import { protocolError, translate } from "../translate-errors.ts";
 import type { Offsets } from "../types/config.ts";
 import type { CommitConfig } from "../types/consumer.ts";
 import { consumerEvents } from "./events.ts";
+import type { OwnedPartition } from "./owned-partition.ts";
 
 export interface CommitterOptions {
   readonly connection: Connection;
   readonly client: Client;
-  readonly group: GroupConsumer;
+  readonly group: GroupConsumer<OwnedPartition>;
   readonly config: CommitConfig;
   isRunning(): boolean;
   /** Whether the topic's failed messages come back from retry topics. */
@@ -60,12 +61,26 @@ export class Committer {
     return this.#options.group.commits.uncommitted();
   }
 
+  /** As `uncommitted`, without what a running `eachBatch` has resolved. The last commit of a session has that too. */
+  #finished(): NextPosition[] {
+    const { group, isRunning } = this.#options;
+    return this.uncommitted().flatMap((position) => {
+      const owned = group.owned.get(partitionName(position)) as OwnedPartition;
+      const offset = owned.backgroundCommitLimit;
+      if (position.offset <= offset || !isRunning()) return [position];
+      const isProgress = offset > owned.committed.offset && offset >= owned.sentOffset;
+      return isProgress ? [group.commits.positionOf({ ...position, offset })] : [];
+    });
+  }
+
   /** Offsets that the application names. They belong to the topics whose messages it was given last. */
   commitGiven(offsets: readonly NextOffset[]): Promise<void> {
     const { group } = this.#options;
     const deleted = group.ownedOf(offsets).find(({ hasReadDeletedTopic }) => hasReadDeletedTopic);
     if (deleted !== undefined) return Promise.reject(deletedTopic(deleted.feed.topic));
     const positions = offsets.map((each) => group.commits.positionOf(each));
+    // The delayed commit of an earlier batch goes first, or it would replace these offsets.
+    if (this.#isScheduled) void this.commitResolved();
     return this.#inTurn(() => {
       const current = positions.filter((each) => !this.#isOfRetriedMessage(each));
       for (const owned of group.ownedOf(current)) owned.yieldToGivenOffset();
@@ -95,7 +110,7 @@ export class Committer {
     const { client, config } = this.#options;
     const hasOwnRule = config.autoCommitInterval !== undefined || config.autoCommitThreshold !== undefined;
     const isDue = !hasOwnRule && client.ports.clock.ticksMs() - this.#lastMs >= PROGRESS_INTERVAL_MS;
-    if (this.#isBehind || (this.isAutomatic && isDue && this.uncommitted().length > 0)) void this.commitResolved();
+    if (this.#isBehind || (this.isAutomatic && isDue && this.#finished().length > 0)) void this.commitResolved();
   }
 
   /** In a trickle each message is a batch, and a commit for each would double the number of requests. */
@@ -125,7 +140,7 @@ export class Committer {
     this.#queued ??= this.#inTurn(() => {
       this.#queued = null;
       this.#isBehind = false;
-      return this.uncommitted();
+      return this.#finished();
     }).catch((failure: unknown) => this.#failed(failure));
     return this.#queued;
   }

@@ -233,7 +233,7 @@ export class GroupSession implements Session, HandlerHost {
       connection.logger.error("The last offsets were not committed, so messages may be delivered again.", { groupId });
     }
     for (const owned of this.owned.values()) this.#group.release(owned);
-    const left = this.#group.membership.leave();
+    const left = Promise.all([this.#group.membership.leave(), this.loop.closeSessions()]);
     this.#closed.resolve();
     await connection.within(CLOSE_TIMEOUT_MS, Promise.race([left, deadline.leave.promise]));
   }

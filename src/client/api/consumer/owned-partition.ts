@@ -11,6 +11,11 @@ export class OwnedPartition extends PartitionProgress {
   failures = 0;
   /** No message is handed out while it waits for something, such as the end of a backoff. */
   holdCount = 0;
+  /**
+   * While `eachBatch` runs: what was resolved before it. A handler may resolve offsets as it collects messages, and
+   * write them at its end. That is safe in kafkajs, so a background commit must not go further.
+   */
+  backgroundCommitLimit = Infinity;
 
   /** Further messages may be taken from the feed. */
   get isReadable(): boolean {
@@ -24,5 +29,6 @@ export class OwnedPartition extends PartitionProgress {
   protected override restartAt(resolved: number): void {
     super.restartAt(resolved);
     this.failures = 0;
+    this.backgroundCommitLimit = Infinity;
   }
 }

@@ -20,8 +20,10 @@ import type { Session } from "./supervisor.ts";
 import { TurnTaker } from "./turn-taker.ts";
 
 const POLL_TIMEOUT_MS = 60_000;
+/** Without `shutdownTimeout`. It is the default of Java's `max.poll.interval.ms`. */
+const STOP_WAIT_MS = 300_000;
 
-/** A job is "aborted" at `shutdownTimeout`. */
+/** A job is "aborted" when `stop` waits for it no longer. */
 type Outcome = Acknowledgement | "failed" | "aborted";
 
 export class ShareWorker implements Session {
@@ -101,8 +103,10 @@ export class ShareWorker implements Session {
   }
 
   stopping(): void {
-    if (this.#shutdownTimeoutMs === undefined) return;
-    this.#deadline.start(this.#client, this.#shutdownTimeoutMs);
+    if (this.#shutdownTimeoutMs === undefined) {
+      const waitMs = Math.max(STOP_WAIT_MS, this.#config.handlerTimeout ?? 0);
+      void this.#client.sleep(waitMs).then(this.#deadline.handlers.resolve);
+    } else this.#deadline.start(this.#client, this.#shutdownTimeoutMs);
     void this.#deadline.handlers.promise.then(() => {
       for (const cancellation of this.#cancellations) cancellation.cutOff();
     });

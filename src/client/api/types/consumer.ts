@@ -38,7 +38,7 @@ export interface ShareConsumerConfig {
   /**
    * `stop` and `disconnect` resolve within this time. Its last fifth, at most 5000, is for committing and leaving: a
    * handler that still runs then has its `signal` aborted. Default: handlers get `rebalanceTimeout`, and those of a
-   * share consumer have no limit.
+   * share consumer 300000, or a longer `handlerTimeout`.
    */
   shutdownTimeout?: number | undefined;
 }
