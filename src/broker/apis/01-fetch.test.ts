@@ -132,6 +132,23 @@ test("small reads and their encoded response are in leased memory, until the res
   expect(lent.size).toBe(0); // a fetch that waits holds none
 });
 
+test("a fetch reports the whole buffers that it has leased, which are several times its records", async () => {
+  const { plane } = await planeWith();
+  for (const index of [0, 1]) await append(plane, index, 1, 5_000);
+  let lentBytes = 0;
+  const take = (length) => {
+    const buffer = new ArrayBuffer(2 ** Math.ceil(Math.log2(length)));
+    lentBytes += buffer.byteLength;
+    return new Uint8Array(buffer, 0, length);
+  };
+  const reported = [];
+  const holdsLeased = (bytes) => reported.push(bytes);
+  const context = { ...plane.context(fetch, 12), delivery: "view", pool: { take, giveBack() {} }, holdsLeased };
+  await fetch.handle(plane.services, request([partition(0, 0), partition(1, 0)]), context);
+  expect(lentBytes).toBeGreaterThan(20_000);
+  expect(reported).toEqual([lentBytes]);
+});
+
 /** Fetches one large batch on a connection that takes this delivery. */
 async function fetchWith(delivery, { size = 100_000, canSend = true, replicaId = -1 } = {}) {
   const { plane } = await planeWith();

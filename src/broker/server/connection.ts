@@ -256,6 +256,7 @@ export class Connection extends Peer implements LinkEvents, LimitedConnection, L
     }
     turn.countResponse(bytes);
     this.bytesOut += bytes;
+    if (slot.leasedBytes > COUNTED_OUTPUT_BYTES_MIN) memoryBytes = Math.max(memoryBytes, slot.leasedBytes);
     if (memoryBytes >= COUNTED_OUTPUT_BYTES_MIN && !this.isFollower && this.listenerKind === "broker") {
       slot.holdMemory(output, memoryBytes, turn.nowMs);
     }

@@ -9,13 +9,14 @@ const fetch = toyMessage(1, "Fetch");
 const RESPONSE_BYTES = 100_000;
 const FOLLOWER = 1_000;
 
-async function limited() {
+async function limited(leasedBytes = 0) {
   const net = new MemoryNet({ windowBytes: 1_000 });
   const started = [];
   let output = null;
   const handle = (_, { number }, context) => {
     started.push(number);
     output = context.output;
+    context.holdsLeased?.(leasedBytes);
     if (number === FOLLOWER) context.servesFollower();
     return { number, bytes: new Uint8Array(context.apiName === "Produce" ? 0 : RESPONSE_BYTES) };
   };
@@ -71,6 +72,15 @@ test("a request that waits for memory is in the queue, and its wait is part of i
     [0, 30],
     [30, 30],
   ]);
+});
+
+test("an unread response counts with all the memory that it has leased", async () => {
+  const { ask, held } = await limited(3 * RESPONSE_BYTES);
+  const slow = await ask(fetch, 1, false);
+  expect(held()).toBe(3 * RESPONSE_BYTES);
+  slow.link.destroy();
+  await settle();
+  expect(held()).toBe(0);
 });
 
 test("over twice the limit, admin requests wait too", async () => {

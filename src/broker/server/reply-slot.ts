@@ -25,6 +25,8 @@ export class ReplySlot {
   times: RequestTimes | null = null;
   /** What the handler has leased for the encoded response. */
   encodingMemory: Uint8Array | null = null;
+  /** All that the handler has leased. Small records are in it twice: as they were read, and encoded. */
+  leasedBytes = 0;
   #whenSent: (() => void)[] | null = null;
   #sent = false;
 

@@ -117,6 +117,10 @@ export class Request implements Call {
     this.meter.encodingMemory = memory;
   }
 
+  holdsLeased(bytes: number): void {
+    this.meter.leasedBytes = bytes;
+  }
+
   get output(): OutputBudget | undefined {
     return this.#connection.output;
   }

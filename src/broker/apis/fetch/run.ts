@@ -161,6 +161,7 @@ export abstract class FetchRun {
     pass.heldBy(this.context);
     const encoded = pass.leaseForEncoding();
     if (encoded !== null) this.context.encodeInto?.(encoded);
+    this.context.holdsLeased?.(pass.leasedBytes);
     const { apiVersion } = this.context;
     const read = pass.partitions.map((data, i) => {
       return { target: this.targets[i] as FetchTarget, data: withSupportedError(data, apiVersion) };

@@ -58,6 +58,8 @@ export interface RequestContext {
   readonly pool?: FrameMemory | undefined;
   /** Offers memory for the encoded response. It must stay reserved until `afterSent`. */
   encodeInto?(memory: Uint8Array): void;
+  /** Reports how much of the pool the response holds until `afterSent`, so that it counts toward `output`. */
+  holdsLeased?(bytes: number): void;
   /** The node's limit on unsent responses. Missing for a call within this process. */
   readonly output?: OutputBudget | undefined;
   /** Called for an authorized replica fetch: the connection's later requests go before those of clients. */

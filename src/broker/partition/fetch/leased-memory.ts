@@ -13,6 +13,8 @@ const BLOCK_BYTES_MAX = 64 << 10;
 const GROWTH = 4;
 
 export class LeasedMemory {
+  /** The size of the buffers behind its blocks, which the pool has rounded up. */
+  heldBytes = 0;
   private readonly pool: FrameMemory;
   private readonly blocks: Uint8Array[] = [];
   private current: Uint8Array | null = null;
@@ -49,6 +51,7 @@ export class LeasedMemory {
   private take(length: number): Uint8Array {
     const block = this.pool.take(length);
     this.blocks.push(block);
+    this.heldBytes += block.buffer.byteLength;
     return block;
   }
 }

@@ -105,6 +105,10 @@ export class FetchPass {
     return this.memory.allocate(this.inlinedBytes + (this.partitions.length + 1) * PARTITION_BYTES);
   }
 
+  get leasedBytes(): number {
+    return this.memory?.heldBytes ?? 0;
+  }
+
   /** How many more bytes of records the response may hold in memory. */
   memoryLeft(output: OutputMemory | undefined): number {
     return output === undefined ? Infinity : Math.max(0, output.shareBytes - this.copiedBytes);
