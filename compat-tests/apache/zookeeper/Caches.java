@@ -78,7 +78,12 @@ public class Caches {
   static void record(String expected) throws Exception {
     Callable<String> views = () -> String.join(" or ", services.stream().map(Service::view).distinct().toList());
     long deadline = System.currentTimeMillis() + WAIT_MS;
-    while (!views.call().equals(expected) && System.currentTimeMillis() < deadline) Thread.sleep(20);
-    results.add('"' + views.call() + '"');
+    // A later look could differ: after a reconnect, service discovery registers its instance again.
+    String seen = views.call();
+    while (!seen.equals(expected) && System.currentTimeMillis() < deadline) {
+      Thread.sleep(20);
+      seen = views.call();
+    }
+    results.add('"' + seen + '"');
   }
 }

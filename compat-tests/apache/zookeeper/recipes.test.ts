@@ -33,10 +33,11 @@ describe.skipIf(!hasCurator && !hasKazoo).each(kinds)("three servers of %s", (ki
       child.stdin.write("killed\n");
       child.stdin.end();
     }
+    // Before the checks, because the next test needs all three servers even if this one fails.
+    leader?.start();
     expect(await child.exited, await child.stderr.text()).toBe(0);
     const result = JSON.parse(output.split("\n")[1]);
     expect(result).toEqual(expected);
-    leader.start();
     expect(await leader.mode()).toBe("follower");
   }
 
