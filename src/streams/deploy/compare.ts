@@ -52,9 +52,10 @@ function ownStore(store: StoreSpec, applicationId: string, { changelogs, hasOffs
   if (!hasOffsets) {
     const refusal =
       `The store ${name} has state, but the group has no committed offsets, so input would be applied twice. Offsets ` +
-      "expire after offsets.retention.minutes without a member. To keep the state, run consumer-groups --group " +
-      `${applicationId} --reset-offsets --to-datetime TIME-OF-THE-STOP --execute with a --topic for each input and ` +
-      "repartition topic. To compute it again from the input, run streams-application-reset.";
+      "expire after offsets.retention.minutes without a member, and are deleted with their topic. To keep the " +
+      `state, run consumer-groups --group ${applicationId} --reset-offsets --to-datetime TIME-OF-THE-STOP --execute ` +
+      "with a --topic for each input and repartition topic. For an input that was deleted and created again, use " +
+      "--to-earliest. To compute the state again from the input, run streams-application-reset.";
     return { outcome: "repeated", name, refusal };
   }
   const reasons = shapes?.get(markOf(name))?.map((shape) => misreading(shape, store)) ?? [null];

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { alterOffsets, committedOffsets, deleteGroup } from "../../../src/client/admin/groups.ts";
-import { listTopics } from "../../../src/client/admin/topics.ts";
+import { deleteTopics, listTopics } from "../../../src/client/admin/topics.ts";
 import { Serdes } from "../../../src/streams/index.ts";
 import { startBroker } from "../../../src/test-broker/kit/index.ts";
 import { odradekIn } from "../../harness/node-process.ts";
@@ -95,6 +95,21 @@ test("a start after eight days, when the offsets have expired, is refused", asyn
   } finally {
     await own.stop();
   }
+});
+
+test("the refusal after an input was created again has a command that keeps the state", async () => {
+  const app = await deployedOnce(counting());
+  await withAdmin(async (client) => {
+    await deleteTopics(client, [app.name("in")]);
+    await until(async () => (await committedOffsets(client, app.id)).length === 0);
+  });
+  await broker.createTopic({ name: app.name("in"), partitions: 1 });
+  await app.seed("in", [{ key: "a", value: "v", timestamp: Date.now() - 60_000 }]);
+  expect(await refusalOf(app.start())).toContain("created again, use --to-earliest");
+  const reset = `--group ${app.id} --reset-offsets --to-earliest --execute --topic ${app.name("in")}`.split(" ");
+  await odradekIn(place.path, "consumer-groups", "--bootstrap-server", broker.brokers.join(), ...reset);
+  await app.start();
+  await reaches(() => app.table("out"), { a: "3" });
 });
 
 test("a repartition topic can be renamed only when its records are processed", async () => {
