@@ -91,12 +91,14 @@ export function sessionAggregate(
     const merged = near.reduce<unknown>((aggregate, each) => merge(key, aggregate, each.value), null);
     const aggregate = add(key, record.value, merged);
     const session = inWindow(record, { start, end });
+    // If the new session cannot be stored, those that it would replace must stay.
+    const putSession = store.preparePut(session.key, aggregate);
     const isUpdate = start === end;
     for (const [index, each] of isUpdate ? [] : near.entries()) {
       store.put(each.key, null, timestamp);
       context.forward(changeOf(inWindow(record, windowOf(each)), null, oldValues[index], windowOf(each).end));
     }
-    store.put(session.key, aggregate, timestamp);
+    putSession(timestamp);
     context.forward(changeOf(session, aggregate, isUpdate ? oldValues[0] : null, end));
   });
 }

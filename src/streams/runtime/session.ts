@@ -83,6 +83,9 @@ export class Session {
       timeProblemOf: settings.failures.continuesAfter.process
         ? (topic, ms) => writer.timeProblemOf(topic, ms)
         : undefined,
+      checkRow: settings.failures.continuesAfter.process
+        ? (topic, key, value) => writer.checkRow(topic, key, value)
+        : undefined,
       prepare: (topic) => writer.prepare([topic]),
       partitionCount: (topic) => options.reader.metadata.topics.get(topic)?.partitions.length ?? 1,
       changelog: (topic, partition) => writer.changelog(topic, partition),
@@ -266,9 +269,10 @@ export class Session {
     let hasWorked = tasks.map((task) => task.poll()).includes(true);
     for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull && !this.#isAtLimit; ) {
       const task = tasks[this.#turn++ % tasks.length] as (typeof tasks)[number];
+      const countMax = Math.min(RECORDS_PER_TURN, this.#options.limit.records - this.#uncommittedRecords);
       let count = 0;
       // A slow function must not keep the heartbeats waiting for a whole turn.
-      while (count < RECORDS_PER_TURN && task.processNext()) if (++count % 8 === 1 && performance.now() >= endMs) break;
+      while (count < countMax && task.processNext()) if (++count % 8 === 1 && performance.now() >= endMs) break;
       this.processedRecords += count;
       this.#uncommittedRecords += count;
       hasWorked ||= count > 0;

@@ -8,5 +8,5 @@ test("after a lost transaction, the limit grows only with full transactions that
     limit.committed(records, commitMs);
     return limit.records;
   };
-  expect([after(0, 1), after(64, 100), after(128, 2_000)]).toEqual([64, 128, 128]);
+  expect([after(0, 1), after(1, 100), after(2, 2_000)]).toEqual([1, 2, 2]);
 });

@@ -4,7 +4,8 @@
  * after such a transaction is lost, the next ones are small, and grow for as long as they are quick.
  */
 
-const RECORDS_MIN = 64;
+/** One input can have many outputs, and a round trip can be slow, so any larger number might never be committed. */
+const RECORDS_MIN = 1;
 
 export class TransactionLimit {
   records: number = Infinity;

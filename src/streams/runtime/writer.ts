@@ -138,6 +138,14 @@ export class Writer {
     return this.#rules?.get(topic)?.timeProblemOf(timestamp, Date.now()) ?? null;
   }
 
+  /** @throws if the row is too large for the changelog */
+  checkRow(topic: string, key: Uint8Array, value: Uint8Array | null): void {
+    const problem =
+      this.#producer.sizeError(key.length + (value?.length ?? 0))?.message ??
+      this.#rules?.get(topic)?.rowProblemOf(key, value, this.#producer.settings.batch);
+    if (problem) throw new Error(`Cannot write to ${topic}: ${problem}`);
+  }
+
   /** If the broker rejects the record for its content, `onRejected` is called before the next commit. */
   send(
     topic: string,

@@ -53,6 +53,8 @@ export interface StoreOptions {
   readonly topic: string;
   readonly host: StoreHost;
   readonly usesCache: boolean;
+  /** Throws if the row is too large for the changelog. Missing if any failure stops the application. */
+  readonly checkRow?: ((topic: string, key: Uint8Array, value: Uint8Array | null) => void) | undefined;
   log(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
 }
 
@@ -118,7 +120,9 @@ export class StateStore {
       this.putBytes(slot.key, bytes, timestamp);
       return;
     }
-    const { host } = this.#options;
+    const { host, checkRow } = this.#options;
+    // At the flush, the row would hold the changes of other records too.
+    checkRow?.(this.topic, slot.key, bytes);
     host.cacheBytes += (bytes?.length ?? 0) - (slot.dirtySince === 0 ? 0 : (slot.value?.length ?? 0));
     if (slot.dirtySince === 0) this.#dirty.push(slot);
     slot.dirtySince = ++this.#writes;
@@ -154,12 +158,15 @@ export class StateStore {
     this.bytes.put(key, value, timestamp);
   }
 
-  /** Of a "duplicates" store: serializes a row now, and adds it when the result is called. */
+  /** Serializes and checks a row now, and adds it when the result is called. */
   preparePut(key: unknown, value: unknown): (timestamp: number) => void {
-    assert(this.spec.kind === "duplicates" && this.#cache === null, "only a join's uncached store numbers its rows");
+    assert(this.#cache === null, "a prepared row is written past the cache");
     const [keyBytes, valueBytes] = [this.keyBytes(key), this.valueBytes(value)];
+    this.#options.checkRow?.(this.topic, keyBytes, valueBytes);
     return (timestamp) => {
-      putInt32(keyBytes, keyBytes.length - 4, (this.bytes.sequence + 1) & 0x7fff_ffff);
+      if (this.spec.kind === "duplicates") {
+        putInt32(keyBytes, keyBytes.length - 4, (this.bytes.sequence + 1) & 0x7fff_ffff);
+      }
       this.putBytes(keyBytes, valueBytes, timestamp);
     };
   }
@@ -241,6 +248,7 @@ export class StateStore {
 
   /** Past the cache. The changelog comes first: if it rejects the record, the store has not changed. */
   putBytes(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+    this.#options.checkRow?.(this.topic, key, value);
     this.#options.log(key, value, timestamp);
     this.bytes.put(key, value, timestamp);
   }

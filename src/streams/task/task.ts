@@ -8,7 +8,7 @@ import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { StreamsError } from "../errors.ts";
 import type { Database } from "../state/database.ts";
 import { byteStoreOf } from "../state/open-store.ts";
-import { StateStore } from "../state/state-store.ts";
+import { StateStore, type StoreOptions } from "../state/state-store.ts";
 import { type Subtopology, storesOf } from "../topology/plan.ts";
 import type { AsyncWork, Origin, SourceSpec, StoreSpec } from "../topology/specs.ts";
 import { mayWait, stagesOf } from "../topology/stages.ts";
@@ -34,6 +34,7 @@ export interface TaskHost extends SinkHost {
   partitionCount(topic: string): number;
   /** Why a changelog would reject a row of this time. Missing if any failure stops the application. */
   readonly timeProblemOf?: ((topic: string, timestamp: number) => string | null) | undefined;
+  readonly checkRow?: StoreOptions["checkRow"];
   nowMs(): number;
   wake(): void;
   requestCommit(): void;
@@ -97,7 +98,15 @@ export class Task implements NodeOwner {
         write({ timestamp, key, value });
       this.stores.set(
         spec.name,
-        new StateStore({ spec, bytes, topic, host: this, usesCache: host.cacheBytesMax > 0, log }),
+        new StateStore({
+          spec,
+          bytes,
+          topic,
+          host: this,
+          usesCache: host.cacheBytesMax > 0,
+          log,
+          checkRow: host.checkRow,
+        }),
       );
     }
   }

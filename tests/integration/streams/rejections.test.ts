@@ -49,6 +49,20 @@ test("a transaction that is lost among many rejections is repeated in parts, wit
   expect(await app.values("out")).toEqual([null, null]);
 });
 
+test("after such a loss, the transactions start with one input, which may have many outputs", async () => {
+  const app = await validatedCopy(keys(..."bcdef"));
+  const config = { "commit.interval.ms": 600_000, "transaction.timeout.ms": 800_000 };
+  const instance = await app.start({ ...config, "errors.dead.letter.queue.topic.name": app.name("dead") });
+  await until(() => instance.metrics().failedRecords === 5);
+  await broker.rebalance(app.id);
+  await until(() => instance.metrics().failedRecords === 10);
+  await instance.close();
+  await reaches(() => app.keys("dead"), [..."bcdef"]);
+  // The transactions are a, bc and defz. A commit marker takes one offset.
+  const offsets = (await broker.read(app.name("dead"))).map(({ offset }) => Number(offset));
+  expect(offsets.map((offset) => offset - offsets[0])).toEqual([0, 1, 3, 4, 5]);
+});
+
 test.each(["exactly_once_v2", "at_least_once"])(
   "with %s, outputs that a topic rejects are dead letters",
   async (guarantee) => {
