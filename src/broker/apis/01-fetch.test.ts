@@ -348,6 +348,19 @@ test.each([
   if (expected !== "NONE") expect(data).toMatchObject({ highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 });
 });
 
+test.each([1, 2])("after a pause, an offset beyond the end resets no consumer (leader %i)", async (leader) => {
+  const { plane } = await planeWith();
+  await append(plane, 0);
+  await plane.changePartition("orders", 0, { leader, leaderEpoch: 1, replicas: [1, 2], isr: [1, 2] });
+  const errorAt = async (offset, mayLackMetadata) => {
+    plane.services.health = { ...plane.services.health, mayLackMetadata };
+    const response = await plane.call(fetch, request([partition(0, offset)], { maxWaitMs: 0 }), 11);
+    return errorName(partitionsOf(response)[0].errorCode);
+  };
+  expect([await errorAt(1, true), await errorAt(2, true)]).toEqual(["NONE", "NOT_LEADER_OR_FOLLOWER"]);
+  expect(await errorAt(2, false)).toBe("OFFSET_OUT_OF_RANGE");
+});
+
 test("a fetch with a diverging epoch gets the point of divergence, and no records", async () => {
   const { plane } = await planeWith();
   await append(plane, 0, 2);

@@ -61,6 +61,7 @@ export class ConsumerFetch extends FetchRun {
       output: context.output,
       allocate: context.allocate,
       pool: context.pool,
+      health: services.health,
     });
   }
 

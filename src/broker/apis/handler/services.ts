@@ -178,7 +178,10 @@ export interface Services {
   readonly lifecycle: { readonly condition: BrokerCondition };
   readonly replicas: ReplicaManager;
   /** The state of this node's disks, and of its links to leaders. */
-  readonly health: Pick<NodeHealth, "directories" | "unreachable" | "staleUser" | "logsInAs" | "pins" | "coordinators">;
+  readonly health: Pick<
+    NodeHealth,
+    "directories" | "unreachable" | "staleUser" | "logsInAs" | "pins" | "coordinators" | "mayLackMetadata"
+  >;
   /** Set at the startup of a broker that routes connections by TLS server name. */
   routing?: {
     faults(): RoutingFaults;

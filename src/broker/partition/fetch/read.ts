@@ -52,6 +52,8 @@ export interface FetchLimits {
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
   /** Lends the memory for copied records. It is not used for a reader that owns its copy. */
   readonly pool?: FrameMemory | undefined;
+  /** For a consumer: see `NodeHealth`. */
+  readonly health?: { readonly mayLackMetadata: boolean };
 }
 
 const noRecords = new Uint8Array(0);
@@ -142,6 +144,7 @@ function readTarget(
   replica.check(target.currentLeaderEpoch, limits.leaderOnly);
   const fromFollower = limits.replicaId >= 0;
   if (fromFollower) checkFollower(replica, target, limits);
+  else if (target.fetchOffset > replica.logEndOffset) rejectIfStale(replica, target, limits);
   const { log } = replica;
   const preferred = limits.selector === null ? -1 : preferredReadReplica(replica, target.fetchOffset, limits.selector);
   // Taken before the read, so that an append in between does not make a follower appear to lag.
@@ -377,6 +380,16 @@ function abortedOf(aborted: readonly AbortedTransaction[]): ReadResult["aborted"
   return aborted
     .map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
     .sort((a, b) => a.firstOffset - b.firstOffset);
+}
+
+/**
+ * After a pause or a cut, this broker still names itself as the leader for a moment, and its log is behind. A consumer
+ * that ignores leader epochs can come back to it with an offset from the new leader. OFFSET_OUT_OF_RANGE would make
+ * that consumer reset its offset, and so skip records.
+ */
+function rejectIfStale(replica: Replica, { currentLeaderEpoch }: FetchTarget, { health }: FetchLimits): void {
+  if (currentLeaderEpoch !== -1 || replica.replicaIds.length === 1 || health?.mayLackMetadata !== true) return;
+  throw new KafkaError("NOT_LEADER_OR_FOLLOWER", `Another broker may have become the leader of ${replica.name}`);
 }
 
 /** Rejects a fetch from a broker that the metadata does not list as a follower, or that lacks a required epoch. */
