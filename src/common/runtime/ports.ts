@@ -3,10 +3,10 @@
 import { readFileSync } from "node:fs";
 import { EventLoopWatch } from "../../../base/event-loop.ts";
 import type { Logger, Ports } from "../../../base/ports.ts";
+import { BunClock } from "./bun-clock.ts";
 import { BunRandom } from "./bun-random.ts";
 import { BunDisk } from "./disk/bun-disk.ts";
 import { loadSystemCalls } from "./disk/bun-mmap.ts";
-import { HeapClock } from "./heap-clock.ts";
 import { BunNet } from "./net/bun-net.ts";
 import { BunWork } from "./threads/bun-work.ts";
 import { threadStarter } from "./threads/named-thread.ts";
@@ -14,16 +14,16 @@ import { ScanPool } from "./threads/scan-pool.ts";
 import { threadTimesReader } from "./threads/thread-times.ts";
 
 export interface MachinePorts extends Ports {
-  readonly clock: HeapClock;
+  readonly clock: BunClock;
   readonly disk: BunDisk;
 }
 
 /** `mapped: false` does without bun:ffi: plain reads, and no lock between processes. */
 export function machinePorts(
-  logger: (clock: HeapClock) => Logger,
+  logger: (clock: BunClock) => Logger,
   mapped = process.env.ODRADEK_MAPPED !== "false",
 ): MachinePorts {
-  const clock = new HeapClock();
+  const clock = new BunClock();
   return {
     clock,
     random: new BunRandom(),

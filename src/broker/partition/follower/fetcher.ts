@@ -77,8 +77,7 @@ export class Fetcher {
     this.logs = new FollowerLogs(options, {
       drop: (followed) => this.drop(followed),
       workFinished: () => {
-        if (!this.gathering) this.stepSoon();
-        else if (this.logs.busy.size === 0) this.step();
+        if (!this.gathering || this.logs.busy.size === 0) this.stepSoon();
       },
     });
   }
