@@ -22,6 +22,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A partition's directory can hold a small file whose name ends in `.deleted`. It belongs to the journal, and Apache removes it.",
     "A full disk rejects producers with a retriable error. Apache takes the directory offline.",
     "A replica whose disk is full, stalled or slow [steps aside](failure-reference.md#a-node-that-cannot-write), and so does a leader that its followers cannot reach, and [a silent or slow broker](failure-reference.md#a-silent-or-slow-broker). Apache keeps a leader as long as it sends heartbeats.",
+    "Just after a pause or a cut, a fetch without a leader epoch beyond the log's end gets [NOT_LEADER_OR_FOLLOWER](failure-reference.md#a-silent-or-slow-broker), so that its consumer resets no offset.",
     "The first `acks=1` writes under a leader, and those during its shutdown, [wait for the followers](failure-reference.md#producers-with-acks1-or-acks0).",
     "An Odradek broker cannot register with all the advertised addresses of another running broker.",
     "A coordinator that may have been replaced returns COORDINATOR_NOT_AVAILABLE. Apache's responds from its memory.",
