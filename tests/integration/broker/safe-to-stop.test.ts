@@ -36,6 +36,8 @@ test("a node is safe to stop only while the others keep the minimum ISR and the 
 
   await cluster.nodes[2].stop();
   await until(() => [1, 2].includes(cluster.nodes[0].services.controllerId()));
+  // Until it is fenced, a stopped broker counts as unreachable, which is one more reason.
+  await until(() => cluster.nodes.slice(0, 2).every(({ services }) => services.image().brokers.get(3).fenced));
   const { exitCode, stdout } = await run("brokers safe-to-stop 1 --json --wait --timeout-seconds 0");
   expect(exitCode).toBe(1);
   expect(JSON.parse(stdout).reasons.toSorted()).toEqual([

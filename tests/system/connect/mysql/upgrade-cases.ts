@@ -1,5 +1,6 @@
 /** The source continues from offsets that releases since 0.4 wrote, on the server of source.test.ts. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Flavor, Mysql } from "../../../harness/mysql.ts";
 import { temporary } from "../../../harness/place.ts";
@@ -40,7 +41,9 @@ export function upgradeTests(flavor: Flavor, server: () => Mysql, database): voi
     /** Runs that release's connector until it has the snapshot and the three rows of one transaction. */
     async function captureWithRelease(db) {
       const connectors = await import(join(place.path, "src/connect/connectors/mysql-source/connector.ts"));
-      const tasks = await import(join(place.path, "compat-tests/connect/postgres/source-task.ts"));
+      // The tests moved in release 0.8.
+      const tests = existsSync(join(place.path, "tests/system")) ? "tests/system" : "compat-tests";
+      const tasks = await import(join(place.path, tests, "connect/postgres/source-task.ts"));
       const settings = { "database.include.list": db.name };
       const source: RunningSource = new tasks.RunningSource({ ...server(), connector: connectors[flavor] }, settings);
       try {
