@@ -99,7 +99,7 @@ export class Streams {
     this.#instance = new Instance(this.#plan, this.#settings, {
       logger: this.#logger,
       onRunning: (isRunning) => this.#progressed(isRunning),
-      onRestore: (progress) => this.#restored(progress),
+      onRestore: (progress, isStandby = false) => this.#restored(progress, isStandby),
     });
   }
 
@@ -245,8 +245,9 @@ export class Streams {
     this.#become(isRunning ? "RUNNING" : "REBALANCING");
   }
 
-  #restored(progress: RestoreProgress): void {
-    this.#options.onRestore?.(progress);
+  /** The progress of a standby or a warm-up is only logged: no record waits for it. */
+  #restored(progress: RestoreProgress, isStandby: boolean): void {
+    if (!isStandby) this.#options.onRestore?.(progress);
     const { store, partition, startOffset, offset, endOffset, restored, isDone } = progress;
     if (restored === 0) return;
     if (isDone) this.#logger.info(`Restored ${restored} records into partition ${partition} of the store ${store}`);

@@ -35,7 +35,7 @@ export interface InstanceEvents {
   readonly logger: Logger;
   /** Whether all assigned tasks process; called after each round. */
   onRunning(isRunning: boolean): void;
-  onRestore(progress: RestoreProgress): void;
+  onRestore(progress: RestoreProgress, isStandby?: boolean): void;
 }
 
 const RECOVERY_BACKOFF_MS = 500;

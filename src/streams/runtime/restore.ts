@@ -45,7 +45,7 @@ export interface RestoreContext {
   readonly stateAgeMsMax: number;
   wake(): void;
   warn(message: string): void;
-  onRestore(progress: RestoreProgress): void;
+  onRestore(progress: RestoreProgress, isStandby?: boolean): void;
 }
 
 interface Restoring {

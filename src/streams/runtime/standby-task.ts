@@ -9,7 +9,7 @@ import type { Subtopology } from "../topology/plan.ts";
 import { changelogTopic } from "../topology/topics.ts";
 import type { TaskContext } from "./active-task.ts";
 import { type ChangelogProgress, taskId } from "./group-member.ts";
-import { Restoration } from "./restore.ts";
+import { Restoration, type RestoreProgress } from "./restore.ts";
 
 export class StandbyTask {
   readonly restorations: Restoration[] = [];
@@ -84,7 +84,8 @@ export class StandbyTask {
       if (missing !== undefined)
         throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION", `${missing}-${this.#partition} does not exist.`);
     });
-    const context = { ...this.#context, onRestore: () => {} };
+    const onRestore = (progress: RestoreProgress): void => this.#context.onRestore(progress, true);
+    const context = { ...this.#context, onRestore };
     for (const store of this.#stores) {
       if (!this.#isClosed) this.restorations.push(await Restoration.begin(context, store, this.#partition, true));
     }
