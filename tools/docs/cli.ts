@@ -19,7 +19,7 @@ export function cliDocument(): string {
   ];
   return page(
     "# Command reference",
-    "Every command also takes `--help` and `--version`. † marks what Apache Kafka does not have. `odradek --help` covers `start`, `verify` and `storage`. See [the command line](../cli.md) for an introduction.",
+    "Every command also takes `--help` and `--version`. † marks what Apache Kafka does not have. `odradek start --help` covers `start`, `verify` and `storage`. See [the command line](../cli.md) for an introduction.",
     table(
       ["Command", "Purpose"],
       commands.map(({ name, entry }) => [`[${name}](#${name})${entry.own ? " †" : ""}`, entry.summary]),

@@ -38,7 +38,8 @@ function admitFollower(services: Services, context: RequestContext): boolean {
 }
 
 /**
- * A fetch without partitions or a session. Every broker sends every other four of them a second (follower/probe.ts).
+ * A probe is a fetch without partitions or a session. Each broker sends one to each peer four times a second, to check
+ * that the peer runs (follower/probe.ts).
  */
 export const isProbe = ({ topics, sessionId, sessionEpoch }: FetchRequest): boolean =>
   sessionEpoch === -1 && sessionId === 0 && topics.length === 0;

@@ -52,7 +52,7 @@ export interface FetchLimits {
   readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
   /** Lends the memory for copied records. It is not used for a reader that owns its copy. */
   readonly pool?: FrameMemory | undefined;
-  /** For a consumer: see `NodeHealth`. */
+  /** Whether this broker may have lost a leadership without knowing it. Only set for a consumer. */
   readonly health?: { readonly mayLackMetadata: boolean };
 }
 
