@@ -9,6 +9,7 @@ import { lockedPackages } from "../../../tools/locked-packages.ts";
 import { packLibraries } from "../../../tools/pack-libraries.ts";
 import { startApache, startOdradek } from "../../harness/brokers.ts";
 import { run } from "../../harness/launched.ts";
+import { NPM_INSTALL } from "../../harness/npm.ts";
 import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 import { BUNDLERS, bundlings, ESBUILD, runBundled } from "./support/bundlers.ts";
@@ -16,7 +17,6 @@ import { growStore } from "./support/streams.ts";
 
 const root = join(import.meta.dir, "../../..");
 const folder = temporary("libraries").path;
-const install = ["npm", "install", "--prefer-offline", "--no-audit", "--no-fund"];
 const ALL_CODECS = "0 None\n1 GZIP\n2 Snappy\n3 LZ4\n4 ZSTD";
 const NEST = ["common", "core", "microservices"].map((name) => `@nestjs/${name}@11.1.6`);
 let broker: TestBroker;
@@ -27,7 +27,7 @@ function newProject(name: string, ...packages: string[]): string {
   const path = join(folder, name);
   mkdirSync(path);
   writeFileSync(join(path, "package.json"), "{}");
-  run(path, ...install, ...packages);
+  run(path, ...NPM_INSTALL, ...packages);
   return path;
 }
 
@@ -167,7 +167,7 @@ test("the Streams package runs a topology with a store, without Bun or the AWS S
   if (!readdirSync(join(streams, "node_modules/@harperfast")).join().includes("rocksdb")) {
     const { files, warnings } = await grow("node");
     expect(files).toEqual(["rows.mdb", "rows.mdb-lock"]);
-    run(streams, ...install, .../npm install (.+)/.exec(warnings)[1].split(" "));
+    run(streams, ...NPM_INSTALL, .../npm install (.+)/.exec(warnings)[1].split(" "));
   }
   for (const runtime of ["node", process.execPath]) expect((await grow(runtime)).files).toEqual(["rows.rdb"]);
 });
@@ -182,7 +182,7 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
       "@opentelemetry/instrumentation-kafkajs@0.14.0",
       "@opentelemetry/sdk-trace-node@2.1.0",
     ];
-    run(path, ...install, "--ignore-scripts", ...NEST, ...others);
+    run(path, ...NPM_INSTALL, "--ignore-scripts", ...NEST, ...others);
     const copies = [...new Bun.Glob("**/node_modules/kafkajs/package.json").scanSync(path)];
     expect(copies).toEqual(["node_modules/kafkajs/package.json"]);
     const typed = `import type { KafkaOptions } from "@nestjs/microservices";

@@ -8,6 +8,7 @@ import { readBatches } from "../../../protocol/index.ts";
 import fixtures from "../../../protocol/records/testdata/batches.json";
 import { lockedPackages, staleBundledPackages } from "../../../tools/locked-packages.ts";
 import { consoleScript, onAnyPorts, portOf, run, untilReady } from "../../harness/launched.ts";
+import { NPM_INSTALL } from "../../harness/npm.ts";
 import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 import { examplesPass } from "../test-kit/examples.ts";
@@ -36,12 +37,16 @@ function installedPackages(): string[] {
 let broker: Bun.Subprocess<"ignore", "pipe", "pipe">;
 let summary: string;
 
+// npm needs 90 CPU seconds to list and pack the files, and gets a fraction of a core beside the other jobs.
+beforeAll(() => {
+  run(root, "npm", "pack", "--pack-destination", folder);
+}, 900_000);
+
 beforeAll(async () => {
   mkdirSync(consumer);
   writeFileSync(join(consumer, "package.json"), "{}");
-  run(root, "npm", "pack", "--pack-destination", folder);
   const archive = join(folder, `odradek-${manifest.version}.tgz`);
-  run(consumer, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", "--engine-strict", archive);
+  run(consumer, ...NPM_INSTALL, "--engine-strict", archive);
   copyFileSync(join(import.meta.dir, "support", "use-libraries.cjs"), join(consumer, "use-libraries.cjs"));
   // In a process group of its own, because npx does not forward signals.
   broker = Bun.spawn(["npx", "odradek", "start", ...onAnyPorts], { cwd: consumer, stderr: "pipe", detached: true });
@@ -259,7 +264,7 @@ describe("odradek/client in a bundle", () => {
   beforeAll(() => {
     mkdirSync(tools);
     writeFileSync(join(tools, "package.json"), "{}");
-    run(tools, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", ...(isLong ? BUNDLERS : [ESBUILD]));
+    run(tools, ...NPM_INSTALL, ...(isLong ? BUNDLERS : [ESBUILD]));
   }, 300_000);
 
   // In every run, libraries.test.ts bundles the same client in each way.

@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFi
 import { join } from "node:path";
 import { isLong } from "../../../base/testing/long.ts";
 import manifest from "../../../package.json";
+import { NPM_INSTALL } from "../../harness/npm.ts";
 import { root } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 
@@ -35,7 +36,7 @@ export async function installPackage(folder: string): Promise<void> {
   rmSync(sources, { recursive: true });
 
   cpSync(join(root, "examples/shop/package.json"), join(folder, "package.json"));
-  if (isLong) return succeeds(folder, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", tarball);
+  if (isLong) return succeeds(folder, ...NPM_INSTALL, tarball);
   mkdirSync(join(modules, ".bin"), { recursive: true });
   await succeeds(modules, "tar", "-xzf", tarball);
   renameSync(join(modules, "package"), join(modules, "odradek"));

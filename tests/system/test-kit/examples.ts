@@ -2,6 +2,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { NPM_INSTALL } from "../../harness/npm.ts";
 import { available, cache, root } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 
@@ -30,7 +31,7 @@ export function examplesPass(parent: () => string, ...packages: string[]): void 
     const wanted = examples.map(([name]) => JSON.parse(readFileSync(join(project(), name, "package.json"), "utf8")));
     const devDependencies = Object.assign({}, ...wanted.map((each) => each.devDependencies));
     writeFileSync(join(project(), "package.json"), JSON.stringify({ devDependencies }));
-    await succeeds(project(), "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", ...packages);
+    await succeeds(project(), ...NPM_INSTALL, ...packages);
   }, 700_000);
 
   test.each(examples)("%s", async (name, passed) => {
