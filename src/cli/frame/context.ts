@@ -10,6 +10,7 @@ import { type PropertiesFile, parsePropertiesFile, withLine } from "../../common
 import { shownKey } from "../../common/files/shown-key.ts";
 import type { ToolIo } from "./io.ts";
 import type { Words } from "./options/words.ts";
+import { CERTIFICATES_DIR, type ProfileNode, readProfileNode } from "./profile-node.ts";
 import type { ToolEntry } from "./tool.ts";
 import { ToolError } from "./tool.ts";
 
@@ -168,12 +169,32 @@ export class ToolContext {
     return new ClientProperties(texts);
   }
 
+  /** Null for any other profile, and if the node's files cannot be read, which must not keep `status` from running. */
+  async profileNode({ "command-config": file }: ConnectionValues): Promise<ProfileNode | null> {
+    const directory = file && this.readProperties(file).get(CERTIFICATES_DIR);
+    if (!directory) return null;
+    return readProfileNode(this.path(directory)).catch((failure: Error) => {
+      this.warn(`Cannot read the cluster's members: ${failure.message}`);
+      return null;
+    });
+  }
+
+  /** An address that does not come from the profile stays. */
+  async #withCurrentMembers(options: ConnectionValues): Promise<ConnectionValues> {
+    const { "bootstrap-server": servers, "bootstrap-controller": controllers, "command-config": file } = options;
+    const listed = file && this.readProperties(file).get("bootstrap.servers");
+    if (!listed || controllers !== undefined || (servers ?? listed) !== listed) return options;
+    const node = await this.profileNode(options);
+    return node === null ? options : { ...options, "bootstrap-server": node.bootstrapServers };
+  }
+
   async connect(options: ConnectionValues, layers: PropertyLayers = {}): Promise<SocketClient> {
     const readFile = (path: string): Buffer => this.readFile(path);
     const surroundings = { environment: this.io.env, workingDirectory: this.io.workingDirectory, readFile };
+    const properties = this.clientProperties(await this.#withCurrentMembers(options), layers);
     const client = await Client.create({
       ports: this.io.ports,
-      properties: await this.#checked(this.clientProperties(options, layers), surroundings),
+      properties: await this.#checked(properties, surroundings),
       readFile,
       surroundings,
       ...(this.isScript ? {} : { bootstrapTimeoutMs: BOOTSTRAP_TIMEOUT_MS }),

@@ -14,6 +14,7 @@ import { Execution } from "../frame/partition-moves/execution.ts";
 import { moveOptions, waitOptions } from "../frame/partition-moves/options.ts";
 import { connectionOptions, jsonOption, type Tool, ToolError, type ToolGroup, tool } from "../frame/tool.ts";
 import { connectionFlags } from "./common/diagnosis.ts";
+import { rejectOwnLockOut } from "./common/own-key.ts";
 
 const common = { ...connectionOptions, ...jsonOption() } as const;
 const POLL_MS = 1_000;
@@ -79,6 +80,7 @@ const remove = tool({
   },
   async run(options, context) {
     const ids = idsOf(context);
+    await rejectOwnLockOut(context, options, ids);
     const client = await context.connect(options);
     return Execution.run(client, options, context, async (execution) => {
       const { access } = execution;

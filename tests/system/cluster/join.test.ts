@@ -102,6 +102,12 @@ test("a join that fails or is killed can be repeated, and the third node brings 
   await ok(3, "cluster grow");
 });
 
+test("no command locks out the key with which it has logged in", async () => {
+  for (const line of ["trust lock-out 3 --force", "brokers remove 3"]) {
+    expect(await refusal(3, line)).toContain("Run it on a node that stays");
+  }
+});
+
 test("a lock-out cuts off the running active controller, and another machine takes its place", async () => {
   expect(await refusal(2, "trust lock-out 1")).toContain("--force");
   await ok(2, "trust lock-out 1 --force");
@@ -112,6 +118,16 @@ test("a lock-out cuts off the running active controller, and another machine tak
   expect(await refusal(3, "trust lock-out 2 --force")).toContain("only 1 of 3 voters");
   expect(await ok(4, `join ${await invite(2, " --replace 1")} ${flags(4)}`)).toStartWith("Node 1 ");
   await start(4);
+  await ok(4, "brokers safe-to-stop 3 --wait");
+});
+
+test("commands on a stopped node's machine reach the members that have joined after it", async () => {
+  await ok(4, "brokers safe-to-stop 2 --wait");
+  await running.get(2).stop();
+  const { findings } = JSON.parse((await odradekIn(home(2), "status", "--json")).stdout);
+  expect(findings).toContainEqual(expect.objectContaining({ code: "node-down", nodes: [2] }));
+  expect(await ok(2, `topics --list --command-config ${config(2, "commands.properties")}`)).toContain("orders");
+  await start(2);
   await ok(4, "brokers safe-to-stop 3 --wait");
 });
 

@@ -5,6 +5,7 @@ import { formatAddress } from "../../../client/errors.ts";
 import { formatProperties } from "../../../common/files/properties.ts";
 import { trustFiles } from "../../../services/trust/files.ts";
 import { portOffsets, type TrustMember } from "../../../services/trust/state.ts";
+import { CERTIFICATES_DIR } from "../../frame/profile-node.ts";
 import { ToolError } from "../../frame/tool.ts";
 import type { NodeLayout } from "./layout.ts";
 
@@ -103,6 +104,11 @@ function nodeStores(certificatesDir: string): Record<string, string> {
 
 export function commandProperties({ certificatesDir }: NodeLayout, members: readonly NodeAddress[]): string {
   const servers = members.map((each) => at(each, "nodes")).join(",");
-  const settings = { "bootstrap.servers": servers, "security.protocol": "SSL", ...nodeStores(certificatesDir) };
+  const settings = {
+    "bootstrap.servers": servers,
+    [CERTIFICATES_DIR]: certificatesDir,
+    "security.protocol": "SSL",
+    ...nodeStores(certificatesDir),
+  };
   return textOf([["Commands on this machine log in with the node's key, and so need no password.", settings]]);
 }

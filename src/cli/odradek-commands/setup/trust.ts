@@ -4,6 +4,7 @@ import type { TrustCommand, TrustReport } from "../../../services/trust/administ
 import { sendTrustCommand } from "../../../services/trust/client.ts";
 import type { ConnectionValues, ToolContext } from "../../frame/context.ts";
 import { connectionOptions, jsonOption, ToolError, type ToolGroup, tool } from "../../frame/tool.ts";
+import { rejectOwnLockOut } from "../common/own-key.ts";
 
 async function send(options: ConnectionValues, context: ToolContext, command: TrustCommand): Promise<TrustReport> {
   const report = await sendTrustCommand(await context.connect(options), command);
@@ -67,6 +68,7 @@ const lockOut = tool({
   options: { ...connectionOptions, force: { help: "Also if the node is running. For clients, it then has failed." } },
   async run(options, context) {
     const nodeId = Number(operandOf(context, /^\d{1,9}$/, "the id of one node"));
+    await rejectOwnLockOut(context, options, [nodeId]);
     await send(options, context, { action: "lock-out", nodeId, force: options.force });
     context.print(`Node ${nodeId} is locked out, and all open tokens are revoked.`);
     context.print("Its machine still has the CA's key. If a stranger may have that machine: odradek trust replace-ca");
