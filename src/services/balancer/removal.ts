@@ -40,7 +40,7 @@ export function quorumWarning(before: number, after: number): string | null {
   const failures = after - majorityOf(after);
   if (after === before || (failures > 0 && failures === before - majorityOf(before))) return null;
   const survives = failures === 0 ? "no failure" : `only ${counted(failures, "failure")}`;
-  return `The quorum will have ${counted(after, "voter")}, and then survives ${survives}. Add a voter with odradek metadata-quorum add-controller.`;
+  return `The quorum will have ${counted(after, "voter")}, and then survives ${survives}. Unless a spare controller becomes a voter by itself, add one with odradek metadata-quorum add-controller.`;
 }
 
 /** Takes drained nodes out of the quorum, and unregisters those that have stopped. @throws Rejected */

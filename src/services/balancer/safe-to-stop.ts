@@ -7,6 +7,7 @@ import { healthyVoters, majorityOf, readQuorum } from "./cluster/quorum.ts";
 import { onlineDirectories, requireVisible } from "./cluster/sizes.ts";
 import { isrShortage } from "./isr-shortage.ts";
 import type { StopCheck } from "./results.ts";
+import { counted } from "./wording.ts";
 
 const PARTITIONS_NAMED = 20;
 
@@ -76,6 +77,6 @@ async function belowMinimum(
     const remedy =
       factor < 3 ? `\`odradek cluster grow --topic ${each.topic}\` adds replicas.` : "Lower its min.insync.replicas.";
     const forever = minimum >= factor ? ` Its replication factor of ${factor} never allows a stop. ${remedy}` : "";
-    return `${partitionName(each)} would have ${shortage.inSync} in-sync replicas${when}, and needs ${shortage.needed}.${forever}`;
+    return `${partitionName(each)} would have ${counted(shortage.inSync, "in-sync replica")}${when}, and needs ${shortage.needed}.${forever}`;
   });
 }

@@ -42,8 +42,8 @@ test("a node is safe to stop only while the others keep the minimum ISR and the 
   expect(exitCode).toBe(1);
   expect(JSON.parse(stdout).reasons.toSorted()).toEqual([
     "The quorum would have 1 of its 3 voters, and needs 2.",
-    "orders-0 would have 1 in-sync replicas, and needs 2.",
-    "orders-1 would have 1 in-sync replicas, and needs 2.",
+    "orders-0 would have 1 in-sync replica, and needs 2.",
+    "orders-1 would have 1 in-sync replica, and needs 2.",
   ]);
 });
 

@@ -153,7 +153,9 @@ test("a node without a quorum says so, while it runs and while it starts", async
 
   await cluster.node(1).kill();
   const starting = cluster.node(1).start();
-  expect((await operator.untilFinding("waiting-for-quorum")).message).toEndWith("It needs 2 of the voters 1, 2, 3.");
+  const waiting = await operator.untilFinding("waiting-for-quorum");
+  expect(waiting.message).toEndWith("It needs 2 of the voters 1, 2, 3.");
+  expect(waiting.manual).toBe("docs/recovery.md#after-a-blackout");
   const { stdout } = await operator.run("doctor --timeout-ms 20000");
   expect([stdout, stdout]).toEqual([waits, expect.not.stringContaining("PROXY")]);
   for (const path of ["/readyz", "/api/v1/cluster"]) {

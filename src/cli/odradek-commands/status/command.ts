@@ -3,6 +3,7 @@ import { printable } from "../../../../base/printable.ts";
 import type { ClusterVerdict, StatusFinding } from "../../../client/network/verdict.ts";
 import { checkListener, type Probes } from "../../../services/doctor/listener.ts";
 import { readVerdict, type VerdictOptions } from "../../../services/doctor/read-verdict.ts";
+import { procedureOf } from "../../../services/status/verdict/procedures.ts";
 import { connectionOptions, jsonOption, tool } from "../../frame/tool.ts";
 import { connectionFlags, connectProbes, timeoutOption } from "../common/diagnosis.ts";
 import { screenOf } from "./screen.ts";
@@ -46,7 +47,15 @@ async function verdictOf(probes: Probes, options: VerdictOptions): Promise<Clust
   }
   const findings = (await Promise.all(results))
     .filter((result) => "status" in result)
-    .map(({ code, message, fix }): StatusFinding => ({ severity: "outage", code, message, fix }))
+    .map(
+      ({ code, message, fix }): StatusFinding => ({
+        severity: "outage",
+        code,
+        message,
+        fix,
+        manual: procedureOf(code) ?? procedureOf("connection"),
+      }),
+    )
     .sort((a, b) => Number(a.code === "unreachable") - Number(b.code === "unreachable"));
   return {
     clusterId: "",

@@ -166,3 +166,24 @@ test("the errors of tiered storage and of mirrors do not name a hidden topic", (
   expect(mentions({})).toHaveLength(2);
   expect(mentions({ gaps: [{ code: "hidden-topics", reason: "" }], mayDescribe: () => false })).toBeNull();
 });
+
+test("a node that is down names the procedure for a blackout only if a leader is missing", () => {
+  const manualOf = (...args) => verdictOf(...args).findings.find(({ code }) => code === "node-down").manual;
+  const withoutLeader = { quorum: { hasLeader: false, voters: [1, 2, 3], progress: null } };
+  expect(manualOf([topic("t", [1, 2, 3], { isr: [1, 2] })], [{}, {}, down])).toEndWith("#after-a-crash");
+  expect(manualOf([topic("t", [3], { isr: [] })], [{}, {}, down])).toEndWith("#after-a-blackout");
+  expect(manualOf([], [{}, down, down], [1, 2, 3], withoutLeader)).toEndWith("#after-a-blackout");
+});
+
+test("open connections are said to work only if the other node responds", () => {
+  const failing = reporting({ linkFailures: [{ target: 3, listener: "NODES", step: "network", reason: "refused" }] });
+  const findingWith = (third) => verdictOf([], [failing, failing, third]).findings[0];
+  expect(findingWith({})).toMatchObject({
+    effect: expect.stringContaining("Open connections still work"),
+    manual: "docs/recovery.md#a-node-runs-but-does-not-keep-up",
+  });
+  expect(findingWith({ report: null })).toMatchObject({
+    effect: expect.stringContaining("Node 3 may be down"),
+    manual: "docs/recovery.md#after-a-crash",
+  });
+});

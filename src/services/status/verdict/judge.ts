@@ -14,7 +14,7 @@ import { metadataRules } from "./metadata-rules.ts";
 import { mirrorRules } from "./mirror-rules.ts";
 import { nodeRules, uncheckedRules } from "./node-rules.ts";
 import { nodeStatuses } from "./node-states.ts";
-import { procedureOf } from "./procedures.ts";
+import { withProcedure } from "./procedures.ts";
 import { redundancyRules, temporaryRisks } from "./redundancy-rules.ts";
 import { restartRules } from "./restart-rules.ts";
 import { spaceRules } from "./space-rules.ts";
@@ -68,7 +68,7 @@ export function* judge(facts: StatusFacts): Steps<ClusterVerdict> {
 export function conclude(parts: Omit<ClusterVerdict, "state" | "summary" | "survivesAnyNode">): ClusterVerdict {
   const findings = severities
     .flatMap((severity) => parts.findings.filter((each) => each.severity === severity))
-    .map((finding) => ({ ...finding, manual: finding.manual ?? procedureOf(finding.code) }));
+    .map(withProcedure);
   const count = (...wanted: Severity[]): number => findings.filter(({ severity }) => wanted.includes(severity)).length;
   const [problems, risks, unchecked] = [count("outage", "problem"), count("risk"), count("unchecked")];
   const worst = findings[0]?.severity ?? "note";

@@ -1,12 +1,12 @@
 /** The section of the manual that says what to do about each finding. */
+import type { StatusFinding } from "../../../client/network/verdict.ts";
 
 /**
  * By section of a page in docs/. A code that ends in a hyphen stands for all that begin with it, and are not listed.
  */
 export const CODES_BY_PROCEDURE: Readonly<Record<string, string>> = {
   "recovery.md#after-a-crash": "node-down node-fenced voter-down node-starting",
-  "recovery.md#recover-from-a-failure": "no-controller waiting-for-quorum",
-  "recovery.md#after-a-blackout": "offline-partitions log-ends",
+  "recovery.md#after-a-blackout": "offline-partitions log-ends no-controller waiting-for-quorum unreachable",
   "recovery.md#a-node-runs-but-does-not-keep-up": `out-of-sync under-replicated under-min-isr broker-unreachable
     disk-slow disk-stalled disk-offline metadata-behind`,
   "recovery.md#records-that-were-set-aside": "records-set-aside",
@@ -16,7 +16,8 @@ export const CODES_BY_PROCEDURE: Readonly<Record<string, string>> = {
   "corruption.md#truncate-the-only-copy": "log-unloadable",
   "nodes.md#grow-from-one-node-to-three": "one-replica few-voters no-spare-replica",
   "nodes.md#replace-a-dead-broker-or-its-disk": "voter-replaced disk-corrupts",
-  "nodes.md#replace-or-move-a-controller": "controller-address rack-voters",
+  "nodes.md#replace-or-move-a-controller": "rack-voters",
+  "nodes.md#change-a-nodes-ip-address-or-host-name": "controller-address",
   "nodes.md#add-a-controller": "controller-without-vote",
   "clusters.md#racks-and-fetching-from-followers": "rack-placement",
   "balancing.md#throttles": "reassignment copies-unfinished",
@@ -27,7 +28,9 @@ export const CODES_BY_PROCEDURE: Readonly<Record<string, string>> = {
   "disk-space.md#records-that-are-deleted-unread": "unread-",
   "tls.md#replace-a-certificate": "node-certificate- listener-certificate- tls-files-rejected",
   "security.md#change-the-brokers-password": "broker-login-stale",
-  "troubleshooting.md#the-tls-handshake-or-the-login-fails": "new-connections-fail",
+  "troubleshooting.md#a-client-cannot-connect-to-the-broker": "connection",
+  "troubleshooting.md#the-tls-handshake-or-the-login-fails":
+    "new-connections-fail tls- sasl- certificate- client-certificate-",
   "troubleshooting.md#the-broker-does-not-start": "node-file-invalid",
   "troubleshooting.md#not-enough-replicas-or-under-replicated-partitions":
     "min-isr-too-high default-min-isr new-topics-unavailable",
@@ -58,4 +61,13 @@ const procedures = new Map(
 /** Undefined for a code of a later release. */
 export function procedureOf(code: string): string | undefined {
   return procedures.get(code) ?? [...procedures].find(([start]) => start.endsWith("-") && code.startsWith(start))?.[1];
+}
+
+/** The procedure for a node that is down assumes that others have taken over, so these symptoms name their own. */
+const WITHOUT_LEADER = ["no-controller", "offline-partitions"];
+
+export function withProcedure(finding: StatusFinding): StatusFinding {
+  const symptoms = finding.code === "node-down" ? finding.symptoms : undefined;
+  const { code } = symptoms?.find((each) => WITHOUT_LEADER.includes(each.code)) ?? finding;
+  return { ...finding, manual: finding.manual ?? procedureOf(code) };
 }

@@ -2,6 +2,7 @@
 import type { StatusFinding } from "../../../client/network/verdict.ts";
 import { type LinkFailure, reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
+import { procedureOf } from "./procedures.ts";
 import { capitalized, counted, listed, nodesText, sentence, sortedIds } from "./wording.ts";
 
 /** As the alert in deploy/prometheus/alerts.yaml. */
@@ -116,8 +117,19 @@ function linkFindings(facts: StatusFacts, expired: readonly number[]): StatusFin
       effect: AT_NEXT_RESTART,
       fix: `${common}${linkFixes[step]}`,
       unsafeToStop: allExcept(facts, nodes),
+      ...(step === "network" && ofNetworkFailure(facts, targets)),
     };
   });
+}
+
+/** A new active controller gives each broker a whole session, so a dead one is not fenced for some seconds. */
+function ofNetworkFailure(facts: StatusFacts, targets: readonly number[]): Pick<StatusFinding, "effect" | "manual"> {
+  const silent = nodesIn(facts, "unreachable").filter((id) => targets.includes(id));
+  if (silent.length === 0) return { manual: procedureOf("broker-unreachable") };
+  return {
+    effect: `${capitalized(nodesText(silent))} may be down. If so, partitions with a replica there wait until the controller notices.`,
+    manual: procedureOf("node-down"),
+  };
 }
 
 /** Behind a firewall that drops packets, a connection fails only after the verdict has stopped waiting for it. */
