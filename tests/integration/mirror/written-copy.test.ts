@@ -52,8 +52,8 @@ scenario(
     await world.sleep(5_000);
     await restart(a.nodes[0]);
     await write(a, ["in a new epoch"]);
-    await same("t");
-    await world.sleep(5_000);
+    // The restart comes before the coordinator's next round, which would see the new epoch.
+    while (b.leader("t", 0).log.highWatermark === 0) await world.sleep(1);
     separate(true);
     await restart(b.nodes[0]);
     await write(a, numbered("late", 3));

@@ -439,7 +439,6 @@ export class CopiedPartition {
     const { topic, partition, row, halt, error, isPaused, isMissing, caughtUpMs, lagSinceMs } = this;
     const { topicId, log } = this.replica;
     const seen = this.#latest !== null && this.#latest.timeMs >= (row.sourceSeenMs ?? 0) ? this.#latest : null;
-    const sourceEpoch = Math.max(this.highestSourceEpoch, lastEpoch(log));
     return {
       topic,
       topicId,
@@ -454,7 +453,7 @@ export class CopiedPartition {
       missed: this.gaps.addedTo(row.missed?.[partition]),
       uncompactedFrom: this.replica.rules.compacted ? this.#uncompactedFrom : 0,
       ...(this.#lacks && this.#lacks.from < this.#lacks.to && { lacks: this.#lacks }),
-      ...(this.#latest && this.isLed && { copiedEpoch: Math.min(sourceEpoch, this.replica.leaderEpoch - 1) }),
+      ...(this.#latest && this.isLed && { copiedEpoch: this.replica.leaderEpoch - 1 }),
       startOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
       endOffset: log.logEndOffset,

@@ -20,8 +20,8 @@ export interface PartitionStatus {
   /** From here on, the source had compacted nothing when it was copied. Absent from a leader of 0.8. */
   readonly uncompactedFrom?: number;
   /**
-   * The log's records up to this leader epoch come from the source. It is below the leader's own epoch. Absent
-   * until the log has been compared with the source, and from a leader of 0.8.
+   * Records up to this leader epoch come from the source. It is just below the leader's own epoch, so it also covers
+   * the source's next elections. Absent until the log has been compared with the source, and from a leader of 0.8.
    */
   readonly copiedEpoch?: number;
   /** In a failback: offsets that the source still has, and that this log had deleted before. `to` is exclusive. */
