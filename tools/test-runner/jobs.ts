@@ -45,6 +45,7 @@ export function jobNameOf(file: string): string {
 const RUN_ALONE = [
   "compat-tests/apache/suite/lanes/",
   "tests/system/cluster/large.test.ts",
+  "tests/system/connect/postgres/kills.test.ts",
   "tests/system/package/",
   "tests/system/shop/",
 ];
