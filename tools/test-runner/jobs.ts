@@ -46,6 +46,8 @@ const RUN_ALONE = [
   "compat-tests/apache/suite/lanes/",
   "tests/system/cluster/large.test.ts",
   "tests/system/connect/postgres/kills.test.ts",
+  // A search runs at a low priority, so one through ten million records starves beside other jobs.
+  "tests/system/console/console.test.ts",
   "tests/system/package/",
   "tests/system/shop/",
 ];
