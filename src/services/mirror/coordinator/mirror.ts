@@ -71,7 +71,7 @@ export class Mirror {
   isSwitchCommitted = false;
   /** At the old primary: the last attempt that was taken back. Its `demote` may still be on its way. */
   undoneAttempt = -1;
-  /** Since when the source's metadata log has been shorter than it was. */
+  /** Since when the source has seemed to have lost its history. */
   doubtedSinceMs: number | null = null;
   certificateEndMs: number | null = null;
   /** Their levels on the source. */

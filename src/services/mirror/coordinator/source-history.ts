@@ -13,7 +13,7 @@ import { sourceMetadata } from "../source.ts";
 import { row, type SourceHistory } from "../state.ts";
 import type { Mirror } from "./mirror.ts";
 
-/** Longer than a deposed controller goes on reporting its old high watermark. */
+/** Longer than a deposed controller goes on reporting its old high watermark, or a starting broker no topics. */
 const DOUBT_MS = 10_000;
 const STORE_INTERVAL_MS = 10_000;
 
@@ -61,20 +61,23 @@ export async function checkHistory(mirror: Mirror, source: Client): Promise<void
   const known = state.get("history", name) ?? { topics: [], metadataOffset: 0, timeMs: 0 };
   const topics = metadata.topics.filter(({ topicId }) => topicId !== ZERO_UUID);
   const present = new Set(topics.map(({ topicId }) => topicId));
-  const pause = async (evidence: string): Promise<never> => {
+  const doubt = async (evidence: string, patienceMs: number): Promise<never> => {
+    mirror.doubtedSinceMs ??= ports.clock.ticksMs();
+    if (ports.clock.ticksMs() - mirror.doubtedSinceMs < patienceMs)
+      throw policyViolation(`The mirror waits for the source, because ${evidence}.`);
     await mirror.patch({ state: "paused", lostHistory: evidence });
     ports.logger.error(`Mirror ${name}: ${lostHistoryText(name, evidence)}`);
     throw policyViolation(lostHistoryText(name, evidence));
   };
-  if (await hasLostTopics(mirror, source, known.topics, present))
-    await pause(`it no longer has any of the topics ${firstNames(known.topics.map(([topic]) => topic))}`);
-  if (metadataOffset !== null && metadataOffset < known.metadataOffset) {
-    const evidence = `its metadata log has gone back from offset ${known.metadataOffset} to ${metadataOffset}`;
-    mirror.doubtedSinceMs ??= ports.clock.ticksMs();
-    if (ports.clock.ticksMs() - mirror.doubtedSinceMs >= DOUBT_MS) await pause(evidence);
-    throw policyViolation(`The mirror waits for the source, because ${evidence}.`);
+  // A broker with ZooKeeper serves clients before its controller has sent it the topics.
+  const mayUseZooKeeper = known.metadataOffset === 0;
+  if (await hasLostTopics(mirror, source, known.topics, present)) {
+    const names = firstNames(known.topics.map(([topic]) => topic));
+    await doubt(`it no longer has any of the topics ${names}`, mayUseZooKeeper ? DOUBT_MS : 0);
   }
-  if (metadataOffset !== null) mirror.doubtedSinceMs = null;
+  if (metadataOffset !== null && metadataOffset < known.metadataOffset)
+    await doubt(`its metadata log has gone back from offset ${known.metadataOffset} to ${metadataOffset}`, DOUBT_MS);
+  if (metadataOffset !== null || mayUseZooKeeper) mirror.doubtedSinceMs = null;
   // A sample is enough. The clusters' own topics, which no operator deletes, come first.
   const sample = topics
     .toSorted((a, b) => Number(b.isInternal) - Number(a.isInternal) || (a.topicId < b.topicId ? -1 : 1))
