@@ -140,7 +140,9 @@ describe.skipIf(!canRun)(`on Kubernetes ${LONG_ONLY}`, () => {
     test(
       "replaces one pod at a time, each after a clean shutdown",
       async () => {
-        await ok(upgrade("metrics.enabled=true", "config.odradek\\.balancer\\.settle\\.ms=3000"));
+        // Each pod reports this machine's disk as its own, and by default the balancer fills none beyond 75 %.
+        const balancer = ["settle\\.ms=3000", "disk\\.max\\.percent=95"];
+        await ok(upgrade("metrics.enabled=true", ...balancer.map((each) => `config.odradek\\.balancer\\.${each}`)));
         await untilPods(() => {
           expect([0, 1, 2].filter((id) => runner.pods.get(broker(id))?.isReady).length).toBeGreaterThan(1);
           return isRolledOut("plain");
