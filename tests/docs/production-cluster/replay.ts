@@ -110,6 +110,7 @@ try {
   await boot();
   await kafka1.output(`odradek start > log & until grep -q 'is ready' log; do sleep 0.2; kill -0 $! || exit; done
     echo early | odradek console-producer --topic shop.early && kill $! && wait`);
+  await section("Open the firewall");
   const initial = await section("Set up the first node");
   assert.match(initial, /Adopted \/root\/data, with 1 topic/);
   const [heading, ...blocks] = (await section("Give an application a user")).split("\n\n");
