@@ -179,19 +179,20 @@ export class ToolContext {
     });
   }
 
-  /** An address that does not come from the profile stays. */
-  async #withCurrentMembers(options: ConnectionValues): Promise<ConnectionValues> {
-    const { "bootstrap-server": servers, "bootstrap-controller": controllers, "command-config": file } = options;
-    const listed = file && this.readProperties(file).get("bootstrap.servers");
-    if (!listed || controllers !== undefined || (servers ?? listed) !== listed) return options;
-    const node = await this.profileNode(options);
-    return node === null ? options : { ...options, "bootstrap-server": node.bootstrapServers };
+  /** Replaces the addresses of a node's profile. Some commands have read that file themselves, into an override. */
+  async withCurrentMembers(properties: ClientProperties): Promise<ClientProperties> {
+    const servers = properties.texts.get("bootstrap.servers");
+    if (servers === undefined || this.given.includes("bootstrap-server")) return properties;
+    const profile = [...this.#propertyFiles].find(([, { settings }]) => settings.get("bootstrap.servers") === servers);
+    const node = await this.profileNode({ "command-config": profile?.[0] });
+    if (node === null) return properties;
+    return new ClientProperties(new Map(properties.texts).set("bootstrap.servers", node.bootstrapServers));
   }
 
   async connect(options: ConnectionValues, layers: PropertyLayers = {}): Promise<SocketClient> {
     const readFile = (path: string): Buffer => this.readFile(path);
     const surroundings = { environment: this.io.env, workingDirectory: this.io.workingDirectory, readFile };
-    const properties = this.clientProperties(await this.#withCurrentMembers(options), layers);
+    const properties = await this.withCurrentMembers(this.clientProperties(options, layers));
     const client = await Client.create({
       ports: this.io.ports,
       properties: await this.#checked(properties, surroundings),

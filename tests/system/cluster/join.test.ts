@@ -127,6 +127,8 @@ test("commands on a stopped node's machine reach the members that have joined af
   const { findings } = JSON.parse((await odradekIn(home(2), "status", "--json")).stdout);
   expect(findings).toContainEqual(expect.objectContaining({ code: "node-down", nodes: [2] }));
   expect(await ok(2, `topics --list --command-config ${config(2, "commands.properties")}`)).toContain("orders");
+  const readFirst = "console-consumer --topic orders --partition 0 --offset 0 --max-messages 1";
+  expect(await ok(2, readFirst)).toBe("1\n");
   await start(2);
   await ok(4, "brokers safe-to-stop 3 --wait");
 });

@@ -13,8 +13,9 @@ export const command = tool({
   async run(given, context) {
     const settingsIn = (file: string | undefined): RawConfig =>
       Object.fromEntries(file === undefined ? [] : context.readProperties(file));
+    const { texts } = await context.withCurrentMembers(context.clientProperties(given));
     const plan = planOf(given, {
-      client: Object.fromEntries(context.clientProperties(given).texts),
+      client: Object.fromEntries(texts),
       connector: settingsIn(given["connector-config"]),
       worker: settingsIn(given["worker-config"]),
       path: (path) => context.path(path),
