@@ -47,7 +47,7 @@ const RUN_ALONE = [
   "tests/docs/production-cluster/",
   "tests/system/cluster/large.test.ts",
   "tests/system/connect/postgres/kills.test.ts",
-  // A search runs at a low priority, so one through ten million records starves beside other jobs.
+  // A search keeps yielding the CPU, so one through ten million records starves beside other jobs.
   "tests/system/console/console.test.ts",
   "tests/system/package/",
   "tests/system/shop/",
