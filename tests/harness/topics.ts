@@ -77,14 +77,14 @@ export async function transactor(bootstrap, id) {
   };
 }
 
-/** A partition's range, its batches by base offset, and its committed records. */
+/** A partition's range, its batches' hashes and timestamps by base offset, and its committed records. */
 export function readPartition(client, topic, partition = 0) {
   const place = { topic, partition };
   const offsetAt = async (time, isolationLevel) =>
     [...allOffsets(await listOffsets(client, [place], time, isolationLevel)).values()][0];
   return client.retry(async () => {
     const [start, end] = [await offsetAt(offsetTimes.earliest, 0), await offsetAt(offsetTimes.latest, 1)];
-    const found = { start, end, batches: new Map(), records: [] };
+    const found = { start, end, batches: new Map(), maxTimestamps: new Map(), records: [] };
     const leader = await leaderOf(client, place);
     const options = { maxBytes: 1 << 20, maxWaitMs: 1_000, isolationLevel: 1 };
     for (let offset = start; offset < end; ) {
@@ -92,6 +92,7 @@ export function readPartition(client, topic, partition = 0) {
         check(data);
         const { records } = data;
         forEachBatch(records, (at) => {
+          found.maxTimestamps.set(batch.baseOffset(records, at), batch.maxTimestamp(records, at));
           found.batches.set(
             batch.baseOffset(records, at),
             Bun.hash(records.subarray(at, at + batch.sizeBytes(records, at))),

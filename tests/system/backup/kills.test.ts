@@ -180,8 +180,10 @@ async function scenario(kind, nodes, rounds) {
       "--rename",
       `orders=orders-${n}`,
     ]);
-    // Only between two backups may a transaction be in doubt.
-    expect(exitCode, stderr).toBe(!live.includes(time) && stderr.includes("is restored as aborted") ? 2 : 0);
+    // Only between two backups may a transaction be in doubt, or a record be delayed.
+    const isInDoubt = stderr.includes("is restored as aborted");
+    const isDelayed = await reportsDelayedRecords(restored, stderr, Number(time));
+    expect(exitCode, stderr).toBe(!live.includes(time) && (isInDoubt || isDelayed) ? 2 : 0);
     const [values, ...others] = await Promise.all(
       PARTITIONS.map((partition) => valuesOf(restored, `orders-${n}`, partition)),
     );
@@ -194,6 +196,22 @@ async function scenario(kind, nodes, rounds) {
     expect(transactional.length).toBeGreaterThan(0);
     for (const other of others) expect(other.sort(), `--until ${time}`).toEqual(transactional);
   }
+}
+
+/**
+ * A record that its producer retries through a kill keeps its timestamp, so it can follow a newer record of the other
+ * producer. The restore reports that. This checks each report against the timestamps in the whole topic.
+ */
+async function reportsDelayedRecords(client, stderr, untilMs) {
+  const reports = [...stderr.matchAll(/orders-(\d) ends at offset (\d+), where .* up to offset (\d+)\./g)];
+  for (const [report, partition, endOffset, delayedOffset] of reports) {
+    // Each batch of this test has one record.
+    const { maxTimestamps } = await readPartition(client, "orders", Number(partition));
+    const [laterMs, delayedMs] = [endOffset, delayedOffset].map((offset) => maxTimestamps.get(Number(offset)));
+    expect(laterMs, report).toBeGreaterThan(untilMs);
+    expect(delayedMs, report).toBeLessThanOrEqual(Math.min(untilMs, laterMs - 1_000));
+  }
+  return reports.length > 0;
 }
 
 /** Apache's tool reads a segment, and Apache's broker cannot be restored to. */
