@@ -1,7 +1,6 @@
 /** Tells a TLS handshake that failed on a client's certificate from one in which no client tried to authenticate. */
 
-/** The peer closed the connection during the handshake, as every TCP health check does. */
-export const isHangUp = (reason: string): boolean => /disconnected before|socket hang up|ECONNRESET/.test(reason);
+import { isHangUp } from "../../common/security/tls/hang-up.ts";
 
 /** Not a peer that stayed silent, spoke another protocol, or shares no version or cipher with the listener. */
 export function isFailedLogin(reason: string): boolean {

@@ -2,6 +2,7 @@
 import { isIP, type Socket } from "node:net";
 import type { Connection, ConnectionOptions, QueryError, SslOptions } from "mysql2";
 import { decodeAnyText } from "../../../common/files/encoding.ts";
+import { isHangUp } from "../../../common/security/tls/hang-up.ts";
 import { RetriableError } from "../../api/errors.ts";
 import { readRegularFile } from "../../api/regular-file.ts";
 
@@ -54,6 +55,10 @@ const TRANSIENT = new Set([1040, 1053, 1152, 1158, 1159, 1160, 1161, 1203, 1205,
 const NETWORK_CODE =
   /^(PROTOCOL_CONNECTION_LOST|E(CONN[A-Z]+|PIPE|TIMEDOUT|(HOST|NET)(UNREACH|DOWN)|NOTFOUND|AI_AGAIN))$/;
 
+/** mysql2 gives every error of the TLS handshake one code, whether the certificate or the network caused it. */
+const isInterruptedHandshake = ({ code, syscall, message }: QueryError): boolean =>
+  code === "HANDSHAKE_SSL_ERROR" && (syscall !== undefined || isHangUp(message));
+
 /** Whether the same work may succeed later on a new connection. A wrong password or certificate is not transient. */
 export function isTransient(error: unknown): boolean {
   const { errno = 0, code = "" } = error as QueryError;
@@ -62,7 +67,8 @@ export function isTransient(error: unknown): boolean {
     isReadOnly(error) ||
     TRANSIENT.has(errno) ||
     TRANSIENT.has(Number(code)) ||
-    NETWORK_CODE.test(code)
+    NETWORK_CODE.test(code) ||
+    isInterruptedHandshake(error as QueryError)
   );
 }
 

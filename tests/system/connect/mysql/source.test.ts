@@ -1,9 +1,11 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { isLong, LONG_ONLY } from "../../../../base/testing/long.ts";
+import { isTransient, MysqlConnection } from "../../../../src/connect/connectors/mysql/connection.ts";
 import { mariadb, mysql } from "../../../../src/connect/connectors/mysql-source/connector.ts";
 import { validated } from "../../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { createCaptureUser, hasMysql, MYSQL_PREFIX, type Mysql, startMysql } from "../../../harness/mysql.ts";
 import { until } from "../../../harness/wait.ts";
+import { errorsOfCutConnections } from "../cut-connections.ts";
 import { linesOf, written } from "../debezium/written.ts";
 import { RunningSource, summary } from "../postgres/source-task.ts";
 import { runTutorial } from "../tutorial.ts";
@@ -59,6 +61,25 @@ for (const flavor of ["mysql", "mariadb"] as const) {
       });
       return records;
     }
+
+    const select = async (options) => {
+      const connection = await MysqlConnection.open({ ...server.options, ...options }, new AbortController().signal);
+      await connection.query("SELECT 1").finally(() => connection.close());
+    };
+
+    test.each(["disabled", "preferred"])(
+      "a connection that ends at any point is transient, with %s",
+      async (sslMode) => {
+        const errors = await errorsOfCutConnections(server.options.port, (port) => select({ port, sslMode }));
+        expect(errors.length).toBeGreaterThan(5);
+        expect(errors.filter((error) => !isTransient(error)).map(String)).toEqual([]);
+      },
+    );
+
+    test("a server without a trusted certificate is not transient", async () => {
+      const error = await select({ host: "localhost", sslMode: "verify_identity" }).catch((error) => error);
+      expect([error.code, isTransient(error)]).toEqual([expect.stringMatching(/^HANDSHAKE_/), false]);
+    });
 
     if (flavor === "mariadb") {
       test("a reading has the row of a commit that was streamed while it waited for a replica", async () => {

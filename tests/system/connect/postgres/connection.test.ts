@@ -6,6 +6,7 @@ import { connect, disconnect, isTransient } from "../../../../src/connect/connec
 import { quoteIdentifier, quoteLiteral } from "../../../../src/connect/connectors/postgres/identifiers.ts";
 import { temporary } from "../../../harness/place.ts";
 import { hasPostgres, type Postgres, startPostgres } from "../../../harness/postgres.ts";
+import { errorsOfCutConnections } from "../cut-connections.ts";
 
 describe.skipIf(!hasPostgres())("connecting to PostgreSQL", () => {
   const files = temporary("certificates");
@@ -82,6 +83,12 @@ describe.skipIf(!hasPostgres())("connecting to PostgreSQL", () => {
     const text = `a"; b' \\ é`;
     expect(await server.query(`SELECT ${quoteLiteral(text)} AS ${quoteIdentifier(text)}`)).toEqual([{ [text]: text }]);
     for (const name of ["", "a\0", "é".repeat(32)]) expect(() => quoteIdentifier(name)).toThrow("1 to 63 bytes");
+  });
+
+  test.each(["disable", "prefer"])("a connection that ends at any point is transient, with %s", async (sslMode) => {
+    const errors = await errorsOfCutConnections(server.port, (port) => usesTls({ port, sslMode }));
+    expect(errors.length).toBeGreaterThan(5);
+    expect(errors.filter((error) => !isTransient(error))).toEqual([]);
   });
 
   test("a crash is transient, and a server without TLS is rejected by the modes that require it", async () => {
