@@ -17,7 +17,7 @@ import {
 } from "../../../../protocol/generated/produce.ts";
 import { RecordValidationError, validateProduceRecords } from "../../../../protocol/records/validate.ts";
 import { AUDIT_TOPIC } from "../../../common/audit/event.ts";
-import { OUTCOME_UNKNOWN } from "../../lifecycle/health/pin-keeper.ts";
+import { errorOfWaitingWrite } from "../../lifecycle/health/pin-keeper.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import { isInternalTopic, MIRROR_STATE } from "../../metadata/topic-names.ts";
 import { ReadOnlyTopic } from "../../partition/configs/topic-rules.ts";
@@ -86,7 +86,7 @@ interface Waiting {
  */
 function isSettled({ replica, queue, leadsSince, requiredOffset, result }: Waiting): boolean {
   const lost = replica.unavailable ?? (replica.leadsSince === leadsSince ? null : "NOT_LEADER_OR_FOLLOWER");
-  if (lost !== null) result.errorCode = code(queue === replica.produces ? lost : OUTCOME_UNKNOWN);
+  if (lost !== null) result.errorCode = code(queue === replica.produces ? lost : errorOfWaitingWrite(replica));
   return lost !== null || requiredOffset <= replica.highWatermark;
 }
 

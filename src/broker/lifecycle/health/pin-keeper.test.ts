@@ -62,6 +62,16 @@ test("a waiting write fails with the leadership, and the pin goes", async () => 
 });
 
 test.each([
+  ["KAFKA_STORAGE_ERROR", "KAFKA_STORAGE_ERROR"],
+  ["NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"],
+])("a replica that stops with %s fails a waiting write with %s", async (cause, outcome) => {
+  const { lone, write } = await leader();
+  const first = write();
+  lone.replica.stop(cause);
+  expect(first.outcome).toBe(outcome);
+});
+
+test.each([
   [{ replicas: [1], isr: [1] }, false],
   [{ isr: [1] }, true],
 ])("a leader without a successor does not wait: %j", async (role, pins) => {

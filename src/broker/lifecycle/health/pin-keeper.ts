@@ -6,6 +6,7 @@
 import { assert } from "../../../../base/assert.ts";
 import type { Cancel, Clock } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
+import type { ErrorName } from "../../../../protocol/errors.ts";
 import { allWell, healthOf, isDiskFault, isKeptOutOfIsr, replicaState } from "../../metadata/broker-health.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { fitted, hasPins, type PinList, pinsOf } from "../../metadata/leader-pins.ts";
@@ -21,11 +22,13 @@ const BURST_TICKS = 2_000_000 / LIST_BYTES_PER_TICK;
 /** How long a shutdown waits for the followers to fetch what was acknowledged. */
 const HANDOVER_MS = 2_000;
 const HANDOVER_POLL_MS = 5;
+
 /**
  * For a write that waits when the leadership ends. The next leader may have it, and with `acks=1` Apache Kafka's
- * NOT_LEADER_OR_FOLLOWER means that nothing was appended.
+ * NOT_LEADER_OR_FOLLOWER means that nothing was appended. KAFKA_STORAGE_ERROR makes no such promise, so it stays.
  */
-export const OUTCOME_UNKNOWN = "REQUEST_TIMED_OUT";
+export const errorOfWaitingWrite = ({ unavailable }: Replica): ErrorName =>
+  unavailable === "KAFKA_STORAGE_ERROR" ? unavailable : "REQUEST_TIMED_OUT";
 
 interface Pin {
   /** The first version of the list that has the partition. Infinity while no list has it. */
@@ -172,7 +175,7 @@ function queueForCommits(replica: Replica, pin: Pin): NonNullable<Pin["waiting"]
     committed: (highWatermark) => queue.passed(highWatermark),
     lost: () => {
       pin.waiting = null;
-      queue.fail(OUTCOME_UNKNOWN);
+      queue.fail(errorOfWaitingWrite(replica));
     },
   });
   return { queue, unsubscribe };
