@@ -61,6 +61,16 @@ test("a waiting write fails with the leadership, and the pin goes", async () => 
   expect([heartbeat(), first.outcome]).toEqual([false, "REQUEST_TIMED_OUT"]);
 });
 
+test("a heartbeat while a partition without a leader settles neither acknowledges nor forgets a write", async () => {
+  const { lone, write, heartbeat } = await leader();
+  const first = write();
+  lone.become({ leader: -1, leaderEpoch: 1 });
+  heartbeat();
+  expect(first.outcome).toBe("waiting");
+  await lone.replica.settle();
+  expect([first.outcome, heartbeat()]).toEqual(["REQUEST_TIMED_OUT", false]);
+});
+
 test.each([
   ["KAFKA_STORAGE_ERROR", "KAFKA_STORAGE_ERROR"],
   ["NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"],

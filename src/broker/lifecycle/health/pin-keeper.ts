@@ -3,7 +3,6 @@
  * committed only while its own metadata shows the partition as pinned. It gives up a pin only when every in-sync
  * follower has all that it acknowledged in that way. So no early change of the leader loses such a record.
  */
-import { assert } from "../../../../base/assert.ts";
 import type { Cancel, Clock } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import type { ErrorName } from "../../../../protocol/errors.ts";
@@ -135,8 +134,9 @@ export class PinKeeper {
   }
 
   #update(replica: Replica, pin: Pin): void {
+    // A leader without a successor first finishes its fsync, and only then fails the waiting writes.
+    if (pin.waiting !== null && !replica.isLeader) return;
     if (pin.waiting !== null && this.#mayAcknowledge(replica, pin)) {
-      assert(replica.isLeader, "the loss of the leadership has failed the waiting writes");
       pin.acknowledgedEnd = replica.logEndOffset;
       pin.waiting.queue.passed(replica.logEndOffset);
     }
