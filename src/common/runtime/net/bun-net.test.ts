@@ -50,6 +50,14 @@ test.each([
   expect(server.links.every((link) => link.local.port === server.port)).toBe(true);
 });
 
+test.each(["b1.kafka.localhost", "B1.LOCALHOST", "b1.localhost."])(
+  "%s is loopback, also where the system does not resolve it",
+  async (host) => {
+    const { port } = await echo("127.0.0.1");
+    expect(await exchange(host, port, "hello")).toBe("hello");
+  },
+);
+
 test("a taken port is named with the system's code, also where only one family is taken", async () => {
   const { port } = await echo("::1");
   const failure = await net

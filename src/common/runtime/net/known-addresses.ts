@@ -20,8 +20,11 @@ interface Lookup {
   readonly overdue: Promise<void>;
 }
 
-/** The system resolves `localhost` and IP addresses without a name server. */
-export const needsNoLookup = (host: string): boolean => host === "localhost" || /^[\d.]*$|:/.test(host);
+/**
+ * IP addresses, `localhost` and the names under it (RFC 6761) need no name server. Bun's sockets resolve the last kind
+ * themselves, also on a system that does not.
+ */
+export const needsNoLookup = (host: string): boolean => /(^|\.)localhost\.?$|^[\d.]*$|:/i.test(host);
 
 export class KnownAddresses {
   readonly #lookUp: (host: string) => Promise<Addresses>;
