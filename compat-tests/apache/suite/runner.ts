@@ -7,11 +7,17 @@ import { removeAbandonedHomes, SuiteWorker, type TestResult, type WorkerOptions 
 /** Enough for the largest cluster, with a metrics port for each restart. */
 const PORTS_PER_JVM = 80;
 
-/**
- * These give a client about 150 ms to re-authenticate, or one poll to learn that it is throttled. The first JVM begins
- * with them, and until it has finished them only one JVM runs for each core.
- */
-const NEEDS_SPARE_CPU = /EndToEndAuthorization|#testThrottledRequest$/;
+/** The first JVM begins with these, and until it has finished them only one JVM runs for each core. */
+const NEEDS_SPARE_CPU = [
+  // A client has about 150 ms to re-authenticate.
+  /EndToEndAuthorization/,
+  // A client has one poll to learn that it is throttled.
+  /#testThrottledRequest$/,
+  // The producer reads a metric after each record, which here is a scrape, and must still exceed its quota.
+  /#testThrottledProducerConsumer$/,
+  // A consumer has one poll to join its group, on a cluster that has no offsets topic yet.
+  /#testConsumerGroupServiceWithAuthenticationSuccess/,
+];
 
 export interface MethodRun {
   /** `package.Class#method` */
@@ -28,7 +34,7 @@ export interface RunOptions extends WorkerOptions {
 
 export async function runMethods(runs: readonly MethodRun[], options: RunOptions): Promise<void> {
   removeAbandonedHomes();
-  const sensitive = runs.filter(({ method }) => NEEDS_SPARE_CPU.test(method));
+  const sensitive = runs.filter(({ method }) => NEEDS_SPARE_CPU.some((pattern) => pattern.test(method)));
   const others = runs.filter((run) => !sensitive.includes(run));
   const sensitiveDone = Promise.withResolvers<void>();
   const nextOther = (): MethodRun | undefined => others.shift();
