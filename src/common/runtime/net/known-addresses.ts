@@ -21,8 +21,8 @@ interface Lookup {
 }
 
 /**
- * IP addresses, `localhost` and the names under it (RFC 6761) need no name server. Bun's sockets resolve the last kind
- * themselves, also on a system that does not.
+ * IP addresses, `localhost` and the names under it (RFC 6761) need no name server. `Bun.connect` resolves the last kind
+ * itself, also on a system that does not.
  */
 export const needsNoLookup = (host: string): boolean => /(^|\.)localhost\.?$|^[\d.]*$|:/i.test(host);
 
@@ -104,7 +104,9 @@ function keepKnown(): void {}
 
 function systemLookup(host: string): Promise<Addresses> {
   const dns: typeof import("node:dns") = require("node:dns");
-  const hints = process.platform === "win32" ? 0 : dns.ADDRCONFIG; // as `net.connect` has them
+  // Node's `net.connect` uses ADDRCONFIG, which hides even loopback addresses of a family that the machine otherwise
+  // lacks. `Bun.connect` reaches those.
+  const hints = process.platform === "win32" || process.versions.bun !== undefined ? 0 : dns.ADDRCONFIG;
   return new Promise((resolve, reject) => {
     dns.lookup(host, { all: true, hints }, (failure, addresses) => (failure ? reject(failure) : resolve(addresses)));
   });
