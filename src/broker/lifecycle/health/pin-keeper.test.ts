@@ -61,14 +61,17 @@ test("a waiting write fails with the leadership, and the pin goes", async () => 
   expect([heartbeat(), first.outcome]).toEqual([false, "REQUEST_TIMED_OUT"]);
 });
 
-test("a heartbeat while a partition without a leader settles neither acknowledges nor forgets a write", async () => {
+test.each([
+  [[1], "NONE"],
+  [[1, 2, 3], "REQUEST_TIMED_OUT"],
+])("without a successor and with the ISR %j, a write outlasts a heartbeat and gets %s", async (isr, outcome) => {
   const { lone, write, heartbeat } = await leader();
   const first = write();
-  lone.become({ leader: -1, leaderEpoch: 1 });
+  lone.become({ leader: -1, leaderEpoch: 1, isr });
   heartbeat();
   expect(first.outcome).toBe("waiting");
   await lone.replica.settle();
-  expect([first.outcome, heartbeat()]).toEqual(["REQUEST_TIMED_OUT", false]);
+  expect([first.outcome, heartbeat()]).toEqual([outcome, false]);
 });
 
 test.each([

@@ -24,7 +24,7 @@ const HANDOVER_POLL_MS = 5;
 
 /**
  * For a write that waits when the leadership ends. The next leader may have it, and with `acks=1` Apache Kafka's
- * NOT_LEADER_OR_FOLLOWER means that nothing was appended. KAFKA_STORAGE_ERROR makes no such promise, so it stays.
+ * NOT_LEADER_OR_FOLLOWER means that nothing was appended. KAFKA_STORAGE_ERROR makes no such promise, and is passed on.
  */
 export const errorOfWaitingWrite = ({ unavailable }: Replica): ErrorName =>
   unavailable === "KAFKA_STORAGE_ERROR" ? unavailable : "REQUEST_TIMED_OUT";
@@ -134,7 +134,7 @@ export class PinKeeper {
   }
 
   #update(replica: Replica, pin: Pin): void {
-    // A leader without a successor first finishes its fsync, and only then fails the waiting writes.
+    // A leader without a successor first finishes its fsync, and only then completes the waiting writes.
     if (pin.waiting !== null && !replica.isLeader) return;
     if (pin.waiting !== null && this.#mayAcknowledge(replica, pin)) {
       pin.acknowledgedEnd = replica.logEndOffset;
@@ -175,6 +175,7 @@ function queueForCommits(replica: Replica, pin: Pin): NonNullable<Pin["waiting"]
     committed: (highWatermark) => queue.passed(highWatermark),
     lost: () => {
       pin.waiting = null;
+      queue.passed(replica.highWatermark); // the last fsync of a leader without a successor may have committed some
       queue.fail(errorOfWaitingWrite(replica));
     },
   });
