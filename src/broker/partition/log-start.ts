@@ -79,8 +79,8 @@ export class LogStart {
     return fromOffset;
   }
 
-  /** Completes the deletions that the low watermark has passed. */
+  /** Completes the deletions that the low watermark has passed. A former leader no longer knows its followers. */
   completeDeletions(): void {
-    if (!this.deletions.isEmpty) this.deletions.passed(this.lowWatermark);
+    if (!this.deletions.isEmpty && this.replica.isLeader) this.deletions.passed(this.lowWatermark);
   }
 }

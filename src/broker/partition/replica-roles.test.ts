@@ -370,6 +370,21 @@ describe("DeleteRecords", () => {
     expect(outcomes).toEqual([expected]);
     expect(errorOf(() => logStart.deleteRecords(1))).toBe(expected as never);
   });
+
+  test("does not succeed without the followers while a leader waits for its last fsync", async () => {
+    const lone = await LoneReplica.open();
+    const { logStart, log } = lone.replica;
+    await lone.commit(2);
+    const [outcome, fsync] = [Promise.withResolvers(), Promise.withResolvers()];
+    const pending = new PendingOffsets(lone.made.clock, 1_000, () => {});
+    pending.waitFor(logStart.deletions, logStart.deleteRecords(1), outcome.resolve);
+    await logStart.persist();
+    log.sync = () => fsync.promise;
+    lone.become({ leader: -1, leaderEpoch: 1, isr: [1] });
+    await logStart.persist();
+    fsync.resolve();
+    expect(await outcome.promise).toBe("NOT_LEADER_OR_FOLLOWER");
+  });
 });
 
 test("idle fetch sessions learn of a follower's new high watermark", async () => {
