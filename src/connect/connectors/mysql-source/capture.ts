@@ -33,7 +33,7 @@ const CHECK_INTERVAL_MS = 5_000;
 const BINLOG_ERROR = 1236;
 /** The same error is also sent to a replica whose id another has taken. */
 const LOST_POSITION =
-  /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged/i;
+  /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged|truncated in the middle of event/i;
 
 export class Capture {
   readonly partition: SourceMap;
