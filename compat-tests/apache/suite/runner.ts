@@ -1,15 +1,14 @@
 /** Runs Apache's test methods in several JVMs at once. Its tests share static state, so each JVM runs one at a time. */
 
-import { availableParallelism } from "node:os";
 import { freePorts } from "../../../tests/harness/ports.ts";
 import { removeAbandonedHomes, SuiteWorker, type TestResult, type WorkerOptions } from "./worker.ts";
 
 /** Enough for the largest cluster, with a metrics port for each restart. */
 const PORTS_PER_JVM = 80;
 
-/** The first JVM begins with these, and until it has finished them only one JVM runs for each core. */
+/** The first JVM begins with these, and the others wait for it: one more JVM with its nodes can use up two cores. */
 const NEEDS_SPARE_CPU = [
-  // A client has about 150 ms to re-authenticate.
+  // A client has 75 to 225 ms to re-authenticate.
   /EndToEndAuthorization/,
   // A client has one poll to learn that it is throttled.
   /#testThrottledRequest$/,
@@ -44,7 +43,7 @@ export async function runMethods(runs: readonly MethodRun[], options: RunOptions
   };
   await Promise.all(
     Array.from({ length: options.jobs }, async (_, index) => {
-      if (index >= availableParallelism()) await sensitiveDone.promise;
+      if (index > 0) await sensitiveDone.promise;
       await work(index === 0 ? nextOfFirstJvm : nextOther, options);
     }),
   );
