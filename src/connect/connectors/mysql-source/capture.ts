@@ -19,10 +19,10 @@ import { BinlogStream } from "./binlog/stream.ts";
 import { binlogFiles, binlogStatus, capturedTables } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource, waitingCommits } from "./chunks.ts";
-import { offsetAt, PositionLostError, parseOffset, type StoredPoint } from "./offset.ts";
+import { offsetAt, PositionLostError, parseOffset, type StoredPoint, TOPICS_ARE_AHEAD } from "./offset.ts";
 import { gtidsAt } from "./scan.ts";
 import { SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
-import { checkBlindSpots, checkTransactions } from "./server-checks.ts";
+import { checkBlindSpots, checkFileLength, checkTransactions } from "./server-checks.ts";
 import { openSession, type Session } from "./session.ts";
 import { type Config, takesSnapshot } from "./settings.ts";
 import { beginSnapshot, currentPoint, readSnapshot } from "./snapshot.ts";
@@ -33,7 +33,9 @@ const CHECK_INTERVAL_MS = 5_000;
 const BINLOG_ERROR = 1236;
 /** The same error is also sent to a replica whose id another has taken. */
 const LOST_POSITION =
-  /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged|truncated in the middle of event/i;
+  /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged/i;
+/** MariaDB has crashed while it wrote a transaction. It has rolled that back, but sends its events up to the torn one. */
+const TORN_FILE = /truncated in the middle of event/;
 
 export class Capture {
   readonly partition: SourceMap;
@@ -115,7 +117,9 @@ export class Capture {
       if (streams) yield* this.#changes(session, this.#offset ?? (await this.#firstOffset(session)));
     } catch (error) {
       const { message } = error as Error;
-      throw errorNumber(error) === BINLOG_ERROR && LOST_POSITION.test(message) ? new PositionLostError(message) : error;
+      if (errorNumber(error) !== BINLOG_ERROR) throw error;
+      if (TORN_FILE.test(message)) throw new PositionLostError(message, TOPICS_ARE_AHEAD);
+      throw LOST_POSITION.test(message) ? new PositionLostError(message) : error;
     }
   }
 
@@ -179,6 +183,7 @@ export class Capture {
       const captured = [gtids, point.partialGtid].filter((part) => part).join(",");
       await checkTransactions(session, captured, point.server === server.id);
     }
+    if (point.server === server.id) await checkFileLength(session, point);
     if (point.server === null || point.server === server.id) {
       // If the offset's place cannot be read, the stream finds out why.
       const unlessTransient = (error: unknown): null => {

@@ -18,15 +18,19 @@ export interface ResumePoint {
   readonly hasDebeziumTypes: boolean;
 }
 
+/** The effect of a lost position if the server has lost or rolled back changes that were read. */
+export const TOPICS_ARE_AHEAD = "The topics may have changes that the tables lack";
+
 /** The server can no longer send the changes that follow the offset. */
 export class PositionLostError extends Error {
   readonly summary: string;
 
   constructor(reason: string, effect = "The binlog no longer has the changes that follow the offset") {
+    const summary = `${effect}: ${reason.replace(/\.$/, "")}`;
     super(
-      `${effect}: ${reason}. To start again with a snapshot, set snapshot.mode=when_needed, or stop the connector and reset its offsets.`,
+      `${summary}. To start again with a snapshot, set snapshot.mode=when_needed, or stop the connector and reset its offsets.`,
     );
-    this.summary = `${effect}: ${reason}`;
+    this.summary = summary;
   }
 }
 

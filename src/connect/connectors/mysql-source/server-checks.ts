@@ -15,9 +15,10 @@ import {
   SYNTAX_ERROR,
   UNREADABLE_TABLE,
 } from "../mysql/connection.ts";
+import { type Place, placeText } from "./binlog/events.ts";
 import { MariaDbGtids } from "./binlog/gtids.ts";
-import { binlogStatus, capturedTables, type Server } from "./catalog.ts";
-import { PositionLostError } from "./offset.ts";
+import { binlogFiles, binlogStatus, capturedTables, type Server } from "./catalog.ts";
+import { PositionLostError, TOPICS_ARE_AHEAD } from "./offset.ts";
 import type { Config } from "./settings.ts";
 
 export interface Checked {
@@ -211,6 +212,21 @@ export async function checkTransactions(checked: Checked, gtids: string, isSameS
     throw new RetriableError(`The server is a replica, and has not yet applied the transactions ${missing}`);
   throw new PositionLostError(
     `the server lacks the transactions ${missing}, which were already captured, as after a failover to a replica that was behind. Apply them to this server, or connect to one that has them`,
-    "The topics may have changes that the tables lack",
+    TOPICS_ARE_AHEAD,
+  );
+}
+
+/**
+ * After a power loss the server begins a new file, and uses the GTIDs of the transactions that it has lost again.
+ * A stream that starts at the offset's GTIDs would then skip new changes.
+ * @throws PositionLostError
+ */
+export async function checkFileLength({ connection }: Checked, offset: Place): Promise<void> {
+  const end = (await binlogFiles(connection)).slice(0, -1).find(({ file }) => file === offset.file);
+  // A file that was deleted without PURGE BINARY LOGS is listed with the size 0.
+  if (end === undefined || end.pos === 0 || end.pos >= offset.pos) return;
+  throw new PositionLostError(
+    `the binlog file ends before the offset ${placeText(offset)}, as after a power loss with sync_binlog other than 1`,
+    TOPICS_ARE_AHEAD,
   );
 }

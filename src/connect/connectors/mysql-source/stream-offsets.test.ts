@@ -78,6 +78,14 @@ test("the offset follows to a new file, but not to the one that the stream start
   expect(offsets.current).toMatchObject({ file: "b.2", pos: 4, odradek_tables: "tables" });
 });
 
+test("a later file of the same server, before the commit of changes that were read, is a lost position", () => {
+  const inside = read(START).changes[0].after;
+  const rotate = (offset, file) => () => open(offset).rotate({ file, pos: 4 }, 0);
+  expect(rotate(inside, "b.2")).toThrow("the transaction at b.1:100 has no commit");
+  expect(rotate(inside, "b.0")).not.toThrow();
+  expect(rotate({ ...inside, odradek_server: "other" }, "b.2")).not.toThrow();
+});
+
 test("a file with the offset's name and another time of creation is a lost position", () => {
   const offset = { ...START, odradek_file_created: 76 };
   expect(() => read(offset)).toThrow("b.1 is not the file that was read before");

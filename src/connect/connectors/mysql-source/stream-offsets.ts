@@ -7,7 +7,14 @@ import type { SourceMap } from "../../api/records.ts";
 import { type BinlogEvent, comparePlaces, endOf, type Place, placeText } from "./binlog/events.ts";
 import { type Gtids, MariaDbGtids, MysqlGtids } from "./binlog/gtids.ts";
 import type { Server } from "./catalog.ts";
-import { offsetAt, PositionLostError, type StoredPoint, withDefinitions } from "./offset.ts";
+import {
+  offsetAt,
+  PositionLostError,
+  parseOffset,
+  type StoredPoint,
+  TOPICS_ARE_AHEAD,
+  withDefinitions,
+} from "./offset.ts";
 
 type EventPlace = Pick<BinlogEvent, "file" | "pos" | "end">;
 
@@ -63,11 +70,23 @@ export class StreamOffsets {
 
   /** The offset follows, so that the file before may expire while nothing is written. */
   rotate(to: Place, timeMicros: number): void {
+    this.#checkCommittedBefore(to.file);
     const isFirst = this.#file === null;
     this.#transaction = null;
     if (this.#file?.name === to.file) return;
     this.#file = { name: to.file, created: null };
     if (!isFirst && to.file !== this.#from.file) this.current = this.#offsetAt(to, timeMicros);
+  }
+
+  /** A transaction is in one file. If a later file comes before its commit, the server has crashed. */
+  #checkCommittedBefore(file: string): void {
+    const point = parseOffset(this.current);
+    if (point.partial === null || point.server !== this.#serverId) return;
+    if (comparePlaces({ file, pos: 0 }, point) <= 0) return;
+    throw new PositionLostError(
+      `the transaction at ${placeText(point)} has no commit, as after a crash of the server, and some of its changes were read`,
+      TOPICS_ARE_AHEAD,
+    );
   }
 
   /** After a reset of the binlog or a restore of the server, a file has the same name, and other changes. */

@@ -1,43 +1,81 @@
-import { expect, test } from "bun:test";
+/** MySQL truncates an incomplete transaction in its crash recovery. MariaDB keeps it, and gives its GTID to the next. */
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { truncateSync } from "node:fs";
 import { join } from "node:path";
 import { mysql } from "../../../../src/connect/connectors/mysql-source/connector.ts";
-import { hasMysql, startMysql } from "../../../harness/mysql.ts";
-import { RunningSource } from "../postgres/source-task.ts";
+import { hasMysql, type Mysql, startMysql } from "../../../harness/mysql.ts";
+import { RunningSource, summary } from "../postgres/source-task.ts";
 
-// MySQL truncates an incomplete transaction in its crash recovery. MariaDB keeps it, and cannot read past it.
-test.skipIf(!hasMysql("mariadb"))(
-  "a binlog that a crash has left with half an event is a lost position",
-  async () => {
-    const server = await startMysql("mariadb", ["--innodb-flush-log-at-trx-commit=1"]);
-    const running = [];
-    const start = (settings, offset) => {
-      running.push(new RunningSource({ ...server, connector: mysql }, settings, offset));
-      return running.at(-1);
+describe.skipIf(!hasMysql("mariadb"))("a crash of MariaDB", () => {
+  let server: Mysql;
+  const running = [];
+  beforeAll(async () => {
+    server = await startMysql("mariadb");
+  }, 600_000);
+  afterEach(() => Promise.all(running.splice(0).map((source) => source.stop())));
+  afterAll(() => server?.dispose());
+
+  function start(offset, settings) {
+    running.push(new RunningSource({ ...server, connector: mysql }, settings, offset));
+    return running.at(-1);
+  }
+
+  /** Removes the end of the transaction of row 2 from the binlog. Returns the offsets of sources around it. */
+  async function crash(bytesBeforeCommit) {
+    await server.query("CREATE OR REPLACE DATABASE shop; CREATE TABLE shop.t (id int PRIMARY KEY)");
+    const source = start();
+    const insert = async (id) => {
+      await server.query(`INSERT INTO shop.t VALUES (${id})`);
+      const [record] = await source.pollUntil((all) => all.length > 0 && source.offset.odradek_row === undefined);
+      return [record.sourceOffset, source.offset];
     };
-    try {
-      await server.query("CREATE DATABASE shop; CREATE TABLE shop.t (id int PRIMARY KEY, note text)");
-      const first = start();
-      await first.streaming();
-      await first.stop();
-      await server.query("INSERT INTO shop.t VALUES (1, ''); INSERT INTO shop.t VALUES (2, repeat('x', 5000))");
-      await server.query("FLUSH LOCAL ENGINE LOGS");
-      const [[directory]] = await server.query("SELECT @@datadir");
-      const [[file, size]] = await server.query("SHOW MASTER STATUS");
-      await server.end("SIGKILL");
-      truncateSync(join(directory, file), Number(size) - 2_000);
-      await server.start();
-      await server.query("INSERT INTO shop.t VALUES (3, '')");
+    await source.streaming();
+    const lagging = source.offset;
+    const [insideEarlier, before] = await insert(1);
+    const [inside, after] = await insert(2);
+    await source.stop();
+    await server.query("FLUSH LOCAL ENGINE LOGS");
+    const [[directory]] = await server.query("SELECT @@datadir");
+    const events = await server.query(`SHOW BINLOG EVENTS IN '${after.file}'`);
+    const [, commitPos] = events.findLast(([, , type]) => type === "Xid");
+    await server.end("SIGKILL");
+    truncateSync(join(directory, after.file), Number(commitPos) - bytesBeforeCommit);
+    await server.start();
+    await server.query("INSERT INTO shop.t VALUES (3); INSERT INTO shop.t VALUES (4)");
+    return { lagging, insideEarlier, before, inside, after };
+  }
 
-      expect(await start({}, first.offset).failure()).toMatch(/middle of event.*snapshot\.mode=when_needed/);
-      const second = start({ "snapshot.mode": "when_needed" }, first.offset);
-      expect((await second.through("r t 3")).slice(-3)).toEqual(["r t 1", "r t 2", "r t 3"]);
-      await server.query("INSERT INTO shop.t VALUES (4, '')");
-      expect(await second.through("c t 4")).toEqual(["c t 4"]);
-    } finally {
-      await Promise.all(running.map((source) => source.stop()));
-      await server.dispose();
-    }
-  },
-  600_000,
-);
+  const outcomeOf = (source) =>
+    source
+      .pollUntil((records) => records.some((record) => summary(record).endsWith("t 4")))
+      .then(
+        (records) => records.map(summary).join(", "),
+        (error) => error.message,
+      );
+
+  test.each([
+    ["inside an event", 5, "middle of event"],
+    ["between two events", 0, "has no commit"],
+  ])(
+    "%s is a lost position, except for a source that is just before that transaction",
+    async (_, bytes, cause) => {
+      const offsets = await crash(bytes);
+      const outcomes = {};
+      for (const [name, offset] of Object.entries(offsets)) outcomes[name] = await outcomeOf(start(offset));
+      const lost = (reason) => expect.stringMatching(`${reason}.*[^.]\\. To start again.*snapshot.mode=when_needed`);
+      expect(outcomes).toEqual({
+        lagging: lost(cause),
+        insideEarlier: lost(cause),
+        before: "c t 3, c t 4",
+        inside: lost("has no commit"),
+        after: lost("ends before the offset"),
+      });
+      for (const offset of [offsets.lagging, offsets.inside, offsets.after]) {
+        const source = start(offset, { "snapshot.mode": "when_needed" });
+        expect(await outcomeOf(source)).toEndWith("r t 3, r t 4");
+        await source.pollUntil(() => source.tables.some(({ state }) => state === "incomplete"));
+      }
+    },
+    600_000,
+  );
+});
