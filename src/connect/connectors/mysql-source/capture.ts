@@ -34,7 +34,9 @@ const BINLOG_ERROR = 1236;
 /** The same error is also sent to a replica whose id another has taken. */
 const LOST_POSITION =
   /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged/i;
-/** MariaDB has crashed while it wrote a transaction. It has rolled that back, but sends its events up to the torn one. */
+/**
+ * MariaDB has crashed while it wrote a transaction. It has rolled that back, but sends its events up to the torn one.
+ */
 const TORN_FILE = /truncated in the middle of event/;
 
 export class Capture {

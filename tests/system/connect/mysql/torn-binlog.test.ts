@@ -1,4 +1,6 @@
-/** MySQL truncates an incomplete transaction in its crash recovery. MariaDB keeps it, and gives its GTID to the next. */
+/**
+ * MySQL truncates an incomplete transaction in its crash recovery. MariaDB keeps it, and gives its GTID to the next.
+ */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { truncateSync } from "node:fs";
 import { join } from "node:path";
