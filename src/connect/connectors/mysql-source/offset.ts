@@ -62,7 +62,10 @@ export function parseOffset(offset: SourceMap): StoredPoint {
   };
 }
 
-export function offsetAt(point: ResumePoint, timeMicros: number): SourceMap {
+/**
+ * Keeps the last change that was read of a transaction, so that the stream after a snapshot still expects its commit.
+ */
+export function offsetAt(point: ResumePoint & Partial<Pick<StoredPoint, "partial">>, timeMicros: number): SourceMap {
   const { file, pos, gtids, server, fileCreated, definitions, hasDebeziumTypes } = point;
   const offset: Record<string, SourceMap[string]> = { ts_sec: Math.floor(timeMicros / 1e6), file, pos };
   if (gtids !== null) offset.gtids = gtids;
@@ -70,6 +73,7 @@ export function offsetAt(point: ResumePoint, timeMicros: number): SourceMap {
   if (fileCreated !== null) offset.odradek_file_created = fileCreated;
   if (hasDebeziumTypes) offset.odradek_types = "debezium";
   if (definitions !== null) offset.odradek_tables = definitions;
+  if (point.partial) [offset.odradek_pos, offset.odradek_row] = [point.partial.pos, point.partial.row];
   return offset;
 }
 

@@ -77,6 +77,10 @@ describe.skipIf(!hasMysql("mariadb"))("a crash of MariaDB", () => {
         expect(await outcomeOf(source)).toEndWith("r t 3, r t 4");
         await source.pollUntil(() => source.tables.some(({ state }) => state === "incomplete"));
       }
+      const always = start(offsets.inside, { "snapshot.mode": "always" });
+      const isIncomplete = () => always.tables.some(({ state }) => state === "incomplete");
+      await always.pollUntil((records) => isIncomplete() || records.map(summary).includes("c t 4"));
+      expect(isIncomplete()).toBe(true);
     },
     600_000,
   );
