@@ -108,7 +108,19 @@ export function stepsOf<Step>(
 
 /** Declares a test that runs the model's seeds. */
 export function modelTest<Setup, Step>(name: string, model: Model<Setup, Step>, options: ModelOptions): void {
-  test(name, async () => void (await checkModel(model, options)), NO_TEST_TIMEOUT);
+  const selected = selectedSeeds(options.env ?? process.env);
+  // `npm run seeds` finds a file's seeded tests by the seed in their names.
+  const title = selected === null ? name : `${name} (from seed ${selected[0]})`;
+  test(title, async () => void (await checkModel(model, options)), NO_TEST_TIMEOUT);
+}
+
+/**
+ * The seeds of a model that has no list of steps, for `test.each` with "seed %d" in its name. `MODEL_SEED` and
+ * `MODEL_SEEDS` replace them.
+ */
+export function seedsOf(count: number, from: number = 1): number[] {
+  const [first, last] = selectedSeeds(process.env) ?? [from, from + count - 1];
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
 /** Runs the seeds one after the other, and throws a `ModelFailure` for the first that fails. */

@@ -1,7 +1,7 @@
 /** Which files of the long tier have passed on which commit, so that a run can be stopped and continued. */
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { git, isGitCheckout, untrackedFiles } from "./git.ts";
+import { appendJsonLine, readJsonLines } from "./json-lines.ts";
 import type { Result } from "./run.ts";
 
 export interface RecordedRun extends Pick<Result, "name" | "passed" | "failed" | "skipped" | "seconds" | "cpuSeconds"> {
@@ -20,15 +20,6 @@ export function commitUnderTest(root: string): string | null {
 /** In the long tier a test is skipped only for a missing requirement, so its file has not passed. */
 const isPass = ({ passed, failed, skipped }: RecordedRun): boolean => passed > 0 && failed === 0 && skipped === 0;
 
-/** A corrupt line is ignored, like the beginning of a line that a full disk has left. */
-function parseLine(line: string): RecordedRun[] {
-  try {
-    return [JSON.parse(line)];
-  } catch {
-    return [];
-  }
-}
-
 /** The file has one JSON line for each run of a test file. It is only appended to, so shards can share it. */
 export class LongRecord {
   readonly #path: string;
@@ -39,16 +30,14 @@ export class LongRecord {
   constructor(path: string, commit: string | null) {
     this.#path = path;
     this.#commit = commit;
-    const lines = existsSync(path) ? (readFileSync(path, "utf8").match(/^\{.*\}$/gm) ?? []) : [];
-    this.#runs = lines.flatMap(parseLine);
+    this.#runs = readJsonLines(path);
   }
 
   add({ name, passed, failed, skipped, seconds, cpuSeconds }: Result): void {
     if (this.#commit === null) return;
     const run = { name, commit: this.#commit, passed, failed, skipped, seconds, cpuSeconds };
     this.#runs.push(run);
-    mkdirSync(dirname(this.#path), { recursive: true });
-    appendFileSync(this.#path, `\n${JSON.stringify(run)}`);
+    appendJsonLine(this.#path, run);
   }
 
   hasPassed(file: string): boolean {

@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly timeoutMs: number;
   /** Of `--more-seeds`. The default timeout of a test grows with it. */
   readonly seedFactor?: number;
+  /** Only the tests whose names match this regular expression run. */
+  readonly namePattern?: string;
   /** Turns coverage on, and receives the LCOV report of each job. */
   readonly onCoverage?: (lcov: string) => void;
 }
@@ -100,6 +102,7 @@ export function runJob({ name, lane, files }: Job, options: RunOptions): Promise
     ...test,
     `--reporter-outfile=${report}`,
     ...(options.onCoverage ? ["--coverage", "--coverage-reporter=lcov", `--coverage-dir=${dirname(report)}`] : []),
+    ...(options.namePattern === undefined ? [] : [`--test-name-pattern=${options.namePattern}`]),
     ...paths,
   ];
   return run(name, lane, command, { ...options, env });

@@ -6,6 +6,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import type { ErrorName } from "../../../protocol/errors.ts";
 import { TransactionWorld } from "./testing/world.ts";
 
@@ -167,7 +168,7 @@ class Model {
   }
 }
 
-const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+const seeds = seedsOf(40);
 
 test.each(seeds)("a transaction is atomic despite lost requests and responses (seed %d)", async (seed) => {
   const model = new Model(seed);

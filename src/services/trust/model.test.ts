@@ -2,12 +2,13 @@
 import { expect, test } from "bun:test";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { testRandom } from "../../broker/metadata/testing/random-records.ts";
 import { caKeysOf } from "./changes.ts";
 import { JoinClient } from "./join-client.ts";
 import { trustCluster } from "./testing/trust-cluster.ts";
 
-test.each(Array.from({ length: seedCount(4, 100) }, (_, seed) => seed + 1))("history %d", async (seed) => {
+test.each(seedsOf(seedCount(4, 100)))("seed %d", async (seed) => {
   using cluster = await trustCluster();
   const random = testRandom(seed);
   const tokens = [await cluster.invite()];

@@ -1,9 +1,10 @@
 /** Fixed seeds of the public client. Three in a row have an eager, a cooperative and a KIP-848 group. */
 import { expect, test } from "bun:test";
 import { isLong, LONG_ONLY, seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { runClientSeed } from "./simulation.ts";
 
-test.each(Array.from({ length: seedCount(3, 20) }, (_, n) => 1 + n))(
+test.each(seedsOf(seedCount(3, 20)))(
   "seed %d holds",
   (seed) => {
     const { violation, counts } = runClientSeed(seed);

@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
 import { seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { until } from "../../harness/wait.ts";
 import { deploy } from "./deploys.ts";
@@ -91,8 +92,8 @@ function operatorOf(app) {
   };
 }
 
-test.each(Array.from({ length: seedCount(2, 20) }, (_, seed) => seed + 1))(
-  "history %d counts, copies or dead-letters each record exactly once",
+test.each(seedsOf(seedCount(2, 20)))(
+  "seed %d counts, copies or dead-letters each record exactly once",
   async (seed) => {
     const [random, inputRandom] = [new Prng(seed), new Prng(seed + 1_000)];
     const app = await applicationOf(seed);

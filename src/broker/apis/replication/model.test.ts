@@ -5,6 +5,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
+import { seedsOf } from "../../../../base/testing/model.ts";
 import type { Channel } from "../../../client/network/channel.ts";
 import { Cluster, type ClusterNode } from "../testing/cluster.ts";
 
@@ -140,7 +141,7 @@ class History {
   }
 }
 
-const seeds = Array.from({ length: Number(process.env.SEEDS ?? 25) }, (_, i) => i + 1);
+const seeds = seedsOf(Number(process.env.SEEDS ?? 25));
 
 /** Summed over all seeds, because a trace with too few live nodes may legitimately commit nothing. */
 let committed = 0;

@@ -6,6 +6,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
+import { seedsOf } from "../../../../base/testing/model.ts";
 import { errorName } from "../../../../protocol/errors.ts";
 import type { JoinGroupResponse } from "../../../../protocol/generated/join-group.ts";
 import { GroupWorld, subscription } from "../testing/world.ts";
@@ -227,7 +228,7 @@ class Model {
   }
 }
 
-const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+const seeds = seedsOf(40);
 
 test.each(seeds)("a group survives churn, failing appends and restarts (seed %d)", async (seed) => {
   const model = new Model(seed);

@@ -4,6 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
+import { seedsOf } from "../../../../base/testing/model.ts";
 import { ConsumerClient } from "../testing/consumer-client.ts";
 import { GroupWorld, topicIdOf } from "../testing/world.ts";
 
@@ -88,12 +89,10 @@ class Model {
   }
 }
 
-test("no partition has two owners, and in the end each has one", async () => {
-  for (let seed = 1; seed <= 30; seed++) {
-    const model = new Model(seed);
-    await model.start();
-    for (let i = 0; i < 120; i++) await model.step();
-    await model.settle();
-    expect(model.expectSingleOwners(), `seed ${seed}`).toEqual(model.wanted());
-  }
-}, 30_000);
+test.each(seedsOf(30))("no partition has two owners, and in the end each has one (seed %d)", async (seed) => {
+  const model = new Model(seed);
+  await model.start();
+  for (let i = 0; i < 120; i++) await model.step();
+  await model.settle();
+  expect(model.expectSingleOwners()).toEqual(model.wanted());
+});

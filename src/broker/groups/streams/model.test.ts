@@ -5,6 +5,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
+import { seedsOf } from "../../../../base/testing/model.ts";
 import { StreamsClient } from "../testing/streams-client.ts";
 import { GroupWorld } from "../testing/world.ts";
 
@@ -93,11 +94,9 @@ class Model {
   }
 }
 
-test("no task runs twice, and in the end each runs", async () => {
-  for (let seed = 1; seed <= 30; seed++) {
-    const model = new Model(seed);
-    await model.start();
-    for (let i = 0; i < 120; i++) await model.step();
-    await model.expectAllRunning();
-  }
-}, 30_000);
+test.each(seedsOf(30))("no task runs twice, and in the end each runs (seed %d)", async (seed) => {
+  const model = new Model(seed);
+  await model.start();
+  for (let i = 0; i < 120; i++) await model.step();
+  await model.expectAllRunning();
+});

@@ -4,6 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
+import { seedsOf } from "../../../../base/testing/model.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TransactionalBatch } from "./aborted.ts";
 import type { Acquired } from "./acquire.ts";
@@ -254,7 +255,7 @@ class History {
 const offsetsOf = ({ firstOffset, lastOffset }: { firstOffset: number; lastOffset: number }): number[] =>
   Array.from({ length: lastOffset - firstOffset + 1 }, (_, i) => firstOffset + i);
 
-test.each(Array.from({ length: 60 }, (_, seed) => seed))("seed %d: no record is lost or held twice", (seed) => {
+test.each(seedsOf(60, 0))("seed %d: no record is lost or held twice", (seed) => {
   const history = new History(seed);
   for (let step = 0; step < 600; step++) history.step();
   history.finish();
