@@ -4,7 +4,7 @@ import { RELEASE } from "./java.ts";
 import type { Kind } from "./launch.ts";
 
 /** One run of the node's process, as plain values and functions. A new start returns a new one. */
-export interface Broker extends AsyncDisposable {
+export interface Broker extends AsyncDisposable, Pick<Cluster, "expectErrors" | "expectCorruption"> {
   readonly kind: Kind;
   /** host:port for clients. */
   readonly bootstrap: string;
@@ -25,7 +25,7 @@ export interface Broker extends AsyncDisposable {
   replacedBy(program: string): Promise<Broker>;
   /** The same on ports of its own, while this one runs: to see it refused. */
   rivalledBy(kind: Broker["kind"]): Promise<Broker>;
-  /** Kills it where it still runs, and deletes its directory. */
+  /** Kills it where it still runs, checks it as `Cluster.dispose` does, and deletes its directory. */
   dispose(): Promise<void>;
 }
 
@@ -97,6 +97,8 @@ function brokerOf(cluster: Cluster, options: StartOptions): Broker {
       const nodes = other === "apache" ? { controllers: 1, brokers: 0 } : 1;
       return startOne(other, { settings: { "log.dirs": directory, ...options.settings } }, { nodes, format() {} });
     },
+    expectErrors: (...patterns) => cluster.expectErrors(...patterns),
+    expectCorruption: (...patterns) => cluster.expectCorruption(...patterns),
     dispose: () => cluster.dispose(),
     [Symbol.asyncDispose]: () => cluster.dispose(),
   };

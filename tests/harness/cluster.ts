@@ -5,10 +5,19 @@
 
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { Broker, BrokerOptions } from "../../src/node/broker.ts";
 import { RELEASE } from "./java.ts";
-import { type Kind, type Launched, type LaunchSpec, launch, storageTool } from "./launch.ts";
+import {
+  type Kind,
+  type Launched,
+  type LaunchSpec,
+  launch,
+  odradekProgram,
+  odradekSources,
+  storageTool,
+} from "./launch.ts";
+import { unexpectedCorruption, unexpectedErrors } from "./node-checks.ts";
 import { folder, temporary } from "./place.ts";
 import { freePorts } from "./ports.ts";
 import { run } from "./process.ts";
@@ -24,6 +33,8 @@ export interface ClusterOptions {
    * function can change what each node is started with.
    */
   readonly inProcess?: true | ((options: BrokerOptions, id: number) => BrokerOptions);
+  /** If that function replaces the logger: the lines of the new one, so that `dispose` can check them. */
+  readonly sharedLog?: readonly string[];
   /** By index, where not all are of one kind. */
   readonly kinds?: readonly Kind[];
   /** Of Apache's nodes, by index; RELEASE where it is not given. */
@@ -101,6 +112,7 @@ export class ClusterNode {
   private pendingFormat: readonly string[] | null = null;
   private launched: Launched | null = null;
   private before = "";
+  private checkedBefore = "";
 
   constructor(plan: Plan) {
     this.plan = plan;
@@ -150,6 +162,22 @@ export class ClusterNode {
     return this.before + (this.launched?.output() ?? "");
   }
 
+  /** Whether this checkout runs it, or ran it last. False after a start that has failed. */
+  private get isUnderTest(): boolean {
+    const { kind, program = odradekProgram } = this.present;
+    return this.launched !== null && kind === "odradek" && [odradekProgram, odradekSources].includes(program);
+  }
+  /** What this checkout has logged, without the runs of Apache Kafka and of earlier releases. */
+  get checkedOutput(): string {
+    return this.checkedBefore + (this.isUnderTest ? `${this.process.output()}\n` : "");
+  }
+  /** Its directories, if this checkout was the last to run on them. */
+  get checkedDirectories(): string[] {
+    if (!this.isUnderTest) return [];
+    const paths = ["log.dirs", "metadata.log.dir"].flatMap((name) => this.settings[name]?.split(",") ?? []);
+    return [...new Set(paths.map((path) => resolve(this.plan.spec.directory, path)))];
+  }
+
   private get entries(): [string, string][] {
     return Object.entries(this.settings).filter((entry): entry is [string, string] => entry[1] !== undefined);
   }
@@ -184,6 +212,7 @@ export class ClusterNode {
     const format = this.pendingFormat;
     this.pendingFormat = null;
     this.before = this.output;
+    this.checkedBefore = this.checkedOutput;
     this.launched = null;
     this.present = { ...spec, kind, ...(program && { program }), ...(release && { release }) };
     if (inProcess === undefined) {
@@ -232,11 +261,17 @@ export class Cluster {
   readonly kind: Kind;
   readonly nodes: readonly ClusterNode[];
   private readonly remove: () => void;
+  private readonly sharedLog: readonly string[];
+  private readonly expectedErrors: RegExp[] = [];
+  private readonly expectedCorruption: RegExp[] = [];
+  /** Benchmarks and soaks start clusters too, and have their own checks. */
+  private needsCheck = Bun.main.endsWith(".test.ts");
 
-  constructor(kind: Kind, nodes: readonly ClusterNode[], remove: () => void) {
+  constructor(kind: Kind, nodes: readonly ClusterNode[], remove: () => void, sharedLog: readonly string[] = []) {
     this.kind = kind;
     this.nodes = nodes;
     this.remove = remove;
+    this.sharedLog = sharedLog;
   }
 
   get brokers(): readonly ClusterNode[] {
@@ -255,10 +290,41 @@ export class Cluster {
     return found;
   }
 
-  /** Ends what still runs, and deletes all directories. */
+  /** Allows the logged errors whose messages match. They need not occur. */
+  expectErrors(...patterns: RegExp[]): void {
+    this.expectedErrors.push(...patterns);
+  }
+  /** Allows the findings of `odradek verify` whose `PATH: MESSAGE` matches. They need not occur. */
+  expectCorruption(...patterns: RegExp[]): void {
+    this.expectedCorruption.push(...patterns);
+  }
+
+  /**
+   * Ends what still runs, and deletes all directories.
+   * @throws in a test, for a logged error or a corrupt file that the test has not declared
+   */
   async dispose(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.isRunning && node.process.dispose()));
+    if (!this.needsCheck) return this.discard();
+    this.needsCheck = false;
+    // Read first: what the nodes log while they all end at once is caused by the harness.
+    const problems = [
+      ...this.nodes.flatMap((node) => unexpectedErrors(`Node ${node.id}`, node.checkedOutput, this.expectedErrors)),
+      ...unexpectedErrors("A node", this.sharedLog.join("\n"), this.expectedErrors),
+    ];
+    await this.endNodes();
+    for (const directory of this.nodes.flatMap((node) => node.checkedDirectories)) {
+      problems.push(...(await unexpectedCorruption(directory, this.expectedCorruption)));
+    }
     this.remove();
+    if (problems.length > 0) throw new Error(problems.join("\n\n"));
+  }
+  /** As `dispose` without its checks, after a failure that they would hide. */
+  async discard(): Promise<void> {
+    await this.endNodes();
+    this.remove();
+  }
+  private async endNodes(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.isRunning && node.process.dispose()));
   }
   [Symbol.asyncDispose](): Promise<void> {
     return this.dispose();
@@ -271,7 +337,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const { path, remove } = temporary(`${kind}-cluster`);
   const plans = await planned(options, path);
   const nodes = plans.map((plan) => new ClusterNode(plan));
-  const cluster = new Cluster(kind, nodes, remove);
+  const cluster = new Cluster(kind, nodes, remove, options.sharedLog);
   try {
     for (const [index, node] of nodes.entries()) {
       const defaults = defaultSettings(plans[index] as Plan, plans, dynamicQuorum);
@@ -287,7 +353,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       if (started.status === "rejected") throw started.reason;
     }
   } catch (failure) {
-    await cluster.dispose();
+    await cluster.discard();
     throw failure;
   }
   return cluster;

@@ -61,7 +61,14 @@ export async function startHttpCluster(
   const attach = async (foundation) => void foundations.push(foundation);
   const cluster = await startCluster({
     nodes: count,
-    inProcess: ({ config }) => ({ config, ports, clusterId, attach, onFatal: (error) => errors.push(String(error)) }),
+    inProcess: ({ config }) => ({
+      config,
+      ports,
+      clusterId,
+      attach,
+      onFatal: (error) => ports.logger.error(`${error}`),
+    }),
+    sharedLog: errors,
     own: (node) => ({ ...threeListeners(node), ...commonSettings(count), ...settings, ...byNode[node.id - 1] }),
     format() {},
   });
@@ -79,6 +86,8 @@ export async function startHttpCluster(
     foundations,
     /** What the nodes logged as errors. */
     errors,
+    expectErrors: (...patterns) => cluster.expectErrors(...patterns),
+    expectCorruption: (...patterns) => cluster.expectCorruption(...patterns),
     http: nodes.map(({ httpUrl }) => httpClient(httpUrl)),
     /** Resolves when every node has the metadata that any had. */
     settled() {

@@ -27,6 +27,7 @@ export async function startThreeNodes(common = {}, formatArgs = []) {
     settings: defaults,
     own: (node) => ({ ...threeListeners(node, internalPorts[node.id - 1]), ...(node.id === 1 && gateway), ...common }),
     format: (node, all) => node.format(["--initial-controllers", all.map(voter).join(","), ...formatArgs]),
+    sharedLog: lines,
     inProcess(options, id) {
       const ports = machinePorts((clock) => lineLogger("info", clock, (line) => lines.push(line)));
       ports.clock.nowMs = () => Date.now() + (clockShiftsMs[id] ?? 0);
