@@ -19,7 +19,7 @@ import {
   truncate,
 } from "./follow.ts";
 import { append, countForCheckQuorum, durable, fetched, resign } from "./leader.ts";
-import { hasCaughtUp, unrestricted } from "./restart.ts";
+import { afterRestartTimeout, hasCaughtUp, unrestricted } from "./restart.ts";
 import type {
   Effect,
   Election,
@@ -109,7 +109,7 @@ function decide(state: RaftState, event: RaftEvent): Step {
     case "electionTimeout":
       return electionTimeout(state);
     case "restartTimeout":
-      return { state: state.restart?.startedEmpty === false ? unrestricted(state) : state, effects: [] };
+      return { state: afterRestartTimeout(state), effects: [] };
     case "voteRequest":
       return handleVoteRequest(state, event);
     case "voteReply":

@@ -217,10 +217,17 @@ export class RaftDriver {
     this.membership.start();
     this.handle({ type: "started" });
     this.repair.scanner.start();
-    if (this.state.restart === undefined) return;
+    this.armRestartTimer();
+  }
+
+  private armRestartTimer(): void {
+    if (this.closed || this.state.restart?.startedEmpty !== false) return;
     const { clock, settings } = this.options;
     const waitMs = RESTART_TIMEOUTS * settings.electionTimeoutMs;
-    this.cancelRestartTimer = clock.after(waitMs, () => this.handle({ type: "restartTimeout" }));
+    this.cancelRestartTimer = clock.after(waitMs, () => {
+      this.handle({ type: "restartTimeout" });
+      this.armRestartTimer();
+    });
   }
 
   /** One listener `mayRunAhead`: it goes on getting committed batches while the local log cannot be written. */

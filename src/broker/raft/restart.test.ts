@@ -75,6 +75,23 @@ test("a voter with a log waits a while for the third, also before it votes for i
   expect(old.handle({ type: "restartTimeout" }).state.role.name).toBe("candidate");
 });
 
+test("after the first wait, a better log gets the vote although the third voter is silent", () => {
+  const old = voter(5);
+  expect(old.grants(3, 9)).toBe(false);
+  old.handle({ type: "restartTimeout" });
+  expect(old.grants(3, 9)).toBe(true);
+});
+
+test("a better log that a voter has seen counts for two more waits, and not for ever", () => {
+  const old = voter(5);
+  old.grants(3, 9);
+  const votes = [1, 2, 3].map(() => {
+    old.handle({ type: "restartTimeout" });
+    return old.grants(2, 5);
+  });
+  expect(votes).toEqual([false, false, true]);
+});
+
 test.each([
   [9, [false, false, true]],
   [UNKNOWN_OFFSET, [false, false, false]],

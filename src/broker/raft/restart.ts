@@ -5,7 +5,9 @@
  *
  * So until it has caught up with a leader, a restarted voter votes only for a log that is as good as that of every
  * other voter, which it learns from their own requests for votes. A voter that started empty keeps to that however long
- * it takes. Any other cannot tell whether its disk is an old copy, and gives the missing voters a few seconds.
+ * it takes. Any other cannot tell whether its disk is an old copy, and gives the missing voters a few seconds. A voter
+ * that has shown a better log gets longer, because it may need several attempts to win. That wait ends too: the voter
+ * may have died since, and its further records may never have been committed.
  *
  * A voter that has set a corrupt log aside knows more: it votes as if it still had that log.
  */
@@ -14,6 +16,9 @@ import { votersOf } from "./voters.ts";
 
 /** How many election timeouts a voter with a log waits. By then, each running voter has asked for votes. */
 export const RESTART_TIMEOUTS = 4;
+
+/** After this many such waits, it also votes against a better log that it knows of. */
+const WAITS_FOR_BETTER_LOG = 3;
 
 /** As the offset of `formerEnd`: the log may have had any record of that epoch. */
 export const UNKNOWN_OFFSET = Number.MAX_SAFE_INTEGER;
@@ -41,10 +46,20 @@ export function mayVoteFor(state: RaftState, log: OffsetAndEpoch): boolean {
   if (restart === undefined) return true;
   if (restart.formerEnd !== undefined) return isAtLeast(log, restart.formerEnd);
   if (![...restart.logs.values()].every((other) => isAtLeast(log, other))) return false;
+  if (restart.expiredWaits !== undefined) return true;
   // As far as this voter can tell, the cluster is new. It must be able to start while one voter is down.
   if (log.offset === 0) return true;
   const voters = votersOf(state);
   return voters.length > 0 && voters.every(({ id }) => id === self.id || restart.logs.has(id));
+}
+
+export function afterRestartTimeout(state: RaftState): RaftState {
+  const { restart } = state;
+  if (restart === undefined || restart.startedEmpty) return state;
+  const expiredWaits = (restart.expiredWaits ?? 0) + 1;
+  const knowsBetterLog = [...restart.logs.values()].some((other) => !isAtLeast(state.log, other));
+  if (!knowsBetterLog || expiredWaits >= WAITS_FOR_BETTER_LOG) return unrestricted(state);
+  return { ...state, restart: { ...restart, expiredWaits } };
 }
 
 /** A vote for an empty log founds a cluster, in which this replica has promised nothing before. */

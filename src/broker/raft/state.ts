@@ -103,6 +103,8 @@ export interface Restart {
   readonly startedEmpty: boolean;
   /** Where its log ended before that was set aside as corrupt. */
   readonly formerEnd?: OffsetAndEpoch;
+  /** The number of `restartTimeout` events so far. From the first on, it does not wait for silent voters. */
+  readonly expiredWaits?: number;
   /** By node id: where the logs of the voters that have asked for votes end. */
   readonly logs: ReadonlyMap<number, OffsetAndEpoch>;
 }

@@ -51,6 +51,16 @@ test.each<[string, Setup, Partial<Blackout>]>([
   NO_TEST_TIMEOUT,
 );
 
+test(
+  "an old copy and a lagging voter elect neither of them while the whole voter campaigns",
+  () => {
+    const setup = { size: 4, isDynamic: true, directories: 2 };
+    const how = { victim: 1, fate: "old", during: "lagging", delaysMs: [0, 0, 0, 25_000] };
+    return runHistory(model, { setup, steps: [{ kind: "blackout", ending: "process", ...how }] }, { seed: 7002 });
+  },
+  NO_TEST_TIMEOUT,
+);
+
 modelTest("blackouts lose nothing, and need no election", model, {
   seeds: 6,
   longSeeds: 40,
