@@ -22,6 +22,8 @@ import { CommandProcess } from "./command.ts";
 const name = "dr";
 /** Some rounds of the mirror. */
 const SETTLE_MS = 8_000;
+/** Between two rounds. */
+const LONGEST_PAUSE_MS = 30_000;
 
 const AS_DECIDED = "S1 what travels is as on the site that decided, so no revoked right returns";
 const NAMED = "S2 a command names each difference that it leaves";
@@ -197,6 +199,8 @@ class StateModel {
       const option = key in options ? options[key] : options[partsOf(key)[0]];
       return option === undefined || (option !== null && this.#flags[option]);
     };
+    // After a round that a kill has slowed, the mirror pauses for longer.
+    if (differing(decided, stateOf(site)).some(travels)) await this.#world.sleep(LONGEST_PAUSE_MS);
     const now = stateOf(site);
     for (const key of differing(before, now)) if (!travels(key)) this.#world.fail(ONLY_ASKED, key);
     for (const key of differing(decided, now)) {

@@ -33,6 +33,8 @@ class History {
   log: TransactionalBatch[] = [];
   logStart = 0;
   fates: Fate[] = [];
+  /** Also the finished ones: if their state was not yet written, the next leader cannot deliver them again. */
+  deleted = new Set<number>();
   counts: number[] = [];
   delivered: number[] = [];
   /** What the share coordinator keeps, by offset. */
@@ -64,13 +66,14 @@ class History {
       return;
     }
     const batch = this.log[0]!;
-    this.logStart = batch.first + this.random.below(batch.last - batch.first + 2);
+    this.logStart = Math.max(this.logStart, batch.first + this.random.below(batch.last - batch.first + 2));
     if (this.logStart > batch.last) this.log.shift();
     for (let offset = 0; offset < this.logStart; offset++) this.markGone(offset);
     this.partition.logStartMoved(this.logStart);
   }
 
   private markGone(offset: number): void {
+    this.deleted.add(offset);
     if (this.fates[offset] !== "finished") this.fates[offset] = "gone";
   }
 
@@ -213,7 +216,7 @@ class History {
     for (const [offset, fate] of this.fates.entries()) {
       const state = states.get(offset);
       const wasWritten = state?.state === "acknowledged" || state?.state === "archived" || offset < startOffset;
-      if (fate !== "gone") this.fates[offset] = wasWritten ? "finished" : "free";
+      if (fate !== "gone") this.fates[offset] = wasWritten ? "finished" : this.deleted.has(offset) ? "gone" : "free";
       this.counts[offset] = state?.deliveryCount ?? 0;
     }
   }
