@@ -6,7 +6,21 @@ import { join } from "node:path";
 const ALWAYS_POSSIBLE: readonly RegExp[] = [
   // Other tests share the disk.
   /^(Log|Metadata log) directory .* of node \d+ is (slow|stalled): /,
+  // A clean shutdown does not wait for ever for the audit topic, whose leader may have stopped first.
+  /^Lost \d+ audit event\(s\): the process is stopping/,
 ];
+
+/** For `expectErrors`: all that a node can log after such a fault. Which lines appear depends on the timing. */
+export const ERRORS_OF = {
+  fullDisk: /\bis full\b|waits for free space|ENOSPC/,
+  corruption:
+    /\bcorrupt\b|^Failed to load (log|metadata from) |^(Partition|Log) \S+ is offline|^A new metadata snapshot will/,
+  /** A lost disk or an unclean election has given up records that another replica still has. */
+  lostRecords: /The leader (lacks this replica's|may lack) committed records/,
+  /** As in Apache Kafka, a streams heartbeat that no client would send ends in UNKNOWN_SERVER_ERROR. */
+  malformedTopology: /^Unexpected error in the group coordinator: KafkaError: .*(topology|duplicate|partition)/,
+  invalidKeyStore: /^Listener \S+ failed to reload its TLS settings/,
+} as const;
 
 /** An error as text with its indented stack, an error as JSON, or the last words of a node that ends at a bug. */
 const ERROR =

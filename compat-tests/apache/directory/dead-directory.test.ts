@@ -71,6 +71,7 @@ describe.skipIf(!have)("a node without one of its log directories", () => {
     const [a, b] = [join(place.path, kind, "a"), join(place.path, kind, "b")];
     const settings = { "log.dirs": `${a},${b}`, "metadata.log.dir": a };
     broker = await (kind === "apache" ? startApache({ settings }) : startOdradek({ settings }));
+    broker.expectErrors(/^(Log directory|Partition) \S+ is offline/);
     await withAdmin(kafkaOf(broker), (admin) =>
       createTopics(
         admin,

@@ -44,6 +44,7 @@ test.skipIf(!apacheAvailable())(
   "Apache Kafka opens a directory with a journal, which is stale from then on",
   async () => {
     broker = await startOdradek();
+    broker.expectErrors(/records of the journal of .* are missing/);
     await withAdmin(client(), (admin) =>
       createTopics(
         admin,

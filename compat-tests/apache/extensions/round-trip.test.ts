@@ -12,6 +12,7 @@ import { JOINED_FILE } from "../../../storage/files/own-files.ts";
 import { AUTHORIZER } from "../../../tests/harness/apply.ts";
 import { startCluster } from "../../../tests/harness/cluster.ts";
 import { launch } from "../../../tests/harness/launch.ts";
+import { ERRORS_OF } from "../../../tests/harness/node-checks.ts";
 import { outputIn } from "../../../tests/harness/node-process.ts";
 import { apacheAvailable, temporary } from "../../../tests/harness/place.ts";
 import { consecutivePorts } from "../../../tests/harness/ports.ts";
@@ -36,8 +37,9 @@ setDefaultTimeout(600_000);
 const hundred = Array.from({ length: 100 }, (_, n) => `record ${n}.`);
 
 /** A single node. Each topic has a hundred records in ten batches. */
-async function nodeWith(topics) {
+async function nodeWith(topics, ...expectedErrors) {
   const cluster = await startCluster({ nodes: 1, settings: hurried });
+  cluster.expectErrors(...expectedErrors);
   using client = await clientOf(cluster);
   await prepare(client);
   for (const topic of topics) {
@@ -128,7 +130,7 @@ describe.skipIf(!apacheAvailable())("a round trip through Apache Kafka", () => {
   });
 
   test("keeps set-aside records below the log's start, and the files of unfinished repairs", async () => {
-    await using node = await nodeWith(["diverged", "replaced", "moved"]);
+    await using node = await nodeWith(["diverged", "replaced", "moved"], ERRORS_OF.lostRecords);
     await node.stop();
     await interruptRepairs(node.directory);
     await writeJoined(ports.disk, [node.directory], { clusterId: "cluster", nodeId: 1 });
@@ -157,7 +159,7 @@ describe.skipIf(!apacheAvailable())("a round trip through Apache Kafka", () => {
   });
 
   test("keeps the records behind a corrupt batch", async () => {
-    await using node = await nodeWith(["corrupt"]);
+    await using node = await nodeWith(["corrupt"], ERRORS_OF.corruption);
     await node.stop();
     flipByte(segmentOf(node.directory, "corrupt"), (bytes) => bytes.indexOf("record 55."));
     rmSync(`${node.directory}/.kafka_cleanshutdown`);
@@ -172,7 +174,7 @@ describe.skipIf(!apacheAvailable())("a round trip through Apache Kafka", () => {
   });
 
   test("keeps the journals that may hold the last copy of a record", async () => {
-    await using node = await nodeWith(["a", "b", "c", "d"]);
+    await using node = await nodeWith(["a", "b", "c", "d"], ERRORS_OF.corruption, /records of the journal/);
     const { directory } = node;
     const losePower = async (topics) => {
       await node.stop();

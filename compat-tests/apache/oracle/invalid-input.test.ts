@@ -9,6 +9,7 @@ import { LONG_ONLY } from "../../../base/testing/long.ts";
 import { apis } from "../../../src/broker/apis/registry.ts";
 import { type Broker, startApache, startOdradek } from "../../../tests/harness/brokers.ts";
 import { RELEASE } from "../../../tests/harness/java.ts";
+import { ERRORS_OF } from "../../../tests/harness/node-checks.ts";
 import { apacheAvailable } from "../../../tests/harness/place.ts";
 import { coordinated } from "./cases/share-groups.ts";
 import { createTopic } from "./cases/steps.ts";
@@ -87,6 +88,7 @@ describe.skipIf(!have)("invalid input", () => {
       settings: { ...timelessSettings, ...settings, "log.cleaner.enable": "false" },
     };
     [apache, odradek] = await Promise.all([recording.isLive ? startApache(options) : undefined, startOdradek(options)]);
+    odradek.expectErrors(ERRORS_OF.malformedTopology);
     if (apache !== undefined) await logOnlyFaults(apache);
   });
   afterAll(async () => {

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { ApiVersions, type ApiVersionsResponse } from "../../../protocol/generated/api-versions.ts";
 import { type Broker, startApache, startOdradek } from "../../../tests/harness/brokers.ts";
 import { RELEASE } from "../../../tests/harness/java.ts";
+import { ERRORS_OF } from "../../../tests/harness/node-checks.ts";
 import { apacheAvailable } from "../../../tests/harness/place.ts";
 import { type AnyMessage, Wire } from "../../../tests/harness/wire.ts";
 import { timelessSettings as settings } from "./fixed-time.ts";
@@ -65,6 +66,7 @@ describe.skipIf(!have)("raw requests", () => {
   beforeAll(async () => {
     const live = recording.isLive ? startApache({ settings }) : undefined;
     [apache, odradek] = await Promise.all([live, startOdradek({ features: RELEASE, settings })]);
+    odradek.expectErrors(ERRORS_OF.malformedTopology);
     console.log(`${cases.length} cases, ${masks.length} masks`);
   });
   afterAll(async () => {

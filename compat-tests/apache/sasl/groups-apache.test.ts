@@ -56,6 +56,7 @@ test.skipIf(!apacheAvailable())("Apache stores them, matches no client with them
       "by-group": "TOPIC_AUTHORIZATION_FAILED",
       "by-user": "NONE",
     });
+    cluster.expectErrors(/does not enforce the DENY ACLs for groups/);
     await until(() => cluster.brokers[0].output.includes("Node 1 does not enforce the DENY ACLs for groups"));
   } finally {
     client.close();

@@ -21,6 +21,7 @@ const settings = {
 
 async function deadLettersOf(start: typeof startApache): Promise<string[]> {
   const broker = await start({ settings, features: "4.4" });
+  broker.expectErrors(/^Failed to write dead letters/);
   try {
     const { exitCode, stdout, stderr } = await run(
       [...java(join(import.meta.dir, "DeadLetters.java")), broker.bootstrap],

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { runCommand } from "../../../src/cli/testing/run.ts";
 import { Authority } from "../../../src/common/security/testing/certificates.ts";
 import { startHttpCluster } from "../../harness/http.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 
@@ -29,6 +30,7 @@ test("every listener follows its files, and no request fails", async () => {
     "ssl.truststore.location": put("ca.pem", before.certificate),
     "odradek.ssl.reload.interval.ms": "50",
   });
+  cluster.expectErrors(ERRORS_OF.invalidKeyStore);
   const trusting = (ca) => ({
     "security.protocol": "SSL",
     "ssl.truststore.type": "PEM",

@@ -7,6 +7,7 @@ import { alterReassignments } from "../../../src/client/admin/replicas.ts";
 import { Client } from "../../../src/client/client.ts";
 import { BunDisk } from "../../../src/common/runtime/disk/bun-disk.ts";
 import { startHttpCluster } from "../../harness/http.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { until } from "../../harness/wait.ts";
 
 let cluster = null;
@@ -70,6 +71,7 @@ test("a reassignment is in progress, and a problem only if it stops writes", asy
 
 test("a full disk is a problem, also on another broker", async () => {
   cluster = await startHttpCluster(2);
+  cluster.expectErrors(ERRORS_OF.fullDisk);
   const [{ path: full }] = cluster.nodes[1].services.replicas.directories;
   using _ = spyOn(BunDisk.prototype, "space").mockImplementation((path) => ({
     totalBytes: 1e12,

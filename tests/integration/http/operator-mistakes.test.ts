@@ -128,6 +128,7 @@ test("the brokers' SCRAM password: a change in place is named, and the manual's 
     ...login("broker-a", "old"),
   };
   await using cluster = await startThreeNodes(settings, ["--add-scram", "SCRAM-SHA-512=[name=broker-a,password=old]"]);
+  cluster.expectErrors(/password for SCRAM user broker-a is not the cluster's/);
   const setPassword = (user, password) =>
     cluster.run(`configs --alter --user ${user} --add-config SCRAM-SHA-512=[password=${password}]`);
   const staleCount = () => cluster.nodes.filter(({ broker }) => broker.services.health.staleUser !== null).length;

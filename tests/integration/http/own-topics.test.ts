@@ -251,6 +251,7 @@ test("a lost event shows in health, in doctor and in the log itself", async () =
   const { queue } = cluster.nodes[0].services.audit;
   const [event] = await events();
   await until(() => queue.status().waitingCount === 0);
+  cluster.expectErrors(/^Lost \d+ audit event\(s\): the queue is full/);
   for (let n = 0; n < 10_002; n++) queue.add({ ...event, action: "Flood" }, 1, true);
   expect(await health()).toMatchObject({ status: "degraded", summary: "Node 1 has lost 2 audit events." });
   expect((await doctor()).at(-1)).toMatchObject({ status: "problem", code: "audit-lost" });

@@ -10,6 +10,7 @@ import { alterReassignments } from "../../../src/client/admin/replicas.ts";
 import { BunDisk } from "../../../src/common/runtime/disk/bun-disk.ts";
 import { BunNet } from "../../../src/common/runtime/net/bun-net.ts";
 import { startHttpCluster } from "../../harness/http.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { temporary } from "../../harness/place.ts";
 import { reservePort } from "../../harness/ports.ts";
 import { until } from "../../harness/wait.ts";
@@ -106,6 +107,7 @@ function fill(directories) {
 
 async function begin(more = {}, byNode = []) {
   cluster = await startHttpCluster(3, { ...settings, ...more }, byNode);
+  cluster.expectErrors(ERRORS_OF.fullDisk);
   await cluster.http[0]("POST /topics", { name: "orders", partitions: 3, replicationFactor: 3 });
   await cluster.settled();
   for (let partition = 0; partition < 3; partition++) await until(() => writes(1, partition));

@@ -14,6 +14,7 @@ import { odradekSources } from "../../harness/launch.ts";
 import { clientOf } from "../../harness/load/kafkajs-load.ts";
 import { LoadTool, librdkafkaLoad, type Producer } from "../../harness/load/load.ts";
 import { canHangDevices, type FileSystem, hasXfs, LoopDevice } from "../../harness/loop-device.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { apacheAvailable, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -140,6 +141,7 @@ longOnly(test.skipIf(!apacheAvailable() || !hasXfs))("the same on XFS", () => su
 
 test("doctor explains a partition that waits, and what an unclean election gives up is set aside", async () => {
   const cluster = await startCluster({ kind: "odradek", nodes: { controllers: 1, brokers: 3 } });
+  cluster.expectErrors(ERRORS_OF.lostRecords);
   cleanup.push(() => cluster.dispose());
   const [empty, behind, whole] = cluster.brokers;
   await command("topics", cluster, "--create", "--topic", TOPIC, "--replica-assignment", "2:3:4");

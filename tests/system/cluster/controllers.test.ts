@@ -7,6 +7,7 @@ import { BunDisk } from "../../../src/common/runtime/disk/bun-disk.ts";
 import { createTopics, withAdmin } from "../../harness/admin.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../../harness/cluster.ts";
 import { clientOf, KafkajsProducer } from "../../harness/load/kafkajs-load.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { until } from "../../harness/wait.ts";
 
 const TIMEOUT_MS = 400_000;
@@ -31,6 +32,7 @@ async function voters(): Promise<{ id: number; directoryId?: string }[]> {
 
 async function begin(dynamicQuorum: boolean): Promise<KafkajsProducer> {
   cluster = await startCluster({ kind: "odradek", nodes: 3, dynamicQuorum, settings: { "min.insync.replicas": "2" } });
+  cluster.expectErrors(ERRORS_OF.lostRecords);
   for (const node of dynamicQuorum ? cluster.nodes.slice(1) : []) {
     expect(await replace(node, "--execute", "--wait")).toMatchObject({ exitCode: 0 });
   }

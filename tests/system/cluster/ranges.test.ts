@@ -8,6 +8,7 @@ import { isLong, longOnly } from "../../../base/testing/long.ts";
 import { runCommand } from "../../../src/cli/testing/run.ts";
 import { type ClusterNode, type ClusterOptions, startCluster } from "../../harness/cluster.ts";
 import { hasBtrfs, LoopDevice } from "../../harness/loop-device.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { apacheAvailable, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -25,6 +26,7 @@ const command = (name: string, { bootstrap }: ClusterNode, ...args: string[]) =>
 /** The first node leads "orders". */
 async function begin(options: ClusterOptions, ...configs: string[]) {
   const cluster = await startCluster({ kind: "odradek", ...options });
+  cluster.expectErrors(ERRORS_OF.corruption);
   cleanup.push(() => cluster.dispose());
   const { nodes } = cluster;
   const flags = [

@@ -8,6 +8,7 @@ import { runCommand } from "../../../src/cli/testing/run.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../../harness/cluster.ts";
 import { FAKETIME, withClockOf } from "../../harness/faketime.ts";
 import { LoadTool, librdkafkaLoad } from "../../harness/load/load.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { apacheAvailable, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -94,6 +95,7 @@ test.skipIf(!apacheAvailable() || FAKETIME === undefined)(
       settings,
       sites: [{ host: "localhost", prefix: withClockOf(clock) }],
     });
+    cluster.expectErrors(ERRORS_OF.corruption);
     cleanup.push(() => cluster.dispose());
     const [sick, well] = cluster.nodes;
     const dice = new Dice(1, "flips");

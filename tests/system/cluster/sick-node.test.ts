@@ -8,6 +8,7 @@ import { judge } from "../../harness/load/history.ts";
 import { clientOf } from "../../harness/load/kafkajs-load.ts";
 import { LoadTool } from "../../harness/load/load.ts";
 import { canHangDevices, type FileSystem, hasXfs, LoopDevice } from "../../harness/loop-device.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { apacheAvailable, root } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -24,6 +25,7 @@ afterEach(async () => {
 /** Three nodes, each on a device of its own. */
 async function begin(fileSystem: FileSystem): Promise<{ cluster: Cluster; devices: Map<number, LoopDevice> }> {
   const cluster = await startCluster({ kind: "odradek", nodes: 3, late: [1, 2, 3] });
+  cluster.expectErrors(ERRORS_OF.fullDisk);
   const devices = new Map(cluster.nodes.map(({ id }) => [id, new LoopDevice(fileSystem)]));
   cleanup.push(async () => {
     for (const device of devices.values()) await device.thaw();

@@ -7,6 +7,7 @@ import { errorName } from "../../../protocol/errors.ts";
 import { Fetch, type FetchResponse } from "../../../protocol/generated/fetch.ts";
 import { consumerFetch, consumerPartition } from "../../../protocol/testing/consumer-fetch.ts";
 import { type Broker, startOdradek } from "../../harness/brokers.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { type AnyMessage, Wire } from "../../harness/wire.ts";
 
 const cleanup: (() => unknown)[] = [];
@@ -52,6 +53,8 @@ async function counted(broker: Broker): Promise<number> {
 
 test("a batch that decays is refused, told and counted, and the rest is served", async () => {
   const first = await startOdradek({ settings: { "odradek.metrics.listener": "127.0.0.1:0" } });
+  first.expectErrors(ERRORS_OF.corruption);
+  first.expectCorruption(/decays-0\/0{20}\./);
   cleanup.push(() => first.dispose());
   await fill(first);
   expect(await first.stop()).toBe(0);

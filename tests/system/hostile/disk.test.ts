@@ -8,6 +8,7 @@ import { longOnly } from "../../../base/testing/long.ts";
 import { createTopics, withAdmin } from "../../harness/admin.ts";
 import { type Broker, startOdradek } from "../../harness/brokers.ts";
 import { type FileSystem, hasXfs, MKFS } from "../../harness/loop-device.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { root, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -82,6 +83,7 @@ test.skipIf(!mayMount)(
     const broker = await startOdradek({
       settings: { "log.dirs": join(path, "data"), "log.index.size.max.bytes": "4096" },
     });
+    broker.expectErrors(ERRORS_OF.fullDisk);
     cleanup.push(() => broker.dispose());
     const acknowledged = await fill(broker);
     expect(acknowledged).toBeGreaterThan(20);
@@ -128,6 +130,7 @@ async function surviveFullDisk(fileSystem: FileSystem): Promise<void> {
   const path = smallDisk(fileSystem);
   mkdirSync(join(path, "data"));
   let broker = await startOdradek({ settings: { "log.dirs": join(path, "data") } });
+  broker.expectErrors(ERRORS_OF.fullDisk);
   cleanup.push(() => broker.dispose());
   const kafka = (retries: number) =>
     new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING, retry: { retries } });
@@ -183,6 +186,7 @@ longOnly(test.skipIf(!hasXfs))(
     const path = smallDisk("xfs", "567M");
     const { bavail, blocks, bsize } = statfsSync(path);
     let broker = await startOdradek({ settings: { "log.dirs": join(path, "data") } });
+    broker.expectErrors(ERRORS_OF.fullDisk);
     cleanup.push(() => broker.dispose());
     const kafka = (retries: number) =>
       new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING, retry: { retries } });

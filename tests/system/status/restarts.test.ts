@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { version } from "../../../package.json";
 import { Authority } from "../../../src/common/security/testing/certificates.ts";
 import { startCluster } from "../../harness/cluster.ts";
+import { ERRORS_OF } from "../../harness/node-checks.ts";
 import { temporary } from "../../harness/place.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { until } from "../../harness/wait.ts";
@@ -48,6 +49,7 @@ beforeAll(async () => {
       ...stores(id),
     }),
   });
+  cluster.expectErrors(ERRORS_OF.invalidKeyStore);
   const properties = Object.entries({ "security.protocol": "SSL", ...stores("client") }).map((pair) => pair.join("="));
   operator = operatorOf(
     `--bootstrap-server ${cluster.bootstrap} --command-config ${put("client", properties.join("\n"))}`,
