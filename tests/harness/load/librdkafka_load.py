@@ -1,4 +1,5 @@
-"""As `produce` of Load.java, with librdkafka. Under the name "group" it consumes instead, and prints each offset that it has committed."""
+"""As `produce` of Load.java, with librdkafka. Under the name "group" it consumes instead, and prints each offset that it has committed.
+Under the name "reader" it consumes with automatic commits, and prints each record."""
 import select
 import sys
 import time
@@ -53,4 +54,16 @@ def consume():
     consumer.close()
 
 
-consume() if name == "group" else produce()
+def read():
+    consumer = Consumer({"auto.offset.reset": "earliest", **settings})
+    consumer.subscribe([topic])
+    while running():
+        for message in consumer.consume(1000, 0.1):
+            if message.error():
+                report("f", message.partition(), -1, "-", message.error())
+            else:
+                report("a", message.partition(), message.offset(), message.value().decode())
+    consumer.close()
+
+
+{"group": consume, "reader": read}.get(name, produce)()

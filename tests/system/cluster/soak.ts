@@ -1,8 +1,9 @@
 /**
- * `npm run soak -- [--kills N] [--pauses N] [--pause-max SECONDS] [--partitions N] [--seed N]`: three combined nodes as
- * processes under the load of Java and kafkajs (acks=all, idempotent), and one fault after the other: kill -9 of a
- * leader, a follower, the controller, the group's coordinator in turn; SIGSTOP; the network cut, in one direction or
- * both. After each, every replica must be in sync within 30 s. In the end all that was acknowledged is read. Prints a
+ * `npm run soak -- [--kills N] [--pauses N] [--pause-max SECONDS] [--partitions N] [--blackouts N] [--moves N]
+ * [--seed N] [--apache]`: three combined nodes as processes under the load of Java and kafkajs (acks=all, idempotent),
+ * and one fault after the other: kill -9 of a leader, a follower, the controller, the group's coordinator in turn;
+ * SIGSTOP; the network cut, in one direction or both; kill -9 of two or all nodes; a kill during a reassignment.
+ * After each, every replica must be in sync within 30 s. In the end all that was acknowledged is read. Prints a
  * report; exit code 0 where nothing was lost, doubled or reordered and every wait was short enough.
  */
 import { cpus, loadavg, tmpdir } from "node:os";
@@ -11,12 +12,14 @@ import { parseArgs } from "node:util";
 import type { Admin } from "kafkajs";
 import { Prng } from "../../../base/prng.ts";
 import { type Cluster, type ClusterNode, startCluster } from "../../harness/cluster.ts";
+import { GroupReader } from "../../harness/load/group-reader.ts";
 import { judge, type Verdict } from "../../harness/load/history.ts";
 import { clientOf, KafkajsConsumer, KafkajsProducer } from "../../harness/load/kafkajs-load.ts";
 import { LoadTool, type Producer, type Target } from "../../harness/load/load.ts";
 import { Network } from "../../harness/network.ts";
 import { isrFull, leaderOf, partitionsOf } from "../../harness/partitions.ts";
 import { script } from "../../harness/tools.ts";
+import { until } from "../../harness/wait.ts";
 
 const GROUP = "readers";
 const OFFSETS = { topic: "__consumer_offsets" };
@@ -156,6 +159,36 @@ async function partition(world: World, network: Network, turn: number): Promise<
   });
 }
 
+/** Kills two nodes and all three in turn. */
+function blackout(world: World, turn: number): Promise<Fault> {
+  const spared = turn % 2 === 0 ? world.random.below(3) : -1;
+  const nodes = world.cluster.nodes.filter((_, index) => index !== spared);
+  const hit = async () => void (await Promise.all(nodes.map((node) => node.kill())));
+  const end = async () => void (await Promise.all(nodes.map((node) => node.start())));
+  return strike(world, `kill -9 of ${nodes.length} nodes`, nodes[0] as ClusterNode, hit, end);
+}
+
+/** Takes each partition off its leader, and kills a node while those replicas are copied back. */
+async function move(world: World): Promise<Fault> {
+  const { admin, target } = world;
+  const node = await victimOf(world, "leader");
+  const partitions = await partitionsOf(admin, target);
+  const assign = async (size: number) => {
+    const partitionAssignment = partitions.map(({ partitionId, leader, replicas }) => ({
+      partition: partitionId,
+      replicas: [...replicas.filter((id) => id !== leader), leader].slice(0, size),
+    }));
+    await admin.alterPartitionReassignments({ topics: [{ topic: target.topic, partitionAssignment }] });
+    await until(async () => (await partitionsOf(admin, target)).every(({ replicas }) => replicas.length === size));
+  };
+  const hit = async () => {
+    await assign(2);
+    await assign(3);
+    await node.kill();
+  };
+  return strike(world, `reassignment and kill -9 of node ${node.id}`, node, hit, () => node.start());
+}
+
 const middle = (values: readonly number[]) => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 
 function report(faults: readonly Fault[], verdict: Verdict, failed: number, notes: readonly string[]): boolean {
@@ -185,7 +218,8 @@ function report(faults: readonly Fault[], verdict: Verdict, failed: number, note
 async function main(): Promise<boolean> {
   const number = (fallback: number) => ({ type: "string", default: String(fallback) }) as const;
   const options = { kills: number(100), pauses: number(50), "pause-max": number(60), partitions: number(40) };
-  const { values } = parseArgs({ options: { ...options, seed: number(Date.now() % 100_000) } });
+  const more = { blackouts: number(0), moves: number(0), seed: number(Date.now() % 100_000) };
+  const { apache, ...values } = parseArgs({ options: { ...options, ...more, apache: { type: "boolean" } } }).values;
   const network = Number(values.partitions) > 0 ? await Network.create(3) : "none were asked for";
   const notes = typeof network === "string" ? [`No partitions of the network: ${network}.`] : [];
   console.log(
@@ -193,7 +227,8 @@ async function main(): Promise<boolean> {
   );
   const tool = new LoadTool();
   const sites = typeof network === "string" ? [] : network.sites;
-  const cluster = await startCluster({ kind: "odradek", nodes: 3, settings: { "min.insync.replicas": "2" }, sites });
+  const kind = apache ? "apache" : "odradek";
+  const cluster = await startCluster({ kind, nodes: 3, settings: { "min.insync.replicas": "2" }, sites });
   const target = { bootstrap: cluster.bootstrap, topic: "soak", partitions: 6 };
   const admin = clientOf(target).admin();
   try {
@@ -204,6 +239,8 @@ async function main(): Promise<boolean> {
     const java = tool.produce(target, "java", 100);
     const kafkajs = new KafkajsProducer(target, "kafkajs");
     const consumer = new KafkajsConsumer(target, GROUP);
+    using classic = new GroupReader(target, "classic");
+    using incremental = new GroupReader(target, "consumer");
     await Promise.all([java.acknowledgedAfter(0), kafkajs.start(), consumer.start()]);
     const world = { cluster, network, admin, target, java, random: new Prng(Number(values.seed)) };
     const faults: Fault[] = [];
@@ -217,6 +254,10 @@ async function main(): Promise<boolean> {
     const verdict = judge(acknowledged, await tool.read(target));
     await within(consumer.hasSeen(acknowledged.map(({ value }) => value)), "the group has read everything");
     await consumer.stop();
+    for (const reader of [classic, incremental]) {
+      await reader.hasSeen(acknowledged);
+      notes.push(`${reader.name} has read everything. ${reader.longestDelay(acknowledged)}`);
+    }
     return report(faults, verdict, java.failed.length, notes) && !notes.some((note) => note.startsWith("The run"));
   } finally {
     await admin.disconnect().catch(() => {});
@@ -233,13 +274,16 @@ async function allFaults(world: World, wanted: Record<string, string>, faults: F
   const { network } = world;
   const cuts = typeof network === "string" ? 0 : Number(wanted.partitions);
   const counts = { kills: Number(wanted.kills), pauses: Number(wanted.pauses), cuts };
-  const rounds = Math.max(...Object.values(counts));
+  const [blackouts, moves] = [Number(wanted.blackouts), Number(wanted.moves)];
+  const rounds = Math.max(...Object.values(counts), blackouts, moves);
   const isDue = (count: number, round: number) =>
     Math.floor(((round + 1) * count) / rounds) > Math.floor((round * count) / rounds);
-  const done = { kills: 0, pauses: 0, cuts: 0 };
+  const done = { kills: 0, pauses: 0, cuts: 0, blackouts: 0 };
   for (let round = 0; round < rounds; round++) {
     if (isDue(counts.kills, round)) faults.push(await kill(world, done.kills++));
     if (isDue(counts.pauses, round)) faults.push(await pause(world, done.pauses++, Number(wanted["pause-max"])));
+    if (isDue(moves, round)) faults.push(await move(world));
+    if (isDue(blackouts, round)) faults.push(await blackout(world, done.blackouts++));
     if (isDue(cuts, round)) faults.push(await partition(world, network as Network, done.cuts++));
   }
 }
