@@ -3,6 +3,7 @@ import { Prng } from "../../base/prng.ts";
 import { logName } from "../files/names.ts";
 import { defaultLogSettings } from "../settings.ts";
 import { allBytes, append, finish, fixture } from "../testing/log-fixture.ts";
+import { keptSegments } from "./kept-logs.ts";
 import { LogDirectory } from "./log-dir.ts";
 import { batchesSetAside } from "./set-aside.ts";
 
@@ -62,4 +63,41 @@ test.each([
   const { disk, open } = await leftByEarlierRelease(name);
   await expect((await open()).kept.delete(name, deletion)).rejects.toThrow(message);
   expect(disk.info(`/data/${name}/${logName(0)}.kept`)).not.toBeNull();
+});
+
+test.each([0, 3, 4, 6])(
+  "a copy that has passed offset %d frees only the segments that end there",
+  async (endOffset) => {
+    const { disk, run, open } = await leftByEarlierRelease(REPLACED);
+    const { kept } = await open();
+    const bases = () => keptSegments(disk, `/data/${REPLACED}`).map((path) => Number(/(\d+)\.log/.exec(path)[1]));
+    const before = bases();
+    expect(before.length).toBeGreaterThan(2);
+    await run(kept.delete(REPLACED, { ...copy, why: "passed", endOffset }));
+    expect(bases()).toEqual(before.filter((_, n) => (before[n + 1] ?? Infinity) > endOffset));
+  },
+);
+
+test.each(["copied", "unassigned"])("former files that are %s stay deleted after a power loss", async (why) => {
+  const { disk, run, open } = await leftByEarlierRelease(REPLACED);
+  const { kept } = await open();
+  await run(kept.delete(REPLACED, { ...(why === "copied" && copy), repair: copy.repair, why }));
+  expect(disk.crashImage("none").info(`/data/${REPLACED}`)).toBeNull();
+  // As after an operator has deleted them.
+  for (const again of ["passed", "copied"]) await run(kept.delete(REPLACED, { ...copy, why: again }));
+});
+
+test("an unfinished copy of committed records is deleted", async () => {
+  const { disk, run, open } = await leftByEarlierRelease(COMMITTED);
+  await run((await open()).kept.delete(COMMITTED, { why: "unfinished" }));
+  expect(disk.info(`/data/${COMMITTED}`)).toBeNull();
+});
+
+test("dropped bytes survive a power loss, and are not mixed with Apache's files", async () => {
+  const { disk, run, open, batches } = await leftByEarlierRelease(COMMITTED);
+  await run((await open()).kept.keepBytes({ topic: "orders", partition: 0 }, 0, 1, batches[0]));
+  const image = disk.crashImage("none");
+  const { name } = image.list("/data").find((each) => each.name.includes(".dropped_0_1_"));
+  image.plant(`/data/${name}/${logName(1)}`, batches[1]);
+  expect(Array.from(batchesSetAside(image, `/data/${name}`), (bytes) => bytes.slice())).toEqual([batches[0]]);
 });

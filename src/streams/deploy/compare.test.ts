@@ -28,3 +28,24 @@ test.each([
   const changes = compareState({ subtopologies: [{ stores: [store] }] }, settings, deployed);
   expect(changes.map(({ outcome }) => outcome)).toEqual(expected);
 });
+
+const changelogsOf = (stores) => new Map(Object.entries(stores).map(([name, has]) => [`app-${name}-changelog`, has]));
+const shapesOf = (...stores) => new Map([[markOf("s"), stores.map(shapeOf)]]);
+const session = { ...store, kind: "session" };
+
+test.each([
+  ["state without offsets", { hasOffsets: false }, ["repeated, refused"]],
+  ["an empty store without offsets", { hasOffsets: false, changelogs: changelogsOf({ s: false }) }, ["kept"]],
+  ["a store of another kind", { shapes: shapesOf(session) }, ["misread, refused"]],
+  ["tasks that differ after a deploy", { shapes: shapesOf(session, store) }, ["kept"]],
+  ["unprocessed records", { abandoned: ["app-x-repartition"] }, ["kept", "lost, refused"]],
+  ["a removed store", { changelogs: changelogsOf({ old: true }) }, ["new", "lost, refused"]],
+  ["a removed store that is empty", { changelogs: changelogsOf({ old: false }) }, ["new"]],
+  ["a removed store of Java", { changelogs: changelogsOf({ old: true }), isOurs: false }, ["new"]],
+  ["a discarded store", { changelogs: changelogsOf({ unwanted: true }) }, ["new", "discarded"]],
+])("the outcome for %s", (_, given, expected) => {
+  const usual = { changelogs: changelogsOf({ s: true }), shapes: null, hasOffsets: true, isOurs: true, abandoned: [] };
+  const settings = { applicationId: "app", discardedStores: ["unwanted"] };
+  const changes = compareState({ subtopologies: [{ stores: [store] }] }, settings, { ...usual, ...given });
+  expect(changes.map(({ outcome, refusal }) => (refusal === null ? outcome : `${outcome}, refused`))).toEqual(expected);
+});
