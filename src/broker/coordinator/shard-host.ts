@@ -106,7 +106,9 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
     } catch (error) {
       if (this.status === "failed" || this.status === "closed") return;
       // Losing leadership while loading is normal: a metadata update follows with a resignation or a new election.
-      const level = errorNameOf(error) === "NOT_LEADER_OR_FOLLOWER" ? "debug" : "error";
+      // The same holds when the topic is deleted.
+      const name = errorNameOf(error);
+      const level = name === "NOT_LEADER_OR_FOLLOWER" || name === "UNKNOWN_TOPIC_OR_PARTITION" ? "debug" : "error";
       logger[level](`Failed to load metadata from ${this.name}: ${String(error)}`);
       this.unload("failed");
     }
