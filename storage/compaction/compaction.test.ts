@@ -3,14 +3,13 @@
  * N`.
  */
 import { describe, expect, test } from "bun:test";
+import { seedsOf } from "../../base/testing/model.ts";
 import { CompactedLog } from "../testing/compacted-log.ts";
-
-const seeds = (count: number, from = 0) => Array.from({ length: count }, (_, n) => n + from);
 
 describe("a compacted log", () => {
   const count = Number(process.env.COMPACTION_SEEDS ?? 8);
   let records = 0;
-  test.each(seeds(count))(
+  test.each(seedsOf(count, 0))(
     "keeps the last value of every key (seed %d)",
     async (seed) => {
       const run = new CompactedLog(seed, { keys: 5 + (seed % 4) * 40, transactions: seed % 2 === 1 });
@@ -34,7 +33,7 @@ describe("a compacted log", () => {
     expect(records).toBeGreaterThan(count * 10_000);
   });
 
-  test.each(seeds(20, 100))(
+  test.each(seedsOf(20, 100))(
     "survives a crash at a random disk operation (seed %d)",
     async (seed) => {
       const run = new CompactedLog(seed, { keys: 30, transactions: seed % 2 === 1 });

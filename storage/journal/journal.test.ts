@@ -3,6 +3,7 @@ import { Prng } from "../../base/prng.ts";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
 import { seedCount } from "../../base/testing/long.ts";
 import { MemoryDisk } from "../../base/testing/memory-disk.ts";
+import { seedsOf } from "../../base/testing/model.ts";
 import { CREATING_STARTS_PER_TURN } from "../log/commit-rounds.ts";
 import { Log } from "../log/log.ts";
 import { LogDirectory } from "../log-dir/log-dir.ts";
@@ -607,7 +608,7 @@ describe("a power loss before any write", () => {
     }
   }
 
-  const seeds = Array.from({ length: seedCount(2, 60) }, (_, n) => n + 1);
+  const seeds = seedsOf(seedCount(2, 60));
 
   test.each(seeds)("loses nothing durable and brings nothing back (seed %d)", async (seed) => {
     const { moments, segmentBytes, laps } = await history(seed);

@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../base/prng.ts";
 import { seedCount } from "../../base/testing/long.ts";
+import { seedsOf } from "../../base/testing/model.ts";
 import { defaultLogSettings } from "../settings.ts";
 import { allBytes, batchAt, finish, fixture } from "../testing/log-fixture.ts";
 import { markerAt } from "../testing/special-batches.ts";
@@ -107,7 +108,7 @@ function killImage(disk) {
   return disk.constructor.holding(filesIn("/data"));
 }
 
-const seeds = Array.from({ length: seedCount(10, 150) }, (_, n) => n + 1);
+const seeds = seedsOf(seedCount(10, 150));
 
 test.each(seeds)("seed %d: given-up records free their space, and no failure loses others", async (seed) => {
   const trace = new Trace(seed);

@@ -6,6 +6,7 @@ import { describe, expect, test } from "bun:test";
 import { Prng } from "../../base/prng.ts";
 import { FakeClock } from "../../base/testing/fake-clock.ts";
 import { isLong } from "../../base/testing/long.ts";
+import { seedsOf } from "../../base/testing/model.ts";
 import { buildControlBatch } from "../../protocol/records/builder.ts";
 import { LOG_CHECKPOINTS } from "../files/checkpoint.ts";
 import { LogDirectory } from "../log-dir/log-dir.ts";
@@ -199,7 +200,7 @@ function firstBatchOffset(bytes: Uint8Array, otherwise: number): number {
 }
 
 describe("a log under power loss", () => {
-  const seeds = Array.from({ length: isLong ? 1000 : 60 }, (_, seed) => seed);
+  const seeds = seedsOf(isLong ? 1000 : 60, 0);
   test.each(seeds)("loses nothing that was synced (seed %d)", async (seed) => {
     const run = new Run(seed);
     await run.start();

@@ -1,6 +1,7 @@
 /** Seeded disasters, checked against the model of transfers.ts. TRACE=1 prints a seed's events. */
 import { expect, test } from "bun:test";
 import { seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { deleteTopics } from "../../client/admin/topics.ts";
 import { World } from "../world.ts";
 import { batchesOf, fingerprint } from "./logs.ts";
@@ -70,7 +71,7 @@ test("the model finds the faults of a plain failover, which names the groups", (
   });
 }, 120_000);
 
-test.each(Array.from({ length: seedCount(3, 24) }, (_, n) => 1 + n))(
+test.each(seedsOf(seedCount(3, 24)))(
   "seed %d: a consistent failover is exact, and a failback follows it",
   (seed) =>
     run(seed, async (sites) => {

@@ -1,9 +1,10 @@
 /** Fixed seeds of two distant sites. TRACE=1 prints a seed's events. */
 import { expect, test } from "bun:test";
 import { seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { runTwoSites } from "./two-sites.ts";
 
-test.each(Array.from({ length: seedCount(1, 6) }, (_, n) => 1 + n))(
+test.each(seedsOf(seedCount(1, 6)))(
   "seed %d of two sites holds",
   (seed) => {
     const { violation, counts } = runTwoSites(seed, process.env.TRACE ? console.log : null);

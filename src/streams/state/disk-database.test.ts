@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import * as lmdb from "lmdb";
 import { Prng } from "../../../base/prng.ts";
 import { seedCount } from "../../../base/testing/long.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { concat, int32, int32Bytes } from "../bytes.ts";
 import { MemoryDatabase } from "./database.ts";
 import { DiskDatabase } from "./disk-database.ts";
@@ -41,7 +42,7 @@ function crashCopy(path) {
   return copy;
 }
 
-test.each(Array.from({ length: seedCount(4, 40) }, (_, seed) => seed))(
+test.each(seedsOf(seedCount(4, 40), 0))(
   "seed %d: a file of release 0.8 equals a map through migrations, and reopens at its last commit",
   async (seed) => {
     process.env.ODRADEK_STREAMS_BUFFER_WRITES = `${seed % 4 === 3}`;

@@ -3,6 +3,7 @@ import { afterEach, expect, spyOn, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
 import { seedCount } from "../../../base/testing/long.ts";
 import { MemoryStore } from "../../../base/testing/memory-store.ts";
+import { seedsOf } from "../../../base/testing/model.ts";
 import { code } from "../../../protocol/errors.ts";
 import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
 import { JoinGroup } from "../../../protocol/generated/join-group.ts";
@@ -78,7 +79,7 @@ test.each([
   for (let n = 0; n < 40; n++) expect(await send("t", 250_000)).toBe(true);
 });
 
-const seeds = Array.from({ length: seedCount(3, 40) }, (_, n) => n + 1);
+const seeds = seedsOf(seedCount(3, 40));
 
 // The model: a record may go once it has the minimum age and every group of its topic has passed it.
 test.each(seeds)("seed %d: the budget deletes only what the model allows, and enough of it", async (seed) => {
