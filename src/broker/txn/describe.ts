@@ -74,8 +74,10 @@ export function* listedTransactions(
   };
   const transactionStates: ListTransactionsResponse["transactionStates"] = [];
   let visited = 0;
-  for (const { transactions } of states) {
-    for (const [transactionalId, transaction] of transactions) {
+  // Each recovery point asks for the committing transactions, which must not cost a pass over the idle ids.
+  const wantsOnlyCommitting = wantedStates.size === 1 && wantedStates.has("PrepareCommit");
+  for (const { transactions, ending } of states) {
+    for (const [transactionalId, transaction] of wantsOnlyCommitting ? ending : transactions) {
       if (++visited > SMALL_COUNT) yield;
       if (!isWanted(transaction)) continue;
       const { producerId, status } = transaction;

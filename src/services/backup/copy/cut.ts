@@ -268,7 +268,8 @@ async function cutAtPoint(
   logStarts: Offsets,
 ): Promise<Cut | null> {
   const topicNames = [...new Set(partitions.map(({ topic }) => topic))];
-  const point = await new PointReader().read(client, { topics: "", topicNames, groups: "(?s).*" }).catch((cause) => {
+  const reader = new PointReader({ needsProducerIds: true });
+  const point = await reader.read(client, { topics: "", topicNames, groups: "(?s).*" }).catch((cause) => {
     if (cause instanceof AssertionError) throw cause;
     return null; // a failure that lasts also stops the readings that follow
   });
@@ -284,7 +285,7 @@ async function cutAtPoint(
     logStarts,
     firstEnds: ends,
     copyEnds: ends,
-    producers: { settledProducers: [...point.producerIds], laterCuts: [], transactionStarts: [] },
+    producers: { settledProducers: [...(point.producerIds ?? [])], laterCuts: [], transactionStarts: [] },
     applications: new Map(),
     groups: point.groups
       .map(({ groupId, offsets }) => ({ groupId, offsets, matchesChangelogs: true }))

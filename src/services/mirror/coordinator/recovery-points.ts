@@ -71,13 +71,12 @@ export class RecoveryPoints {
         [topicId, ZERO_UUID].includes(context.state.get("topic", name, topic)?.sourceTopicId ?? "");
       // A source that has just lost its history would give a point that every copy has reached.
       if (read === null || pending !== this.#pending || !read.topics.some(isCopied)) return;
-      const { producerIds, ...rest } = read;
+      const { producerIds: _, hasTransactions, ...rest } = read;
       const copiedOffsets = new Map(
         Array.from(survey, ([topic, statuses]) => [topic, statuses.map((each) => each?.highWatermark ?? 0)]),
       );
       // The oldest ones stay, so that a copy that is always far behind still reaches a point.
       if (this.#pending.length >= PENDING_MAX) this.#pending.splice(this.#mostCrowded(), 1);
-      const hasTransactions = producerIds.length > 0;
       const isProvisional = hasTransactions && !isProtected;
       const point = { ...rest, scope, copies, hiddenTopics, hasTransactions, isProvisional };
       this.#pending.push({ point, copiedOffsets });

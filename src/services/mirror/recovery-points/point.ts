@@ -2,21 +2,28 @@
  * Reads a recovery point: the end offsets of partitions and the offsets of groups, at a time when no transaction
  * commits (ADR 88). Mirrors and backups both use it.
  *
- * All transactional ids are described before and after the reading. If none has changed and none is committing, each
+ * If no transaction has changed its state during the reading, and none is committing, each
  * transaction has all its COMMIT markers below the end offsets and its group offsets in the point, or has neither.
  * A transaction that read the output of another one committed later, so a point also holds for a chain of applications.
  */
+import { inSlices, mapFew } from "../../../../base/slices.ts";
 import { code, KafkaError } from "../../../../protocol/errors.ts";
 import { DescribeTransactions, type TransactionState } from "../../../../protocol/generated/describe-transactions.ts";
+import { TRANSACTION_STATE } from "../../../broker/metadata/topic-names.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
-import type { ListedTransaction } from "../../../client/admin/transactions.ts";
+import { type ListedTransaction, listTransactions } from "../../../client/admin/transactions.ts";
 import type { Client } from "../../../client/client.ts";
 import { check, nullIfUnsupported } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import { describeTransactions, listAllTransactions } from "../../cluster-state/coordinators.ts";
+import {
+  describeTransactions,
+  listAllTransactions,
+  listFromAllCoordinators,
+} from "../../cluster-state/coordinators.ts";
 import { type GroupEntry, listGroupKeys, offsetsWithin, readOffsets } from "../../cluster-state/offsets.ts";
 import { patternOf } from "../validate.ts";
 
+const WORK = "reading a recovery point";
 const READ_COMMITTED = 1;
 /** Start times are in milliseconds. After this pause, a new transaction cannot have that of an earlier one. */
 const SETTLE_MS = 2;
@@ -42,8 +49,9 @@ export interface PointTopic {
 export interface RecoveryPoint {
   /** By the clock of the reader. */
   readonly timeMs: number;
-  /** Of all transactional ids. */
-  readonly producerIds: readonly number[];
+  readonly hasTransactions: boolean;
+  /** Of all transactional ids. Only backups ask for them, because the list can be long. */
+  readonly producerIds?: readonly number[];
   readonly topics: readonly PointTopic[];
   /** Without share groups, which take no part in transactions. */
   readonly groups: readonly GroupEntry[];
@@ -56,13 +64,14 @@ export const transactionFingerprint = (state: TransactionState): string =>
 /** Null if a COMMIT marker may arrive at any moment, or a coordinator did not respond. */
 async function fingerprintOfAll(client: Client, ids: readonly ListedTransaction[]): Promise<string | null> {
   const states = await describeTransactions(client, ids);
-  const lines: string[] = [];
-  for (const { transactionalId } of ids) {
+  const steps = mapFew(ids, ({ transactionalId }) => {
     const state = states.get(transactionalId);
-    if (typeof state !== "object" || state.transactionState === "PrepareCommit") return null;
-    lines.push(transactionFingerprint(state));
-  }
-  return lines.sort().join();
+    return typeof state !== "object" || state.transactionState === "PrepareCommit"
+      ? null
+      : transactionFingerprint(state);
+  });
+  const lines = await inSlices(client.ports.clock, WORK, steps);
+  return lines.includes(null) ? null : lines.join();
 }
 
 /**
@@ -101,25 +110,57 @@ async function readPositions(client: Client, scope: PointScope): Promise<Pick<Re
   ]);
   // These come last, so that a group that commits without transactions is not ahead of its input or its output.
   const ends = await read(offsetTimes.latest);
-  const topics = chosen.map((topic): PointTopic => {
+  const steps = mapFew(chosen, (topic): PointTopic => {
     const own = (offsets: ReadonlyMap<string, number>): number[] =>
       partitionsOf(topic).map((each) => offsets.get(partitionName(each)) as number);
     const offsets = { startOffsets: own(starts), stableOffsets: own(stables), endOffsets: own(ends) };
     return { name: topic.name as string, topicId: topic.topicId, ...offsets };
   });
+  const topics = await inSlices(client.ports.clock, WORK, steps);
   return { topics, groups: offsetsWithin(groups, new Set(topics.map(({ name }) => name))) };
+}
+
+/** By partition; empty if the cluster has never had a transaction. Null if the principal may not describe the topic. */
+export async function transactionLogEnds(client: Client): Promise<number[] | null> {
+  const [topic] = (await client.metadata([TRANSACTION_STATE])).topics;
+  if (topic === undefined || topic.errorCode === code("TOPIC_AUTHORIZATION_FAILED")) return null;
+  if (topic.errorCode === code("UNKNOWN_TOPIC_OR_PARTITION")) return [];
+  check(topic);
+  const partitions = topic.partitions.map((_, partition) => ({ topic: TRANSACTION_STATE, partition }));
+  const ends = allOffsets(await listOffsets(client, partitions, offsetTimes.latest));
+  return partitions.map((each) => ends.get(partitionName(each)) as number);
 }
 
 /**
  * One attempt, for a client that has passed `checkSeesTransactions`. Null if a transaction got in the way.
- * `listed` may be an earlier list of the transactional ids: the attempt fails if it lacks one.
+ *
+ * Take a transaction that lacked a COMMIT marker when the reading began, and had one when it ended. Either the list
+ * after the reading has it in PrepareCommit, or its coordinator has appended CompleteCommit to the transaction log by
+ * then. So the log's end offsets are read first and last, and idle transactional ids cost nothing.
  */
-export async function tryReadPoint(
-  client: Client,
-  scope: PointScope,
-  listed?: readonly ListedTransaction[],
-): Promise<RecoveryPoint | null> {
-  const ids = listed ?? (await listAllTransactions(client));
+export function tryReadPoint(client: Client, scope: PointScope): Promise<RecoveryPoint | null> {
+  return listFromAllCoordinators(client, TRANSACTION_STATE, async () => {
+    const before = await transactionLogEnds(client);
+    if (before === null) return tryByDescriptions(client, scope);
+    const timeMs = client.ports.clock.nowMs();
+    const positions = await readPositions(client, scope);
+    const hasTransactions = before.some((offset) => offset > 0);
+    // A broker may not know of a new transaction log yet, so without one the coordinators must have no id at all.
+    const obstacles = await listTransactions(client, { stateFilters: hasTransactions ? ["PrepareCommit"] : [] });
+    if (obstacles.length > 0 || before.join() !== (await transactionLogEnds(client))?.join()) return null;
+    return { timeMs, hasTransactions, ...positions };
+  });
+}
+
+/** The point splits no transaction of any producer, so the ids may be listed after it. */
+export async function withProducerIds(client: Client, point: RecoveryPoint): Promise<RecoveryPoint> {
+  const steps = mapFew(await listAllTransactions(client), ({ producerId }) => producerId);
+  return { ...point, producerIds: await inSlices(client.ports.clock, WORK, steps) };
+}
+
+/** For a principal that may not describe the transaction log: compares every transactional id before and after. */
+async function tryByDescriptions(client: Client, scope: PointScope): Promise<RecoveryPoint | null> {
+  const ids = await listAllTransactions(client);
   const before = await fingerprintOfAll(client, ids);
   await client.sleep(SETTLE_MS);
   if (before === null || before !== (await fingerprintOfAll(client, ids))) return null;
@@ -129,5 +170,5 @@ export async function tryReadPoint(
   const [after, idsAfter] = await Promise.all([fingerprintOfAll(client, ids), listAllTransactions(client)]);
   const known = new Set(ids.map(({ transactionalId }) => transactionalId));
   if (before !== after || !idsAfter.every(({ transactionalId }) => known.has(transactionalId))) return null;
-  return { timeMs, producerIds: [...new Set([...ids, ...idsAfter].map(({ producerId }) => producerId))], ...positions };
+  return { timeMs, hasTransactions: ids.length > 0, ...positions };
 }

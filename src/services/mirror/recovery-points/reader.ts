@@ -5,7 +5,14 @@ import { ChannelError } from "../../../client/network/channel-error.ts";
 import { resultOf } from "../../../client/network/json-reply.ts";
 import { isDenied, isRejected } from "../../cluster-state/entries.ts";
 import { DescribeMirrors } from "../messages.ts";
-import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint } from "./point.ts";
+import {
+  checkSeesTransactions,
+  type PointScope,
+  type RecoveryPoint,
+  transactionLogEnds,
+  tryReadPoint,
+  withProducerIds,
+} from "./point.ts";
 
 const ATTEMPTS_MAX = 10;
 const ATTEMPTS_MS = 1_000;
@@ -13,16 +20,24 @@ const ATTEMPTS_MS = 1_000;
 const REFUSED_MS = 600_000;
 
 export class PointReader {
+  readonly #needsProducerIds: boolean;
   #isHelped = false;
   #asksForHelpMs = Number.NEGATIVE_INFINITY;
   #refusal: { readonly cause: unknown; readonly untilMs: number } | null = null;
+
+  constructor({ needsProducerIds = false } = {}) {
+    this.#needsProducerIds = needsProducerIds;
+  }
 
   /** Null if transactions committed during every attempt. @throws KafkaError, ClientError */
   async read(client: Client, scope: PointScope): Promise<RecoveryPoint | null> {
     const { clock } = client.ports;
     const deadlineMs = clock.ticksMs() + ATTEMPTS_MS;
     const readsItself = !this.#isHelped && (await this.#seesTransactions(client));
-    let point = readsItself ? await tryReadPoint(client, scope) : null;
+    // Without the transaction log, an attempt describes every transactional id, so a broker's help comes first.
+    const asksFirst =
+      readsItself && clock.ticksMs() >= this.#asksForHelpMs && (await transactionLogEnds(client)) === null;
+    let point = readsItself && !asksFirst ? await tryReadPoint(client, scope) : null;
     if (point === null && clock.ticksMs() >= this.#asksForHelpMs) point = await this.#askBroker(client, scope);
     if (this.#isHelped) return point;
     if (this.#refusal !== null) throw this.#refusal.cause;
@@ -30,7 +45,7 @@ export class PointReader {
       await client.sleep(n); // the pause varies, so that the attempts do not coincide with periodic commits
       point = await tryReadPoint(client, scope);
     }
-    return point;
+    return point !== null && this.#needsProducerIds ? withProducerIds(client, point) : point;
   }
 
   async #seesTransactions(client: Client): Promise<boolean> {
@@ -51,12 +66,13 @@ export class PointReader {
       const reply = await client.send(
         broker,
         DescribeMirrors,
-        { action: "recoveryPoint", ...scope },
+        { action: "recoveryPoint", ...scope, needsProducerIds: this.#needsProducerIds },
         { purpose: "recoveryPoint" },
       );
       const point = resultOf<RecoveryPoint | null>(reply);
       this.#isHelped = true;
-      return point;
+      // Release 0.9 sends only the producer ids.
+      return point && { ...point, hasTransactions: point.hasTransactions ?? point.producerIds?.length !== 0 };
     } catch (cause) {
       // Apache Kafka closes the connection. In a cluster that has helped before, that is a broker going down.
       const isClosed = cause instanceof ChannelError && cause.sent && cause.failure !== "timeout" && !client.isClosed;

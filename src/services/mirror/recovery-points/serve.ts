@@ -9,13 +9,14 @@ import type { Peers } from "../../../broker/internode/peers.ts";
 import { unfencedBrokerIds } from "../../../broker/metadata/topic-view.ts";
 import type { Client } from "../../../client/client.ts";
 import { ClientProperties } from "../../../client/properties.ts";
-import { listAllTransactions } from "../../cluster-state/coordinators.ts";
 import { offsetsWithin } from "../../cluster-state/offsets.ts";
 import { MirrorPeer } from "../messages.ts";
 import { checkedScope } from "../validate.ts";
-import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint } from "./point.ts";
+import { checkSeesTransactions, type PointScope, type RecoveryPoint, tryReadPoint, withProducerIds } from "./point.ts";
 
 const TIMEOUT_MS = 2_000;
+/** Before each attempt, the last commits get this long to write their markers. */
+const MARKERS_MS = 2;
 
 async function readWhileHolding(
   services: Services,
@@ -34,9 +35,10 @@ async function readWhileHolding(
   try {
     await send(true);
     let point: RecoveryPoint | null = null;
-    // All attempts share one list, which is read while the last commits write their markers.
-    const ids = await listAllTransactions(client);
-    while (point === null && clock.ticksMs() < deadlineMs) point = await tryReadPoint(client, scope, ids);
+    while (point === null && clock.ticksMs() < deadlineMs) {
+      await client.sleep(MARKERS_MS);
+      point = await tryReadPoint(client, scope);
+    }
     return point;
   } finally {
     transactions.hold.end();
@@ -60,7 +62,9 @@ export async function servePoint(
     if (point === null) return null;
     const topics = point.topics.filter(({ name }) => mayDescribe("TOPIC", name));
     const groups = point.groups.filter(({ groupId }) => mayDescribe("GROUP", groupId));
-    return { ...point, topics, groups: offsetsWithin(groups, new Set(topics.map(({ name }) => name))) };
+    const visible = { ...point, topics, groups: offsetsWithin(groups, new Set(topics.map(({ name }) => name))) };
+    const { needsProducerIds } = request as { readonly needsProducerIds?: unknown }; // release 0.9 always needs them
+    return needsProducerIds === false ? visible : await withProducerIds(client, visible);
   } finally {
     client.close();
   }
