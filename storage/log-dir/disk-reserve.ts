@@ -28,6 +28,8 @@ export interface DiskReserveOptions {
 export class DiskReserve {
   /** @internal The broker replaces it whenever it has measured the logs. */
   budget: DiskBudget | null = null;
+  /** @internal Since startup. */
+  admittedBytes = 0;
   private readonly options: DiskReserveOptions;
   private measuredMs = Number.NEGATIVE_INFINITY;
   private usableBytes = 0;
@@ -64,6 +66,7 @@ export class DiskReserve {
     }
     this.budget?.admit(bytes, origin, topic);
     this.takenBytes += bytes;
+    this.admittedBytes += bytes;
   };
 
   /** Whether, as of the last `admit`, there is enough free space to defer writes and to grow the journal. */

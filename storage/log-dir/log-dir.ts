@@ -23,6 +23,7 @@ import { treeRemoval } from "../files/remove-tree.ts";
 import { CommitRounds } from "../log/commit-rounds.ts";
 import { Log } from "../log/log.ts";
 import { readPartitionMetadata } from "../log/partition-metadata.ts";
+import type { NewLogStart } from "../log/split-segment.ts";
 import { FilePool } from "../segment/file-pool.ts";
 import type { LogSettings } from "../settings.ts";
 import { type LastStop, readCleanShutdown, removeCleanShutdown, writeCleanShutdown } from "./clean-shutdown.ts";
@@ -169,7 +170,16 @@ export class LogDirectory {
     });
     this.cleaner = new CleanerState(options.disk, options.path, options.logger, this.open);
     const isOpen = (): boolean => this.failure === null && !this.closed;
-    this.maintenance = new LogMaintenance({ clock, logs: this.open, cleaner: this.cleaner, isOpen });
+    this.maintenance = new LogMaintenance({
+      logger: options.logger,
+      usableBytes: () => options.disk.space(options.path).usableBytes,
+      appendedBytes: () => this.reserve.admittedBytes,
+      expedite: () => this.removals.expedite(),
+      clock,
+      logs: this.open,
+      cleaner: this.cleaner,
+      isOpen,
+    });
     this.strays = new StrayLogs(this.loadingHost());
     this.salvaged = new SalvagedLogs(this.loadingHost());
   }
@@ -359,11 +369,14 @@ export class LogDirectory {
     return this.maintenance.applyRetention(nowMs);
   }
 
-  /** @internal For a disk that is short of space: applies retention batch by batch, and deletes files without delay. */
-  async reclaimSpace(nowMs: number, effort: ReclaimEffort): Promise<void> {
-    await this.applyRetention(nowMs);
-    this.removals.expedite();
-    await this.maintenance.reclaim(nowMs, effort, () => this.removals.expedite());
+  /** @internal For a full disk: splits the segments that begin with records that are deleted or beyond retention. */
+  reclaimSpace(nowMs: number, effort: ReclaimEffort): Promise<void> {
+    return this.maintenance.reclaim(nowMs, effort);
+  }
+
+  /** @internal Deletes a log's records below a new start, if that frees enough space. */
+  split(log: Log, effort: ReclaimEffort, findStart: () => Promise<NewLogStart>): Promise<void> {
+    return this.maintenance.split(log, effort, findStart);
   }
 
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {

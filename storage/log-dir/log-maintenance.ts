@@ -1,16 +1,18 @@
 /** The periodic passes over the logs of a directory: retention and producer expiration, both in slices. */
 import { inParallelSlices } from "../../base/parallel.ts";
-import { type Clock, DiskError } from "../../base/ports.ts";
+import { DiskError } from "../../base/ports.ts";
 import { inSlices, nextSlice } from "../../base/slices.ts";
+import { exactRetentionStart } from "../log/exact-retention.ts";
 import type { Log } from "../log/log.ts";
+import type { NewLogStart } from "../log/split-segment.ts";
 import type { CleanerState } from "./cleaner-state.ts";
 import type { OpenLogs } from "./open-logs.ts";
 import { type ReclaimEffort, reclaimLog } from "./reclaim.ts";
+import { SplitGuard, type SplitGuardHost } from "./split-guard.ts";
 
 const SEGMENTS_PER_SLICE = 16;
 
-export interface LogMaintenanceHost {
-  readonly clock: Clock;
+export interface LogMaintenanceHost extends SplitGuardHost {
   readonly logs: OpenLogs;
   readonly cleaner: CleanerState;
   /** False once the directory is closed or offline. */
@@ -19,23 +21,31 @@ export interface LogMaintenanceHost {
 
 export class LogMaintenance {
   private readonly host: LogMaintenanceHost;
+  private readonly guard: SplitGuard;
 
   constructor(host: LogMaintenanceHost) {
     this.host = host;
+    this.guard = new SplitGuard(host);
   }
 
   applyRetention(nowMs: number): Promise<void> {
     return this.retain(this.host.logs.list, nowMs, (log) => !log.compaction.settings.cleanupCompact);
   }
 
-  /** Calls `freed` after each log, so that its space is there for the next one. */
-  reclaim(nowMs: number, effort: ReclaimEffort, freed: () => void): Promise<void> {
-    const { logs, cleaner } = this.host;
-    return this.eachLog(logs.list, async (log) => {
-      if (log.sizeBytes < effort.bytesMin || !cleaner.isFree(log.name)) return;
-      await cleaner.run(log.name, (isStopped) => reclaimLog(log, nowMs, effort, isStopped));
-      freed();
-    });
+  reclaim(nowMs: number, effort: ReclaimEffort): Promise<void> {
+    return this.eachLog(this.host.logs.list, (log) =>
+      this.split(log, effort, () => {
+        log.applyRetention(nowMs);
+        return exactRetentionStart(log.local, nowMs);
+      }),
+    );
+  }
+
+  async split(log: Log, effort: ReclaimEffort, findStart: () => Promise<NewLogStart>): Promise<void> {
+    const { cleaner } = this.host;
+    if (!this.serves(log) || log.sizeBytes < effort.bytesMin || !cleaner.isFree(log.name)) return;
+    await cleaner.run(log.name, (isStopped) => reclaimLog(log, findStart, effort, this.guard, isStopped));
+    this.host.expedite();
   }
 
   expireProducers(nowMs: number, expired?: () => void): Promise<void> {

@@ -1,40 +1,48 @@
-/** Frees the space of records that retention or DeleteRecords has given up, where they share a segment with others. */
+/** Frees the space of records that may be deleted, where they share a segment with others. */
 import { DiskError } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { isDiskFull } from "../files/disk-full.ts";
 import { CompactionStopped } from "../log/compactable-log.ts";
-import { applyExactRetention } from "../log/exact-retention.ts";
 import type { Log } from "../log/log.ts";
-import { positionOf, SegmentSplit } from "../log/split-segment.ts";
-
-/** A piece takes at most a third of the free space, because coordinators stop writing at half of the reserve. */
-const PARTS_OF_FREE_SPACE = 3;
+import { belowLogStart } from "../log/retention.ts";
+import { type NewLogStart, positionOf, SegmentSplit } from "../log/split-segment.ts";
+import type { SplitGuard } from "./split-guard.ts";
 
 export interface ReclaimEffort {
   /** A segment with fewer deleted bytes is left as it is. */
   readonly bytesMin: number;
   /** How many bytes may be copied to free one. */
   readonly copiedPerFreedMax: number;
+  /** A budget counts the logs' sizes, so a split helps it whatever the file system does with the old blocks. */
+  readonly limitedBy: "disk" | "budget";
 }
 
+/** The log start offset stays, unless the bytes below the new one are worth a split. */
 export async function reclaimLog(
   log: Log,
-  nowMs: number,
+  findStart: () => Promise<NewLogStart>,
   effort: ReclaimEffort,
+  guard: SplitGuard,
   isStopped: () => boolean,
 ): Promise<void> {
   const { local } = log;
   const { disk, path } = local.options;
-  if (log.tiered.isEnabled || log.damage.exists) return;
+  if (log.tiered.isEnabled || log.damage.exists || local.truncating) return;
   await unlessLogFails(log, async () => {
-    await applyExactRetention(local, nowMs);
-    log.applyRetention(nowMs);
+    if (!guard.allowsSplit()) return;
+    const start = await findStart();
+    if (local.truncating || isStopped() || start.isStillAllowed?.() === false) return;
+    const offset = Math.max(start.offset, log.logStartOffset);
+    local.deleteBy({ ...belowLogStart(offset, log.logEndOffset), reason: start.reason });
     const { first } = local.segments;
-    if (local.truncating || log.logStartOffset <= first.baseOffset) return;
-    const freedBytes = positionOf(first, log.logStartOffset);
-    if (freedBytes < effort.bytesMin || first.sizeBytes - freedBytes > freedBytes * effort.copiedPerFreedMax) return;
-    if (disk.space(path).usableBytes < effort.bytesMin) return; // even the fsync of a roll would wait for space
-    await new SegmentSplit(log, isStopped).run(() => disk.space(path).usableBytes / PARTS_OF_FREE_SPACE);
+    if (offset <= first.baseOffset) return;
+    const freedBytes = positionOf(first, offset);
+    const copiedBytes = first.sizeBytes - freedBytes;
+    if (freedBytes < effort.bytesMin || copiedBytes > freedBytes * effort.copiedPerFreedMax) return;
+    const { usableBytes } = disk.space(path);
+    if (usableBytes < effort.bytesMin) return; // even the fsync of a roll would wait for space
+    const isChecked = effort.limitedBy === "disk" || copiedBytes > usableBytes / 2;
+    await new SegmentSplit(log, start, isStopped).run(guard.spaceFor(log.name, isChecked, isStopped));
   });
 }
 

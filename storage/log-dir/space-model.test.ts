@@ -129,7 +129,10 @@ test.each(seeds)("seed %d: given-up records free their space, and no failure los
       if (changes && random.below(8) === 0) images.push(killImage(disk), disk.crashImage(random));
       return null;
     };
-    await finish(clock, directory.reclaimSpace(clock.nowMs(), { bytesMin: 1, copiedPerFreedMax: Infinity }));
+    await finish(
+      clock,
+      directory.reclaimSpace(clock.nowMs(), { bytesMin: 1, copiedPerFreedMax: Infinity, limitedBy: "disk" }),
+    );
     await clock.run(10);
     disk.fault = () => null;
     Object.assign(settings, { retentionMs: -1, retentionBytes: -1 });

@@ -1,11 +1,10 @@
-/** Retention by batches instead of whole segments, for a disk that is short of space. */
+/** Finds where a log would start if retention went by batches instead of whole segments. It deletes nothing. */
 import { Slices } from "../../base/slices.ts";
 import { isIntact, lastOffsetOf, maxTimestampOf } from "../segment/batch-facts.ts";
 import { WholeWalk } from "../segment/batch-walk.ts";
 import type { LocalLog } from "./local-log.ts";
 import { checkBatches } from "./read-check.ts";
-import type { LogStartReason } from "./retention.ts";
-import { offsetAtPosition, positionOf } from "./split-segment.ts";
+import { type NewLogStart, offsetAtPosition, positionOf } from "./split-segment.ts";
 
 const BLOCK_BYTES = 64 << 10;
 
@@ -24,21 +23,16 @@ export function offsetKeeping({ segments, logEndOffset }: LocalLog, bytes: numbe
 }
 
 /**
- * Advances the log start offset over the batches of the first segment that are older than `beforeMs`, up to `limit`. It
- * stops at a batch that has no timestamp or is corrupt.
+ * The end of the first segment's batches that are older than `beforeMs`, up to `limit`. It stops at a batch that has no
+ * timestamp or is corrupt.
  */
-export async function dropOlderBatches(
-  log: LocalLog,
-  beforeMs: number,
-  limit: number,
-  reason: LogStartReason,
-): Promise<void> {
+export async function endOfOlderBatches(log: LocalLog, beforeMs: number, limit: number): Promise<number> {
   const { truncationCount, options } = log;
   const segment = log.segments.first;
   const slices = new Slices(options.clock, "retention");
   const isCurrent = (): boolean =>
     log.health.isUsable && !log.truncating && log.truncationCount === truncationCount && log.segments.first === segment;
-  if (!isCurrent()) return;
+  if (!isCurrent()) return log.logStartOffset;
   let offset = log.logStartOffset;
   const walk = new WholeWalk(
     options.disk,
@@ -56,24 +50,26 @@ export async function dropOlderBatches(
       if (!isIntact(walk.bytes, walk.at)) break;
       offset = end;
       if (slices.isOver()) await slices.next();
-      if (!isCurrent()) return;
+      if (!isCurrent()) return log.logStartOffset;
     }
   } finally {
     segment.file.unpin();
   }
   // The CRC does not cover offsets. A corrupt one would lie above that of the next batch.
   const last = offset > log.logStartOffset ? segment.locate(offset - 1) : null;
-  if (last === null || last.position > walk.position) return;
+  if (last === null || last.position > walk.position) return log.logStartOffset;
   const endOffset = log.segments.at(1)?.baseOffset ?? log.logEndOffset;
   checkBatches(segment, last.position, last.position + last.sizeBytes, { epochs: log.epochs, endOffset });
-  log.advanceLogStart(offset, reason);
+  return offset;
 }
 
 /** Call it after the retention of whole segments. */
-export async function applyExactRetention(log: LocalLog, nowMs: number): Promise<void> {
+export async function exactRetentionStart(log: LocalLog, nowMs: number): Promise<NewLogStart> {
   const { cleanupDelete, retentionBytes, retentionMs } = log.options.settings;
-  if (!cleanupDelete || log.truncating) return;
-  if (retentionBytes >= 0)
-    log.advanceLogStart(Math.min(offsetKeeping(log, retentionBytes), log.highWatermark), "retention size");
-  if (retentionMs >= 0) await dropOlderBatches(log, nowMs - retentionMs, Infinity, "retention time");
+  const bySize = cleanupDelete && retentionBytes >= 0 ? offsetKeeping(log, retentionBytes) : 0;
+  const byTime = cleanupDelete && retentionMs >= 0 ? await endOfOlderBatches(log, nowMs - retentionMs, Infinity) : 0;
+  return {
+    offset: Math.min(Math.max(bySize, byTime), log.highWatermark),
+    reason: bySize > byTime ? "retention size" : "retention time",
+  };
 }

@@ -62,12 +62,17 @@ export function belowLogStart(logStartOffset: number, logEndOffset = Number.POSI
   };
 }
 
-/** The disk budget's rule: every group has read the segment's records, and they have reached the minimum age. */
+/** Whether a segment with a timestamp in the future has that age, counted from its last write. */
+export const isOldDespiteTimestamp = (segment: Segment, ageMs: number, nowMs: number): boolean =>
+  segment.largestTimestamp() > nowMs && nowMs - segment.modifiedMs() > ageMs;
+
+/** The disk budget's rule: every reader has read the segment's records, and they have reached the minimum age. */
 export function readByAll(view: RetentionView, readOffset: number, minAgeMs: number, nowMs: number): RetentionRule {
   return {
     reason: "disk budget",
     deletes: (segment, next) =>
-      (next?.baseOffset ?? view.logEndOffset) <= readOffset && segment.isOlderThan(minAgeMs, nowMs),
+      (next?.baseOffset ?? view.logEndOffset) <= readOffset &&
+      (segment.isOlderThan(minAgeMs, nowMs) || isOldDespiteTimestamp(segment, minAgeMs, nowMs)),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Splits that meet an obstacle. space-model.test.ts has the others. */
 import { expect, mock, test } from "bun:test";
 import { reclaimLog } from "../log-dir/reclaim.ts";
+import { SplitGuard } from "../log-dir/split-guard.ts";
 import { append, finish, fixture, opened, silent } from "../testing/log-fixture.ts";
 
 async function halfDeleted() {
@@ -9,9 +10,13 @@ async function halfDeleted() {
   const log = await opened(made);
   for (let n = 0; n < 10; n++) append(log, { valueBytes: 10_000 });
   log.updateHighWatermark(10);
-  log.advanceLogStart(5, "records deleted");
-  const reclaim = (isStopped = () => false) =>
-    finish(made.clock, reclaimLog(log, made.clock.nowMs(), { bytesMin: 1, copiedPerFreedMax: 8 }, isStopped));
+  const usableBytes = () => made.disk.space("/data").usableBytes;
+  const guard = new SplitGuard({ ...made.options, usableBytes, appendedBytes: () => 0, expedite() {} });
+  const effort = { bytesMin: 1, copiedPerFreedMax: 8, limitedBy: "disk" };
+  const reclaim = (isStopped = () => false, start = {}) => {
+    const findStart = async () => ({ offset: 5, reason: "retention size", ...start });
+    return finish(made.clock, reclaimLog(log, findStart, effort, guard, isStopped));
+  };
   return { ...made, log, reclaim, warn };
 }
 
@@ -42,4 +47,11 @@ test("a batch that is too large for the free space is reported once", async () =
   await reclaim();
   await reclaim();
   expect(warn.mock.calls).toEqual([[expect.stringContaining("orders-0: Cannot free")]]);
+});
+
+test("the log start stays if a split would copy too much, or a reader returns during the copy", async () => {
+  const { log, reclaim } = await halfDeleted();
+  await reclaim(undefined, { offset: 1 });
+  await reclaim(undefined, { isStillAllowed: () => log.segmentCount === 1 });
+  expect(log.logStartOffset).toBe(0);
 });

@@ -18,6 +18,7 @@ import type { Segment } from "../segment/segment.ts";
 import { CompactionStopped } from "./compactable-log.ts";
 import type { Log } from "./log.ts";
 import { checkBatches } from "./read-check.ts";
+import type { LogStartReason } from "./retention.ts";
 
 const COPY_BYTES = 256 << 10;
 const READERS_POLL_MS = 5;
@@ -42,33 +43,55 @@ export function offsetAtPosition(segment: Segment, position: number): number {
   return low;
 }
 
+/** The records below the offset may be deleted. */
+export interface NewLogStart {
+  readonly offset: number;
+  readonly reason: LogStartReason;
+  /** Asked again just before the deletion, because the copy takes time. */
+  readonly isStillAllowed?: () => boolean;
+}
+
+/** The free space that a split works in. */
+export interface SplitSpace {
+  pieceBytesMax(): number;
+  /** Runs `move`, and returns whether the disk has got the space of the piece's old copy back. */
+  frees(pieceBytes: number, move: () => Promise<void>): Promise<boolean>;
+}
+
 export class SegmentSplit {
   private readonly log: Log;
   private readonly segment: Segment;
+  private readonly start: NewLogStart;
   private readonly isStopped: () => boolean;
 
   /** The caller keeps compaction, repairs and moves off the log, and makes a truncation wait until `run` has ended. */
-  constructor(log: Log, isStopped: () => boolean) {
+  constructor(log: Log, start: NewLogStart, isStopped: () => boolean) {
     this.log = log;
+    this.start = start;
     this.segment = log.local.segments.first;
     this.isStopped = isStopped;
   }
 
-  /** @throws CompactionStopped, KafkaError, DiskError. The log is then valid, and a later run goes on from there. */
-  async run(pieceBytesMax: () => number): Promise<void> {
+  /**
+   * The log start offset moves with the last piece, so a split that stops early has deleted no record.
+   * @throws CompactionStopped, KafkaError, DiskError. The log is then valid, and a later run goes on from there.
+   */
+  async run(space: SplitSpace): Promise<void> {
     const { log, segment } = this;
     if (segment.grows) log.roll();
     await log.sync(); // revokes the journal's entries, which name positions in the old file
     this.ensureCurrent();
     await log.compaction.completeAborted(log.compaction.endOffsetOf(segment));
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       this.ensureCurrent();
-      const keptFrom = positionOf(segment, log.logStartOffset);
-      const baseOffset = offsetAtPosition(segment, Math.max(keptFrom, segment.sizeBytes - pieceBytesMax()));
+      const keptFrom = positionOf(segment, Math.max(this.start.offset, log.logStartOffset));
+      const baseOffset = offsetAtPosition(segment, Math.max(keptFrom, segment.sizeBytes - space.pieceBytesMax()));
       const position = positionOf(segment, baseOffset);
       if (position === 0 || keptFrom === segment.sizeBytes) return;
       if (position === segment.sizeBytes) return this.reportLargeBatch(keptFrom);
-      await this.movePiece(baseOffset, position, position === keptFrom);
+      const move = (): Promise<void> => this.movePiece(baseOffset, position, position === keptFrom);
+      if (!isFirst) await move();
+      else if (!(await space.frees(segment.sizeBytes - position, move))) return;
       if (position === keptFrom) return;
     }
   }
@@ -104,7 +127,8 @@ export class SegmentSplit {
         await sleep(clock, READERS_POLL_MS);
       }
       this.ensureCurrent();
-      if (!isLast) this.ensureUnsent(position);
+      if (isLast) log.local.advanceLogStart(this.start.offset, this.start.reason);
+      else this.ensureUnsent(position);
     } catch (error) {
       await this.discard(piece);
       throw error;
@@ -200,6 +224,7 @@ export class SegmentSplit {
     local.health.ensureUsable();
     const isChanged = local.truncating || local.segments.first !== this.segment || this.segment.grows;
     if (this.isStopped() || isChanged || tiered.isEnabled) throw new CompactionStopped("the log has changed");
+    if (this.start.isStillAllowed?.() === false) throw new CompactionStopped("the records are needed again");
   }
 }
 

@@ -1,8 +1,7 @@
 /** Frees space near the disk budget: first local copies of remote segments, then records that every group has read. */
-import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import { NameMap } from "../../../base/name-map.ts";
-import { deleteReadRecords, type ReadLogPrefix } from "../../../storage/log-dir/disk-budget.ts";
+import type { ReclaimEffort } from "../../../storage/log-dir/reclaim.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { BUDGET_AGE_SETTING } from "../../broker/config/rows/own-topic.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
@@ -10,6 +9,7 @@ import { policiesFor } from "../../broker/metadata/topic-policies.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { BlockedBudget } from "../../client/network/space-report.ts";
 import type { TopicReader, TopicReaders } from "../http/kafka/readers.ts";
+import { deleteReadRecords, type ReadLogPrefix } from "./delete-read.ts";
 import { forEachReplica, localBytesFrom } from "./replicas.ts";
 
 /** Under a budget, a log has about this many segments, so that its oldest records can go without a copy of the rest. */
@@ -53,6 +53,7 @@ export async function deleteRead(
   services: Services,
   replicas: readonly Replica[],
   wantedBytes: number,
+  splitEffort: () => ReclaimEffort | null,
   findReaders: () => Promise<TopicReaders>,
 ): Promise<BlockedBudget> {
   if (replicas.every((replica) => minAgeOf(services, replica) === null)) return { holders: [], failure: null };
@@ -75,9 +76,9 @@ export async function deleteRead(
       readOffset = Math.min(readOffset, offset);
       heldBytes.set(reader.group, (heldBytes.get(reader.group) ?? 0) + localBytesFrom(log, offset));
     }
-    prefixes.push({ log, readOffset, minAgeMs });
+    prefixes.push({ log, readOffset: () => readOffset, minAgeMs });
   });
-  await deleteReadRecords(services.clock, prefixes, wantedBytes, expiryTimeMs(services.clusterClock));
+  await deleteReadRecords(services, prefixes, wantedBytes, splitEffort);
   const holders = Array.from(heldBytes, ([group, bytes]) => ({ group, bytes }))
     .filter(({ bytes }) => bytes >= wantedBytes / 4) // a group that is a little behind is not the cause
     .sort((a, b) => b.bytes - a.bytes);

@@ -8,6 +8,8 @@ export const TIGHT_SHARE = 0.8;
 export interface MeasuredDirectory {
   readonly directory: LogDirectory;
   readonly logBytes: number;
+  /** The part of `logBytes` that is in active segments. */
+  readonly activeBytes: number;
   readonly spareBytes: number;
   readonly totalBytes: number;
 }
@@ -16,10 +18,13 @@ export interface SpacePool {
   readonly directories: readonly LogDirectory[];
   readonly paths: readonly string[];
   readonly logBytes: number;
+  readonly activeBytes: number;
   readonly limitBytes: number;
   readonly limitedBy: "disk" | "budget";
   readonly budgetBytes: number | null;
 }
+
+export const isTight = ({ logBytes, limitBytes }: SpacePool): boolean => logBytes >= limitBytes * TIGHT_SHARE;
 
 /** A budget never depends on free space, so another program's files cannot make it delete records. */
 export function poolsOf(measured: readonly MeasuredDirectory[], budget: BudgetSetting | null): SpacePool[] {
@@ -34,8 +39,17 @@ export function poolsOf(measured: readonly MeasuredDirectory[], budget: BudgetSe
 function poolOf(measured: readonly MeasuredDirectory[], budgetBytes: number | null): SpacePool {
   const directories = measured.map(({ directory }) => directory);
   const logBytes = measured.reduce((sum, each) => sum + each.logBytes, 0);
+  const activeBytes = measured.reduce((sum, each) => sum + each.activeBytes, 0);
   const diskBytes = measured.reduce((sum, { spareBytes }) => sum + Math.max(0, spareBytes), logBytes);
   const limitBytes = Math.min(diskBytes, budgetBytes ?? Infinity);
   const limitedBy = limitBytes === budgetBytes ? "budget" : "disk";
-  return { directories, paths: directories.map(({ path }) => path), logBytes, limitBytes, limitedBy, budgetBytes };
+  return {
+    directories,
+    paths: directories.map(({ path }) => path),
+    logBytes,
+    activeBytes,
+    limitBytes,
+    limitedBy,
+    budgetBytes,
+  };
 }

@@ -1,4 +1,4 @@
-/** A broker's periodic work on disk space: it enforces the budget, frees space where that is tight, and warns ahead. */
+/** A broker's periodic work on disk space: it enforces the budget, frees space before it runs out, and warns ahead. */
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import { eachFew, inSlices } from "../../../base/slices.ts";
@@ -15,23 +15,24 @@ import type { TopicReaders } from "../http/kafka/readers.ts";
 import { deleteRead, evictRemoteCopies, rollForBudget } from "./budget.ts";
 import { GrowthWatch } from "./outlook.ts";
 import { PacedJob } from "./paced-job.ts";
-import { type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
+import { isTight, type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
+import { SpacePressure, splitBytesMin } from "./pressure.ts";
 import { firstRetained, forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
 import { UnreadWatch } from "./unread.ts";
 import { needsWarning, outlookText } from "./wording.ts";
 
 const WORK = "measuring disk space";
-const BUDGET_TICK_MS = 500;
+const FAST_TICK_MS = 500;
 const TICK_MS = 2_000;
-const RECLAIM_INTERVAL_MS = 5_000;
+const RECLAIM_INTERVAL_MS = 1_000;
 const REPORT_INTERVAL_MS = 60_000;
 const WARNING_INTERVAL_MS = 3_600_000;
 /** How long `describe` waits for the coordinators. */
 const DESCRIBE_WAIT_MS = 750;
 /** The budget frees space down to this share of it. */
 const TARGET_SHARE = 0.7;
-/** A split must free at least a ten-thousandth of the logs' space, or this much. */
-const SPLIT_BYTES = 1 << 20;
+/** A tiered segment is uploaded early once an eighth of it is beyond the local retention. */
+const UPLOADED_PER_FREED_MAX = 8;
 
 type ReaderSource = (withMembers: boolean) => Promise<TopicReaders>;
 
@@ -41,7 +42,8 @@ export class SpaceKeeper {
   readonly #tasks: PeriodicTasks;
   readonly #growth: GrowthWatch;
   readonly #unread: UnreadWatch;
-  readonly #jobs: Readonly<Record<"budget" | "reclaim" | "outlooks" | "unread", PacedJob>>;
+  readonly #pressure = new SpacePressure();
+  readonly #jobs: Readonly<Record<"budget" | "reclaim" | "split" | "outlooks" | "unread", PacedJob>>;
   /** By the paths of a pool. */
   readonly #blocked = new Map<string, BlockedBudget>();
   readonly #warned = new Map<string, number>();
@@ -62,6 +64,7 @@ export class SpaceKeeper {
     this.#jobs = {
       budget: job(() => this.#applyBudgets()),
       reclaim: job(() => this.#reclaim()),
+      split: job(() => this.#split()),
       outlooks: job(() => this.#updateOutlooks()),
       unread: job(() => this.#checkUnread()),
     };
@@ -87,7 +90,7 @@ export class SpaceKeeper {
     void this.#measure();
     config.onChange(["odradek.disk.budget"], () => void this.#measure());
     this.#tasks.every(
-      () => (config.get("odradek.disk.budget") === "" ? TICK_MS : BUDGET_TICK_MS),
+      () => (config.get("odradek.disk.budget") === "" && !this.#isAboutToFill ? TICK_MS : FAST_TICK_MS),
       () => this.#tick(),
     );
   }
@@ -103,11 +106,15 @@ export class SpaceKeeper {
     if (this.#isStopped) return;
     const tight = this.#pools.some(isTight);
     void budget.runIfDue(0);
-    if (tight) void reclaim.runIfDue(RECLAIM_INTERVAL_MS);
+    if (this.#isAboutToFill) void reclaim.runIfDue(RECLAIM_INTERVAL_MS);
     void outlooks.runIfDue(tight || this.#outlooks.some(needsWarning) ? TICK_MS / 2 : REPORT_INTERVAL_MS);
     // At once after a deletion, because a running consumer soon commits an offset beyond the gap.
     const isCurrent = this.#logStartMoves === this.#checkedMoves && this.#unreadFailure === null;
     void unread.runIfDue(isCurrent ? REPORT_INTERVAL_MS : TICK_MS / 2);
+  }
+
+  get #isAboutToFill(): boolean {
+    return this.#pools.some((pool) => this.#pressure.isAboutToFill(pool));
   }
 
   get #logStartMoves(): number {
@@ -121,18 +128,21 @@ export class SpaceKeeper {
     const measured: MeasuredDirectory[] = [];
     for (const directory of replicas.directories) {
       let logBytes = 0;
+      let activeBytes = 0;
       const steps = eachFew(directory.logs.values(), (log) => {
         logBytes += log.sizeBytes;
+        activeBytes += log.tiered.activeSizeBytes;
       });
       await inSlices(clock, WORK, steps);
       // The node's health check keeps this measurement current, and knows when a disk must not be asked.
       const space = directory.offline === null ? directory.reserve.lastMeasured : null;
-      if (space !== null) measured.push({ directory, logBytes, ...space });
+      if (space !== null) measured.push({ directory, logBytes, activeBytes, ...space });
     }
     if (number < this.#measurements.applied) return;
     this.#measurements.applied = number;
     for (const { reserve } of replicas.directories) reserve.budget = null;
     this.#pools = poolsOf(measured, parseBudget(config.get("odradek.disk.budget")));
+    this.#pressure.update(this.#pools, clock.ticksMs());
     for (const { directories, budgetBytes, logBytes } of this.#pools) {
       if (budgetBytes === null) continue;
       const budget = new DiskBudget(budgetBytes, logBytes, (topic) => isStateTopic(image(), topic));
@@ -167,39 +177,59 @@ export class SpaceKeeper {
     const bytesAbove = (share: number): number =>
       pool.logBytes - (deletedBytes() - deletedBefore) - budgetBytes * share;
     await evictRemoteCopies(services, replicas, bytesAbove(TARGET_SHARE));
+    const splitEffort = () => this.#pressure.splitEffort({ ...pool, logBytes: bytesAbove(0) });
     const blocked =
       bytesAbove(TIGHT_SHARE) < 0
         ? null
-        : await deleteRead(services, replicas, bytesAbove(TARGET_SHARE), () => this.#findReaders(true));
+        : await deleteRead(services, replicas, bytesAbove(TARGET_SHARE), splitEffort, () => this.#findReaders(true));
     for (const { removals } of pool.directories) removals.expedite();
     await this.#measure();
     return bytesAbove(TIGHT_SHARE) < 0 ? null : blocked;
   }
 
+  /** Whole segments go first. Only a pool that is still full after that gets splits. */
   async #reclaim(): Promise<void> {
     const services = this.#services;
-    for (const pool of this.#pools.filter(isTight)) {
-      const bytesMin = Math.max(1, Math.min(SPLIT_BYTES, pool.limitBytes / 10_000));
-      const effort = { bytesMin, copiedPerFreedMax: pool.logBytes >= pool.limitBytes ? 100 : 8 };
-      for (const directory of pool.directories)
-        await directory.reclaimSpace(expiryTimeMs(services.clusterClock), effort);
+    for (const pool of this.#pools.filter((each) => this.#pressure.isAboutToFill(each))) {
+      for (const directory of pool.directories) {
+        await directory.applyRetention(expiryTimeMs(services.clusterClock));
+        directory.removals.expedite();
+      }
+      const uploadedPerFreedMax = this.#pressure.splitEffort(pool)?.copiedPerFreedMax ?? UPLOADED_PER_FREED_MAX;
       const tiered = (await this.#replicasIn(pool)).filter(({ log }) => log.compaction.settings.tiering === "copy");
       await forEachReplica(services, tiered, async (replica) => {
         // A tiered segment is not split. It is uploaded whole, and its local copy is deleted.
         const { log } = replica;
         const limits = localRetentionOf(services.config, replica.topic);
         const givenUpBytes = log.sizeBytes - localBytesFrom(log, await firstRetained(services, replica, limits));
-        if (givenUpBytes < Math.max(bytesMin, log.local.segments.first.sizeBytes / effort.copiedPerFreedMax)) return;
+        if (givenUpBytes < Math.max(splitBytesMin(pool), log.local.segments.first.sizeBytes / uploadedPerFreedMax))
+          return;
         if (log.segmentCount === 1) log.roll();
         replica.tier?.evict(replica, givenUpBytes);
       });
+    }
+    void this.#jobs.split.runIfDue(0);
+  }
+
+  async #split(): Promise<void> {
+    const before = this.#pools;
+    await this.#measure();
+    for (const pool of this.#pools) {
+      const effort = this.#pressure.splitEffort(pool);
+      // The disk's free space does not show yet what has just been deleted.
+      const hasShrunk = before.some(
+        ({ paths, logBytes }) => paths.join() === pool.paths.join() && logBytes > pool.logBytes,
+      );
+      if (effort === null || hasShrunk) continue;
+      for (const directory of pool.directories)
+        await directory.reclaimSpace(expiryTimeMs(this.#services.clusterClock), effort);
     }
   }
 
   async #updateOutlooks(): Promise<void> {
     const outlooks: SpaceOutlook[] = [];
     for (const pool of this.#pools) {
-      const { directories: _, ...use } = pool;
+      const { directories: _, activeBytes: __, ...use } = pool;
       const blocked = isTight(pool) ? (this.#blocked.get(pool.paths.join()) ?? null) : null;
       outlooks.push(await this.#growth.outlook({ ...use, blocked }, await this.#replicasIn(pool)));
     }
@@ -222,5 +252,3 @@ export class SpaceKeeper {
     this.#unreadFailure = await this.#unread.check(() => this.#findReaders(false)).then(() => null, messageOf);
   }
 }
-
-const isTight = ({ logBytes, limitBytes }: SpacePool): boolean => logBytes >= limitBytes * TIGHT_SHARE;

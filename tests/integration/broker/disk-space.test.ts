@@ -79,6 +79,63 @@ test.each([
   for (let n = 0; n < 40; n++) expect(await send("t", 250_000)).toBe(true);
 });
 
+async function onDiskOf(bytes, configs, settings = {}) {
+  node = await MemoryNode.start(settings);
+  await createTopic(node, "t", configs);
+  node.disk.capacityBytes -= node.disk.space("/data").usableBytes - bytes;
+  await wait(1_000);
+}
+
+const logged = (text) => node.lines.filter((line) => line.includes(text));
+
+test("on a disk at 85 %, a topic at its retention age keeps its log start until a segment expires", async () => {
+  await onDiskOf(30e6, { "retention.ms": "50000" });
+  for (let n = 0; n < 100; n++) {
+    await send("t", 250_000);
+    await wait(500);
+  }
+  await wait(30_000);
+  expect(logOf("t").logStartOffset).toBe(0);
+});
+
+test("no segment is split while whole ones keep the disk from filling", async () => {
+  const configs = { "retention.bytes": "23000000", "segment.bytes": "2400000", "file.delete.delay.ms": "0" };
+  await onDiskOf(30e6, configs, { "log.retention.check.interval.ms": "1000" });
+  for (let n = 0; n < 200; n++) {
+    expect(await send("t", 250_000)).toBe(true);
+    await wait(400);
+  }
+  expect(logged("Split a segment")).toEqual([]);
+});
+
+test("a steady producer is never rejected on a disk that is smaller than a segment", async () => {
+  await onDiskOf(30e6, { "retention.bytes": "5000000" });
+  for (let n = 0; n < 200; n++) {
+    expect(await send("t", 250_000)).toBe(true);
+    await wait(1_000);
+  }
+});
+
+test("under a snapshot, a split stops after its first piece, and goes on when the snapshot is deleted", async () => {
+  await onDiskOf(30e6);
+  await fill("t", 100_000);
+  const { disk } = node;
+  const [truncate, { capacityBytes }, before] = [disk.truncate.bind(disk), disk, disk.space("/data").usableBytes];
+  const snapshot = spyOn(disk, "truncate").mockImplementation((file, bytes) => {
+    const { usableBytes } = disk.space("/data");
+    truncate(file, bytes);
+    disk.capacityBytes -= disk.space("/data").usableBytes - usableBytes;
+  });
+  await alterTopic(node, "t", { "retention.bytes": "10000000" });
+  await wait(120_000);
+  expect(disk.space("/data").usableBytes).toBeGreaterThan(before * 0.6);
+  expect([logOf("t").logStartOffset, logged("A snapshot of the file system").length]).toEqual([0, 1]);
+  snapshot.mockRestore();
+  disk.capacityBytes = capacityBytes;
+  await wait(30_000);
+  expect(logOf("t").sizeBytes).toBeLessThan(10.2e6);
+});
+
 const seeds = seedsOf(seedCount(3, 40));
 
 // The model: a record may go once it has the minimum age and every group of its topic has passed it.
@@ -302,7 +359,7 @@ test("the budget uses a share group's offset although its lag is unknown", async
   spyOn(node.broker.services.groups.share.ports, "endOffsets").mockResolvedValue([{ error: "OFFSET_NOT_AVAILABLE" }]);
   await commit("billing", "t", end);
   await wait(10_000);
-  expect([logOf("t").logStartOffset, await send("t")]).toEqual([20, true]);
+  expect([logOf("t").logStartOffset, await send("t")]).toEqual([17, true]); // the last segment boundary below 20
 });
 
 test("the share coordinator's log is not expected to fill the disk", async () => {

@@ -40,8 +40,8 @@ test.if(hasDirectIo)("a consumer that reads its socket long after a split gets t
   read.release();
   log.local.segments.first.sent = null; // as after a minute, or a restart
 
-  log.advanceLogStart(2, "records deleted");
-  await new SegmentSplit(log, () => false).run(() => 10_000);
+  const space = { pieceBytesMax: () => 10_000, frees: (_, move) => move().then(() => true) };
+  await new SegmentSplit(log, { offset: 2, reason: "records deleted" }, () => false).run(space);
   expect([log.local.segments.baseOffsets(), received.length]).toEqual([[2, 4, 7, 10], 0]);
   consumer.resume();
   await complete.promise;

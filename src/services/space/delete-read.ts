@@ -1,0 +1,81 @@
+/** The order in which logs give up their read records for the budget. */
+import { assert } from "../../../base/assert.ts";
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
+import { Slices } from "../../../base/slices.ts";
+import { endOfOlderBatches } from "../../../storage/log/exact-retention.ts";
+import type { Log } from "../../../storage/log/log.ts";
+import { deletable, isOldDespiteTimestamp, readByAll } from "../../../storage/log/retention.ts";
+import type { NewLogStart } from "../../../storage/log/split-segment.ts";
+import { type ReclaimEffort, unlessLogFails } from "../../../storage/log-dir/reclaim.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+
+/** Splits take time, and a group may be reset meanwhile. So none begins with offsets that are older than this. */
+const OFFSETS_VALID_MS = 1_000;
+
+/** A log whose topic lets the budget delete records. */
+export interface ReadLogPrefix {
+  readonly log: Log;
+  /** Every reader has read the records below this offset. It falls when a reader begins to fetch earlier ones. */
+  readonly readOffset: () => number;
+  readonly minAgeMs: number;
+}
+
+/**
+ * Deletes the oldest segments that have been read, until `wantedBytes` are gone. If those are not enough, it splits
+ * segments, provided that `splitEffort` returns an effort.
+ */
+export async function deleteReadRecords(
+  { clock, clusterClock, replicas }: Services,
+  prefixes: readonly ReadLogPrefix[],
+  wantedBytes: number,
+  splitEffort: () => ReclaimEffort | null,
+): Promise<void> {
+  const nowMs = expiryTimeMs(clusterClock);
+  const slices = new Slices(clock, "disk budget");
+  const step = async (log: Log, work: () => unknown): Promise<void> => {
+    if (slices.isOver()) await slices.next();
+    if (!log.local.truncating && !log.damage.exists) await unlessLogFails(log, work);
+  };
+  const whole: (ReadLogPrefix & { timestamp: number })[] = [];
+  const partial: typeof whole = [];
+  for (const prefix of prefixes) {
+    const { local } = prefix.log;
+    assert(prefix.minAgeMs >= 0, "the budget deletes only from topics that allow it");
+    await step(prefix.log, () => {
+      const segments = deletable(local, readByAll(local, prefix.readOffset(), prefix.minAgeMs, nowMs));
+      for (const segment of segments) whole.push({ ...prefix, timestamp: segment.largestTimestamp() });
+      const next = local.segments.at(segments.length);
+      if (next !== undefined) partial.push({ ...prefix, timestamp: next.firstBatchTimestamp() });
+    });
+  }
+  let leftBytes = wantedBytes;
+  for (const { log, readOffset, minAgeMs } of whole.sort((a, b) => a.timestamp - b.timestamp)) {
+    if (leftBytes <= 0) return;
+    await step(log, () => {
+      const { sizeBytes, logStartOffset } = log;
+      const offset = readOffset();
+      log.local.deleteBy(readByAll(log.local, offset, minAgeMs, nowMs), 1);
+      assert(log.logStartOffset <= Math.max(logStartOffset, offset), "the budget deletes no unread segment");
+      leftBytes -= sizeBytes - log.sizeBytes;
+    });
+  }
+  const deadlineMs = clock.ticksMs() + OFFSETS_VALID_MS;
+  const effort = splitEffort();
+  for (const prefix of partial.sort((a, b) => a.timestamp - b.timestamp)) {
+    if (effort === null || leftBytes <= 0) return;
+    const { log } = prefix;
+    const { deletedBytes } = log.local;
+    const directory = replicas.directories.find(({ logs }) => logs.get(log.name) === log);
+    await step(log, () => directory?.split(log, effort, () => startAfterRead(prefix, nowMs)));
+    leftBytes -= log.local.deletedBytes - deletedBytes;
+    if (leftBytes < wantedBytes && clock.ticksMs() > deadlineMs) return;
+  }
+}
+
+async function startAfterRead({ log, readOffset, minAgeMs }: ReadLogPrefix, nowMs: number): Promise<NewLogStart> {
+  const isAllOld = isOldDespiteTimestamp(log.local.segments.first, minAgeMs, nowMs);
+  const limit = readOffset();
+  const offset = await endOfOlderBatches(log.local, isAllOld ? Infinity : nowMs - minAgeMs, limit);
+  assert(offset <= Math.max(log.logStartOffset, limit), "the budget deletes no unread batch");
+  return { offset, reason: "disk budget", isStillAllowed: () => offset <= Math.max(log.logStartOffset, readOffset()) };
+}
