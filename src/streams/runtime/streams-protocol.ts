@@ -33,7 +33,7 @@ import {
   type Tasks,
 } from "./group-member.ts";
 import { groupTopology, inputsOf } from "./group-topology.ts";
-import { awaitedTasks, delaysRevocation } from "./warm-ups.ts";
+import { awaitedTasks, delaysRevocation, withHeldTasks } from "./warm-ups.ts";
 
 /** An assignment often follows a change closely, so the next heartbeats come sooner than the coordinator asks. */
 const FIRST_INTERVAL_MS = 20;
@@ -58,6 +58,8 @@ export class StreamsProtocol implements GroupProtocol {
   #plannedEpoch: number = JOIN_EPOCH;
   #reported = noTasks;
   #hostsEpoch = -1;
+  /** From the coordinator, until the held tasks have been added to them. */
+  #newHosts: readonly HostTasks[] | null = null;
   #intervalMs = FIRST_INTERVAL_MS;
   /** Heartbeats sent since the assignment was last certain. */
   #requestsSinceKnown = 0;
@@ -110,6 +112,10 @@ export class StreamsProtocol implements GroupProtocol {
     await this.#heartbeat(leaveEpoch(this.#member.instanceId));
   }
 
+  get #hasState(): boolean {
+    return this.#member.options.plan.subtopologies.some(({ stores }) => stores.length > 0);
+  }
+
   #fenced(): void {
     this.#member.lose();
     this.#member.epoch = JOIN_EPOCH;
@@ -147,7 +153,9 @@ export class StreamsProtocol implements GroupProtocol {
     if (status !== null) member.checkStatus(status);
     if (activeTasks !== null) this.#assigned = { active: idsOf(activeTasks), standby: idsOf(standbyTasks) };
     if (endpoints) {
-      member.hosts = endpoints.map((each) => this.#hostOf(each));
+      const hosts = endpoints.map((each) => this.#hostOf(each));
+      this.#newHosts = this.#hasState && hosts.length > 0 ? hosts : null;
+      if (this.#newHosts === null || member.hosts.length === 0) member.hosts = hosts;
       this.#hostsEpoch = response.endpointInformationEpoch;
     }
     this.#holdRevoked();
@@ -181,10 +189,12 @@ export class StreamsProtocol implements GroupProtocol {
   async #planMoves(heartbeatIntervalMs: number): Promise<void> {
     const member = this.#member;
     const { acceptableLag, pollIntervalMsMax: rebalanceTimeoutMs } = member.options.settings;
-    const hasState = member.options.plan.subtopologies.some(({ stores }) => stores.length > 0);
     // A new target assignment changes the member's epoch, unless the member has tasks to revoke.
-    if (!hasState || (this.#held === null && this.#plannedEpoch === member.epoch)) return;
+    if (!this.#hasState || (this.#held === null && this.#newHosts === null && this.#plannedEpoch === member.epoch))
+      return;
     const { members, own } = await this.#describe();
+    if (this.#newHosts !== null) member.hosts = withHeldTasks(this.#newHosts, members);
+    this.#newHosts = null;
     this.#plannedEpoch = member.epoch;
     this.#awaited = awaitedTasks(own);
     if (this.#held !== null) {
@@ -221,8 +231,9 @@ export class StreamsProtocol implements GroupProtocol {
     return this.#held === null ? Infinity : HOLDING_INTERVAL_MS;
   }
 
-  #warmUpEndOffsets(): StreamsGroupHeartbeatRequest["taskEndOffsets"] {
-    return this.#awaited.flatMap((id) => {
+  #taskEndOffsets(): StreamsGroupHeartbeatRequest["taskEndOffsets"] {
+    const large = (this.#member.target?.active ?? []).filter((id) => this.#member.isLarge(id));
+    return [...new Set([...this.#awaited, ...large])].flatMap((id) => {
       const progress = this.#member.options.progressOf(id);
       return progress === null ? [] : { ...splitTaskId(id), offset: progress.endOffset };
     });
@@ -257,7 +268,7 @@ export class StreamsProtocol implements GroupProtocol {
         userEndpoint: settings.server,
         clientTags: [],
         taskOffsets: this.#reportsOffsets ? this.#taskOffsets() : null,
-        taskEndOffsets: this.#reportsOffsets ? this.#warmUpEndOffsets() : null,
+        taskEndOffsets: this.#reportsOffsets ? this.#taskEndOffsets() : null,
         shutdownApplication: false,
       };
     };

@@ -5,11 +5,13 @@
  *   heartbeats report how far it has got.
  * - A member that is told to revoke a task with much state goes on running it, and so keeps claiming it, until the
  *   description of the group shows that the next owner has caught up.
+ * - The coordinator names no owner for such a task. So a member reports the end offsets of its large tasks too,
+ *   by which the others find it.
  *
  * No I/O.
  */
 import type { Member } from "../../../protocol/generated/streams-group-describe.ts";
-import { idsOf, taskId } from "./group-member.ts";
+import { type HostTasks, idsOf, taskId } from "./group-member.ts";
 
 export interface WarmUpLimits {
   /** `acceptable.recovery.lag` */
@@ -40,6 +42,21 @@ export function awaitedTasks({ assignment, targetAssignment }: Member): string[]
 
 function offsetOf(offsets: Member["taskOffsets"], id: string): number | undefined {
   return offsets.find(({ subtopologyId, partition }) => taskId(subtopologyId, partition) === id)?.offset;
+}
+
+/** Adds to each host the tasks that it still runs, although the coordinator has revoked them. */
+export function withHeldTasks(hosts: readonly HostTasks[], members: readonly Member[]): HostTasks[] {
+  const owned = new Set(hosts.flatMap(({ active }) => active));
+  return hosts.map((each) => {
+    const held = members
+      .filter(({ userEndpoint }) => userEndpoint?.host === each.host && userEndpoint.port === each.port)
+      .flatMap((member) =>
+        member.taskEndOffsets
+          .map(({ subtopologyId, partition }) => taskId(subtopologyId, partition))
+          .filter((id) => !owned.has(id) && !awaitedTasks(member).includes(id)),
+      );
+    return { ...each, active: [...each.active, ...held].sort() };
+  });
 }
 
 /**

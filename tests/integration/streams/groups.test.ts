@@ -114,6 +114,27 @@ describe.each(["streams", "classic"])("in a %s group", (protocol) => {
     expect(app.errors).toEqual([]);
   });
 
+  test("during a warm-up, both instances name the one that still runs the task", async () => {
+    const config = { ...quick, "group.protocol": protocol, "acceptable.recovery.lag": 0 };
+    const app = await application(wordCount, { in: 2, out: 1 }, config);
+    const first = await app.start({ "application.server": "host:0" });
+    await app.seed("in", lines(WORDS.join(" ")));
+    await reaches(() => app.table("out"), everyWord(1));
+    const topic = `${app.id}-counts-changelog`;
+    const stalled = await broker.faults.add({ api: "Fetch", error: "NOT_LEADER_OR_FOLLOWER", topic });
+    const second = await app.start({ "application.server": "host:1" });
+    const owners = async (instance) => {
+      const found = await Promise.all(WORDS.map((word) => instance.queryMetadataForKey("counts", word)));
+      return [...new Set(found.map((each) => each?.activeHost.port))].sort();
+    };
+    await until(async () => second.metrics().standbyTasks.length > 0 && (await stalled.hits()) > 0);
+    // The first instance learns of the second in the heartbeat that revokes the task.
+    await until(() => first.metadataForAllStreamsClients().length === 2);
+    for (const each of [first, second]) await reaches(() => owners(each), [0]);
+    await stalled.remove();
+    for (const each of [first, second]) await reaches(() => owners(each), [0, 1]);
+  });
+
   test("each instance knows which has a key, and a standby takes over without restoring", async () => {
     const config = { ...quick, "group.protocol": protocol, "num.standby.replicas": 1 };
     const app = await application(wordCount, { in: 2, out: 1 }, config);
