@@ -6,6 +6,7 @@ import { expect, test } from "bun:test";
 import { Prng } from "../../base/prng.ts";
 import { seedCount } from "../../base/testing/long.ts";
 import { seedsOf } from "../../base/testing/model.ts";
+import { fileNames, finishInterruptedWork } from "../log/interrupted-work.ts";
 import { defaultLogSettings } from "../settings.ts";
 import { allBytes, batchAt, finish, fixture } from "../testing/log-fixture.ts";
 import { markerAt } from "../testing/special-batches.ts";
@@ -89,6 +90,10 @@ class Trace {
 
   async closeAndVerify(directory, disk) {
     await finish(this.clock, directory.close(1));
+    await this.verify(disk);
+  }
+
+  async verify(disk) {
     const report = new VerifyReport();
     const [none, no] = [() => null, () => false];
     const knowledge = { topicId: none, leaderEpoch: none, checkRecord: none, isAlone: no, compacts: no };
@@ -140,7 +145,13 @@ test.each(seeds)("seed %d: given-up records free their space, and no failure los
     const files = disk.list(log.directory).filter(({ name }) => name.includes(".log"));
     const onDisk = files.reduce((sum, { name }) => sum + disk.info(`${log.directory}/${name}`).sizeBytes, 0);
     expect(onDisk).toBe(bytesOf(trace.batches.filter(({ end }) => end > trace.mayStartAt)));
-    for (const image of images) {
+    for (const [n, image] of images.entries()) {
+      const names = fileNames(image, log.directory);
+      if (names.some((name) => name.endsWith(".log.swap")) && random.below(2) === 0) {
+        // What Apache Kafka and release 0.8 do, which know only the swaps of compaction.
+        finishInterruptedWork(image, log.directory, names);
+        if (n % 2 === 0) await trace.verify(image); // after a power loss, a startup must rebuild torn indexes first
+      }
       const restarted = await trace.load(image);
       trace.check(restarted);
       await trace.closeAndVerify(restarted, image);

@@ -38,6 +38,7 @@ import type { BadRange } from "../segment/survey.ts";
 import { isCutShort, markCut } from "./cut-segment.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
 import { deletedByHand, fileNames, finishInterruptedWork, finishSplit } from "./interrupted-work.ts";
+import { removeOverlap } from "./split-overlap.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { checkBatches } from "./read-check.ts";
@@ -171,7 +172,9 @@ class Loader {
     if (deleted !== null && deleted >= this.logStart) throw new SegmentMissing(path, deleted);
     if (found.some((name) => name.endsWith(SWAP_SUFFIX))) await finishSplit(disk, path, found);
     const left = finishInterruptedWork(disk, path, found);
-    const names = left ?? fileNames(disk, path);
+    let names = left ?? fileNames(disk, path);
+    const removal = removeOverlap(disk, path, names.sort());
+    if (removal !== null) names = await removal.then(() => fileNames(disk, path));
     await this.openSegments(names.sort());
     const idleProducers = this.clean || left === null ? null : await this.recoverIdle(names);
     if (!this.clean && idleProducers === null) await this.recoverTail();

@@ -199,6 +199,12 @@ export class SegmentSplit {
       } else {
         const modifiedMs = segment.modifiedMs();
         segment.reactivate();
+        // The index files shrink first, so that a kill leaves no entry that points beyond the segment's end.
+        for (const index of [segment.offsets, segment.times]) {
+          index.truncateTo(piece.baseOffset);
+          index.entries.seal();
+          index.entries.resize(local.options.settings.segmentIndexBytes);
+        }
         await segment.truncateTo(piece.baseOffset);
         segment.seal();
         await local.commit.withSpace(() => segment.syncAll());

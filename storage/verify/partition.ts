@@ -23,6 +23,7 @@ import { EXPIRY_MARKS_FILE } from "../files/own-files.ts";
 import { isTokenFileName } from "../journal/format.ts";
 import { type EpochEntry, LEADER_EPOCHS_FILE } from "../log/leader-epochs.ts";
 import { PARTITION_METADATA_FILE } from "../log/partition-metadata.ts";
+import { overlapStart } from "../log/split-overlap.ts";
 import type { ProducerEntry } from "../producer-state/producer-entry.ts";
 import { decodeProducerSnapshot } from "../producer-state/producer-snapshot.ts";
 import { lastOffsetOf, leaderEpochOf, maxTimestampOf } from "../segment/batch-facts.ts";
@@ -145,7 +146,11 @@ class PartitionCheck {
     const path = `${directory}/${logName(base)}`;
     const isLast = base === this.bases.at(-1);
     const trusted = clean || (!isLast && (this.bases[this.bases.indexOf(base) + 1] as number) <= (recoveryPoint ?? 0));
-    const context = { disk, report, baseOffset: base, trusted };
+    const second = base === this.bases[0] ? this.bases[1] : undefined;
+    const overlap = second === undefined ? null : overlapStart(disk, path, `${directory}/${logName(second)}`);
+    if (overlap !== null)
+      report.note(path, "an interrupted split has left the next segment's batches here too; they are truncated at the next startup", overlap);
+    const context = { disk, report, baseOffset: base, trusted: trusted && overlap === null };
     const offsets = new OffsetIndexCheck(context, `${directory}/${indexName(base)}`);
     const times = new TimeIndexCheck(context, `${directory}/${timeIndexName(base)}`);
     const aborted: AbortedHere[] = [];
@@ -155,7 +160,7 @@ class PartitionCheck {
     this.next = Math.max(this.next, base);
     const file = disk.open(path, { readOnly: true });
     try {
-      const sizeBytes = disk.sizeBytes(file);
+      const sizeBytes = overlap ?? disk.sizeBytes(file);
       const walk = new WholeWalk(disk, file, 0, sizeBytes);
       let sinceYield = 0;
       while (this.cutAt === null && walk.next()) {
