@@ -93,6 +93,8 @@ const rows: readonly (Omit<OwnApi, keyof typeof defaults> & Partial<OwnApi>)[] =
     purpose: "A broker's forecast of disk space, or what a retention limit would delete." },
   { key: 20_131, name: "DescribeLastReset", since: "0.9", request: "compactString",
     purpose: "The last reset of a group's offsets." },
+  { key: 20_132, name: "DescribeReaders", since: "0.10", request: boundedJson,
+    purpose: "The groups and the fetch positions that a broker knows for some topics, before the disk budget deletes." },
   { key: 20_140, name: "DescribeNode", since: "0.9", listeners: ["broker", "controller"],
     request: struct({ wantsReport: "bool", isFresh: "bool", waitMs: "int32" }),
     purpose: "A node's report on itself, for the cluster's status." },

@@ -24,6 +24,7 @@ import { ScanPartition } from "../services/http/search/leader-api.ts";
 import { AlterMirrorMetadata, AlterMirrors, DescribeMirrors, MirrorPeer } from "../services/mirror/messages.ts";
 import { WriteSchemas } from "../services/registry/write-message.ts";
 import { DescribeLastReset, DescribeSpace } from "../services/space/apis.ts";
+import { DescribeReaders } from "../services/space/describe-readers.ts";
 import { DescribeNode } from "../services/status/node/describe-node.ts";
 import { ManageTrust, WriteTrust } from "../services/trust/messages.ts";
 import { DescribeListenerRoute } from "./ingress.ts";
@@ -93,6 +94,7 @@ const samples = [
   [SalvageReplica, { topic: "t", partition: 1, execute: true }],
   [DescribeSpace, { topic: "t", retentionMs: 1, retentionBytes: 2 }],
   [DescribeLastReset, "g"],
+  [DescribeReaders, { topicIds: [ID], offsetsPartitions: [1] }],
   [DescribeNode, { wantsReport: true, isFresh: false, waitMs: 5 }],
   [DescribeStatus, { isFresh: true, waitMs: 5, connection: "c" }],
 ];

@@ -8,11 +8,7 @@ const loadReaders = (): typeof import("../services/http/kafka/readers.ts") =>
   require("../services/http/kafka/readers.ts");
 
 export function keepSpace({ onFatal }: Foundation, { services, peers }: Node, cleanup: CleanupStack): void {
-  const keeper = new SpaceKeeper(
-    services,
-    (withMembers) => loadReaders().findReaders(services, peers, withMembers),
-    onFatal,
-  );
+  const keeper = new SpaceKeeper(services, peers, () => loadReaders().findReaders(services, peers), onFatal);
   services.space = keeper;
   keeper.start();
   cleanup.defer(() => keeper.stop());

@@ -5,28 +5,55 @@ import type { AppendOrigin } from "../producer-state/append-origin.ts";
 /** Followers may exceed the budget by this share, so that brokers which reach it together keep their ISRs. */
 const REPLICATION_EXCESS = 0.05;
 
+/** What the topics that have not filled the budget may write beyond it together, as a share of it. */
+const CATCH_UP_SHARE = 0.04;
+
 export class DiskBudget {
-  private readonly limitBytes: number;
-  private usedBytes: number;
+  /** The topic that has filled the budget. While that is unknown, no topic may exceed the budget. */
+  backlogTopic: string | null = null;
+  private limitBytes = Infinity;
+  private usedBytes = 0;
   private readonly isExempt: (topic: string) => boolean;
+  /** What has been admitted beyond the budget, since the logs had `fromBytes`. */
+  private excess: { readonly fromBytes: number; leftBytes: number; readonly byTopic: Map<string, number> } | null =
+    null;
 
   /** Exempt topics are never rejected: no space is freed unless consumers can commit their offsets. */
-  constructor(limitBytes: number, usedBytes: number, isExempt: (topic: string) => boolean) {
+  constructor(isExempt: (topic: string) => boolean) {
+    this.isExempt = isExempt;
+  }
+
+  measured(limitBytes: number, usedBytes: number): void {
+    if (limitBytes !== this.limitBytes || usedBytes <= (this.excess?.fromBytes ?? 0)) this.excess = null;
     this.limitBytes = limitBytes;
     this.usedBytes = usedBytes;
-    this.isExempt = isExempt;
   }
 
   /** @throws KAFKA_STORAGE_ERROR, which clients retry */
   admit(bytes: number, origin: AppendOrigin, topic: string): void {
     if (this.usedBytes >= this.limitBytes) {
       const isFarOver = this.usedBytes >= this.limitBytes * (1 + REPLICATION_EXCESS);
-      if ((origin === "client" || (origin === "replication" && isFarOver)) && !this.isExempt(topic))
+      const isLimited = (origin === "client" || (origin === "replication" && isFarOver)) && !this.isExempt(topic);
+      if (isLimited && !this.admitExcess(bytes, topic))
         throw new KafkaError(
           "KAFKA_STORAGE_ERROR",
           `The logs have reached their disk budget of ${this.limitBytes} bytes`,
         );
     }
     this.usedBytes += bytes;
+  }
+
+  /**
+   * An application must write its output before it commits, and only its commit frees space. A topic stops once it has
+   * taken as much as is left: of 4 MB, a busy topic gets 2 MB and the next one 1 MB, so a later one still finds room.
+   */
+  private admitExcess(bytes: number, topic: string): boolean {
+    if (this.backlogTopic === null || topic === this.backlogTopic) return false;
+    this.excess ??= { fromBytes: this.usedBytes, leftBytes: this.limitBytes * CATCH_UP_SHARE, byTopic: new Map() };
+    const takenBytes = this.excess.byTopic.get(topic) ?? 0;
+    if (takenBytes >= this.excess.leftBytes) return false;
+    this.excess.byTopic.set(topic, takenBytes + bytes);
+    this.excess.leftBytes -= Math.min(bytes, this.excess.leftBytes / 2);
+    return true;
   }
 }

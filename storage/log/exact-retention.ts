@@ -69,7 +69,7 @@ export async function exactRetentionStart(log: LocalLog, nowMs: number): Promise
   const bySize = cleanupDelete && retentionBytes >= 0 ? offsetKeeping(log, retentionBytes) : 0;
   const byTime = cleanupDelete && retentionMs >= 0 ? await endOfOlderBatches(log, nowMs - retentionMs, Infinity) : 0;
   return {
-    offset: Math.min(Math.max(bySize, byTime), log.highWatermark),
+    offset: Math.min(Math.max(bySize, byTime), log.retainedFrom),
     reason: bySize > byTime ? "retention size" : "retention time",
   };
 }

@@ -74,6 +74,11 @@ export class LocalLog {
     return Math.max(this.logStartOffset, this.segments.first.baseOffset);
   }
 
+  /** Retention deletes no record from this offset on. */
+  get retainedFrom(): number {
+    return Math.min(this.highWatermark, Math.max(this.logStartOffset, this.health.owner?.retainsFrom?.() ?? Infinity));
+  }
+
   updateHighWatermark(offset: number): number {
     this.highWatermark = Math.max(this.localLogStartOffset, Math.min(offset, this.logEndOffset));
     this.producers.highWatermarkMoved(this.highWatermark);

@@ -33,6 +33,8 @@ export interface LogOwner {
   keepsTombstonesFrom(): number;
   /** Compaction does not read the records from this offset on, because they may still be undone. */
   compactsBelow?(): number;
+  /** Retention keeps the records from this offset on, whatever their age and size. */
+  retainsFrom?(): number;
 }
 
 export interface LogOptions extends LogPlace {

@@ -19,6 +19,7 @@ export interface RetentionView {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
+  readonly retainedFrom: number;
 }
 
 /** `deletes` is called for each segment, oldest first, until it returns false. */
@@ -129,6 +130,7 @@ export function deletable(view: RetentionView, rule: RetentionRule, countMax = I
     if (n === countMax) break;
     const next = all[n + 1];
     const end = next?.baseOffset ?? view.logEndOffset;
+    if (!rule.isLocalOnly && view.retainedFrom < end) break;
     if (view.highWatermark < end || !rule.deletes(segment, next)) break;
     if (next === undefined && segment.sizeBytes === 0) break; // the empty active segment stays
     found.push(segment);

@@ -69,11 +69,11 @@ export async function rewriteSegment(
 }
 
 /** Compaction leaves such batches too, and a fetch skips them for the clients that cannot. */
-function emptyBatch(baseOffset: number, partitionLeaderEpoch: number): Uint8Array {
+export function emptyBatch(baseOffset: number, partitionLeaderEpoch: number, lastOffsetDelta = 0): Uint8Array {
   const bytes = new Uint8Array(batch.HEADER_SIZE);
   batch.writeHeader(bytes, 0, {
     baseOffset,
-    lastOffsetDelta: 0,
+    lastOffsetDelta,
     sizeBytes: batch.HEADER_SIZE,
     partitionLeaderEpoch,
     compressionId: 0,

@@ -51,6 +51,7 @@ import type { ShareGroupPorts } from "./share/share-groups.ts";
 import type { GroupState } from "./state.ts";
 import { countGroups, type GroupStatistics } from "./statistics.ts";
 import { StreamsGroupRequests } from "./streams/requests.ts";
+import { type ReadingGroup, readingGroups } from "./topic-readers.ts";
 import { GroupTopics } from "./topics.ts";
 
 export const offsetsTopic = "__consumer_offsets";
@@ -406,6 +407,10 @@ export class GroupCoordinatorService implements GroupCoordinator {
   *statistics(): Steps<GroupStatistics> {
     const { runtime, activity } = this;
     return { ...(yield* countGroups(runtime.states())), partitions: runtime.statuses(), activity };
+  }
+
+  readingGroups(partition: number, topics: readonly string[]): Steps<ReadingGroup[]> {
+    return this.runtime.read(partition, (shard, state) => readingGroups(state, topics, shard.deletedTopics.hides));
   }
 
   private groupIdError(groupId: string): ErrorName | null {

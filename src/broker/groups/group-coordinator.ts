@@ -24,6 +24,7 @@ import type { RecordedRebalance } from "./rebalance-history.ts";
 import type { ShareGroupRequests } from "./share/share-groups.ts";
 import type { GroupStatistics } from "./statistics.ts";
 import type { StreamsGroupRequests } from "./streams/requests.ts";
+import type { ReadingGroup } from "./topic-readers.ts";
 
 export type MaybePromise<T> = T | Promise<T>;
 
@@ -82,6 +83,8 @@ export interface GroupCoordinator extends GroupRequests, TopicCoordinator {
    */
   awaitedOffset(partition: number): number | null;
   statistics(): Steps<GroupStatistics>;
+  /** The groups in one partition that read these topics. @throws KafkaError unless this node serves the partition */
+  readingGroups(partition: number, topics: readonly string[]): Steps<ReadingGroup[]>;
   /** Newest first. */
   rebalancesOf(groupId: string): readonly RecordedRebalance[];
   /** Stops serving and completes every parked request. */

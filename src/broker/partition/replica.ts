@@ -21,6 +21,7 @@ import { NO_LEADER, RECOVERING } from "../metadata/image.ts";
 import { ChangeWatchers } from "./change-watchers.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
 import type { CopyLease } from "./copy-lease.ts";
+import { ConsumerPositions } from "./fetch/consumer-positions.ts";
 import { readableBytes } from "./fetch/read.ts";
 import { FsyncScheduler, type FsyncTarget } from "./fsync-scheduler.ts";
 import { placeBatch } from "./leader/append-checks.ts";
@@ -49,6 +50,10 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   readonly name: string;
   /** In a mirror topic: a consistent failover may undo the records from here on. 0 until the mirror has set it. */
   undoableFrom = 0;
+  /** In a mirror topic: the source may have the records from here on, so retention keeps them. 0 until it is set. */
+  sourceRetainsFrom = 0;
+  /** Null unless a disk budget may delete records of the partition. */
+  consumers: ConsumerPositions | null = null;
   /** AlterReplicaLogDirs may replace it with a copy in another log directory. */
   log: Log;
   readonly produces = new OffsetQueue();
@@ -107,6 +112,7 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     this.fetches = this.notifier.fetches;
     this.followerFetches = this.notifier.followerFetches;
     this.fsyncs = new FsyncScheduler(this, shared.pressure);
+    if (log.logEndOffset === 0 && this.rules.hasBudgetAge) this.consumers = new ConsumerPositions(-Infinity);
   }
 
   /** The topic's settings as they are now. */
@@ -186,6 +192,11 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   compactsBelow(): number {
     const { mirror } = this.rules;
     return mirror === null || mirror.startsWith(RESTORE_PREFIX) ? Infinity : this.undoableFrom;
+  }
+
+  retainsFrom(): number {
+    const { mirror } = this.rules;
+    return mirror === null || mirror.startsWith(RESTORE_PREFIX) ? Infinity : this.sourceRetainsFrom;
   }
 
   keepsTombstonesFrom(): number {

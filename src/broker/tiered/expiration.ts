@@ -26,7 +26,7 @@ export function applyTotalRetention({ config, clock }: TierContext, remote: Remo
   for (const { sizeBytes, maxTimestamp, endOffset } of segments) {
     const isTooLarge = excessBytes >= sizeBytes;
     const isTooOld = retentionMs >= 0 && expiryTimeMs(clock) - maxTimestamp > retentionMs;
-    if ((!isTooLarge && !isTooOld) || endOffset >= log.highWatermark) break;
+    if ((!isTooLarge && !isTooOld) || endOffset >= log.local.retainedFrom) break;
     excessBytes -= sizeBytes;
     expired = { endOffset, isTooLarge };
   }

@@ -20,6 +20,8 @@ export interface SpaceOutlook {
 export interface BlockedBudget {
   /** The groups whose unread records take the most space. */
   readonly holders: readonly { readonly group: string; readonly bytes: number }[];
+  /** The consumers that fetch behind all groups, by client id and host. */
+  readonly fetchers?: readonly { readonly client: string; readonly bytes: number }[];
   /** Why the groups' offsets are not known, if so. */
   readonly failure: string | null;
 }

@@ -1,4 +1,4 @@
-/** Two APIs of Odradek's own, with which the HTTP gateway asks other brokers. ApiVersions does not list them. */
+/** Odradek's own APIs, with which the HTTP gateway and the budget ask other brokers. ApiVersions does not list them. */
 
 import { newDescribeLastReset } from "../../../protocol/generated/own/describe-last-reset.ts";
 import { newDescribeSpace } from "../../../protocol/generated/own/describe-space.ts";
@@ -8,7 +8,9 @@ import { type AnyApi, api } from "../../broker/apis/handler/api.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { onCluster } from "../../broker/apis/security/access.ts";
 import type { RecordedReset } from "../../broker/groups/offsets/resets.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
 import type { SpaceOutlook } from "../../client/network/space-report.ts";
+import { DescribeReaders, describeReaders, type ReadersRequest } from "./describe-readers.ts";
 import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
 
 /** Without a topic, the response has only the outlooks. */
@@ -69,4 +71,9 @@ const betweenBrokers = {
 export const spaceApis: readonly AnyApi[] = [
   api<SpaceRequest, SpaceResponse>({ ...betweenBrokers, message: DescribeSpace, handle: describeSpace }),
   api<string, LastResetResponse>({ ...betweenBrokers, message: DescribeLastReset, handle: describeLastReset }),
+  api<ReadersRequest, Reply>({
+    ...betweenBrokers,
+    message: DescribeReaders,
+    handle: async (services, request) => ({ errorCode: 0, result: await describeReaders(services, request) }),
+  }),
 ];

@@ -22,15 +22,17 @@ export type SpaceUse = Omit<SpaceOutlook, "fullInMs" | "levelBytes" | "largestTo
 export class GrowthWatch {
   readonly #services: Services;
   readonly #startedMs: number;
-  readonly #rates = new WeakMap<Log, WriteRate>();
+  readonly #rates = new WeakMap<Replica, { readonly log: Log; readonly rate: WriteRate }>();
   readonly #baseline: Promise<void>;
 
   constructor(services: Services) {
     this.#services = services;
     this.#startedMs = services.clock.ticksMs();
-    const steps = eachFew(services.replicas.all(), ({ log }) =>
-      this.#rates.set(log, new WriteRate(this.#startedMs, writtenBytes(log))),
-    );
+    const steps = eachFew(services.replicas.all(), (replica) => {
+      const { log } = replica;
+      if (this.#isInSync(replica))
+        this.#rates.set(replica, { log, rate: new WriteRate(this.#startedMs, writtenBytes(log)) });
+    });
     this.#baseline = Promise.resolve(inSlices(services.clock, "measuring disk space", steps));
   }
 
@@ -44,10 +46,7 @@ export class GrowthWatch {
       const { log, topic } = replica;
       const { sizeBytes } = log;
       if (sizeBytes > 0) byTopic.set(topic, (byTopic.get(topic) ?? 0) + sizeBytes);
-      // A new log was empty before. A replica that has just been copied here must not set the rate by its first minute.
-      const rate = this.#rates.get(log) ?? new WriteRate(Math.max(this.#startedMs, nowMs - WATCHED_MS_MIN), 0);
-      this.#rates.set(log, rate);
-      const bytesPerMs = rate.bytesPerMs(nowMs, writtenBytes(log));
+      const bytesPerMs = this.#bytesPerMs(replica, nowMs);
       const limits = this.#limitsOf(replica);
       const keptMs =
         use.budgetBytes === null || use.blocked !== null || use.budgetBytes * TIGHT_SHARE > use.limitBytes
@@ -71,6 +70,27 @@ export class GrowthWatch {
       fullInMs,
       levelBytes: levelBytes === null ? null : Math.max(levelBytes, budgetLevel),
     };
+  }
+
+  /** What a replica copies to catch up, or to move to another disk, is not the rate of its producers. */
+  #bytesPerMs(replica: Replica, nowMs: number): number {
+    const { log, role } = replica;
+    let known = this.#rates.get(replica);
+    if (!this.#isInSync(replica)) {
+      this.#rates.delete(replica);
+      return 0;
+    }
+    if (known?.log !== log) {
+      // Only the first replicas of a new partition have got all their records from producers.
+      const bytes = known === undefined && role.partitionEpoch === 0 ? 0 : writtenBytes(log);
+      known = { log, rate: new WriteRate(Math.max(this.#startedMs, nowMs - WATCHED_MS_MIN), bytes) };
+      this.#rates.set(replica, known);
+    }
+    return known.rate.bytesPerMs(nowMs, writtenBytes(log));
+  }
+
+  #isInSync({ role }: Replica): boolean {
+    return role.isr.includes(this.#services.nodeId);
   }
 
   #keptByBudgetMs(replica: Replica): number | null {

@@ -4,6 +4,7 @@ import { messageOf } from "../../../base/message-of.ts";
 import { eachFew, inSlices } from "../../../base/slices.ts";
 import { DiskBudget } from "../../../storage/log-dir/disk-budget.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
+import type { Peers } from "../../broker/internode/peers.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
 import { CONSUMER_OFFSETS } from "../../broker/metadata/topic-names.ts";
 import { localRetentionOf } from "../../broker/partition/configs/local-retention.ts";
@@ -11,14 +12,14 @@ import { PeriodicTasks } from "../../broker/partition/periodic-tasks.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { BlockedBudget, SpaceOutlook, SpaceReport } from "../../client/network/space-report.ts";
 import { parseBudget } from "../../common/config/disk-budget.ts";
-import type { TopicReaders } from "../http/kafka/readers.ts";
-import { deleteRead, evictRemoteCopies, rollForBudget } from "./budget.ts";
+import { type BudgetObstacles, deleteRead, evictRemoteCopies, prepareForBudget } from "./budget.ts";
+import { takeCensus } from "./census.ts";
 import { GrowthWatch } from "./outlook.ts";
 import { PacedJob } from "./paced-job.ts";
 import { isTight, type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
 import { SpacePressure, splitBytesMin } from "./pressure.ts";
 import { firstRetained, forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
-import { UnreadWatch } from "./unread.ts";
+import { type TopicReaders, UnreadWatch } from "./unread.ts";
 import { needsWarning, outlookText } from "./wording.ts";
 
 const WORK = "measuring disk space";
@@ -34,10 +35,12 @@ const TARGET_SHARE = 0.7;
 /** A tiered segment is uploaded early once an eighth of it is beyond the local retention. */
 const UPLOADED_PER_FREED_MAX = 8;
 
-type ReaderSource = (withMembers: boolean) => Promise<TopicReaders>;
+/** For warnings only: it may lack groups. */
+type ReaderSource = () => Promise<TopicReaders>;
 
 export class SpaceKeeper {
   readonly #services: Services;
+  readonly #peers: Peers;
   readonly #readers: ReaderSource;
   readonly #tasks: PeriodicTasks;
   readonly #growth: GrowthWatch;
@@ -46,6 +49,9 @@ export class SpaceKeeper {
   readonly #jobs: Readonly<Record<"budget" | "reclaim" | "split" | "outlooks" | "unread", PacedJob>>;
   /** By the paths of a pool. */
   readonly #blocked = new Map<string, BlockedBudget>();
+  readonly #budgets = new Map<string, DiskBudget>();
+  /** By directory. ZFS reports a smaller total size when another dataset grows, which must not shrink a budget. */
+  readonly #largestTotals = new Map<string, number>();
   readonly #warned = new Map<string, number>();
   #pools: readonly SpacePool[] = [];
   #outlooks: readonly SpaceOutlook[] = [];
@@ -54,8 +60,9 @@ export class SpaceKeeper {
   #isStopped = false;
   readonly #measurements = { begun: 0, applied: 0 };
 
-  constructor(services: Services, readers: ReaderSource, onFatal: (error: unknown) => void) {
+  constructor(services: Services, peers: Peers, readers: ReaderSource, onFatal: (error: unknown) => void) {
     this.#services = services;
+    this.#peers = peers;
     this.#readers = readers;
     this.#tasks = new PeriodicTasks(services.clock);
     this.#growth = new GrowthWatch(services);
@@ -105,7 +112,8 @@ export class SpaceKeeper {
     await this.#measure();
     if (this.#isStopped) return;
     const tight = this.#pools.some(isTight);
-    void budget.runIfDue(0);
+    const hasFailed = [...this.#blocked.values()].some(({ failure }) => failure !== null);
+    void budget.runIfDue(hasFailed ? TICK_MS : 0);
     if (this.#isAboutToFill) void reclaim.runIfDue(RECLAIM_INTERVAL_MS);
     void outlooks.runIfDue(tight || this.#outlooks.some(needsWarning) ? TICK_MS / 2 : REPORT_INTERVAL_MS);
     // At once after a deletion, because a running consumer soon commits an offset beyond the gap.
@@ -136,27 +144,29 @@ export class SpaceKeeper {
       await inSlices(clock, WORK, steps);
       // The node's health check keeps this measurement current, and knows when a disk must not be asked.
       const space = directory.offline === null ? directory.reserve.lastMeasured : null;
-      if (space !== null) measured.push({ directory, logBytes, activeBytes, ...space });
+      if (space === null) continue;
+      const totalBytes = Math.max(space.totalBytes, this.#largestTotals.get(directory.path) ?? 0);
+      this.#largestTotals.set(directory.path, totalBytes);
+      measured.push({ directory, logBytes, activeBytes, spareBytes: space.spareBytes, totalBytes });
     }
     if (number < this.#measurements.applied) return;
     this.#measurements.applied = number;
     for (const { reserve } of replicas.directories) reserve.budget = null;
     this.#pools = poolsOf(measured, parseBudget(config.get("odradek.disk.budget")));
     this.#pressure.update(this.#pools, clock.ticksMs());
-    for (const { directories, budgetBytes, logBytes } of this.#pools) {
+    for (const { directories, paths, budgetBytes, logBytes } of this.#pools) {
       if (budgetBytes === null) continue;
-      const budget = new DiskBudget(budgetBytes, logBytes, (topic) => isStateTopic(image(), topic));
+      const budget = this.#budgets.getOrInsertComputed(
+        paths.join(),
+        () => new DiskBudget((topic) => isStateTopic(image(), topic)),
+      );
+      budget.measured(budgetBytes, logBytes);
       for (const { reserve } of directories) reserve.budget = budget;
     }
   }
 
   #replicasIn({ directories }: SpacePool): Promise<Replica[]> {
     return replicasWhere(this.#services, ({ name, log }) => directories.some(({ logs }) => logs.get(name) === log));
-  }
-
-  async #findReaders(withMembers: boolean): Promise<TopicReaders> {
-    if (!this.#services.image().topicsByName.has(CONSUMER_OFFSETS)) return new Map();
-    return this.#readers(withMembers);
   }
 
   async #applyBudgets(): Promise<void> {
@@ -170,7 +180,7 @@ export class SpaceKeeper {
   async #applyBudget(pool: SpacePool, budgetBytes: number): Promise<BlockedBudget | null> {
     const services = this.#services;
     const replicas = await this.#replicasIn(pool);
-    await rollForBudget(services, replicas, budgetBytes);
+    await prepareForBudget(services, replicas, budgetBytes);
     if (pool.logBytes < budgetBytes * TIGHT_SHARE) return null;
     const deletedBytes = (): number => replicas.reduce((sum, { log }) => sum + log.local.deletedBytes, 0);
     const deletedBefore = deletedBytes();
@@ -178,10 +188,14 @@ export class SpaceKeeper {
       pool.logBytes - (deletedBytes() - deletedBefore) - budgetBytes * share;
     await evictRemoteCopies(services, replicas, bytesAbove(TARGET_SHARE));
     const splitEffort = () => this.#pressure.splitEffort({ ...pool, logBytes: bytesAbove(0) });
-    const blocked =
+    const findReaders = (topicIds: readonly string[]) => takeCensus(services, this.#peers, topicIds);
+    const { backlogTopic, ...blocked }: BudgetObstacles =
       bytesAbove(TIGHT_SHARE) < 0
-        ? null
-        : await deleteRead(services, replicas, bytesAbove(TARGET_SHARE), splitEffort, () => this.#findReaders(true));
+        ? { holders: [], failure: null }
+        : await deleteRead(services, replicas, bytesAbove(TARGET_SHARE), splitEffort, findReaders);
+    const largest = this.#outlooks.find(({ paths }) => paths.join() === pool.paths.join())?.largestTopics[0];
+    const budget = this.#budgets.get(pool.paths.join()) as DiskBudget;
+    budget.backlogTopic = backlogTopic ?? largest?.topic ?? null;
     for (const { removals } of pool.directories) removals.expedite();
     await this.#measure();
     return bytesAbove(TIGHT_SHARE) < 0 ? null : blocked;
@@ -249,6 +263,6 @@ export class SpaceKeeper {
   async #checkUnread(): Promise<void> {
     this.#checkedMoves = this.#logStartMoves;
     if (!this.#services.image().topicsByName.has(CONSUMER_OFFSETS)) return;
-    this.#unreadFailure = await this.#unread.check(() => this.#findReaders(false)).then(() => null, messageOf);
+    this.#unreadFailure = await this.#unread.check(this.#readers).then(() => null, messageOf);
   }
 }

@@ -4,7 +4,6 @@ import type { Services } from "../../broker/apis/handler/services.ts";
 import { TRANSACTION_STATE } from "../../broker/metadata/topic-names.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { UnreadRecords } from "../../client/network/space-report.ts";
-import type { TopicReader, TopicReaders } from "../http/kafka/readers.ts";
 import { firstRetained, forEachReplica, replicasWhere } from "./replicas.ts";
 import { deletedText, expiringText } from "./wording.ts";
 
@@ -12,6 +11,15 @@ import { deletedText, expiringText } from "./wording.ts";
 const SOON_SHARE = 0.8;
 const REMEMBERED_MS = 86_400_000;
 const LOG_INTERVAL_MS = 600_000;
+
+export interface TopicReader {
+  readonly group: string;
+  /** By partition. */
+  readonly offsets: Map<number, number>;
+}
+
+/** By topic id. */
+export type TopicReaders = ReadonlyMap<string, readonly TopicReader[]>;
 
 interface GroupLosses {
   readonly topicId: string;

@@ -49,11 +49,14 @@ export function trendText({ logBytes, limitBytes, fullInMs, levelBytes }: SpaceO
 export function blockedText({ blocked }: SpaceOutlook): string {
   if (blocked === null) return "";
   if (blocked.failure !== null)
-    return `The budget deletes nothing, because the groups' offsets are not known: ${blocked.failure}`;
-  if (blocked.holders.length === 0) return "The budget finds no more records that it may delete.";
-  return blocked.holders
-    .map(({ group, bytes }) => `Group ${group} has not read ${bytesText(bytes)} of them.`)
-    .join(" ");
+    return `The budget deletes nothing, because the topics' readers are not known: ${blocked.failure}`;
+  const held = [
+    ...blocked.holders.map(({ group, bytes }) => `Group ${group} has not read ${bytesText(bytes)} of them.`),
+    ...(blocked.fetchers ?? []).map(
+      ({ client, bytes }) => `Client ${client} is still fetching ${bytesText(bytes)} of them.`,
+    ),
+  ];
+  return held.join(" ") || "The budget finds no more records that it may delete.";
 }
 
 export function deletedText({ group, topic, deleted }: UnreadRecords): string {

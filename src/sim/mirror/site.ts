@@ -43,14 +43,15 @@ export class Site {
     this.name = name;
     this.network = network;
     const ids = Array.from({ length: size }, (_, n) => n + 1);
-    const hostOf = (id: number): string => `10.${{ A: 1, B: 2, C: 4 }[name]}.0.${id}`;
+    const hostOf = (id: number): string => this.hostOf(id);
     const isTiered = settings["remote.log.storage.system.enable"] === "true";
     const store = isTiered ? new SimStore(world, { latencyMeanMs: 10, faults: [], ledgerConfigs: [] }) : null;
     this.nodes = ids.map((id) => {
+      const isVoter = settings["controller.quorum.voters"]?.includes(`${id}@`) ?? true;
       const own = {
-        "process.roles": "broker,controller",
+        "process.roles": isVoter ? "broker,controller" : "broker",
         "node.id": String(id),
-        listeners: `PLAINTEXT://${hostOf(id)}:${PORT},CONTROLLER://${hostOf(id)}:${PORT + 1}`,
+        listeners: `PLAINTEXT://${hostOf(id)}:${PORT}${isVoter ? `,CONTROLLER://${hostOf(id)}:${PORT + 1}` : ""}`,
         "controller.listener.names": "CONTROLLER",
         "controller.quorum.voters": ids.map((voter) => `${voter}@${hostOf(voter)}:${PORT + 1}`).join(","),
         "auto.create.topics.enable": "false",
@@ -79,7 +80,18 @@ export class Site {
       );
       return node;
     });
-    const host = hostOf(100);
+    this.client = this.newClient(100);
+  }
+
+  /** Nodes have their ids, and clients numbers from 100. */
+  hostOf(id: number): string {
+    return `10.${{ A: 1, B: 2, C: 4 }[this.name]}.0.${id}`;
+  }
+
+  newClient(hostId: number): SocketClient {
+    const { network, name } = this;
+    const { world } = network;
+    const host = this.hostOf(hostId);
     const life = new Life(`client of ${name}`);
     const clock = new SimClock(world, life, new WallClock(world), world.dice(`clock ${host}`));
     const disk = new ProcessDisk(new SimDisk(world, host, DISK), life, () => {});
@@ -89,7 +101,7 @@ export class Site {
       ["request.timeout.ms", "5000"],
     ]);
     const security = { protocol: "PLAINTEXT", tls: undefined, login: undefined } as const;
-    this.client = new Client({ ports, properties }, (client) => new SocketTransport(client, ports, security));
+    return new Client({ ports, properties }, (client) => new SocketTransport(client, ports, security));
   }
 
   get asSource(): SourceConfig {

@@ -4,7 +4,7 @@ import { Prng } from "../../../base/prng.ts";
 import { seedCount } from "../../../base/testing/long.ts";
 import { MemoryStore } from "../../../base/testing/memory-store.ts";
 import { seedsOf } from "../../../base/testing/model.ts";
-import { code } from "../../../protocol/errors.ts";
+import { KafkaError } from "../../../protocol/errors.ts";
 import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
 import { JoinGroup } from "../../../protocol/generated/join-group.ts";
 import { asNode, nodeClient } from "../../../src/broker/internode/node-client.ts";
@@ -164,7 +164,8 @@ test.each(seeds)("seed %d: the budget deletes only what the model allows, and en
       topic.mayStartAt = Math.max(topic.mayStartAt, Math.min(old, ...Object.values(topic.offsets)));
       expect(logOf(topic.name).logStartOffset, topic.name).toBeLessThanOrEqual(topic.mayStartAt);
     }
-    expect(topics.reduce((sum, { name }) => sum + logOf(name).sizeBytes, 0)).toBeLessThan(2_021_000);
+    // 104 % of the budget, and a batch of each topic.
+    expect(topics.reduce((sum, { name }) => sum + logOf(name).sizeBytes, 0)).toBeLessThan(2_121_000);
   };
   for (const topic of topics) {
     await createTopic(node, topic.name, topic.configs);
@@ -209,8 +210,8 @@ test("a stopped group is named before writes are rejected, and they go on when i
 });
 
 /** The group then waits for its assignment. */
-function join(groupId, protocolType) {
-  const protocols = [{ name: "range", metadata: encodeSubscription(["t", "first"], [], -1, null) }];
+function join(groupId, protocolType, topics = ["t", "first"]) {
+  const protocols = [{ name: "range", metadata: encodeSubscription(topics, [], -1, null) }];
   const timeouts = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 };
   return node.call(JoinGroup, 3, {
     groupId,
@@ -222,10 +223,13 @@ function join(groupId, protocolType) {
   });
 }
 
-test("a rebalance of Connect's workers does not stop the budget", async () => {
+test.each([
+  ["Connect's workers", "connect", ["t"]],
+  ["another topic's group", "consumer", ["other"]],
+])("a rebalance of %s does not stop the budget", async (_, protocolType, topics) => {
   await withReader();
   const end = await fill("t");
-  await join("workers", "connect");
+  await join("workers", protocolType, topics);
   await commit("billing", "t", end);
   await wait(2_000);
   expect(await send("t")).toBe(true);
@@ -243,9 +247,8 @@ test.each([
   [
     "a coordinator is loading",
     () =>
-      spyOn(node.broker.services.groups, "listGroups").mockReturnValue({
-        errorCode: code("COORDINATOR_LOAD_IN_PROGRESS"),
-        groups: [],
+      spyOn(node.broker.services.groups, "readingGroups").mockImplementation(() => {
+        throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS");
       }),
   ],
   [
@@ -283,13 +286,27 @@ test.each([
   expect([logOf("t").logStartOffset, await send("t")]).toEqual([0, false]);
 });
 
-test("another program that fills the disk makes the budget delete nothing", async () => {
+test.each([
+  ["the disk", 100e6, 3e6],
+  ["a ZFS pool", 1.2e6, 50e3],
+])("another program that fills %s makes the budget delete nothing", async (_, totalBytes, usableBytes) => {
   await withReader({ ...SMALL, "odradek.disk.budget": "50%" });
   for (let n = 0; n < 50; n++) await send("t");
   await commit("billing", "t", 50);
-  spyOn(node.disk, "space").mockReturnValue({ totalBytes: 100e6, usableBytes: 3e6 });
+  spyOn(node.disk, "space").mockReturnValue({ totalBytes, usableBytes });
   await wait(20_000);
   expect([logOf("t").logStartOffset, await send("t")]).toEqual([0, false]);
+});
+
+test("a consumer without a group holds its records and is named, until it has gone away", async () => {
+  await withReader();
+  const end = await fill("t");
+  await fetch(node, "t", 0, 1);
+  await commit("billing", "t", end);
+  await wait(10_000);
+  expect(await findings()).toMatch(/Client test\/.* is still fetching 2.0 MB/);
+  await wait(8_000);
+  expect(await send("t")).toBe(true);
 });
 
 test("local copies of remote segments go before read records", async () => {

@@ -84,7 +84,7 @@ for (const failsOver of [true, false]) {
 }
 
 scenario("with a delay, DeleteRecords waits, and a gap does not empty the copy", [1, 1], async (sites) => {
-  const { a, b, create, same, paused, world } = sites;
+  const { a, b, create, same, until, world } = sites;
   await a.createTopic("t", 1);
   await write(a, ["0", "1"]);
   await create({ deleteDelayMs: 20_000 });
@@ -94,10 +94,18 @@ scenario("with a delay, DeleteRecords waits, and a gap does not empty the copy",
   expect(values(b)).toEqual(["0", "1"]);
   await same("t");
   await run(b, "pause");
-  await write(a, ["2"]);
-  await purge(a, 3);
-  await failure(run(b, "resume"));
-  expect([(await paused("t")).reason, values(b)]).toEqual(["deleted", ["1"]]);
+  const writer = await write(a, ["2"]);
+  await writer.send(
+    "t",
+    0,
+    ["3", "4"].map((text) => [text, text]),
+  );
+  await purge(a, 4); // inside a batch
+  await run(b, "resume");
+  await until("the copy goes on", () => values(b).includes("4"));
+  expect(values(b)).toEqual(["1", "3", "4"]);
+  expect(b.lines.join()).toContain("missed 1 records of t-0");
+  await same("t");
 });
 
 scenario("a failover names paused and failed copies, and does not call them complete", [1, 1], async (sites) => {

@@ -62,6 +62,7 @@ export class ConsumerFetch extends FetchRun {
       allocate: context.allocate,
       pool: context.pool,
       health: services.health,
+      origin: context,
     });
   }
 

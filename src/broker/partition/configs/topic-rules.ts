@@ -14,6 +14,8 @@ export interface TopicRules extends RecordRules {
   readonly segmentBytes: number;
   /** Whether `cleanup.policy` contains `delete`. */
   readonly deletes: boolean;
+  /** The topic has an `odradek.disk.budget.min.age.ms`. */
+  readonly hasBudgetAge?: boolean;
   /** `odradek.mirror`: the mirror that is the topic's only writer; null for an ordinary topic. */
   readonly mirror: string | null;
   /** `odradek.mirror.stopped` */

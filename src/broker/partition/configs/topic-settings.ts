@@ -69,6 +69,7 @@ function rulesOf(topic: TopicConfig, nodeId: number): TopicRules {
     maxDecompressedRecordBytes: topic.get("max.decompressed.message.bytes"),
     compacted: policy.includes("compact"),
     deletes: policy.includes("delete"),
+    hasBudgetAge: topic.get("odradek.disk.budget.min.age.ms") >= 0,
     timestampType: topic.get("message.timestamp.type") === "LogAppendTime" ? "LogAppendTime" : "CreateTime",
     timestampBeforeMaxMs: unbounded(topic.get("message.timestamp.before.max.ms")),
     timestampAfterMaxMs: unbounded(topic.get("message.timestamp.after.max.ms")),

@@ -19,6 +19,8 @@ import type { FollowerFetch } from "../leader/follower-progress.ts";
 import { isRemote, logReadOf } from "../remote-tier.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
+import { LAG_MONITOR_CLIENT_ID } from "../traffic.ts";
+import type { FetchOrigin } from "./consumer-positions.ts";
 import { COPIED_BYTES_MAX, type Delivery, type FetchedPartition, FetchPass, type OutputMemory } from "./pass.ts";
 import { preferredReadReplica, type RackSelector } from "./read-replica.ts";
 import type { Idle } from "./session-partitions.ts";
@@ -54,6 +56,8 @@ export interface FetchLimits {
   readonly pool?: FrameMemory | undefined;
   /** Whether this broker may have lost a leadership without knowing it. Only set for a consumer. */
   readonly health?: { readonly mayLackMetadata: boolean };
+  /** Only set for a consumer. */
+  readonly origin?: FetchOrigin;
 }
 
 const noRecords = new Uint8Array(0);
@@ -107,7 +111,12 @@ export function readTargets(
     const maxBytes = Math.min(target.maxBytes, Math.max(0, limits.maxBytes - pass.bytes));
     let fetched: FetchedPartition;
     try {
-      fetched = readTarget(replicaOf(target), target, limits, maxBytes, pass.bytes === 0, pass, isFirst);
+      const replica = replicaOf(target);
+      fetched = readTarget(replica, target, limits, maxBytes, pass.bytes === 0, pass, isFirst);
+      if (replica.consumers && limits.origin && limits.origin.clientId !== LAG_MONITOR_CLIENT_ID) {
+        const isAtEnd = target.fetchOffset >= replica.lastStableOffset;
+        replica.consumers.note(limits.origin, target.fetchOffset, isAtEnd, clock.ticksMs());
+      }
     } catch (cause) {
       fetched = failedPartition(target.partition, fetchErrorCodeOf(cause, limits.replicaId));
       pass.urgent = true;
@@ -260,7 +269,8 @@ export function idleState(
   if (data.highWatermark > target.highWatermark || isRemote(replica, target.fetchOffset)) return null;
   // Any fetch of a follower may commit records, and a consumer's may have to wait for their fsync.
   if (replica.highWatermark < replica.logEndOffset) return null;
-  if (limits.replicaId < 0) return { replica, follower: null };
+  // The disk budget needs every fetch of a consumer, to know that it is still there.
+  if (limits.replicaId < 0) return replica.consumers ? null : { replica, follower: null };
   // Each fetch of a follower outside the ISR may be the one that adds it.
   if (!replica.role.isr.includes(limits.replicaId)) return null;
   const follower = replica.followers?.progressOf(limits.replicaId);

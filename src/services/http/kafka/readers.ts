@@ -1,4 +1,4 @@
-/** Finds every group that reads a topic, with its offsets. It fails rather than leave a group out. */
+/** The groups' offsets by topic, for warnings and previews. It lacks the topics that ACLs hide from this broker. */
 
 import { NameMap } from "../../../../base/name-map.ts";
 import { inParallel } from "../../../../base/parallel.ts";
@@ -9,22 +9,14 @@ import type { Peers } from "../../../broker/internode/peers.ts";
 import { NO_LEADER } from "../../../broker/metadata/image.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
 import { offsetsAtCoordinator } from "../../../client/admin/many-groups.ts";
-import { type ListedGroup, listGroupsAt, membershipOf, type StoredOffset, shareOffsets } from "./groups.ts";
+import type { TopicReader, TopicReaders } from "../../space/unread.ts";
+import { listGroupsAt, type StoredOffset, shareOffsets } from "./groups.ts";
 import { Session } from "./session.ts";
 
 const GROUPS_AT_ONCE = 16;
 
-export interface TopicReader {
-  readonly group: string;
-  /** By partition. The group has read nothing of a partition that is missing. */
-  readonly offsets: Map<number, number>;
-}
-
-/** By topic id. */
-export type TopicReaders = ReadonlyMap<string, readonly TopicReader[]>;
-
-/** `withMembers` adds the groups that are assigned a topic and have committed nothing yet. @throws KafkaError */
-export async function findReaders(services: Services, peers: Peers, withMembers: boolean): Promise<TopicReaders> {
+/** @throws KafkaError */
+export async function findReaders(services: Services, peers: Peers): Promise<TopicReaders> {
   const session = Session.own(services, peers);
   const { topicsByName } = services.image();
   const readers = new NameMap<TopicReader[]>();
@@ -38,10 +30,9 @@ export async function findReaders(services: Services, peers: Peers, withMembers:
     const committed = await offsetsAt(session, nodeId, [...new Set([...ids, ...probes])]);
     await inParallel(groups, GROUPS_AT_ONCE, async (group) => {
       const isShareGroup = group.type === "share";
-      const stored = isShareGroup ? await shareStartOffsets(session, group) : (committed.get(group.id) ?? []);
+      const stored = isShareGroup ? await shareOffsets(session, group) : (committed.get(group.id) ?? []);
       const byTopic = Map.groupBy(stored, ({ topic }) => topic);
-      const assigned = withMembers ? await assignedTopics(session, group) : [];
-      for (const topic of new Set([...byTopic.keys(), ...assigned])) {
+      for (const topic of byTopic.keys()) {
         const topicId = topicsByName.get(topic)?.id;
         if (topicId === undefined) continue;
         const known = byTopic.get(topic)?.filter(({ offset }) => offset >= 0);
@@ -52,31 +43,6 @@ export async function findReaders(services: Services, peers: Peers, withMembers:
     });
   }
   return readers;
-}
-
-/**
- * The group coordinator omits a start offset if it cannot compute the lag, as under a new leader whose followers have
- * not caught up. They may be waiting for the budget to free space, so the share coordinator is asked directly.
- */
-async function shareStartOffsets(session: Session, group: ListedGroup): Promise<StoredOffset[]> {
-  const { image, services } = session;
-  const withOffset = async (stored: StoredOffset): Promise<StoredOffset> => {
-    const topicId = image.topicsByName.get(stored.topic)?.id;
-    if (stored.offset >= 0 || topicId === undefined) return stored;
-    const topics = [{ topicId, partitions: [{ partition: stored.partition, leaderEpoch: -1 }] }];
-    const { results } = await services.sharePersister.readSummary({ groupId: group.id, topics });
-    const summary = results[0]?.partitions[0];
-    return summary?.errorCode === 0 ? { ...stored, offset: summary.startOffset } : stored;
-  };
-  return Promise.all((await shareOffsets(session, group)).map(withOffset));
-}
-
-async function assignedTopics(session: Session, group: ListedGroup): Promise<string[]> {
-  if (group.state === "Empty") return [];
-  const { members, isReassigning } = await membershipOf(session, group);
-  // The assignment is then unknown or partial, so the group could be a reader of any topic.
-  if (isReassigning) throw new KafkaError("REBALANCE_IN_PROGRESS", "A group is rebalancing.");
-  return members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic));
 }
 
 async function offsetsAt(

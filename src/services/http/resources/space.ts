@@ -61,7 +61,7 @@ async function preview(session: Session, name: string, query: RetentionQuery): P
         sum + Math.max(0, toOffset - Math.max(fromOffset, offsets.get(partition) ?? 0)),
       0,
     );
-  const readers = await findReaders(session.services, session.peers, false).catch(orElse(null));
+  const readers = await findReaders(session.services, session.peers).catch(orElse(null));
   const losers = (readers?.get(topic.id) ?? [])
     .map(({ group, offsets }) => ({ id: group, records: recordsFrom(offsets) }))
     .filter(({ records }) => records > 0)

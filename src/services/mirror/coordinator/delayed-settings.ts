@@ -18,6 +18,18 @@ function deletesMore({ context: { config } }: Mirror, topic: string, [name, valu
   return limitOf(wanted) < limitOf(own);
 }
 
+/** While an added `cleanup.policy` waits, one that the source has removed ends at once. That may leave none. */
+function harmlessPart({ context: { config } }: Mirror, topic: string, [name, value]: SettingChange): SettingChange[] {
+  if (name !== "cleanup.policy") return [];
+  const own = String(config.topic(topic).get(name));
+  const wanted = value ?? String(topicDefaults(config.values).get(name)?.value);
+  const common = own
+    .split(",")
+    .filter((policy) => wanted.includes(policy))
+    .join();
+  return common === own ? [] : [[name, common]];
+}
+
 /** The changes to make now. The delay begins again with another value, and with another coordinator. */
 export function dueChanges(mirror: Mirror, topic: string, changes: readonly SettingChange[]): SettingChange[] {
   const { deleteDelayMs = 0 } = mirror.row.settings;
@@ -30,7 +42,7 @@ export function dueChanges(mirror: Mirror, topic: string, changes: readonly Sett
   }
   const sinceMs = mirror.delayedSettings.get(topic)?.sinceMs ?? 0;
   if (held.length > 0 && clock.ticksMs() - sinceMs < deleteDelayMs)
-    return changes.filter((change) => !held.includes(change));
+    return changes.flatMap((change) => (held.includes(change) ? harmlessPart(mirror, topic, change) : [change]));
   mirror.delayedSettings.delete(topic);
   return [...changes];
 }

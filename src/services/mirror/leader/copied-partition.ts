@@ -14,6 +14,7 @@ import type { TopicRow } from "../state.ts";
 import type { PausedPartition, PauseReason } from "../types.ts";
 import { hasWholeBatch, inspect, isSameBatch, lastBatch, lastEpoch } from "./batches.ts";
 import { DelayedStart } from "./delayed-start.ts";
+import { fillGap } from "./fill-gap.ts";
 import { Gaps } from "./gaps.ts";
 import type { PartitionStatus } from "./requests.ts";
 import { rewrite } from "./truncation.ts";
@@ -22,6 +23,9 @@ import { rewrite } from "./truncation.ts";
 const UNCOMMITTED_BYTES_MAX = 16 << 20;
 const PRODUCED_RECORDS_HINT =
   "If producers wrote to this copy while Apache Kafka ran, `odradek mirror failover` keeps their records.";
+
+const gapText = (from: number, to: number): string =>
+  `The source has deleted offsets ${from} to ${to - 1}, which were not copied.`;
 
 export interface SourceLeader {
   readonly leaderId: number;
@@ -49,6 +53,8 @@ export class CopiedPartition {
   isPaused = false;
   pausesAtGap = false;
   deleteDelayMs = 0;
+  /** As of the last fetch. */
+  sourceStartOffset = 0;
   /** After a consistent failover a group would read from here, so the log start stays at or below it. */
   neededFrom = Infinity;
   readonly gaps: Gaps = new Gaps();
@@ -79,6 +85,8 @@ export class CopiedPartition {
   #busyCount = 0;
   /** Where the copy continues after the last gap, and when that gap emptied the log. */
   #gapEndOffset = 0;
+  /** The end of a gap that the next fetch fills. Only its response shows where the first batch after it begins. */
+  #skipsTo = 0;
   #emptiedMs = Number.NEGATIVE_INFINITY;
   /** The last batch, if it was only in tiered storage when the source was located. */
   #remoteLastBatch: Uint8Array | null = null;
@@ -139,7 +147,7 @@ export class CopiedPartition {
   /** The next offset to copy. */
   get position(): number {
     const { logStartOffset, logEndOffset } = this.replica.log;
-    if (logEndOffset > logStartOffset) return logEndOffset;
+    if (logEndOffset > logStartOffset) return Math.max(logEndOffset, this.#skipsTo);
     return Math.max(logEndOffset, this.row.startOffsets[this.partition] ?? 0, this.#gapEndOffset);
   }
 
@@ -162,6 +170,7 @@ export class CopiedPartition {
   located(source: SourceLeader): void {
     const { log } = this.replica;
     this.source = source;
+    this.#skipsTo = 0;
     this.unchecked = log.logEndOffset > log.logStartOffset ? "epoch" : null;
     if (log.logEndOffset === log.logStartOffset && this.checkedEpoch >= 0) this.unchecked = "epoch";
     this.highestSourceEpoch = Math.max(this.highestSourceEpoch, source.leaderEpoch);
@@ -220,28 +229,36 @@ export class CopiedPartition {
     return true;
   }
 
-  /** The source's log starts above the copy's end. Following that log start empties the copy. */
+  /** The source's log starts above the copy's end. Without a delete delay, following it empties the copy. */
   meetGap(startOffset: number): void {
     const { position } = this;
-    const { log, name } = this.replica;
-    const gap = `The source has deleted offsets ${position} to ${startOffset - 1}, which were not copied.`;
+    const { log, rules } = this.replica;
+    const isDelayed = this.deleteDelayMs > 0 && log.logEndOffset > log.logStartOffset;
+    const gap = gapText(position, startOffset);
     const keepsHistory = log.logEndOffset > log.logStartOffset && !this.#isDeletion(startOffset);
     if (this.#mayHaveOwnRecords || keepsHistory) {
       this.stop("deleted", `${gap} This cluster may have records that the source never had.`, log.logStartOffset);
-    } else if (this.pausesAtGap || (this.deleteDelayMs > 0 && log.logEndOffset > log.logStartOffset)) {
+    } else if (this.pausesAtGap || (isDelayed && rules.compacted)) {
+      // The gap of a compacted topic may have had tombstones for the records that the delay keeps.
       this.stop("deleted", gap, log.logStartOffset);
+    } else if (isDelayed) {
+      this.#skipsTo = startOffset;
+      this.unchecked = null; // the source has nothing left to compare
     } else {
       void this.#restartAt(startOffset, () => {
-        const { clock, logger } = this.#context.ports;
-        this.gaps.add(position, startOffset);
+        this.#missed(position, startOffset);
         this.#gapEndOffset = startOffset;
-        this.#emptiedMs = clock.nowMs();
+        this.#emptiedMs = this.#context.ports.clock.nowMs();
         this.unchecked = null; // nothing is left to compare
-        logger.warn(
-          `Mirror ${this.#mirror} missed ${startOffset - position} records of ${name}, and continues. ${gap}`,
-        );
       });
     }
+  }
+
+  #missed(from: number, to: number): void {
+    this.gaps.add(from, to);
+    this.#context.ports.logger.warn(
+      `Mirror ${this.#mirror} missed ${to - from} records of ${this.replica.name}, and continues. ${gapText(from, to)}`,
+    );
   }
 
   /** Compares the topic's id and the end of the log with the source again. */
@@ -291,10 +308,17 @@ export class CopiedPartition {
       });
       return;
     }
+    const { logEndOffset } = log;
+    if (first > logEndOffset) {
+      if (bytes === null && highWatermark > first) return;
+      fillGap(this.replica, first, this.#context.ports.clock.nowMs());
+      this.#missed(logEndOffset, first);
+    }
     if (bytes !== null) this.#append(bytes);
     if (this.source === null) return;
     if (this.row.adoptedEpochs !== undefined)
       this.#lacks = { from: logStartOffset, to: this.#lacks?.to ?? log.logStartOffset };
+    this.sourceStartOffset = logStartOffset;
     const due = this.#delayedStart.follow(logStartOffset, this.#context.ports.clock.ticksMs(), this.deleteDelayMs);
     this.#dueStartOffset = this.#isDeletion(due) ? due : 0;
     this.followLogStart(this.neededFrom);

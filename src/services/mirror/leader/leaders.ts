@@ -35,7 +35,14 @@ export class MirrorLeaders {
     if (client.isClosed) return;
     for (const [name, replicas] of Map.groupBy(state.isLoaded ? this.#replicas() : [], ({ rules }) => rules.mirror)) {
       const point = storedPoint(state, name as string);
-      for (const each of replicas) each.undoableFrom = needsOf(point, each.topic, each.partition).stableOffset;
+      const hasDelay = (state.get("mirror", name as string)?.settings.deleteDelayMs ?? 0) > 0;
+      const copier = this.#copiers.get(name as string);
+      for (const each of replicas) {
+        // The source's settings arrive later than its records. So with a delay, compaction waits for the point, and
+        // retention for the source's log start. A follower leaves retention to its leader.
+        each.undoableFrom = needsOf(point, each.topic, each.partition, hasDelay).stableOffset;
+        each.sourceRetainsFrom = hasDelay ? (copier?.partitions.get(each)?.sourceStartOffset ?? 0) : Infinity;
+      }
     }
     const byMirror = Map.groupBy(this.#led(), ({ rules }) => rules.mirror as string);
     for (const [name, copier] of this.#copiers) {
@@ -184,7 +191,9 @@ export class MirrorLeaders {
       copied.row.generation === generation &&
       !replica.rules.isMirrorStopped;
     const restart = async (): Promise<void> => {
-      if (isAllowed() && replica.logEndOffset < offset) await replica.log.truncateFullyAndStartAt(offset);
+      // Also a log that ends exactly there: the source's first batch may begin below its log start.
+      const isBelow = replica.logEndOffset <= offset && replica.log.logStartOffset < offset;
+      if (isAllowed() && isBelow) await replica.log.truncateFullyAndStartAt(offset);
     };
     if (!isAllowed()) return false;
     this.#truncating.add(replica);

@@ -28,6 +28,29 @@ function markersFor(producer: ProducerDescription, ownIds: IdRanges, reset: Rese
   return isOpen || producerEpoch > 0 || coordinatorEpoch > last[1] ? [last] : [];
 }
 
+export function appendAbort(
+  replica: Replica,
+  {
+    producerId,
+    producerEpoch,
+    coordinatorEpoch,
+  }: Pick<ProducerDescription, "producerId" | "producerEpoch" | "coordinatorEpoch">,
+  partitionLeaderEpoch: number,
+  nowMs: number,
+): void {
+  const value = new Uint8Array(6); // version 0, then the coordinator epoch
+  batch.putInt32(value, 2, coordinatorEpoch);
+  const place = { baseOffset: replica.log.logEndOffset, partitionLeaderEpoch };
+  const marker = buildControlBatch("ABORT", value, nowMs, {
+    ...place,
+    producerId,
+    producerEpoch,
+    isTransactional: true,
+  });
+  replica.log.append(marker, "replication");
+  replica.mirrored(marker.length);
+}
+
 /** May be repeated, also by a later leader. Returns null until the whole ISR has the same log. */
 export function seal(
   replica: Replica,
@@ -38,13 +61,7 @@ export function seal(
   const { log, topicId, partition, leaderEpoch } = replica;
   for (const producer of log.producers.active()) {
     for (const [producerEpoch, coordinatorEpoch] of markersFor(producer, ownIds, reset)) {
-      const value = new Uint8Array(6); // version 0, then the coordinator epoch
-      batch.putInt32(value, 2, coordinatorEpoch);
-      const place = { baseOffset: log.logEndOffset, partitionLeaderEpoch: leaderEpoch };
-      const facts = { producerId: producer.producerId, producerEpoch, isTransactional: true };
-      const marker = buildControlBatch("ABORT", value, nowMs, { ...place, ...facts });
-      log.append(marker, "replication");
-      replica.mirrored(marker.length);
+      appendAbort(replica, { ...producer, producerEpoch, coordinatorEpoch }, leaderEpoch, nowMs);
     }
   }
   if (!isReplicated(replica)) return null;

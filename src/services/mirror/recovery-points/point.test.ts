@@ -29,7 +29,10 @@ function source(onRead = () => {}) {
     ListTransactions({ stateFilters }) {
       const listed = state.transactions.filter((each) => stateFilters.length === 0 || stateFilters.includes(each));
       state.listedCount += listed.length;
-      return { transactionStates: listed.map((each) => ({ transactionalId: each, transactionState: each })) };
+      return {
+        unknownStateFilters: [],
+        transactionStates: listed.map((each) => ({ transactionalId: each, transactionState: each })),
+      };
     },
     Metadata: ({ topics }) => ({
       brokers: [{ nodeId: 1, host: "localhost", port: 1 }],
@@ -41,7 +44,12 @@ function source(onRead = () => {}) {
     }),
   };
   const sendToAny = async ({ name }, request) => ({ errorCode: 0, ...handlers[name](requestIn(request, 7)) });
-  const transport = { sendToAny, send: (_, ...rest) => sendToAny(...rest), leaderOf: () => 1 };
+  const transport = {
+    sendToAny,
+    send: (_, ...rest) => sendToAny(...rest),
+    leaderOf: () => 1,
+    explain: (cause) => cause,
+  };
   const ports = { clock: new FakeClock(), random: new Prng(1) };
   return { state, client: new Client({ ports, properties: new ClientProperties() }, () => transport) };
 }

@@ -1,0 +1,79 @@
+/** Which groups of a shard read some topics, by their offsets or by their subscriptions. */
+import { distinct, NameMap, NameSet } from "../../../base/name-map.ts";
+import { eachFew, type Steps } from "../../../base/slices.ts";
+import { subscribedTopics as classicTopics } from "./classic/subscription.ts";
+import { subscribedTopics } from "./consumer/group.ts";
+import { listedGroups } from "./describe.ts";
+import type { CommittedOffset } from "./offsets/store.ts";
+import { noPartitionsYet } from "./share/partitions.ts";
+import type { GroupState } from "./state.ts";
+import { isInUse } from "./streams/group.ts";
+
+export interface ReadingGroup {
+  readonly group: string;
+  readonly topic: string;
+  /** The share coordinator has the offsets of such a group. */
+  readonly isShare: boolean;
+  readonly offsets: readonly (readonly [partition: number, offset: number])[];
+  /** The client id and host of each subscribed member, as "id/host". */
+  readonly clients: readonly string[];
+  readonly isStable: boolean;
+}
+
+interface GroupSubscription {
+  readonly members: readonly { readonly clientId: string; readonly clientHost: string }[];
+  /** True for every topic if the subscription is not known. */
+  has(topic: string): boolean;
+}
+
+export function* readingGroups(
+  state: GroupState,
+  topics: readonly string[],
+  hides: (topic: string, committed: CommittedOffset) => boolean,
+): Steps<ReadingGroup[]> {
+  const found: ReadingGroup[] = [];
+  const statesById = new NameMap<string>();
+  yield* eachFew(state.offsets.keys(), (group) => statesById.set(group, "Empty"));
+  yield* eachFew(listedGroups([state]), ({ groupId, groupState }) => statesById.set(groupId, groupState));
+  for (const [group, groupState] of statesById) {
+    const { members, has } = subscriptionOf(state, group);
+    const clients = distinct(members.map(({ clientId, clientHost }) => clientId + clientHost));
+    const facts = { group, isShare: state.shareGroups.has(group), isStable: groupState === "Stable" };
+    yield* eachFew(topics, (topic) => {
+      const offsets = [...(state.offsets.get(group)?.get(topic) ?? [])]
+        .filter(([, committed]) => committed.offset >= 0 && !hides(topic, committed))
+        .map(([partition, { offset }]) => [partition, offset] as const);
+      if (offsets.length > 0 || has(topic))
+        found.push({ ...facts, topic, offsets, clients: has(topic) ? clients : [] });
+    });
+    yield;
+  }
+  return found;
+}
+
+function subscriptionOf(state: GroupState, groupId: string): GroupSubscription {
+  const share = state.shareGroups.get(groupId);
+  if (share !== undefined) {
+    const { initialized, initializing } = share.partitions ?? noPartitionsYet;
+    const names = new NameSet([...initialized.values(), ...initializing.values()].map(({ name }) => name));
+    return { members: [], has: (topic) => names.has(topic) || share.subscribers.has(topic) };
+  }
+  const streams = state.streamsGroups.get(groupId);
+  if (streams !== undefined)
+    return {
+      members: Array.from(streams.members.values(), ({ metadata }) => metadata),
+      has: (topic) => isInUse(streams, topic),
+    };
+  const consumer = state.consumerGroups.get(groupId);
+  if (consumer !== undefined) {
+    const isResolved = [...consumer.subscribersOfPatterns.keys()].every((pattern) => consumer.patterns.has(pattern));
+    const names = subscribedTopics(consumer);
+    const members = Array.from(consumer.members.values(), ({ subscription }) => subscription);
+    return { members, has: (topic) => !isResolved || names.has(topic) };
+  }
+  const classic = state.groups.get(groupId);
+  const members = classic?.usesConsumerProtocol ? [...classic.members.values()] : [];
+  // During a rebalance no protocol is chosen yet, so the subscriptions of all protocols count.
+  const names = classicTopics(members.flatMap(({ protocols }) => protocols.map(({ metadata }) => metadata)));
+  return { members, has: (topic) => names?.has(topic) ?? true };
+}

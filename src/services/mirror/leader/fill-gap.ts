@@ -1,0 +1,38 @@
+/** Lets a copy keep its records and go on, although the source has deleted the ones that follow them. */
+import { assert } from "../../../../base/assert.ts";
+import { KafkaError } from "../../../../protocol/errors.ts";
+import { emptyBatch } from "../../../../storage/repair/rewrite.ts";
+import type { Replica } from "../../../broker/partition/replica.ts";
+import { lastEpoch } from "./batches.ts";
+import { appendAbort } from "./seal.ts";
+
+const OFFSETS_PER_BATCH_MAX = 1 << 30;
+
+/**
+ * Extends the log to `endOffset` with empty batches. The marker of an open transaction may have been in the gap, so
+ * its records up to here are aborted. Any that it has after the gap still get the source's marker.
+ * @throws KafkaError, DiskError
+ */
+export function fillGap(replica: Replica, endOffset: number, nowMs: number): void {
+  const { log } = replica;
+  const epoch = lastEpoch(log);
+  const open = log.producers.active().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
+  if (open.length > endOffset - log.logEndOffset) {
+    throw new KafkaError(
+      "OFFSET_OUT_OF_RANGE",
+      `The gap below offset ${endOffset} is too short to end ${open.length} open transactions. The copy goes on when the source deletes more, or with --delete-delay-ms 0.`,
+    );
+  }
+  for (const producer of open)
+    appendAbort(replica, { ...producer, coordinatorEpoch: Math.max(0, producer.coordinatorEpoch) }, epoch, nowMs);
+  while (log.logEndOffset < endOffset) {
+    const empty = emptyBatch(
+      log.logEndOffset,
+      epoch,
+      Math.min(endOffset - log.logEndOffset, OFFSETS_PER_BATCH_MAX) - 1,
+    );
+    log.append(empty, "replication");
+    replica.mirrored(empty.length);
+  }
+  assert(log.logEndOffset === endOffset, "a filled gap takes no offset that the source still has");
+}

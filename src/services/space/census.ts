@@ -1,0 +1,64 @@
+/** Asks every broker for the readers of some topics. An answer that may be incomplete is no permission to delete. */
+import { messageOf } from "../../../base/message-of.ts";
+import { NameMap } from "../../../base/name-map.ts";
+import { eachFew, inSlices, type Steps } from "../../../base/slices.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+import type { ReadingGroup } from "../../broker/groups/topic-readers.ts";
+import { ConnectionClosed, type Peers } from "../../broker/internode/peers.ts";
+import { CONSUMER_OFFSETS } from "../../broker/metadata/topic-names.ts";
+import { unfencedBrokerIds } from "../../broker/metadata/topic-view.ts";
+import type { ConsumerPosition } from "../../broker/partition/fetch/consumer-positions.ts";
+import { resultOf } from "../../client/network/json-reply.ts";
+import { type BrokerReaders, DescribeReaders, describeReaders, type ReplicaReaders } from "./describe-readers.ts";
+
+export interface CountedGroup extends Pick<ReadingGroup, "group" | "clients" | "isStable"> {
+  /** By partition. */
+  readonly offsets: ReadonlyMap<number, number>;
+}
+
+export interface ReaderCensus {
+  /** By topic. */
+  readonly groups: ReadonlyMap<string, readonly CountedGroup[]>;
+  /** By partition name. */
+  readonly replicas: ReadonlyMap<string, readonly ReplicaReaders[]>;
+}
+
+/** @throws unless every active broker and every partition of `__consumer_offsets` is covered */
+export async function takeCensus(services: Services, peers: Peers, topicIds: readonly string[]): Promise<ReaderCensus> {
+  const { clock, image, nodeId } = services;
+  const asked = new Map(unfencedBrokerIds(image()).map((id): [number, number[]] => [id, []]));
+  for (const [partition, { leader }] of image().topicsByName.get(CONSUMER_OFFSETS)?.partitions.entries() ?? []) {
+    const led = asked.get(leader);
+    if (led === undefined) throw new Error(`${CONSUMER_OFFSETS}-${partition} has no leader.`);
+    led.push(partition);
+  }
+  const ask = async ([id, offsetsPartitions]: [number, number[]]): Promise<BrokerReaders> => {
+    const request = { topicIds, offsetsPartitions };
+    try {
+      if (id === nodeId) return await describeReaders(services, request);
+      return resultOf(await peers.send(id, DescribeReaders, request, 0, { clientId: `broker-${nodeId}-budget` }));
+    } catch (cause) {
+      const hint =
+        cause instanceof ConnectionClosed ? " Apache Kafka and Odradek 0.9 or earlier cannot list them." : "";
+      throw new Error(`Broker ${id} has not listed its readers. ${messageOf(cause)}${hint}`, { cause });
+    }
+  };
+  const groups = new NameMap<CountedGroup[]>();
+  const replicas = new NameMap<ReplicaReaders[]>();
+  function* merge(answers: readonly BrokerReaders[]): Steps {
+    for (const answer of answers) {
+      yield* eachFew(answer.groups, (each) =>
+        groups.getOrInsertComputed(each.topic, () => []).push({ ...each, offsets: new Map(each.offsets) }),
+      );
+      yield* eachFew(answer.replicas, (each) => replicas.getOrInsertComputed(each.name, () => []).push(each));
+    }
+  }
+  await inSlices(clock, "disk budget", merge(await Promise.all(Array.from(asked, ask))));
+  return { groups, replicas };
+}
+
+/** The consumers of all replicas of a partition. Null if some may be missing. */
+export function positionsIn(replicas: readonly ReplicaReaders[]): ConsumerPosition[] | null {
+  const isComplete = replicas.some(({ isLeader }) => isLeader) && replicas.every(({ positions }) => positions !== null);
+  return isComplete ? replicas.flatMap(({ positions }) => positions ?? []) : null;
+}

@@ -1,0 +1,102 @@
+/**
+ * What one broker knows about the readers of some topics. Kafka's own requests will not do: they leave out what ACLs
+ * hide or a coordinator has not loaded, without an error, and they show no reader without a group.
+ */
+import { inParallel } from "../../../base/parallel.ts";
+import { inSlices, mapFew } from "../../../base/slices.ts";
+import { KafkaError } from "../../../protocol/errors.ts";
+import { newDescribeReaders } from "../../../protocol/generated/own/describe-readers.ts";
+import type { Message } from "../../../protocol/message.ts";
+import type { Services } from "../../broker/apis/handler/services.ts";
+import type { ReadingGroup } from "../../broker/groups/topic-readers.ts";
+import {
+  type ConsumerPosition,
+  ConsumerPositions,
+  SETTLE_MS,
+} from "../../broker/partition/fetch/consumer-positions.ts";
+import type { Replica } from "../../broker/partition/replica.ts";
+import type { Reply } from "../../client/network/json-reply.ts";
+import { replicasWhere } from "./replicas.ts";
+
+const WORK = "finding the readers of topics";
+const SHARE_GROUPS_AT_ONCE = 16;
+
+export interface ReadersRequest {
+  readonly topicIds: readonly string[];
+  /** Of `__consumer_offsets`. The broker must serve all of them. */
+  readonly offsetsPartitions: readonly number[];
+}
+
+export interface ReplicaReaders {
+  /** "orders-0" */
+  readonly name: string;
+  readonly isLeader: boolean;
+  /** Null while some consumers may not have fetched here yet. */
+  readonly positions: readonly ConsumerPosition[] | null;
+}
+
+export interface BrokerReaders {
+  readonly groups: readonly ReadingGroup[];
+  readonly replicas: readonly ReplicaReaders[];
+}
+
+export const DescribeReaders: Message<ReadersRequest, Reply> = newDescribeReaders();
+
+/** The leader and the ISR at the last look. Consumers move to other replicas when one of these brokers goes away. */
+const servers = new WeakMap<Replica, Pick<Replica["role"], "leader" | "isr">>();
+
+/** Makes the replica note its consumers' fetches from now on. */
+export function watchConsumers(replica: Replica, nowMs: number): ConsumerPositions {
+  const { role } = replica;
+  if (replica.consumers === null) {
+    replica.consumers = new ConsumerPositions(replica.logEndOffset === 0 ? nowMs : nowMs + SETTLE_MS);
+    replica.changes.notify(); // wakes the fetch sessions in which the partition is idle
+  }
+  const { leader, isr } = servers.get(replica) ?? role;
+  if (leader !== role.leader || isr.some((id) => !role.isr.includes(id)))
+    replica.consumers.completeFromMs = nowMs + SETTLE_MS;
+  servers.set(replica, role);
+  return replica.consumers;
+}
+
+/** @throws KafkaError rather than leave a reader out */
+export async function describeReaders(services: Services, request: ReadersRequest): Promise<BrokerReaders> {
+  const { clock, image } = services;
+  if (!Array.isArray(request?.topicIds) || !Array.isArray(request.offsetsPartitions))
+    throw new KafkaError("INVALID_REQUEST", "DescribeReaders needs the lists topicIds and offsetsPartitions.");
+  const topics = request.topicIds.map((id) => {
+    const topic = image().topicsById.get(id);
+    if (topic === undefined) throw new KafkaError("UNKNOWN_TOPIC_ID");
+    return topic.name;
+  });
+  const groups: ReadingGroup[] = [];
+  for (const partition of request.offsetsPartitions) {
+    const found = await inSlices(clock, WORK, services.groups.readingGroups(partition, topics));
+    await inParallel(found, SHARE_GROUPS_AT_ONCE, async (each) => {
+      groups.push(each.isShare ? { ...each, offsets: await shareStartOffsets(services, each) } : each);
+    });
+  }
+  const topicIds = new Set(request.topicIds);
+  const steps = mapFew(await replicasWhere(services, ({ topicId }) => topicIds.has(topicId)), (replica) => {
+    const nowMs = clock.ticksMs();
+    const consumers = watchConsumers(replica, nowMs);
+    const positions = nowMs < consumers.completeFromMs ? null : consumers.current(nowMs);
+    return { name: replica.name, isLeader: replica.isLeader, positions };
+  });
+  return { groups, replicas: await inSlices(clock, WORK, steps) };
+}
+
+/** A partition with an error gets no offset, so the group holds all of it. */
+async function shareStartOffsets(
+  { image, sharePersister }: Services,
+  { group, topic }: ReadingGroup,
+): Promise<ReadingGroup["offsets"]> {
+  const found = image().topicsByName.get(topic);
+  if (found === undefined) return [];
+  const partitions = Array.from(found.partitions.keys(), (partition) => ({ partition, leaderEpoch: -1 }));
+  const { results } = await sharePersister.readSummary({ groupId: group, topics: [{ topicId: found.id, partitions }] });
+  return results
+    .flatMap((each) => each.partitions)
+    .filter(({ errorCode, startOffset }) => errorCode === 0 && startOffset >= 0)
+    .map(({ partition, startOffset }) => [partition, startOffset] as const);
+}

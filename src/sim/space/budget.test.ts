@@ -1,0 +1,36 @@
+/** The model of the disk budget, and histories of its known faults. */
+import { test } from "bun:test";
+import { isLong } from "../../../base/testing/long.ts";
+import { modelTest, runHistory } from "../../../base/testing/model.ts";
+import { budgetModel } from "./model.ts";
+
+const wait = { kind: "wait", ms: 20_000 };
+const firstReads = [{ kind: "toggle", reader: 0 }, wait];
+const known = [
+  [
+    "an ACL hides a stopped group's topic from the brokers",
+    { readers: ["queue", "application"], hasAcls: true },
+    firstReads,
+  ],
+  ["an application must write before it commits", { readers: ["application"] }, [wait]],
+  ["a reader without a group is behind", { readers: ["queue", "assigned"] }, firstReads],
+  ["a reader is behind at a follower", { readers: ["queue", "follower"] }, firstReads],
+  ["a mirror is behind", { readers: ["queue"], hasMirror: true }, firstReads],
+  ["a member never commits", { readers: ["console"] }, firstReads],
+  ["a record is stamped ahead", { readers: ["queue"] }, [{ kind: "stampAhead" }, ...firstReads]],
+];
+
+test.each(isLong ? known : known.slice(0, 1))(
+  "the budget holds if %s",
+  async (_, setup, steps) => {
+    await runHistory(budgetModel, { setup: { hasAcls: false, hasMirror: false, earlierRecords: 0, ...setup }, steps });
+  },
+  300_000,
+);
+
+modelTest("the budget deletes no unread record, and writes go on", budgetModel, {
+  seeds: 1,
+  longSeeds: 30,
+  timeoutMs: 300_000,
+  mustReach: isLong ? ["split", "rejected"] : [],
+});
