@@ -38,11 +38,11 @@ import type { BadRange } from "../segment/survey.ts";
 import { isCutShort, markCut } from "./cut-segment.ts";
 import { EpochRecovery } from "./epoch-recovery.ts";
 import { deletedByHand, fileNames, finishInterruptedWork, finishSplit } from "./interrupted-work.ts";
-import { removeOverlap } from "./split-overlap.ts";
 import { LEADER_EPOCHS_FILE, LeaderEpochs } from "./leader-epochs.ts";
 import type { LogOptions } from "./log-options.ts";
 import { checkBatches } from "./read-check.ts";
 import { readSalvageMark, type SalvageMark, salvageSegment, widenSalvageMark } from "./salvage.ts";
+import { removeOverlap } from "./split-overlap.ts";
 
 /** Records below the recovery point are corrupt or missing: the partition must not be served from this directory. */
 export class LogDamaged extends CorruptFile {

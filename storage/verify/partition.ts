@@ -149,7 +149,11 @@ class PartitionCheck {
     const second = base === this.bases[0] ? this.bases[1] : undefined;
     const overlap = second === undefined ? null : overlapStart(disk, path, `${directory}/${logName(second)}`);
     if (overlap !== null)
-      report.note(path, "an interrupted split has left the next segment's batches here too; they are truncated at the next startup", overlap);
+      report.note(
+        path,
+        "an interrupted split has left the next segment's batches here too; they are truncated at the next startup",
+        overlap,
+      );
     const context = { disk, report, baseOffset: base, trusted: trusted && overlap === null };
     const offsets = new OffsetIndexCheck(context, `${directory}/${indexName(base)}`);
     const times = new TimeIndexCheck(context, `${directory}/${timeIndexName(base)}`);
