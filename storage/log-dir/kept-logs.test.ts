@@ -101,3 +101,12 @@ test("dropped bytes survive a power loss, and are not mixed with Apache's files"
   image.plant(`/data/${name}/${logName(1)}`, batches[1]);
   expect(Array.from(batchesSetAside(image, `/data/${name}`), (bytes) => bytes.slice())).toEqual([batches[0]]);
 });
+
+test("a later startup does not take Apache's files for kept ones", async () => {
+  const { disk, run, open } = await leftByEarlierRelease(COMMITTED);
+  await run((await open()).close(1));
+  const before = keptSegments(disk, `/data/${COMMITTED}`);
+  disk.plant(`/data/${COMMITTED}/${logName(99)}`, new Uint8Array());
+  await open();
+  expect(keptSegments(disk, `/data/${COMMITTED}`)).toEqual(before);
+});

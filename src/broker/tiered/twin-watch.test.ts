@@ -106,3 +106,13 @@ test("a corrupt object delays only a process that has never been alone, and is n
   for (let round = 0; round < 4; round++) await readCorrupt();
   expect([await rounds(3, watch), await readCorrupt()]).toEqual([[false, false, true], [true]]);
 });
+
+test("a process does not take its own id for a twin's after its interval has changed", async () => {
+  const { start, rounds } = site();
+  const watch = start();
+  await rounds(1, watch);
+  const { config } = watch.options;
+  const { get } = config;
+  config.get = (name) => (name.endsWith("interval.ms") ? 500 : get(name));
+  expect(await rounds(1, watch)).toEqual([true]);
+});

@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as memberStates from "./member-states.ts";
 import { trustCluster } from "./testing/trust-cluster.ts";
 import { pinned } from "./token.ts";
 
@@ -96,4 +97,29 @@ test.each([
 ])("%j is rejected", async (command, reason) => {
   using cluster = await clusterOf(1);
   await expect(cluster.manage(command)).rejects.toThrow(reason);
+});
+
+test("a revoked token admits no node", async () => {
+  using cluster = await trustCluster();
+  const token = await cluster.invite();
+  expect((await cluster.manage({ action: "revoke", tokenId: token.id })).tokens).toEqual([]);
+  await expect(cluster.join(token)).rejects.toThrow("revoked");
+});
+
+test("a change waits for the running members, until they have it or three seconds have passed", async () => {
+  using cluster = await clusterOf(4, { 1: true, 2: true, 3: true, 4: false });
+  let nowMs = 0;
+  cluster.ports.clock = {
+    ticksMs: () => nowMs,
+    after(ms, wake) {
+      nowMs += ms;
+      wake();
+    },
+  };
+  const stateOf = ({ id }) => ({ version: cluster.state().version - (id === 3 ? 1 : 0) });
+  using _ = spyOn(memberStates, "statesOfOthers").mockImplementation(async (_, members) =>
+    members.map((from) => ({ from, state: stateOf(from) })),
+  );
+  expect([(await cluster.manage({ action: "add-ca" })).pending, nowMs]).toEqual([[3, 4], 3_000]);
+  expect([(await lockOut(cluster, 3, true)).pending, nowMs]).toEqual([[4], 3_100]);
 });

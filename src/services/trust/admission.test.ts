@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import * as v from "valibot";
 import { configKey } from "../../broker/metadata/image.ts";
-import { admit } from "./admission.ts";
+import { admit, applicationSchema } from "./admission.ts";
 
 const partitions = new Map([[0, { replicas: [1, 2], isr: [], elr: [2] }]]);
 const cluster = {
@@ -32,4 +33,10 @@ test.each([
   const decide = () => admit(cluster, { replaces: null, ...token }, application);
   if (typeof expected === "number") expect(decide()).toBe(expected);
   else expect(decide).toThrow(expected);
+});
+
+test("an application's words cannot carry other text into a log", () => {
+  const isValid = (release) =>
+    v.is(applicationSchema, { secret: "s", release, host: "kafka4", port: 9092, data: null });
+  expect(["0.9.0", "0.9.0\nmore", "9".repeat(65)].map(isValid)).toEqual([true, false, false]);
 });

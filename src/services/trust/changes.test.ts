@@ -1,5 +1,14 @@
 import { expect, test } from "bun:test";
-import { INVITATIONS_MAX, invitationFor, withInvitation, withNextCa, withOnlyCa, withoutMember } from "./changes.ts";
+import {
+  INVITATIONS_MAX,
+  invitationFor,
+  MEMBERS_MAX,
+  withInvitation,
+  withMember,
+  withNextCa,
+  withOnlyCa,
+  withoutMember,
+} from "./changes.ts";
 import { sha256Hex } from "./identity.ts";
 
 const invitation = (secret, expiresMs = 100) => ({ hash: sha256Hex(secret), expiresMs });
@@ -32,3 +41,8 @@ test("a switch drops the old CA with its keys and tokens, and goes to no withdra
 });
 
 test("the last member stays", () => expect(() => withoutMember(state, 1)).toThrow("The last node"));
+
+test("the members are limited", async () => {
+  const full = { ...state, lastNodeId: MEMBERS_MAX, members: Array.from({ length: MEMBERS_MAX }, (_, id) => ({ id })) };
+  await expect(withMember(full, state.invitations[0], { id: MEMBERS_MAX + 1 }, {})).rejects.toThrow("the limit");
+});

@@ -31,3 +31,9 @@ test.each([
   ["a value that may not fit a record", { [KEPT]: "x".repeat(10_000) }],
   ["the same version", { [VERSION]: "5" }],
 ])("a write with %s is rejected", (_, settings) => expect(() => write(settings)).toThrow("is not valid"));
+
+test("beyond any clock's time, the version still rises, but only by one", () => {
+  const late = 2 ** 48;
+  expect(() => write({ [VERSION]: String(late + 1) }, late)).not.toThrow();
+  expect(() => write({ [VERSION]: String(late + 2) }, late)).toThrow("is not valid");
+});
