@@ -316,7 +316,11 @@ export class Cluster {
       problems.push(...(await unexpectedCorruption(directory, this.expectedCorruption)));
     }
     this.remove();
-    if (problems.length > 0) throw new Error(problems.join("\n\n"));
+    if (problems.length === 0) return;
+    const message = problems.join("\n\n");
+    // If the test has failed too, `await using` throws a SuppressedError, for which Bun prints neither message.
+    console.error(message);
+    throw new Error(message);
   }
   /** As `dispose` without its checks, after a failure that they would hide. */
   async discard(): Promise<void> {
