@@ -10,8 +10,10 @@ import type { SplitSpace } from "../log/split-segment.ts";
 const PARTS_OF_FREE_SPACE = 3;
 /** Each retry risks a quarter of the last piece, so all of them together stay below that half too. */
 const RETRY_DIVISOR = 4;
-const RETRY_MS = 300_000;
-/** btrfs reports freed blocks after its next commit, which by default comes within 30 seconds. */
+const RETRY_MS = 10_000;
+/** After a piece has freed space, the next splits need not wait for a file system that reports late. */
+const TRUSTED_MS = 60_000;
+/** btrfs reports used and freed blocks only after its next commit, which by default comes within 30 seconds. */
 const FREED_WAIT_MS = 40_000;
 const POLL_MS = 100;
 /** What the indexes and the partly used blocks of a new segment may take. */
@@ -30,6 +32,7 @@ export interface SplitGuardHost {
 export class SplitGuard {
   private readonly host: SplitGuardHost;
   private failed: { readonly atMs: number; readonly pieceBytes: number; leastUsableBytes: number } | null = null;
+  private freedMs = -Infinity;
 
   constructor(host: SplitGuardHost) {
     this.host = host;
@@ -52,15 +55,25 @@ export class SplitGuard {
       pieceBytesMax: () =>
         Math.min(host.usableBytes() / PARTS_OF_FREE_SPACE, (this.failed?.pieceBytes ?? Infinity) / RETRY_DIVISOR),
       frees: async (pieceBytes, move) => {
-        const expectedBytes = this.usableWithoutAppends() - Math.max(pieceBytes / 2, OVERHEAD_BYTES);
-        await move();
+        const beforeBytes = this.usableWithoutAppends();
+        const marginBytes = Math.max(pieceBytes / 2, OVERHEAD_BYTES);
+        const isTrusted = pieceBytes <= 2 * OVERHEAD_BYTES || host.clock.ticksMs() - this.freedMs < TRUSTED_MS;
+        let reportsLate = false;
+        await move(() => {
+          reportsLate = !isTrusted && this.usableWithoutAppends() > beforeBytes - marginBytes;
+        });
         host.expedite();
-        for (let waitedMs = 0; isChecked && this.usableWithoutAppends() < expectedBytes; waitedMs += POLL_MS) {
+        if (!isChecked) return true;
+        for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+          // If the copy has not shown in the free space, an unchanged value proves nothing yet.
+          const neededBytes = reportsLate && waitedMs < FREED_WAIT_MS ? marginBytes : -marginBytes;
+          if (this.usableWithoutAppends() - beforeBytes >= neededBytes) break;
           if (isStopped()) return false;
           if (waitedMs >= FREED_WAIT_MS) return this.stopSplits(name, pieceBytes);
           await sleep(host.clock, POLL_MS);
         }
         this.failed = null;
+        if (!isTrusted) this.freedMs = host.clock.ticksMs();
         return true;
       },
     };
@@ -72,7 +85,10 @@ export class SplitGuard {
 
   private stopSplits(name: string, pieceBytes: number): false {
     const { clock, logger } = this.host;
+    const isRetry = this.failed !== null;
+    this.freedMs = -Infinity;
     this.failed = { atMs: clock.ticksMs(), pieceBytes, leastUsableBytes: this.host.usableBytes() };
+    if (isRetry) return false;
     logger.warn(
       `${name}: Stopped splitting segments on its disk, because moving ${pieceBytes} bytes freed no space. A snapshot ` +
         "of the file system probably keeps the old blocks, or another program is filling the disk. Delete the " +

@@ -54,8 +54,11 @@ export interface NewLogStart {
 /** The free space that a split works in. */
 export interface SplitSpace {
   pieceBytesMax(): number;
-  /** Runs `move`, and returns whether the disk has got the space of the piece's old copy back. */
-  frees(pieceBytes: number, move: () => Promise<void>): Promise<boolean>;
+  /**
+   * Runs `move`, and returns whether the disk has got the space of the piece's old copy back. `move` calls `copied`
+   * while both copies exist.
+   */
+  frees(pieceBytes: number, move: (copied?: () => void) => Promise<void>): Promise<boolean>;
 }
 
 export class SegmentSplit {
@@ -89,7 +92,8 @@ export class SegmentSplit {
       const position = positionOf(segment, baseOffset);
       if (position === 0 || keptFrom === segment.sizeBytes) return;
       if (position === segment.sizeBytes) return this.reportLargeBatch(keptFrom);
-      const move = (): Promise<void> => this.movePiece(baseOffset, position, position === keptFrom);
+      const move = (copied?: () => void): Promise<void> =>
+        this.movePiece(baseOffset, position, position === keptFrom, copied);
       if (!isFirst) await move();
       else if (!(await space.frees(segment.sizeBytes - position, move))) return;
       if (position === keptFrom) return;
@@ -105,13 +109,14 @@ export class SegmentSplit {
     );
   }
 
-  private async movePiece(baseOffset: number, position: number, isLast: boolean): Promise<void> {
+  private async movePiece(baseOffset: number, position: number, isLast: boolean, copied?: () => void): Promise<void> {
     const { log, segment } = this;
     const { disk, clock, path } = log.local.options;
     if (!isLast) this.ensureUnsent(position);
     const piece = log.compaction.openCleaned(baseOffset);
     try {
       await this.copy(position, piece);
+      copied?.();
       // A response that its consumer does not read would keep the old file for as long as the connection lasts.
       await segment.releaseOfCurrentViews();
       this.ensureCurrent();
