@@ -1,6 +1,7 @@
 /** Classic groups, the choice of the protocol, topic patterns, standby tasks, and which instance has a key. */
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
+import { StreamsGroupDescribe } from "../../../protocol/generated/streams-group-describe.ts";
 import { describeConfigs } from "../../../src/client/admin/configs.ts";
 import { committedOffsets, describeGroup } from "../../../src/client/admin/groups.ts";
 import { deleteTopics } from "../../../src/client/admin/topics.ts";
@@ -125,11 +126,17 @@ describe.each(["streams", "classic"])("in a %s group", (protocol) => {
     const second = await app.start({ "application.server": "host:1" });
     const owners = async (instance) => {
       const found = await Promise.all(WORDS.map((word) => instance.queryMetadataForKey("counts", word)));
-      return [...new Set(found.map((each) => each?.activeHost.port))].sort();
+      return [...new Set(found.map((each) => each?.activeHost.port ?? "none"))].sort();
     };
     await until(async () => second.metrics().standbyTasks.length > 0 && (await stalled.hits()) > 0);
-    // The first instance learns of the second in the heartbeat that revokes the task.
-    await until(() => first.metadataForAllStreamsClients().length === 2);
+    if (protocol === "streams") {
+      const request = { groupIds: [app.id], includeAuthorizedOperations: false, includeTopologyDescription: false };
+      const isRevoked = ({ assignment }) => assignment.activeTasks.flatMap((each) => each.partitions).length < 4;
+      await withAdmin((client) =>
+        until(async () => (await client.sendToAny(StreamsGroupDescribe, request)).groups[0].members.every(isRevoked)),
+      );
+      await Bun.sleep(1_000); // two heartbeat intervals, in which both learn of the revocation
+    }
     for (const each of [first, second]) await reaches(() => owners(each), [0]);
     await stalled.remove();
     for (const each of [first, second]) await reaches(() => owners(each), [0, 1]);
