@@ -89,7 +89,7 @@ test.each([
   ["an uncommitted last record", 0, 0, 19, 10],
   ["a committed last record", 0, 0, 20, 20],
 ])("retention with %s", (_, bytes, ms, highWatermark, expected) => {
-  const remote = remoteLog(twoSegments, { highWatermark });
+  const remote = remoteLog(twoSegments, { highWatermark, local: { retainedFrom: highWatermark } });
   const settings = new Map(Object.entries({ "retention.bytes": bytes, "retention.ms": ms }));
   applyTotalRetention({ config: { topic: () => settings }, clock: { nowMs: () => 1_000 } }, remote);
   expect(remote.replica.log.logStartOffset).toBe(expected);
