@@ -27,6 +27,7 @@ const settings = {
 
 async function startSite(cleanup) {
   const cluster = cleanup.adopt(await startCluster({ kind: "odradek", nodes: 1, settings }), (each) => each.dispose());
+  cluster.expectErrors(/A consistent failover undoes the transactions/);
   const client = cleanup.adopt(await connect(cluster.bootstrap), (each) => each.close());
   const { path } = cleanup.adopt(temporary("exactly-once"), ({ remove }) => remove());
   const { bootstrap } = cluster;
