@@ -1,10 +1,10 @@
 /** What a row measures: one of the two systems with its settings, or the plain socket that is their common limit. */
-import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { $ } from "bun";
 import { type Broker, startApache, startOdradek } from "../tests/harness/brokers.ts";
-import { root } from "../tests/harness/place.ts";
 import { run } from "../tests/harness/process.ts";
+import { bunOf } from "../tests/harness/release-dependencies.ts";
+import { checkOut } from "../tests/harness/releases.ts";
 import { bundle } from "../tools/bundle.ts";
 
 export interface Subject {
@@ -42,11 +42,10 @@ export function bundledProgram(): string {
   return program;
 }
 
-/** The same at a commit, built in the directory with the dependencies of this tree. */
+/** The same at a commit, built in the directory with its own dependencies. */
 export async function programAt(commit: string, directory: string): Promise<string> {
-  await $`git archive --end-of-options ${commit} | tar -x -C ${directory}`.cwd(root);
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-  await $`${process.execPath} tools/bundle.ts`.cwd(directory).quiet();
+  await checkOut(commit, directory, true);
+  await $`${bunOf(join(directory, "src/main.ts"))} tools/bundle.ts`.cwd(directory).quiet();
   return join(directory, "dist", "start.js");
 }
 

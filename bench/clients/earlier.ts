@@ -15,7 +15,7 @@ export async function compareClientWith(commit: string): Promise<void> {
   const broker = await startOurs("page cache");
   const client = await connect(broker);
   try {
-    await checkOut(commit, folder.path);
+    await checkOut(commit, folder.path, true);
     const bundles = { [commit]: folder.path, now: join(import.meta.dir, "../..") };
     for (const [name, checkout] of Object.entries(bundles)) {
       const entrypoints = [join(checkout, "src/lib/client.ts")];

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Broker } from "../../src/node/broker.ts";
 import { classPath, java, RELEASE } from "./java.ts";
 import { root } from "./place.ts";
+import { bunOf } from "./release-dependencies.ts";
 
 /** For tools such as `streams` and `connect-standalone`: the bundle of `npm test` has only the server's commands. */
 export const odradekSources = join(root, "src/main.ts");
@@ -54,7 +55,7 @@ const javaInProduction = [
 
 /** `kafka-storage` of that kind. */
 export function storageTool(kind: Kind, release: string = RELEASE, program: string = odradekProgram): string[] {
-  if (kind === "odradek") return [process.execPath, program, "storage"];
+  if (kind === "odradek") return [bunOf(program), program, "storage"];
   return java("kafka.tools.StorageTool", { set: release, flags: nodeFlags });
 }
 
@@ -68,7 +69,8 @@ export function startCommand({
   prefix = [],
   format,
 }: LaunchSpec): string[] {
-  if (kind === "odradek") return [...prefix, process.execPath, program ?? odradekProgram, "start", file];
+  if (kind === "odradek")
+    return [...prefix, bunOf(program ?? odradekProgram), program ?? odradekProgram, "start", file];
   if (asInProduction) return [...prefix, ...javaInProduction, "-cp", classPath(release), "kafka.Kafka", file];
   const main = format === undefined ? (program ?? "kafka.Kafka") : join(import.meta.dir, "FormatAndStart.java");
   return [...prefix, ...java(main, { set: release, flags: nodeFlags }), ...(format ?? []), file];

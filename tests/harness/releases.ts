@@ -1,13 +1,16 @@
 /** Odradek's released commits, which every later commit must be able to replace. */
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { isLong } from "../../base/testing/long.ts";
 import { root } from "./place.ts";
+import { dependenciesOf } from "./release-dependencies.ts";
 
 export const RELEASE_0_4 = "33c39866";
 export const RELEASE_0_5 = "204c3083";
 export const RELEASE_0_6 = "31bd0420";
 export const RELEASE_0_7 = "6da06084";
 export const RELEASE_0_8 = "150e305e";
+export const RELEASE_0_9 = "a9877052";
 
 /** The oldest is first. */
 export const RELEASED_COMMITS: readonly string[] = [
@@ -37,9 +40,12 @@ export function hasCommit(commit: string): boolean {
   return exitCode === 0;
 }
 
-/** Writes the commit's files into `directory` and returns its main program. It uses this checkout's libraries. */
-export async function checkOut(commit: string, directory: string): Promise<string> {
-  await Bun.$`git -C ${root} archive ${commit} | tar -x -C ${directory}`;
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+/**
+ * Writes the commit's files into `directory` and returns its main program. Only with `mayInstall` does it get the
+ * packages of its own lock file where they differ from this checkout's, because CI has no time for those installs.
+ */
+export async function checkOut(commit: string, directory: string, mayInstall = isLong): Promise<string> {
+  await Bun.$`git -C ${root} archive --end-of-options ${commit} | tar -x -C ${directory}`;
+  symlinkSync(mayInstall ? await dependenciesOf(commit) : join(root, "node_modules"), join(directory, "node_modules"));
   return join(directory, "src/main.ts");
 }
