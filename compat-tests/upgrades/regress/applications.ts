@@ -1,0 +1,142 @@
+/** The clients that run all day, and what they have noticed in the end. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Client } from "../../../src/client/client.ts";
+import { judge, type Read } from "../../../tests/harness/load/history.ts";
+import { librdkafkaLoad, type Producer } from "../../../tests/harness/load/load.ts";
+import { connect, readPartition, transactor } from "../../../tests/harness/topics.ts";
+import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import { addressOf, type UsedDeployment } from "./deployment.ts";
+import { inEachPartition, PARTITIONS } from "./used-state.ts";
+import type { Counts } from "./verdict.ts";
+
+/** Those that the load tool would change. */
+const LIBRDKAFKA_DEFAULTS = ["message.timeout.ms=300000", "reconnect.backoff.max.ms=10000"];
+
+async function readTopic(client: Client, topic: string): Promise<Read[]> {
+  const partitions = await inEachPartition((partition) => readPartition(client, topic, partition));
+  return partitions.flatMap(({ records }, partition) => records.map((record) => ({ ...record, partition })));
+}
+
+const valuesIn = (records: readonly Read[]): string[] => records.map(({ value }) => value);
+const missingIn = (found: readonly string[], wanted: readonly string[]): number =>
+  new Set(wanted).difference(new Set(found)).size;
+
+/** How many of the values a reader still lacks after it has had ample time. */
+async function neverArriving(wanted: readonly string[], read: () => Promise<string[]>): Promise<number> {
+  const deadlineMs = performance.now() + TIMEOUT_MS;
+  const holds = (missing: number): boolean => missing === 0 || performance.now() > deadlineMs;
+  return until(async () => missingIn(await read(), wanted), { holds, intervalMs: 500 });
+}
+
+export class Applications {
+  readonly #deployment: UsedDeployment;
+  readonly #orders: Producer;
+  readonly #telemetry: Producer;
+  readonly #consumer: Bun.Subprocess;
+  readonly #consumedFile: string;
+  readonly #payments: string[] = [];
+  readonly #paymentErrors: string[] = [];
+  readonly #paying: Promise<void>;
+  #isStopped = false;
+
+  constructor(deployment: UsedDeployment) {
+    const { bootstrap, home } = deployment;
+    const produce = (topic: string, perSecond: number, ...settings: string[]): Producer =>
+      librdkafkaLoad.produce({ bootstrap, topic, partitions: PARTITIONS }, topic, perSecond, [
+        ...LIBRDKAFKA_DEFAULTS,
+        ...settings,
+      ]);
+    this.#deployment = deployment;
+    this.#orders = produce("orders", 4);
+    this.#telemetry = produce("telemetry", 15, "acks=1", "enable.idempotence=false");
+    this.#consumedFile = join(home, "consumed");
+    const consume = ["kcat", "-b", bootstrap, "-uqE", "-X", "auto.offset.reset=earliest", "-G", "shipping", "orders"];
+    this.#consumer = Bun.spawn(consume, { stdout: Bun.file(this.#consumedFile), stderr: "ignore" });
+    this.#paying = this.#pay();
+  }
+
+  get errors(): string[] {
+    return [...this.#orders.failed, ...this.#telemetry.failed, ...this.#paymentErrors];
+  }
+
+  /** Resolves when a further transaction has committed, and the other producers have written to every partition. */
+  async areWriting(): Promise<void> {
+    const [sinceMs, payments] = [Date.now(), this.#payments.length];
+    const writes = ({ acknowledged }: Producer): boolean =>
+      new Set(acknowledged.filter(({ atMs }) => atMs > sinceMs).map(({ partition }) => partition)).size === PARTITIONS;
+    await until(
+      () => ({
+        orders: writes(this.#orders),
+        telemetry: writes(this.#telemetry),
+        payments: this.#payments.length > payments,
+      }),
+      {
+        holds: (seen) => Object.values(seen).every(Boolean),
+        what: "producers to write",
+        intervalMs: 200,
+        timeoutMs: TIMEOUT_MS,
+      },
+    );
+  }
+
+  /** Names the first wrong records in `notes`. */
+  async finish(notes: string[]): Promise<Counts> {
+    const { client, standby } = this.#deployment;
+    this.#isStopped = true;
+    await Promise.all([this.#orders.stop(), this.#telemetry.stop(), this.#paying]);
+    const lostPayments = await neverArriving(this.#payments, async () => valuesIn(await readTopic(client, "payments")));
+    const orders = await readTopic(client, "orders");
+    const { lost, doubled, reordered } = judge(this.#orders.acknowledged, orders);
+    const misplaced = lost.filter((text) => !text.endsWith("@-1"));
+    for (const [kind, records] of Object.entries({ "not at their offsets": lost, duplicated: doubled, reordered })) {
+      if (records.length > 0) notes.push(`${kind}: ${records.slice(0, 5).join(", ")}`);
+    }
+    const consumed = async (): Promise<string[]> => readFileSync(this.#consumedFile, "utf8").split("\n");
+    const counts: Counts = {
+      // By value: librdkafka reports no offset for a batch that only the response to a later one has confirmed.
+      lost: missingIn(valuesIn(orders), valuesIn(this.#orders.acknowledged)) + lostPayments,
+      disordered: misplaced.length + doubled.length + reordered.length,
+      undelivered: await neverArriving(valuesIn(orders), consumed),
+      clientErrors: this.errors.length,
+    };
+    if (standby !== undefined) {
+      const reader = await connect(addressOf(standby));
+      using _ = { [Symbol.dispose]: () => reader.close() };
+      counts.unmirrored = await neverArriving(valuesIn(orders), async () =>
+        valuesIn(await readTopic(reader, "orders")),
+      );
+    }
+    return counts;
+  }
+
+  /** After `finish`: when each lost record with acks=1 was acknowledged. */
+  async lossTimesWithAcks1(): Promise<number[]> {
+    const kept = new Set(valuesIn(await readTopic(this.#deployment.client, "telemetry")));
+    return this.#telemetry.acknowledged.filter(({ value }) => !kept.has(value)).map(({ atMs }) => atMs);
+  }
+
+  [Symbol.dispose](): void {
+    this.#isStopped = true;
+    this.#orders.kill();
+    this.#telemetry.kill();
+    this.#consumer.kill("SIGKILL");
+  }
+
+  /** After an error it starts again, as a supervised application does. */
+  async #pay(): Promise<void> {
+    for (let number = 0; !this.#isStopped; await Bun.sleep(1_000)) {
+      try {
+        using producer = await transactor(this.#deployment.bootstrap, "billing");
+        for (; !this.#isStopped; await Bun.sleep(500)) {
+          const value = `payment:${number++}`;
+          await producer.send("payments", value);
+          await producer.end(true);
+          this.#payments.push(value);
+        }
+      } catch (error) {
+        this.#paymentErrors.push(String(error));
+      }
+    }
+  }
+}

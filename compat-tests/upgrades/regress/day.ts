@@ -1,0 +1,152 @@
+/** The steps of a day on a used cluster. Each does a fixed amount of work, however long that takes. */
+import { messageOf } from "../../../base/message-of.ts";
+import { allOffsets, deleteRecords, listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
+import { run } from "../../../tests/harness/process.ts";
+import { TIMEOUT_MS } from "../../../tests/harness/wait.ts";
+import { Applications } from "./applications.ts";
+import type { UsedDeployment } from "./deployment.ts";
+import { CostMeter } from "./meter.ts";
+import type { StepName } from "./plan.ts";
+import { backUp, inEachPartition, PARTITIONS, updateProducts, writeBytes } from "./used-state.ts";
+import type { Counts, DayResult } from "./verdict.ts";
+
+const TRAFFIC_MS = 60_000;
+/** After a purge. The nodes' periodic work runs several times in it. */
+const PAUSE_MS = 12_000;
+const DOWNTIME_MS = 4_000;
+
+/** Built checkouts. They are the same on the baseline's side. */
+export interface DayReleases {
+  readonly baseline: string;
+  readonly tested: string;
+}
+
+interface Day extends DayReleases {
+  readonly deployment: UsedDeployment;
+  readonly meter: CostMeter;
+  readonly applications: Applications;
+}
+
+async function replay(deployment: UsedDeployment): Promise<number> {
+  const reset = ["--reset-offsets", "--to-earliest", "--execute", "--group", "report", "--topic", "visits"];
+  await deployment.command(["consumer-groups", ...reset]);
+  await Bun.sleep(TRAFFIC_MS * 0.75);
+  const consume = ["kcat", "-b", deployment.bootstrap, "-e", "-G", "report", "visits"];
+  const { exitCode, stdout, stderr } = await run(consume, { timeoutMs: TIMEOUT_MS });
+  if (exitCode !== 0) throw new Error(`The replay's consumer exited with ${exitCode}: ${stderr}`);
+  return stdout.split("\n").length - 1;
+}
+
+async function traffic({ deployment }: Day): Promise<Counts> {
+  const { client, plan } = deployment;
+  // A snapshot keeps what retention deletes, so there the day's records must fit into the free space.
+  const bytes = plan.diskBytes * (plan.fileSystem === "btrfs" ? (100 - plan.fullPercent) / 1_000 : 0.08);
+  const [replayed] = await Promise.all([
+    replay(deployment),
+    inEachPartition((partition) => writeBytes(client, "clicks", partition, bytes / PARTITIONS, TRAFFIC_MS)),
+  ]);
+  return { replayed };
+}
+
+async function purge({ deployment: { client, plan } }: Day): Promise<void> {
+  await inEachPartition(async (partition) => {
+    const place = { topic: "archive", partition };
+    const [end = 0] = allOffsets(await listOffsets(client, [place], offsetTimes.latest)).values();
+    allOffsets(await deleteRecords(client, [{ ...place, offset: Math.floor((end * plan.purgePercent) / 100) }]));
+  });
+  await Bun.sleep(PAUSE_MS);
+}
+
+/** Each node in turn loses the others, while clients still reach it. A single node loses its clients. */
+async function cuts(day: Day): Promise<void> {
+  const { network, nodes, plan } = day.deployment;
+  for (const index of nodes.keys()) {
+    const others = [...nodes.keys()].filter((other) => other !== index);
+    await Promise.all(others.flatMap((other) => [network.cut(index, other), network.cut(other, index)]));
+    const heal = others.length === 0 ? await network.unplug(index) : () => network.heal();
+    await Bun.sleep(plan.cutMs / 2);
+    await heal();
+    await Bun.sleep(plan.cutMs);
+    await recovered(day);
+  }
+}
+
+async function rollingRestart(day: Day, checkout: string): Promise<void> {
+  const { deployment, meter } = day;
+  deployment.checkout = checkout;
+  for (const node of deployment.allNodes) {
+    await meter.read(node);
+    await deployment.stop(node);
+    if (deployment.nodes.some(({ isRunning }) => isRunning)) await updateProducts(deployment.client);
+    if (node !== deployment.standby) await Bun.sleep(DOWNTIME_MS);
+    await deployment.start(node);
+    await recovered(day);
+  }
+}
+
+async function recovered({ deployment, applications }: Day): Promise<void> {
+  await deployment.inSync();
+  await applications.areWriting();
+}
+
+const STEPS: Readonly<Record<StepName, (day: Day) => Promise<Counts> | Promise<void>>> = {
+  traffic,
+  purge,
+  cuts,
+  backup: async ({ deployment }) => void (await backUp(deployment)),
+  restart: (day) => rollingRestart(day, day.tested),
+  upgrade: (day) => rollingRestart(day, day.tested),
+  downgrade: (day) => rollingRestart(day, day.baseline),
+};
+
+/** One message for each kind of problem. */
+async function findings(deployment: UsedDeployment): Promise<string[]> {
+  const all = JSON.parse(await deployment.command(["doctor", "--json"], { exitCodes: [0, 1] }));
+  const problems = all.filter(({ status }) => status === "problem");
+  return [...new Map<string, string>(problems.map(({ code, message }) => [code, `${code}: ${message}`])).values()];
+}
+
+/** One line for each kind of error. */
+function loggedErrors({ allNodes }: UsedDeployment): string[] {
+  const lines = allNodes.flatMap(({ output }) => output.match(/(?<=^\S+ \S+ )error .*/gm) ?? []);
+  return [...new Map(lines.map((line) => [line.replace(/\S*\d\S*/g, ""), line])).values()];
+}
+
+/** The day ends at the first step that fails. */
+export async function runDay(deployment: UsedDeployment, releases: DayReleases): Promise<DayResult> {
+  // Which node leads what after a start is chance, and both sides must begin alike.
+  await deployment.command(["leader-election", "--election-type", "preferred", "--all-topic-partitions"], {
+    exitCodes: [0, 1],
+  });
+  using meter = new CostMeter(deployment);
+  using applications = new Applications(deployment);
+  const day: Day = { ...releases, deployment, meter, applications };
+  const result: DayResult = { counts: {}, notes: [], failure: null };
+  const spans: { name: string; startMs: number; endMs: number }[] = [];
+  let step = "start";
+  try {
+    await recovered(day);
+    for (step of deployment.plan.steps) {
+      result.counts[step] = await meter.measure(step === "traffic", async () => {
+        const counts = await STEPS[step](day);
+        await recovered(day);
+        return counts ?? {};
+      });
+      spans.push({ name: step, startMs: spans.at(-1)?.endMs ?? 0, endMs: Date.now() });
+    }
+    step = "end";
+    const noticed = await applications.finish(result.notes);
+    const problems = await findings(deployment);
+    result.notes.push(...problems);
+    const lossTimes = await applications.lossTimesWithAcks1();
+    for (const { name, startMs, endMs } of spans) {
+      result.counts[name].lostWithAcks1 = lossTimes.filter((atMs) => atMs >= startMs && atMs < endMs).length;
+    }
+    result.counts.day = { ...noticed, findings: problems.length, loggedErrors: loggedErrors(deployment).length };
+  } catch (error) {
+    result.failure = `${step}: ${messageOf(error)}`;
+  }
+  result.counts.day = { ...result.counts.day, freeSpace: meter.leastFreeMib };
+  result.notes.push(...loggedErrors(deployment), ...applications.errors.slice(0, 5));
+  return result;
+}

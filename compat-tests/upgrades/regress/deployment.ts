@@ -1,0 +1,180 @@
+/**
+ * A cluster on disk images, and its standby. It runs in network and mount namespaces of its own, so that every copy has
+ * the same addresses and paths as the original.
+ */
+import { statfsSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Client } from "../../../src/client/client.ts";
+import { type ClusterNode, type Settings, type Site, startCluster } from "../../../tests/harness/cluster.ts";
+import { MKFS } from "../../../tests/harness/loop-device.ts";
+import { Network } from "../../../tests/harness/network.ts";
+import { folder } from "../../../tests/harness/place.ts";
+import { run } from "../../../tests/harness/process.ts";
+import { bunOf } from "../../../tests/harness/release-dependencies.ts";
+import { connect } from "../../../tests/harness/topics.ts";
+import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import type { RegressionPlan } from "./plan.ts";
+
+export const METRICS_PORT = 9404;
+
+/** The day lasts minutes, so Kafka's periodic work comes more often. */
+const SHORT_INTERVALS: Settings = {
+  "log.initial.task.delay.ms": "1000",
+  "log.retention.check.interval.ms": "2000",
+  "log.segment.delete.delay.ms": "1000",
+  "log.cleaner.backoff.ms": "1000",
+};
+const AUTHORIZER: Settings = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found": "true",
+  // Only super users can elect a controller before the ACLs are loaded, and the clients must not be super users.
+  "super.users": "User:node",
+  "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+  "sasl.mechanism.controller.protocol": "PLAIN",
+  "sasl.enabled.mechanisms": "PLAIN",
+  "listener.name.controller.plain.sasl.jaas.config":
+    'org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="pw" user_node="pw";',
+};
+
+export const hostOf = (node: ClusterNode): string => node.bootstrap.split(":")[0] as string;
+export const addressOf = (node: ClusterNode): string => `${hostOf(node)}:9092`;
+
+export class UsedDeployment {
+  readonly plan: RegressionPlan;
+  /** Has the images, the standby's directory and the backup. */
+  readonly home: string;
+  /** The built checkout whose commands the operator uses, and which a node runs from its next start. */
+  checkout: string;
+  network!: Network;
+  client!: Client;
+  nodes: readonly ClusterNode[] = [];
+  standby: ClusterNode | undefined;
+  readonly #cleanup = new AsyncDisposableStack();
+
+  constructor(plan: RegressionPlan, home: string, checkout: string) {
+    this.plan = plan;
+    this.home = home;
+    this.checkout = checkout;
+  }
+
+  get bootstrap(): string {
+    return this.nodes.map(addressOf).join();
+  }
+  get allNodes(): readonly ClusterNode[] {
+    return this.standby === undefined ? this.nodes : [...this.nodes, this.standby];
+  }
+  get turnsFile(): string {
+    return join(this.home, "turns");
+  }
+  diskOf(id: number): string {
+    return folder(this.home, `disk-${id}`);
+  }
+
+  /** Of the fullest disk, as `df` counts. */
+  space(): { freeBytes: number; totalBytes: number } {
+    const disks = this.nodes.map(({ id }) => statfsSync(this.diskOf(id)));
+    const { bavail, bfree, blocks, bsize } = disks.reduce((a, b) => (a.bavail <= b.bavail ? a : b));
+    return { freeBytes: bavail * bsize, totalBytes: (blocks - bfree + bavail) * bsize };
+  }
+
+  async open(isNew: boolean): Promise<void> {
+    const { nodes, hasAcls, hasMirror } = this.plan;
+    const network = await Network.create(nodes + 1);
+    if (typeof network === "string") throw new Error(network);
+    this.network = network;
+    for (let id = 1; id <= nodes; id++) await this.#mount(id, isNew);
+    writeFileSync(this.turnsFile, "");
+    const probe = [
+      `BUN_OPTIONS=--preload=${join(import.meta.dir, "turn-probe.ts")}`,
+      `TURN_PROBE_FILE=${this.turnsFile}`,
+    ];
+    const sites = network.sites.map(({ host, prefix }) => ({ host, prefix: [...prefix, "env", ...probe] }));
+    this.nodes = await this.#configure(sites.slice(0, nodes), isNew, (id) => ({
+      "log.dirs": join(this.diskOf(id), "data"),
+      ...(hasAcls && AUTHORIZER),
+    }));
+    if (hasMirror) {
+      const settings = { "log.dirs": join(this.home, "standby") };
+      [this.standby] = await this.#configure(sites.slice(nodes), isNew, () => settings);
+    }
+    await Promise.all(this.allNodes.map((node) => this.start(node)));
+    this.client = this.#cleanup.adopt(await connect(this.bootstrap), (client) => client.close());
+    await this.inSync();
+  }
+
+  start(node: ClusterNode): Promise<void> {
+    return node.start("odradek", join(this.checkout, "dist/start.js"));
+  }
+
+  async stop(node: ClusterNode): Promise<void> {
+    const exitCode = await node.stop();
+    if (exitCode !== 0) throw new Error(`Node ${node.id} exited with ${exitCode}:\n${node.output.slice(-2_000)}`);
+  }
+
+  /** Runs `odradek`, and resolves with its output. */
+  async command(args: readonly string[], { bootstrap = this.bootstrap, exitCodes = [0] } = {}): Promise<string> {
+    const program = join(this.checkout, "dist/main.js");
+    const command = [bunOf(program), program, ...args, "--bootstrap-server", bootstrap];
+    const { exitCode, stdout, stderr } = await run(command, { timeoutMs: TIMEOUT_MS });
+    if (exitCodes.includes(exitCode ?? -1)) return stdout;
+    throw new Error(`odradek ${args.join(" ")} exited with ${exitCode}:\n${stdout}${stderr}`);
+  }
+
+  async inSync(): Promise<void> {
+    const lagging = async (): Promise<unknown[]> => {
+      const { brokers, topics } = await this.client.metadata(null);
+      if (brokers.length < this.plan.nodes) return ["a broker is fenced"];
+      return topics
+        .filter(({ partitions }) =>
+          partitions.some((each) => each.leaderId < 0 || each.isrNodes.length < each.replicaNodes.length),
+        )
+        .map(({ name }) => name);
+    };
+    const options = { what: "full ISRs", retries: () => true, intervalMs: 250, timeoutMs: TIMEOUT_MS };
+    await until(lagging, { holds: ({ length }) => length === 0, ...options });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#cleanup.disposeAsync();
+  }
+
+  async #mount(id: number, isNew: boolean): Promise<void> {
+    const { fileSystem, diskBytes } = this.plan;
+    const [disk, image] = [this.diskOf(id), `${this.diskOf(id)}.img`];
+    const isBtrfsCopy = !isNew && fileSystem === "btrfs";
+    if (isNew) {
+      writeFileSync(image, "");
+      truncateSync(image, diskBytes);
+      await Bun.$`${MKFS[fileSystem]} ${image}`.quiet();
+    }
+    // With one UUID, the kernel would take the copies for devices of one file system.
+    if (isBtrfsCopy) await Bun.$`btrfstune -m ${image}`.quiet();
+    await Bun.$`mount -o loop ${image} ${disk}`;
+    this.#cleanup.defer(async () => void (await Bun.$`sync --file-system ${disk} && umount --lazy ${disk}`));
+    if (isBtrfsCopy) await Bun.$`btrfs subvolume snapshot -r ${disk} ${disk}/snapshot`.quiet();
+  }
+
+  async #configure(
+    sites: readonly Site[],
+    isNew: boolean,
+    own: (id: number) => Settings,
+  ): Promise<readonly ClusterNode[]> {
+    const cluster = await startCluster({
+      nodes: sites.length,
+      sites,
+      late: sites.map((_, index) => index + 1),
+      program: join(this.checkout, "dist/main.js"),
+      format: (node) => isNew && node.format([]),
+      own: (node, all) => ({
+        listeners: `PLAINTEXT://${addressOf(node)},CONTROLLER://${hostOf(node)}:9093`,
+        "controller.quorum.voters": all.map((voter) => `${voter.id}@${hostOf(voter)}:9093`).join(),
+        "odradek.metrics.listener": `${hostOf(node)}:${METRICS_PORT}`,
+        "min.insync.replicas": String(Math.min(2, sites.length)),
+        "transaction.state.log.min.isr": String(Math.min(2, sites.length)),
+        ...SHORT_INTERVALS,
+        ...own(node.id),
+      }),
+    });
+    return this.#cleanup.use(cluster).nodes;
+  }
+}

@@ -1,0 +1,48 @@
+/** `npm run regress -- COMMIT`: shows what gets worse for a user of that release who only upgrades. See README.md. */
+import { parseArgs } from "node:util";
+import { messageOf } from "../../../base/message-of.ts";
+import { cache, folder, temporary } from "../../../tests/harness/place.ts";
+import { describePlan, planOf } from "./plan.ts";
+import { buildCommit, buildWorkingTree } from "./programs.ts";
+import { canRunSeeds, runSeed } from "./run-seed.ts";
+import { comparisonTable, regressionsIn } from "./verdict.ts";
+
+const USAGE = "Usage: npm run regress -- BASELINE_COMMIT [CANDIDATE_COMMIT] [--seeds 1,2,3,4] [--rounds 2]";
+
+function positive(flag: string, text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${flag} takes positive integers, not "${text}"\n${USAGE}`);
+  return Number(text);
+}
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { seeds: { type: "string", default: "1,2,3,4" }, rounds: { type: "string", default: "2" } },
+  });
+  const [baselineName, candidateName] = positionals;
+  if (baselineName === undefined || positionals.length > 2) throw new Error(USAGE);
+  const plans = values.seeds.split(",").map((seed) => planOf(positive("--seeds", seed)));
+  const rounds = positive("--rounds", values.rounds);
+  if (!canRunSeeds()) throw new Error("This needs root on Linux, loop devices, btrfs, and `npm run compat:setup`");
+  const tree = temporary("candidate");
+  using _ = { [Symbol.dispose]: tree.remove };
+  const baseline = await buildCommit(baselineName);
+  const candidate = await (candidateName === undefined ? buildWorkingTree(tree.path) : buildCommit(candidateName));
+  const logs = temporary("logs", folder(cache, "regress")).path;
+  console.log(`The nodes' logs go to ${logs}`);
+  const regressions: string[] = [];
+  for (const plan of plans) {
+    console.log(`\n${describePlan(plan)}`);
+    const days = await runSeed(plan, { baseline, candidate, rounds, logs });
+    console.log(comparisonTable(days, [baselineName, candidateName ?? "this tree"]));
+    regressions.push(...regressionsIn(days).map((text) => `  seed ${plan.seed}, ${text}`));
+  }
+  if (regressions.length === 0) console.log(`\nNothing is clearly worse than in ${baselineName}.`);
+  else console.log(`\nWorse than ${baselineName}:\n${regressions.join("\n")}`);
+  return regressions.length === 0 ? 0 : 1;
+}
+
+process.exitCode = await main().catch((error) => {
+  console.error(messageOf(error));
+  return 2;
+});

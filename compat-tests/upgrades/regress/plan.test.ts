@@ -1,0 +1,21 @@
+import { expect, test } from "bun:test";
+import { planOf } from "./plan.ts";
+
+const plans = (count) => Array.from({ length: count }, (_, index) => planOf(index + 1));
+const choices = ({ nodes, fileSystem, fullPercent }) => [nodes, fileSystem, fullPercent >= 85];
+
+test("four seeds have every pair of the main choices, and eight every combination", () => {
+  for (const omitted of [0, 1, 2]) {
+    expect(new Set(plans(4).map((plan) => choices(plan).toSpliced(omitted, 1).join())).size).toBe(4);
+  }
+  expect(new Set(plans(8).map((plan) => choices(plan).join())).size).toBe(8);
+});
+
+test("the default seeds have every step, a mirror and ACLs", () => {
+  const steps = new Set(plans(4).flatMap((plan) => plan.steps));
+  expect([...steps].sort()).toEqual(["backup", "cuts", "downgrade", "purge", "restart", "traffic", "upgrade"]);
+  expect(plans(4).some(({ hasAcls }) => hasAcls)).toBe(true);
+  expect(plans(4).some(({ hasMirror, idleTransactionalIds }) => hasMirror && idleTransactionalIds >= 20_000)).toBe(
+    true,
+  );
+});

@@ -1,0 +1,38 @@
+/** The gate finds the regressions that releases are known to have, and none between a release and itself. */
+import { expect, setDefaultTimeout, test } from "bun:test";
+import { isLong, longOnly } from "../../../base/testing/long.ts";
+import { cache, folder, temporary } from "../../../tests/harness/place.ts";
+import { hasCommit, RELEASE_0_7, RELEASE_0_8, RELEASE_0_9 } from "../../../tests/harness/releases.ts";
+import { planOf } from "./plan.ts";
+import { buildCommit } from "./programs.ts";
+import { canRunSeeds, runSeed } from "./run-seed.ts";
+import { comparisonTable, regressionsIn } from "./verdict.ts";
+
+setDefaultTimeout(900_000);
+const longTest = longOnly(test.skipIf(isLong && !(canRunSeeds() && hasCommit(RELEASE_0_7))));
+
+async function regressions(older, newer, seed, rounds) {
+  const [baseline, candidate] = [await buildCommit(older), await buildCommit(newer)];
+  const logs = temporary("logs", folder(cache, "regress")).path;
+  const days = await runSeed(planOf(seed), { baseline, candidate, rounds, logs });
+  console.log(comparisonTable(days, [older, newer]));
+  return regressionsIn(days);
+}
+
+longTest("0.9 replays less, writes more, stalls and fills a disk", async () => {
+  const found = await regressions(RELEASE_0_8, RELEASE_0_9, 1, 1);
+  expect(found).toContain("traffic: records replayed");
+  expect(found).toContain("traffic: written, MiB");
+  expect(found).toContain("traffic: third longest turn, CPU ms");
+  expect(found).toContain("day: least free space, MiB");
+});
+
+longTest("0.8 loses records with acks=1, and copies whole replicas", async () => {
+  const found = await regressions(RELEASE_0_7, RELEASE_0_8, 4, 1);
+  expect(found).toContain("cuts: records lost with acks=1");
+  expect(found).toContain("restart: replicated, MiB");
+});
+
+longTest("a release is not worse than itself", async () => {
+  expect(await regressions(RELEASE_0_9, RELEASE_0_9, 3, 2)).toEqual([]);
+});

@@ -1,0 +1,45 @@
+/** The script that `runInOwnNetwork` starts: it builds the used cluster, or runs the day on a copy of it. */
+import { writeFileSync } from "node:fs";
+import { constants, setPriority } from "node:os";
+import { join } from "node:path";
+import { folder } from "../../../tests/harness/place.ts";
+import { type DayReleases, runDay } from "./day.ts";
+import { UsedDeployment } from "./deployment.ts";
+import type { RegressionPlan } from "./plan.ts";
+import { buildUsedState } from "./used-state.ts";
+
+export interface SideJob extends DayReleases {
+  readonly task: "build" | "day";
+  readonly plan: RegressionPlan;
+  /** The folder of the used cluster. */
+  readonly home: string;
+  readonly logs: string;
+}
+
+/** Puts a copy in the folder's place, for this mount namespace only. In memory, no other program delays an fsync. */
+async function replaceByCopy(home: string): Promise<void> {
+  const copy = folder(`${home}-copy`);
+  await Bun.$`mount -t tmpfs none ${copy} && env cp -a --sparse=always ${home}/. ${copy} && mount --bind ${copy} ${home}`;
+}
+
+async function runJob(job: SideJob): Promise<unknown> {
+  const { task, plan, home, baseline, tested } = job;
+  if (task === "day") await replaceByCopy(home);
+  await using deployment = new UsedDeployment(plan, home, plan.steps.includes("upgrade") ? baseline : tested);
+  try {
+    await deployment.open(task === "build");
+    return await (task === "build" ? buildUsedState(deployment) : runDay(deployment, { baseline, tested }));
+  } finally {
+    for (const node of deployment.allNodes) {
+      writeFileSync(
+        join(folder(job.logs), node === deployment.standby ? "standby.log" : `node-${node.id}.log`),
+        node.output,
+      );
+    }
+  }
+}
+
+// A node that is short of CPU time puts off its background work, which is much of what the day compares.
+setPriority(constants.priority.PRIORITY_ABOVE_NORMAL);
+await Bun.write(Bun.stdout, `${JSON.stringify((await runJob(JSON.parse(process.argv[2] as string))) ?? null)}\n`);
+process.exit(0); // after a failed step, its clients may still be retrying
