@@ -1,8 +1,9 @@
-/** A real MySQL (from conda-forge) or MariaDB (from the system) on loopback. `compat:setup` installs both. */
+/** A real MySQL (from conda-forge) or MariaDB (from Debian) on loopback. `compat:setup` installs both. */
 import { randomBytes } from "node:crypto";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Cell, MysqlConnection, type MysqlOptions } from "../../src/connect/connectors/mysql/connection.ts";
+import { hasMariaDb, mariaDbBootstrap, mariaDbCommand } from "./mariadb-root.ts";
 import { available, cache, has, temporary } from "./place.ts";
 import { reservePort } from "./ports.ts";
 import { run } from "./process.ts";
@@ -12,13 +13,12 @@ export type Flavor = "mysql" | "mariadb";
 
 /** `MYSQL_PREFIX` names the installation of another version. */
 export const MYSQL_PREFIX = process.env.MYSQL_PREFIX ?? join(cache, "mysql");
-export const MARIADB = Bun.which("mariadbd") ?? "/usr/sbin/mariadbd";
-const PROGRAMS = { mysql: join(MYSQL_PREFIX, "bin/mysqld"), mariadb: MARIADB };
+const MYSQLD = join(MYSQL_PREFIX, "bin/mysqld");
 const isRoot = process.getuid?.() === 0;
 
 /** Where the setup cannot install the server, the tests are skipped even under CI. */
 export function hasMysql(flavor: Flavor = "mysql"): boolean {
-  const isInstalled = existsSync(PROGRAMS[flavor]) && (flavor === "mysql" || has("my_print_defaults"));
+  const isInstalled = flavor === "mysql" ? existsSync(MYSQLD) : hasMariaDb();
   const canInstall = flavor === "mysql" ? has("micromamba") : has("apt-get") && isRoot;
   return canInstall ? available(flavor, isInstalled) : isInstalled;
 }
@@ -48,7 +48,7 @@ export async function startMysql(flavor: Flavor = "mysql", flags: readonly strin
     return connection.query(sql).finally(() => connection.close());
   };
   const common = [
-    "--no-defaults",
+    ...(flavor === "mysql" ? [MYSQLD, "--no-defaults"] : mariaDbCommand()),
     `--datadir=${join(path, "data")}`,
     // At startup, MariaDB deletes the temporary tables of any other server in this directory.
     `--tmpdir=${path}`,
@@ -73,7 +73,7 @@ export async function startMysql(flavor: Flavor = "mysql", flags: readonly strin
     "--skip-name-resolve",
   ];
   const binlog = ["--log-bin=binlog", "--server-id=1", "--sync-binlog=0"];
-  const command = [PROGRAMS[flavor], ...common, ...network, ...binlog, ...own, `--init-file=${init}`, ...flags];
+  const command = [...common, ...network, ...binlog, ...own, `--init-file=${init}`, ...flags];
   const server = serverProcess(command, path, async () => (await query("SELECT 1")).length === 1);
   const restartWith = async (more: readonly string[]): Promise<void> => {
     await server.end("SIGTERM");
@@ -82,12 +82,10 @@ export async function startMysql(flavor: Flavor = "mysql", flags: readonly strin
   };
   const dispose = (): Promise<void> => server.end("SIGKILL").then(remove);
   try {
-    const install =
-      flavor === "mysql"
-        ? [PROGRAMS.mysql, ...common, "--initialize-insecure"]
-        : ["mariadb-install-db", ...common, "--skip-test-db", "--force"];
-    const { exitCode, stdout, stderr } = await run(install, { timeoutMs: 200_000 });
-    if (exitCode !== 0) throw new Error(`${install[0]} failed: ${stdout}${stderr}`);
+    mkdirSync(join(path, "data"));
+    const [flag, input] = flavor === "mysql" ? ["--initialize-insecure", ""] : ["--bootstrap", mariaDbBootstrap()];
+    const { exitCode, stdout, stderr } = await run([...common, flag], { input, timeoutMs: 200_000 });
+    if (exitCode !== 0) throw new Error(`${flavor} ${flag} failed: ${stdout}${stderr}`);
     await server.start();
   } catch (error) {
     await dispose();

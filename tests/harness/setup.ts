@@ -2,7 +2,7 @@
  * Fetches what the compatibility tests run against into `.cache/`: Apache's jars by Maven, the Python clients by pip
  * into an environment of their own, kcat, Chromium, MIT Kerberos and PostgreSQL from the system's packages. A step that
  * was done before is skipped. The package managers run at the same time. With --long, as root, it also installs buildah
- * and mmdebstrap, and makes the image lane's base images and a root for systemd-nspawn.
+ * and makes the image lane's base images and a root for systemd-nspawn.
  */
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -15,8 +15,9 @@ import { PREVIOUS_RELEASE, RELEASE } from "./java.ts";
 import { fetchKeycloak } from "./keycloak.ts";
 import { SAMBA_PACKAGES, SLAPD } from "./ldap.ts";
 import { fetchMachineRoot } from "./machines.ts";
+import { fetchMariaDb } from "./mariadb-root.ts";
 import { isMinioInstalled, MINIO_PREFIX } from "./minio.ts";
-import { MARIADB, MYSQL_PREFIX } from "./mysql.ts";
+import { MYSQL_PREFIX } from "./mysql.ts";
 import { NGINX } from "./nginx.ts";
 import { OPENSEARCH_PREFIX } from "./opensearch.ts";
 import { cache, folder, has, jars, root } from "./place.ts";
@@ -230,8 +231,8 @@ const systemPackages: Readonly<Record<string, boolean>> = {
   haproxy: existsSync(HAPROXY) || !canUseApt,
   libfaketime: FAKETIME !== undefined || !canUseApt,
   "libnss-wrapper": NSS_WRAPPER !== undefined || !canUseApt,
-  "mariadb-client-core": has("my_print_defaults") || !canUseApt,
-  "mariadb-server-core": existsSync(MARIADB) || !canUseApt,
+  mmdebstrap: has("mmdebstrap") || !canUseApt,
+  "debian-archive-keyring": existsSync("/usr/share/doc/debian-archive-keyring") || !canUseApt,
   "percona-toolkit": has("pt-online-schema-change") || !canUseApt,
   pgbouncer: existsSync(PGBOUNCER) || !canUseApt,
   postgresql: findPostgres() !== null || !canUseApt,
@@ -244,7 +245,7 @@ const systemPackages: Readonly<Record<string, boolean>> = {
       : [],
   ),
   ...(needsImages
-    ? { buildah: has("buildah"), mmdebstrap: has("mmdebstrap"), "systemd-container": has("systemd-nspawn") }
+    ? { buildah: has("buildah"), "systemd-container": has("systemd-nspawn") }
     : {}),
 };
 
@@ -316,8 +317,8 @@ const steps: Readonly<Record<string, () => Promise<boolean>>> = {
     fetchPython("python-registry", ["confluent-kafka[avro,json,protobuf]==2.16.2"]),
   ...(isLong ? { DuckDB: () => fetchPython("python-duckdb", ["duckdb==2.0.0"]) } : {}),
   "pyiceberg, and DuckDB with its Iceberg extension": () => fetchPython("python-iceberg", icebergReaders),
-  "kcat, Chromium, Kerberos and PostgreSQL": async () =>
-    (await fetchSystemPackages()) && (!needsImages || ((await fetchDebian(run)) && fetchMachineRoot(run))),
+  "kcat, Chromium, Kerberos, PostgreSQL and MariaDB": async () =>
+    (await fetchSystemPackages()) && (!canUseApt || (await fetchMariaDb(run))) && (!needsImages || ((await fetchDebian(run)) && fetchMachineRoot(run))),
   ...(has("micromamba") ? { "MySQL, MinIO, Helm and the other programs of conda-forge": fetchFromCondaForge } : {}),
   ...(isLong ? { Keycloak: () => fetchKeycloak(run) } : {}),
   "npm clients": () => run(["npm", "ci", "--ignore-scripts", "--silent"], join(root, "compat-tests")),
