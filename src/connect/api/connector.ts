@@ -83,6 +83,8 @@ export interface SinkTaskContext extends TaskContext {
   requestCommit(): void;
   /** Makes the worker close and open the task's partitions soon, and so deliver the uncommitted records again. */
   rewind(): void;
+  /** As `rewind`, but for these partitions alone, and after a commit of what `flush` allows. @internal */
+  redeliver?(partitions: readonly TopicPartition[]): void;
 }
 
 /** Gets the records of its assigned partitions, and writes them to another system. */
@@ -93,6 +95,11 @@ export interface SinkTask {
   missedRecords?(partitions: readonly TopicPartition[], cause: string): void;
   /** A converter or a transform has failed on this change event, and the worker has skipped it. @internal */
   skippedChange?(origin: RecordPosition): void;
+  /**
+   * For each partition with a record that the task has taken but cannot write yet: the first such record. The lag
+   * counts from there. It may be called during another call. @internal
+   */
+  heldPositions?(): readonly RecordPosition[];
   /** Called when partitions are assigned. A task that stores its own offsets returns where to read from. */
   open?(partitions: readonly TopicPartition[]): Promise<readonly RecordPosition[] | undefined>;
   /** Takes the next records. It is also called without records, about once a second, so that a task can act on time. */

@@ -134,6 +134,13 @@ export class SinkLoop implements TaskLoop {
           await this.#release(partitions, true);
           await this.#open(partitions);
         }),
+      redeliver: (wanted) =>
+        void this.#enqueue(async () => {
+          const names = new Set(wanted.map(partitionName));
+          const partitions = this.#consumer.partitions.filter((each) => names.has(partitionName(each)));
+          await this.#release(partitions, false);
+          await this.#open(partitions);
+        }),
     };
     this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
     if (isCompared && run.id.task === 0) this.#compare(context);
@@ -291,6 +298,11 @@ export class SinkLoop implements TaskLoop {
     });
   }
 
+  #firstUnwritten(): RecordPosition[] {
+    const held = new Map(this.#task?.heldPositions?.().map((each) => [partitionName(each), each]));
+    return this.#consumer.positions(this.#unprocessed).map((each) => held.get(partitionName(each)) ?? each);
+  }
+
   async #followLag(): Promise<void> {
     const run = this.#run;
     while (!run.isStopping) {
@@ -299,7 +311,7 @@ export class SinkLoop implements TaskLoop {
       const unknown = setTimeout(() => (run.lag = null), LAG_INTERVAL_MS);
       // An idle sink and one that cannot reach the brokers differ only in whether this request gets a response.
       try {
-        const lag = this.#consumer.lag(() => this.#consumer.positions(this.#unprocessed));
+        const lag = this.#consumer.lag(() => this.#firstUnwritten());
         run.lag = await run.watch(READING, lag);
         run.stalls.succeeded(READING);
       } catch (failure) {
