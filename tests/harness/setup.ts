@@ -244,9 +244,7 @@ const systemPackages: Readonly<Record<string, boolean>> = {
       ? [...SAMBA_PACKAGES, ...PLATFORM_PACKAGES].map((name) => [name, existsSync(`/usr/share/doc/${name}`)])
       : [],
   ),
-  ...(needsImages
-    ? { buildah: has("buildah"), "systemd-container": has("systemd-nspawn") }
-    : {}),
+  ...(needsImages ? { buildah: has("buildah"), "systemd-container": has("systemd-nspawn") } : {}),
 };
 
 /** Optional, because not every distribution has it. The console's tests take less CPU time with it. */
@@ -318,7 +316,9 @@ const steps: Readonly<Record<string, () => Promise<boolean>>> = {
   ...(isLong ? { DuckDB: () => fetchPython("python-duckdb", ["duckdb==2.0.0"]) } : {}),
   "pyiceberg, and DuckDB with its Iceberg extension": () => fetchPython("python-iceberg", icebergReaders),
   "kcat, Chromium, Kerberos, PostgreSQL and MariaDB": async () =>
-    (await fetchSystemPackages()) && (!canUseApt || (await fetchMariaDb(run))) && (!needsImages || ((await fetchDebian(run)) && fetchMachineRoot(run))),
+    (await fetchSystemPackages()) &&
+    (!canUseApt || (await fetchMariaDb(run))) &&
+    (!needsImages || ((await fetchDebian(run)) && fetchMachineRoot(run))),
   ...(has("micromamba") ? { "MySQL, MinIO, Helm and the other programs of conda-forge": fetchFromCondaForge } : {}),
   ...(isLong ? { Keycloak: () => fetchKeycloak(run) } : {}),
   "npm clients": () => run(["npm", "ci", "--ignore-scripts", "--silent"], join(root, "compat-tests")),

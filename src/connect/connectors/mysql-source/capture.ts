@@ -3,7 +3,6 @@
 import { randomInt } from "node:crypto";
 import type { SourceTaskContext } from "../../api/connector.ts";
 import type { SourceMap, SourceRecord } from "../../api/records.ts";
-import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import { followLists } from "../change-capture/list-changes.ts";
 import { sharedTopics } from "../change-capture/names.ts";
@@ -15,11 +14,11 @@ import type { Batch } from "../change-capture/tables.ts";
 import { Warnings } from "../change-capture/warnings.ts";
 import { errorNumber, isReadOnly, isTransient } from "../mysql/connection.ts";
 import { isValidGtids } from "./binlog/gtids.ts";
-import { BinlogStream } from "./binlog/stream.ts";
-import { binlogFiles, binlogStatus, capturedTables } from "./catalog.ts";
+import { BINLOG_ERROR, BinlogStream } from "./binlog/stream.ts";
+import { binlogFiles, binlogStatus, capturedTables, LEGACY_POSITIONS } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource, waitingCommits } from "./chunks.ts";
-import { offsetAt, PositionLostError, parseOffset, type StoredPoint, TOPICS_ARE_AHEAD } from "./offset.ts";
+import { EXACT_POSITIONS, offsetAt, PositionLostError, parseOffset, type StoredPoint } from "./offset.ts";
 import { gtidsAt } from "./scan.ts";
 import { SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
 import { checkBlindSpots, checkFileLength, checkTransactions } from "./server-checks.ts";
@@ -30,14 +29,9 @@ import { StreamOffsets } from "./stream-offsets.ts";
 
 /** The shortest time between two checks of the catalog after schema changes. */
 const CHECK_INTERVAL_MS = 5_000;
-const BINLOG_ERROR = 1236;
 /** The same error is also sent to a replica whose id another has taken. */
 const LOST_POSITION =
   /purged|Could not find|position > file size|impossible position|more GTIDs|not in the master's binlog|diverged/i;
-/**
- * MariaDB has crashed while it wrote a transaction. It has rolled that back, but sends its events up to the torn one.
- */
-const TORN_FILE = /truncated in the middle of event/;
 
 export class Capture {
   readonly partition: SourceMap;
@@ -120,7 +114,6 @@ export class Capture {
     } catch (error) {
       const { message } = error as Error;
       if (errorNumber(error) !== BINLOG_ERROR) throw error;
-      if (TORN_FILE.test(message)) throw new PositionLostError(message, TOPICS_ARE_AHEAD);
       throw LOST_POSITION.test(message) ? new PositionLostError(message) : error;
     }
   }
@@ -133,6 +126,15 @@ export class Capture {
     const { tables, spots, warnings } = await checkBlindSpots(session);
     states.setBlindSpots(tables, spots);
     this.warnings.warn("server", warnings.join(". ") || null);
+  }
+
+  /** An offset does not show whether an earlier restart was inside a transaction, so every table may lack rows. */
+  async #reportSkippedRows(session: Session, states: TableStates, offset: SourceMap): Promise<void> {
+    if (offset.odradek_server === undefined || offset.odradek_positions !== undefined) return;
+    if (session.server.variables.get(LEGACY_POSITIONS) !== "OFF" && Number(offset.odradek_pos ?? 0) >= 0) return;
+    const loss = "on MariaDB 11.4 and later, Odradek up to 0.9 skipped rows whenever it resumed inside a transaction";
+    this.#context.log("warn", `The topics may lack changes: ${loss}`);
+    for (const table of await capturedTables(session.connection, session.filter)) states.changed(table, loss);
   }
 
   async #firstOffset(session: Session): Promise<SourceMap> {
@@ -150,6 +152,7 @@ export class Capture {
   async *#snapshot(session: Session, streams: boolean): AsyncGenerator<Batch> {
     const states = this.#statesAt(session, this.#offset ?? this.#carried);
     if (streams) await this.#check(session, states);
+    if (streams && this.#offset) await this.#reportSkippedRows(session, states, this.#offset);
     const reader = await session.connect();
     const { point, tables } = await beginSnapshot(session, reader);
     const earlier = this.#offset && parseOffset(this.#offset);
@@ -204,15 +207,10 @@ export class Capture {
     const states = this.#statesAt(session, offset);
     await this.#check(session, states);
     const from = await this.#resumePoint(session, offset);
-    const stream = await BinlogStream.start(
-      await session.connect(),
-      from,
-      this.#replicaId,
-      session.server.isMariaDb,
-      queueLimits(config),
-    );
+    await this.#reportSkippedRows(session, states, offset);
+    const stream = await BinlogStream.start(session, from, this.#replicaId);
     const history = new SchemaHistory(session, states, from.definitions);
-    const start = from.gtids === null || from.gtids === offset.gtids ? offset : { ...offset, gtids: from.gtids };
+    const start = { ...offset, ...EXACT_POSITIONS, ...(from.gtids !== null && { gtids: from.gtids }) };
     const offsets = new StreamOffsets(from, start, session.server, (message) => context.log("warn", message));
     const chunks = chunkSource(session, history);
     const snapshots = new IncrementalSnapshots(config, chunks, offset, context, warnings);

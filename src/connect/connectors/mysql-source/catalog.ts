@@ -32,12 +32,15 @@ export interface Server {
   readonly charsets: ReadonlyMap<number, Charset>;
 }
 
+/** MariaDB has this variable since 11.4. Unless it is ON, the events inside a transaction have no position. */
+export const LEGACY_POSITIONS = "binlog_legacy_event_pos";
+
 const REQUIRED = { log_bin: "ON", binlog_format: "ROW", binlog_row_image: "FULL" };
 const VARIABLES = [
   ...Object.keys(REQUIRED),
   ...["version", "server_id", "server_uuid", "gtid_mode", "binlog_row_metadata", "lower_case_table_names"],
   ...["log_replica_updates", "log_slave_updates", "wsrep_on", "innodb_native_foreign_keys"],
-  ...["binlog_error_action", "init_connect"],
+  ...["binlog_error_action", "init_connect", "sync_binlog", "binlog_storage_engine", LEGACY_POSITIONS],
 ];
 
 /** Throws if the source `streams`, and the binlog would lack what it needs. */
@@ -48,6 +51,10 @@ export async function readServer(connection: MysqlConnection, streams: boolean):
   );
   if (streams && !variables.has("binlog_row_metadata"))
     throw new Error("The server lacks binlog_row_metadata: it must be MySQL 8.0, MariaDB 10.5, or later");
+  if (streams && variables.get("binlog_storage_engine"))
+    throw new Error(
+      "Change capture needs a binlog with file positions: start the server without binlog_storage_engine",
+    );
   const wrong = Object.entries(REQUIRED).filter(([name, value]) => streams && (variables.get(name) ?? value) !== value);
   if (wrong.length > 0) {
     const needs = wrong.map(([name, value]) => `${name}=${value} (it is ${variables.get(name)})`);
@@ -175,6 +182,16 @@ export async function binlogFiles(connection: MysqlConnection): Promise<Place[]>
     file: String(file),
     pos: Number(size),
   }));
+}
+
+/** Null for the newest file, and for one that has expired. */
+export async function fileAfter(connection: MysqlConnection, name: string): Promise<string | null> {
+  return (await binlogFiles(connection)).find((_, at, all) => all[at - 1]?.file === name)?.file ?? null;
+}
+
+/** MariaDB's last GTID of each domain before a place. Null if the server cannot read its file up to there. */
+export async function mariaDbGtidsAt(connection: MysqlConnection, { file, pos }: Place): Promise<string | null> {
+  return (await connection.query(`SELECT BINLOG_GTID_POS(${quoteText(file)}, ${pos})`))[0]?.[0]?.toString() ?? null;
 }
 
 /** The end of the binlog, and its filters. */

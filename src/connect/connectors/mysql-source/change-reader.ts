@@ -7,13 +7,15 @@ import type { Rereads } from "../change-capture/rereads.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { TableStates } from "../change-capture/table-states.ts";
 import type { Batch } from "../change-capture/tables.ts";
+import { CommittedEvents } from "./binlog/committed-events.ts";
 import {
   type BinlogEvent,
   comparePlaces,
-  EventReader,
   EventType,
   endOf,
+  isKnownType,
   isQuery,
+  isStreamEvent,
   type Place,
   placeText,
   type Query,
@@ -29,8 +31,9 @@ import { openRows, ROW_EVENTS, type RowEventKind, tableIdOf } from "./binlog/row
 import { Gaps } from "./gaps.ts";
 import { Migrations } from "./migrations.ts";
 import { isChange, isOnePhase, type Prepared, PreparedTransactions } from "./prepared-transactions.ts";
-import { statementOf } from "./scan.ts";
+import { scanFrom, statementOf } from "./scan.ts";
 import { type SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
+import { checkRolledBack } from "./server-checks.ts";
 import type { Session } from "./session.ts";
 import type { BinlogPosition } from "./source-block.ts";
 import type { StreamOffsets } from "./stream-offsets.ts";
@@ -40,8 +43,6 @@ interface Transaction {
   readonly gtid: string | null;
   readonly id: string;
   readonly hasNoEffect: boolean;
-  /** The definitions before it. */
-  readonly definitions: string | null;
   /** False for a single statement, such as ALTER TABLE, which has no commit event. */
   hasBegun: boolean;
   thread: number | null;
@@ -71,7 +72,7 @@ export class ChangeReader {
   readonly #gaps: Gaps;
   readonly #migrations: Migrations;
   readonly #prepared: PreparedTransactions;
-  readonly #events = new EventReader();
+  readonly #committed = new CommittedEvents((from) => scanFrom(this.#session, from));
   readonly #mapped = new Map<number, MappedTable>();
   #records: SourceRecord[] = [];
   /** The event of the stream that is being read. Nested events have its place. */
@@ -99,11 +100,8 @@ export class ChangeReader {
   }
 
   /** Yields at least one batch. The records of one event with rows are always in one. */
-  async *read(packets: readonly Buffer[]): AsyncGenerator<Batch> {
-    yield* this.#consume(
-      packets.map((packet) => this.#events.read(packet)),
-      false,
-    );
+  async *read(events: readonly BinlogEvent[]): AsyncGenerator<Batch> {
+    yield* this.#consume(await this.#committed.pass(events), false);
     const batch = this.#takeBatch();
     const lagMs = batch.records.length === 0 && this.#transaction === null ? 0 : Date.now() - this.#timeMicros / 1000;
     this.#session.context.setMetric("MilliSecondsBehindSource", Math.max(0, Math.round(lagMs)));
@@ -131,7 +129,7 @@ export class ChangeReader {
 
   #enter(event: BinlogEvent): void {
     this.#event = event;
-    this.#offsets.enter(event);
+    if (!isStreamEvent(event.type)) this.#offsets.enter(event);
     if (this.#transaction !== null) return;
     this.#timeMicros = event.seconds * 1e6 || this.#timeMicros;
     this.#serverId = event.serverId;
@@ -141,7 +139,11 @@ export class ChangeReader {
   async #prepareHistory(event: BinlogEvent): Promise<void> {
     const place =
       this.#offsets.knownStart ??
-      (event.type === EventType.HEARTBEAT ? endOf(event) : startsTransaction(event.type) ? event : null);
+      (event.type === EventType.HEARTBEAT || event.type === EventType.TORN
+        ? endOf(event)
+        : startsTransaction(event.type)
+          ? event
+          : null);
     if (place === null) return;
     await this.#history.prepare({ file: place.file, pos: place.pos });
     this.#offsets.setDefinitions(this.#history.text);
@@ -162,13 +164,24 @@ export class ChangeReader {
     else if (type === EventType.ROTATE) this.#rotate(event);
     else if (type === EventType.FORMAT) this.#offsets.fileOpened(event);
     else if (type === EventType.INCIDENT) this.#incident();
+    else if (type === EventType.TORN) return this.#torn(event);
+    else if (!isKnownType(type)) {
+      // MariaDB 12.3 splits a row into events of the type 172 if it exceeds binlog_row_event_fragment_threshold.
+      this.#gaps.lose(`The event at ${placeText(this.#event)} has the unknown type ${type}, and may be a change`);
+    }
     return undefined;
   }
 
+  async #torn(place: Place): Promise<undefined> {
+    const { context, server } = this.#session;
+    await checkRolledBack(this.#session, place);
+    const crash = `The server crashed while it logged the transaction at ${placeText(place)}`;
+    if (server.variables.get("sync_binlog") === "1") context.log("info", `${crash}, and has rolled it back`);
+    else this.#gaps.outdate(`${crash}. Without sync_binlog=1, a power loss can also remove committed changes there`);
+  }
+
   #rotate({ body }: BinlogEvent): void {
-    // The server crashed, and rolled back what the file has of this transaction.
-    if (this.#transaction !== null) this.#history.restore(this.#transaction.definitions);
-    this.#transaction = null;
+    assert(this.#transaction === null, "A transaction that gives records ends in its file");
     this.#mapped.clear();
     this.#tables.clear();
     this.#offsets.rotate(readRotate(body), this.#timeMicros);
@@ -190,8 +203,8 @@ export class ChangeReader {
   #open(gtid: string | null, hasNoEffect = false): Transaction {
     this.#offsets.open(gtid, this.#timeMicros);
     const { file, pos } = this.#event;
-    const [id, definitions] = [gtid ?? `file=${file},pos=${pos}`, this.#history.text];
-    this.#transaction = { gtid, id, hasNoEffect, definitions, hasBegun: false, thread: null, xa: null };
+    const id = gtid ?? `file=${file},pos=${pos}`;
+    this.#transaction = { gtid, id, hasNoEffect, hasBegun: false, thread: null, xa: null };
     return this.#transaction;
   }
 
@@ -326,10 +339,17 @@ export class ChangeReader {
     for (let index = 0; !rows.isAtEnd; index++) {
       // Changes that were read before still pass through the events, which number the changes of a transaction.
       const out = this.#offsets.advance() ? this.#records : [];
-      const [row, position] = [layout.read(rows), this.#position(index)];
+      const position = this.#position(index);
+      const row = layout.read(rows, position);
       if (kind.operation === "insert") events.insert(out, row, position);
       else if (kind.operation === "delete") events.delete(out, row, position);
-      else events.update(out, row, kind.isPartial ? layout.readPartial(rows, row) : layout.read(rows), position);
+      else
+        events.update(
+          out,
+          row,
+          kind.isPartial ? layout.readPartial(rows, position, row) : layout.read(rows, position),
+          position,
+        );
     }
   }
 

@@ -42,6 +42,14 @@ export interface StoredPoint extends ResumePoint {
   readonly isSnapshotIncomplete: boolean;
 }
 
+/** Releases up to 0.9 did not derive the positions that MariaDB 11.4 leaves out. Their offsets lack this field. */
+export const EXACT_POSITIONS = { odradek_positions: "exact" } as const;
+
+/** Those releases stored a negative position there. It names no change, so the whole transaction is read again. */
+function partialAt(start: number, pos: number, row: number): StoredPoint["partial"] {
+  return pos < 0 ? { pos: start, row: -1 } : { pos, row };
+}
+
 export function parseOffset(offset: SourceMap): StoredPoint {
   const { file, pos, gtids, snapshot, odradek_server: server, odradek_pos: eventPos, odradek_row: row } = offset;
   if (typeof file !== "string" || typeof pos !== "number" || pos !== pos >>> 0) {
@@ -56,7 +64,7 @@ export function parseOffset(offset: SourceMap): StoredPoint {
     fileCreated: typeof offset.odradek_file_created === "number" ? offset.odradek_file_created : null,
     definitions: typeof offset.odradek_tables === "string" ? offset.odradek_tables : null,
     hasDebeziumTypes: typeof server !== "string" || offset.odradek_types === "debezium",
-    partial: typeof eventPos === "number" && typeof row === "number" ? { pos: eventPos, row } : null,
+    partial: typeof eventPos === "number" && typeof row === "number" ? partialAt(pos, eventPos, row) : null,
     partialGtid: typeof offset.odradek_gtid === "string" ? offset.odradek_gtid : null,
     isSnapshotIncomplete: isSnapshot && offset.snapshot_completed !== true,
   };
@@ -70,6 +78,7 @@ export function offsetAt(point: ResumePoint & Partial<Pick<StoredPoint, "partial
   const offset: Record<string, SourceMap[string]> = { ts_sec: Math.floor(timeMicros / 1e6), file, pos };
   if (gtids !== null) offset.gtids = gtids;
   offset.odradek_server = server;
+  offset.odradek_positions = EXACT_POSITIONS.odradek_positions;
   if (fileCreated !== null) offset.odradek_file_created = fileCreated;
   if (hasDebeziumTypes) offset.odradek_types = "debezium";
   if (definitions !== null) offset.odradek_tables = definitions;

@@ -2,6 +2,7 @@
  * The binlog has the changes of an XA transaction where it is prepared, but they count only where it commits. Until
  * then they are held in memory, or read again from the binlog. So an offset needs nothing about them.
  */
+import { CommittedEvents, EVENT_OVERHEAD_BYTES } from "./binlog/committed-events.ts";
 import {
   type BinlogEvent,
   EventType,
@@ -14,11 +15,10 @@ import {
 } from "./binlog/events.ts";
 import { ROW_EVENTS } from "./binlog/row-events.ts";
 import { binlogFiles } from "./catalog.ts";
-import { scanBinlog } from "./scan.ts";
+import { scanBinlog, scanFrom } from "./scan.ts";
 import type { Session } from "./session.ts";
 
 const HELD_BYTES_MAX = 16 << 20;
-const EVENT_OVERHEAD_BYTES = 200;
 
 export interface Prepared {
   readonly start: Place;
@@ -78,7 +78,9 @@ export class PreparedTransactions {
   }
 
   async *#scan(from: Place, to: Place): AsyncGenerator<BinlogEvent[]> {
-    for await (const events of scanBinlog(this.#session, from, to)) {
+    const committed = new CommittedEvents((start) => scanFrom(this.#session, start));
+    for await (const scanned of scanBinlog(this.#session, from, to)) {
+      const events = await committed.pass(scanned);
       let first = 0;
       for (const [at, event] of events.entries()) {
         if (event.type !== EventType.PAYLOAD) continue;

@@ -15,9 +15,9 @@ import {
   SYNTAX_ERROR,
   UNREADABLE_TABLE,
 } from "../mysql/connection.ts";
-import { type Place, placeText } from "./binlog/events.ts";
+import { FIRST_EVENT_POS, type Place, placeText } from "./binlog/events.ts";
 import { MariaDbGtids } from "./binlog/gtids.ts";
-import { binlogFiles, binlogStatus, capturedTables, type Server } from "./catalog.ts";
+import { binlogFiles, binlogStatus, capturedTables, fileAfter, mariaDbGtidsAt, type Server } from "./catalog.ts";
 import { PositionLostError, TOPICS_ARE_AHEAD } from "./offset.ts";
 import type { Config } from "./settings.ts";
 
@@ -214,6 +214,20 @@ export async function checkTransactions(checked: Checked, gtids: string, isSameS
     `the server lacks the transactions ${missing}, which were already captured, as after a failover to a replica that was behind. Apply them to this server, or connect to one that has them`,
     TOPICS_ARE_AHEAD,
   );
+}
+
+/**
+ * A file of MariaDB may end with a part of a transaction, which the crash recovery has rolled back. The next file then
+ * begins with the GTIDs from before that transaction. Any other torn file has lost committed changes.
+ * @throws PositionLostError
+ */
+export async function checkRolledBack({ connection, server }: Checked, torn: Place): Promise<void> {
+  const file = server.isMariaDb ? await fileAfter(connection, torn.file) : null;
+  const gtidsAt = async (place: Place): Promise<string | undefined> =>
+    (await mariaDbGtidsAt(connection, place))?.split(",").sort().join();
+  const after = file === null ? undefined : await gtidsAt({ file, pos: FIRST_EVENT_POS });
+  if (after === undefined || after !== (await gtidsAt(torn)))
+    throw new PositionLostError(`the binlog is corrupt or truncated from ${placeText(torn)}`);
 }
 
 /**

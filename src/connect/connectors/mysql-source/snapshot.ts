@@ -7,10 +7,10 @@ import { ReadAhead } from "../change-capture/read-ahead.ts";
 import { SnapshotRows } from "../change-capture/snapshot-rows.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { Batch, Row } from "../change-capture/tables.ts";
-import { type Cell, errorNumber, type MysqlConnection, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
+import { type Cell, errorNumber, type MysqlConnection, quoteName, quoteTable } from "../mysql/connection.ts";
 import type { Place } from "./binlog/events.ts";
 import { isValidGtids } from "./binlog/gtids.ts";
-import { binlogStatus, capturedTables, loadDefinition } from "./catalog.ts";
+import { binlogStatus, capturedTables, loadDefinition, mariaDbGtidsAt } from "./catalog.ts";
 import { offsetAt, type ResumePoint, withSnapshot } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import { limitLockWaits, type Session } from "./session.ts";
@@ -49,8 +49,7 @@ export function rowDecoder({ columns }: Table): (cells: readonly Cell[]) => Row 
 async function mariaDbPoint(connection: MysqlConnection): Promise<Place & { readonly gtids: string | null }> {
   const status = new Map(await connection.query<[string, string]>("SHOW STATUS LIKE 'binlog_snapshot_%'"));
   const [file, pos] = [status.get("Binlog_snapshot_file") ?? "", Number(status.get("Binlog_snapshot_position") ?? 0)];
-  const [row] = file === "" ? [] : await connection.query(`SELECT BINLOG_GTID_POS(${quoteText(file)}, ${pos})`);
-  return { file, pos, gtids: row?.[0]?.toString() ?? null };
+  return { file, pos, gtids: file === "" ? null : await mariaDbGtidsAt(connection, { file, pos }) };
 }
 
 /** The end of the binlog, without definitions. On MariaDB, in a transaction, the place of its snapshot. */

@@ -50,7 +50,14 @@ test.each([START, { ...START, gtids: `${UUID}:1` }])(
 
 test("an offset has the GTIDs and the definitions of only the transactions that have ended", () => {
   const { changes, end } = read({ ...START, gtids: `${UUID}:1`, odradek_types: "debezium" });
-  const common = { ts_sec: 5, file: "b.1", odradek_server: "s", odradek_file_created: 77, odradek_types: "debezium" };
+  const common = {
+    ts_sec: 5,
+    file: "b.1",
+    odradek_server: "s",
+    odradek_positions: "exact",
+    odradek_file_created: 77,
+    odradek_types: "debezium",
+  };
   expect(changes[5].after).toEqual({
     ...common,
     pos: 200,
@@ -61,6 +68,20 @@ test("an offset has the GTIDs and the definitions of only the transactions that 
     odradek_row: 0,
   });
   expect(end).toEqual({ ...common, pos: 400, gtids: `${UUID}:1-4`, odradek_tables: "after 2" });
+});
+
+test("a position that is negative, or does not rise, stops the stream before it skips anything", () => {
+  const offsets = open(read(START).changes[0].after);
+  offsets.enter({ file: "b.1", pos: 100, end: 110 });
+  offsets.open(null, 0);
+  expect(() => offsets.enter({ file: "b.1", pos: -42, end: 0 })).toThrow("not negative");
+  expect(() => offsets.enter({ file: "b.1", pos: 100, end: 110 })).toThrow("Positions rise");
+});
+
+test("an offset that names no event skips nothing: a negative one repeats its transaction, and another fails", () => {
+  expect(read({ ...START, odradek_pos: -42, odradek_row: 1 }).names).toEqual(read(START).names);
+  for (const pos of [115, 999])
+    expect(() => read({ ...START, odradek_pos: pos, odradek_row: 0 })).toThrow("has no event at");
 });
 
 test("a connector of release 0.4 keeps its types, and one from Debezium gets Debezium's", () => {

@@ -4,7 +4,7 @@
  */
 import { assert } from "../../../../base/assert.ts";
 import type { SourceMap } from "../../api/records.ts";
-import { type BinlogEvent, comparePlaces, endOf, type Place, placeText } from "./binlog/events.ts";
+import { type BinlogEvent, comparePlaces, endOf, FIRST_EVENT_POS, type Place, placeText } from "./binlog/events.ts";
 import { type Gtids, MariaDbGtids, MysqlGtids } from "./binlog/gtids.ts";
 import type { Server } from "./catalog.ts";
 import {
@@ -34,8 +34,8 @@ export class StreamOffsets {
   /** The changes of that event so far. */
   #count = 0;
   #transaction: { readonly gtid: string | null; readonly start: SourceMap } | null = null;
-  /** Null once the stream has passed it. Positions start again at 0 in a transaction of more than 4 GiB. */
-  #partial: StoredPoint["partial"];
+  /** The last change that was read before the stream began, while the stream is in its transaction and not past it. */
+  #skipsTo: StoredPoint["partial"] = null;
 
   constructor(
     from: StoredPoint,
@@ -47,7 +47,6 @@ export class StreamOffsets {
     this.#from = from;
     this.#serverId = server.id;
     this.#warn = warn;
-    this.#partial = from.partial;
     this.#definitions = from.definitions;
     this.#gtids = from.gtids === null ? null : new (server.isMariaDb ? MariaDbGtids : MysqlGtids)(from.gtids);
   }
@@ -58,6 +57,10 @@ export class StreamOffsets {
   }
 
   enter(event: EventPlace): void {
+    // Positions have 32 bits, and start again at 0 in a transaction of more than 4 GiB.
+    assert(event.pos === event.pos >>> 0, "An event's position is not negative");
+    assert(this.#transaction === null || ((event.pos - this.#event.end) | 0) >= 0, "Positions rise in a transaction");
+    if (this.#event.pos === this.#skipsTo?.pos) this.#skipsTo = null;
     this.#event = event;
     this.#count = 0;
   }
@@ -72,7 +75,6 @@ export class StreamOffsets {
   rotate(to: Place, timeMicros: number): void {
     this.#checkCommittedBefore(to.file);
     const isFirst = this.#file === null;
-    this.#transaction = null;
     if (this.#file?.name === to.file) return;
     this.#file = { name: to.file, created: null };
     if (!isFirst && to.file !== this.#from.file) this.current = this.#offsetAt(to, timeMicros);
@@ -99,6 +101,8 @@ export class StreamOffsets {
 
   open(gtid: string | null, timeMicros: number): void {
     const start = this.#event;
+    assert(start.pos >= FIRST_EVENT_POS, "A transaction's position is positive");
+    this.#skipsTo = start.file === this.#from.file && start.pos === this.#from.pos ? this.#from.partial : null;
     assert(this.knownStart === null || comparePlaces(start, this.#from) >= 0, "The stream starts at its offset");
     assert(gtid === null || this.#gtids?.has(gtid) !== true, "The server sends no transaction that the offset has");
     if (gtid === null && this.#gtids !== null) {
@@ -116,10 +120,8 @@ export class StreamOffsets {
   advance(): boolean {
     assert(this.#transaction !== null, "A change is inside a transaction");
     const [{ start }, { pos }, row] = [this.#transaction, this.#event, this.#count++];
-    const partial = start.file === this.#from.file && start.pos === this.#from.pos ? this.#partial : null;
     this.previous = this.current;
-    if (partial !== null && (pos < partial.pos || (pos === partial.pos && row <= partial.row))) return false;
-    if (partial !== null) this.#partial = null;
+    if (this.#skipsTo !== null && (pos !== this.#skipsTo.pos || row <= this.#skipsTo.row)) return false;
     this.current = { ...start, odradek_pos: pos, odradek_row: row };
     return true;
   }
@@ -128,6 +130,14 @@ export class StreamOffsets {
     assert(this.#transaction !== null, "A commit ends a transaction");
     const { gtid, start } = this.#transaction;
     assert(start.file === this.#event.file, "A transaction is in one file");
+    // The offset has not moved while changes were skipped, so none of them is lost.
+    if (this.#skipsTo !== null && this.#skipsTo.pos !== this.#event.pos) {
+      throw new PositionLostError(
+        `the transaction at ${placeText(this.#from)} has no event at the offset's odradek_pos, ${this.#skipsTo.pos}`,
+        "The offset does not fit the binlog",
+      );
+    }
+    this.#skipsTo = null;
     if (gtid !== null) this.#gtids?.add(gtid);
     this.#transaction = null;
     this.#definitions = definitions;

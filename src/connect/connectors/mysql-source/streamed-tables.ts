@@ -2,8 +2,9 @@
 
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import type { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
+import { nameFilter } from "../change-capture/patterns.ts";
 import type { Rereads } from "../change-capture/rereads.ts";
-import type { TableName } from "../change-capture/table-filter.ts";
+import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { TableEvents } from "../change-capture/tables.ts";
 import { Cursor } from "./binlog/cursor.ts";
 import { comparePlaces, type Place } from "./binlog/events.ts";
@@ -150,7 +151,7 @@ export class StreamedTables {
   }
 
   async #describe(name: TableName, map: TableMap, place: Place): Promise<StreamedTable> {
-    const { server } = this.#session;
+    const { server, config } = this.#session;
     const isFull = map.columns[0]?.name !== undefined;
     if (isFull) this.#history.onFullTableMap();
     const { columns: mapped, definition } = isFull
@@ -164,6 +165,14 @@ export class StreamedTables {
       .slice(0, layout.columns.findLastIndex(isVisible) + 1)
       .map((logged) => completed(logged, defined(logged.name)));
     const keyColumns = isFull ? keyOfFullMap(map, definition, columns) : keyOf(definition as Definition, columns);
-    return { layout, events: this.#watched({ ...name, columns, keyColumns }) };
+    const events = this.#watched({ ...name, columns, keyColumns });
+    const [isIncluded, table] = [nameFilter(config, "column"), qualifiedName(name)];
+    for (const [at, { name: column }] of columns.entries()) {
+      // Keys and signals do not depend on the lists of columns.
+      const isNeeded =
+        events.usedColumns.includes(at) || keyColumns.includes(column) || table === config["signal.data.collection"];
+      if (!isNeeded && !isIncluded(`${table}.${column}`)) layout.skip(at, defined(column)?.length);
+    }
+    return { layout, events };
   }
 }

@@ -14,6 +14,7 @@ import { definitionTests } from "./definition-cases.ts";
 import { withDifferences } from "./differences.ts";
 import { operationTests } from "./operation-cases.ts";
 import { openRecording } from "./recording.ts";
+import { rowTests } from "./row-cases.ts";
 import { COMMON_COLUMNS, SCENARIOS, typed } from "./scenarios.ts";
 import { sinkTests } from "./sink-cases.ts";
 import { upgradeTests } from "./upgrade-cases.ts";
@@ -297,6 +298,7 @@ for (const flavor of ["mysql", "mariadb"] as const) {
 
     describe("and definitions", () => definitionTests(flavor, database));
     describe("and an administrator", () => operationTests(flavor, () => server, database));
+    describe("and its rows", () => rowTests(flavor, () => server, database));
     upgradeTests(flavor, () => ({ ...server, sourceSettings }), database);
     describe("and the sink", () => sinkTests(() => server));
 

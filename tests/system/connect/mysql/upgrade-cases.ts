@@ -66,7 +66,9 @@ export function upgradeTests(flavor: Flavor, server: () => Mysql, database): voi
         const source = db.start({}, stored(offset));
         const resumed = await source.pollUntil((polled) => polled.some((record) => summary(record) === "c t 5"));
         await source.stop();
-        expect(resumed.map(summary)).toEqual(all.slice(Math.min(index, records.length)));
+        // On MariaDB 11.4 and later, the offset does not say which rows of its transaction were read.
+        expect(resumed.map(summary)).toEqual(offset.odradek_pos < 0 ? all : all.slice(Math.min(index, records.length)));
+        expect(/skipped rows.*odradek reread/.test(source.warning)).toBe(records[0].value.source.pos < 0);
         expect(columnsOf(resumed.at(-1))).toEqual(columnsOf(records[0]));
       }
     });

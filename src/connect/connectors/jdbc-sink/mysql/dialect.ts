@@ -47,7 +47,8 @@ export const mysqlDialect: Dialect = {
   },
   check: (options) =>
     MysqlConnection.check(optionsOf(options), async (connection) => {
-      if (Number((await connection.query("SELECT @@read_only"))[0]?.[0]) === 1)
+      // A word since MariaDB 12.
+      if (!/^(0|OFF)$/.test(String((await connection.query("SELECT @@read_only"))[0]?.[0])))
         throw new Error("the server is read-only");
     }),
   failureOf(error) {

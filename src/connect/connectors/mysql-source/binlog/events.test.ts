@@ -37,6 +37,17 @@ test("events get their file from the last rotation, and their checksums are chec
   expect(comparePlaces({ file: "a.b.999999", pos: 9 }, { file: "a.b.1000000", pos: 4 })).toBeLessThan(0);
 });
 
+test("an event without a position starts where the one before ends, and the next position must confirm that", () => {
+  const reader = new EventReader();
+  const read = (type, end) => reader.read(packet(type, bytes("x"), end)).pos;
+  reader.read(packet(EventType.ROTATE, bytes(uint32(500), uint32(0), "b.2")));
+  read(EventType.START_ENCRYPTION, 296);
+  expect([read(EventType.TABLE_MAP, 0), read(23, 0), read(EventType.XID, 560), read(23, 0)]).toEqual([
+    500, 520, 540, 560,
+  ]);
+  expect(() => read(EventType.XID, 700)).toThrow("at b.2:680, but the one before ends at 580");
+});
+
 async function unpacked(compression, data) {
   const payload = { file: "b.1", pos: 9, body: bytes([3, 1, 5, 2, 1, compression, 0], data) };
   return (await Array.fromAsync(unpack(payload))).flat().map(({ type, pos, body }) => [type, pos, body.length]);

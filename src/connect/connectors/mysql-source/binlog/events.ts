@@ -3,6 +3,8 @@ import { crc32, createZstdDecompress, inflateSync } from "node:zlib";
 import { Cursor } from "./cursor.ts";
 
 export const EventType = {
+  /** Not the server's: it marks the place from which a file has no whole transaction, as after a crash. */
+  TORN: -1,
   QUERY: 2,
   ROTATE: 4,
   FORMAT: 15,
@@ -11,14 +13,37 @@ export const EventType = {
   TABLE_MAP: 19,
   INCIDENT: 26,
   HEARTBEAT: 27,
+  IGNORABLE: 28,
   GTID: 33,
   ANONYMOUS_GTID: 34,
   XA_PREPARE: 38,
   PAYLOAD: 40,
+  HEARTBEAT_V2: 41,
   TAGGED_GTID: 42,
   MARIADB_GTID: 162,
+  GTID_LIST: 163,
+  START_ENCRYPTION: 164,
   COMPRESSED_QUERY: 165,
 } as const;
+
+/** The server also sends these where its file does not have them, so their positions need not follow on. */
+const STREAM_EVENTS: ReadonlySet<number> = new Set([
+  EventType.TORN,
+  EventType.ROTATE,
+  EventType.FORMAT,
+  EventType.HEARTBEAT,
+  EventType.HEARTBEAT_V2,
+  EventType.GTID_LIST,
+  EventType.START_ENCRYPTION,
+]);
+
+export const isStreamEvent = (type: number): boolean => STREAM_EVENTS.has(type);
+
+/** The types of MySQL up to 9.6, and of MariaDB up to 12.2. 159 is the start of Percona Server's encryption. */
+export const isKnownType = (type: number): boolean => type <= EventType.TAGGED_GTID || (type >= 159 && type <= 171);
+
+/** A file begins with a magic number. */
+export const FIRST_EVENT_POS = 4;
 
 /** A place between two events. */
 export interface Place {
@@ -35,13 +60,19 @@ export interface BinlogEvent extends Place {
   readonly body: Buffer;
 }
 
-const Header = { SECONDS: 0, TYPE: 4, SERVER_ID: 5, LENGTH: 9, END: 13, BYTES: 19 } as const;
+const Header = { SECONDS: 0, TYPE: 4, SERVER_ID: 5, LENGTH: 9, END: 13, FLAGS: 17, BYTES: 19 } as const;
+/** A reader that does not know the event's type may skip it. */
+const IGNORABLE_FLAG = 0x80;
 const CHECKSUM_BYTES = 4;
 /** The server's own limit of a packet. */
 const EVENT_BYTES_MAX = 1 << 30;
 
 export const placeText = ({ file, pos }: Place): string => `${file}:${pos}`;
 export const endOf = ({ file, end }: Pick<BinlogEvent, "file" | "end">): Place => ({ file, pos: end });
+
+export function tornAt({ file, pos }: Place): BinlogEvent {
+  return { type: EventType.TORN, file, pos, end: pos, seconds: 0, serverId: 0, body: Buffer.alloc(0) };
+}
 
 export function comparePlaces(a: Place, b: Place): number {
   const numberOf = ({ file }: Place): number => Number(file.slice(file.lastIndexOf(".") + 1));
@@ -57,15 +88,31 @@ export const startsTransaction = (type: number): boolean =>
   type === EventType.TAGGED_GTID ||
   type === EventType.MARIADB_GTID;
 
-/** Reads the packets of one stream, in their order. */
+/**
+ * Reads the packets of one stream, in their order.
+ *
+ * An event's header has the position of its end. Since MariaDB 11.4 that is 0 inside a transaction, and such an event
+ * starts where the one before has ended. The next event with a position confirms that sum. Positions have 32 bits, so
+ * they start again at 0 in a transaction of more than 4 GiB.
+ */
 export class EventReader {
   #hasChecksums = false;
   #file = "";
+  #next = FIRST_EVENT_POS;
+  #isNextDerived = false;
+
+  /** After the last event of the file that was read. */
+  get place(): Place {
+    return { file: this.#file, pos: this.#next };
+  }
 
   read(packet: Buffer): BinlogEvent {
-    const type = packet[Header.TYPE] as number;
-    const end = packet.readUInt32LE(Header.END);
-    const [file, pos] = [this.#file, end - packet.length];
+    let type = packet[Header.TYPE] as number;
+    if (!isKnownType(type) && packet.readUInt16LE(Header.FLAGS) & IGNORABLE_FLAG) type = EventType.IGNORABLE;
+    const stated = packet.readUInt32LE(Header.END);
+    const isInFile = !isStreamEvent(type);
+    const end = stated === 0 && isInFile ? (this.#next + packet.length) >>> 0 : stated;
+    const [file, pos] = [this.#file, isInFile ? (end - packet.length) >>> 0 : end];
     // A format description ends with the algorithm of its file, and room for a checksum.
     if (type === EventType.FORMAT) this.#hasChecksums = packet[packet.length - CHECKSUM_BYTES - 1] === 1;
     const bodyEnd = packet.length - (this.#hasChecksums ? CHECKSUM_BYTES : 0);
@@ -73,7 +120,16 @@ export class EventReader {
     if (isChecked && crc32(packet.subarray(0, bodyEnd)) !== packet.readUInt32LE(bodyEnd))
       throw new Error(`The event at ${placeText({ file, pos })} has a wrong checksum`);
     const body = packet.subarray(Header.BYTES, bodyEnd);
-    if (type === EventType.ROTATE) this.#file = readRotate(body).file;
+    if (isInFile) {
+      if (this.#isNextDerived && pos !== this.#next)
+        throw new Error(
+          `The server has sent the event at ${placeText({ file, pos })}, but the one before ends at ${this.#next}`,
+        );
+      [this.#next, this.#isNextDerived] = [end, stated === 0];
+    } else if (type === EventType.ROTATE) {
+      const to = readRotate(body);
+      [this.#file, this.#next, this.#isNextDerived] = [to.file, to.pos, false];
+    }
     const [seconds, serverId] = [packet.readUInt32LE(Header.SECONDS), packet.readUInt32LE(Header.SERVER_ID)];
     return { type, file, pos, end, seconds, serverId, body };
   }

@@ -8,9 +8,12 @@ export const Type = {
   LONG: 3,
   FLOAT: 4,
   DOUBLE: 5,
+  OLD_TIMESTAMP: 7,
   LONGLONG: 8,
   INT24: 9,
   DATE: 10,
+  OLD_TIME: 11,
+  OLD_DATETIME: 12,
   YEAR: 13,
   VARCHAR: 15,
   BIT: 16,
@@ -52,14 +55,7 @@ const NUMERIC: readonly number[] = [
   Type.YEAR,
   Type.DECIMAL,
 ];
-const WITH_CHARSET: readonly number[] = [
-  Type.VARCHAR,
-  Type.STRING,
-  Type.BLOB,
-  Type.VECTOR,
-  Type.BLOB_COMPRESSED,
-  Type.VARCHAR_COMPRESSED,
-];
+const WITH_CHARSET: readonly number[] = [Type.VARCHAR, Type.STRING, Type.BLOB, Type.VECTOR];
 const ONE_BYTE: readonly number[] = [
   Type.FLOAT,
   Type.DOUBLE,
@@ -70,7 +66,6 @@ const ONE_BYTE: readonly number[] = [
   Type.JSON,
   Type.BLOB,
   Type.GEOMETRY,
-  Type.BLOB_COMPRESSED,
 ];
 
 export interface MappedColumn {
@@ -79,6 +74,8 @@ export interface MappedColumn {
   size: number;
   scale: number;
   isNullable: boolean;
+  /** MariaDB's attribute COMPRESSED. */
+  isCompressed?: boolean;
   name?: string;
   isUnsigned?: boolean;
   collation?: number;
@@ -101,7 +98,11 @@ export function readTableName(cursor: Cursor): TableName {
 function readColumn(type: number, metadata: Cursor): MappedColumn {
   const column = { type, size: 0, scale: 0, isNullable: false };
   if (ONE_BYTE.includes(type)) return { ...column, size: metadata.uint(1) };
-  if (type === Type.VARCHAR || type === Type.VARCHAR_COMPRESSED) return { ...column, size: metadata.uint(2) };
+  if (type === Type.BLOB_COMPRESSED) return { ...column, type: Type.BLOB, size: metadata.uint(1), isCompressed: true };
+  // The logged size includes the byte that says how a value is compressed.
+  if (type === Type.VARCHAR_COMPRESSED)
+    return { ...column, type: Type.VARCHAR, size: metadata.uint(2) - 1, isCompressed: true };
+  if (type === Type.VARCHAR) return { ...column, size: metadata.uint(2) };
   if (type === Type.BIT) return { ...column, size: metadata.uint(1) + 8 * metadata.uint(1) };
   if (type === Type.DECIMAL) return { ...column, size: metadata.uint(1), scale: metadata.uint(1) };
   if (type !== Type.STRING) return column;

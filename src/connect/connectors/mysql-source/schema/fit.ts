@@ -28,13 +28,11 @@ const LOGGED_TYPES = new Map<string, number>([
   ["vector", Type.VECTOR],
   ...SHAPES.map((shape) => [shape, Type.GEOMETRY] as const),
 ]);
-/** Times from before MySQL 5.6 and MariaDB's compressed columns, which the row decoder rejects by name. */
+/** Times from before MySQL 5.6, which the row decoder can only skip. */
 const UNREADABLE_FORMS = new Map<number, number>([
-  [Type.BLOB_COMPRESSED, Type.BLOB],
-  [Type.VARCHAR_COMPRESSED, Type.VARCHAR],
-  [7, Type.TIMESTAMP2],
-  [11, Type.TIME2],
-  [12, Type.DATETIME2],
+  [Type.OLD_TIMESTAMP, Type.TIMESTAMP2],
+  [Type.OLD_TIME, Type.TIME2],
+  [Type.OLD_DATETIME, Type.DATETIME2],
 ]);
 const SIZED: readonly number[] = [Type.DECIMAL, Type.BIT, Type.TIME2, Type.DATETIME2, Type.TIMESTAMP2];
 

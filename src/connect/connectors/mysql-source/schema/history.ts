@@ -174,11 +174,6 @@ export class SchemaHistory {
     return this.#definitions.tablesOf(database);
   }
 
-  /** Goes back to an earlier value of `text`, when the server has rolled back a transaction with schema changes. */
-  restore(text: string | null): void {
-    if (text !== this.text) [this.#definitions, this.#text] = [this.#decode(text), text];
-  }
-
   /**
    * Call it before the stream starts. Lists the captured tables that exist at `place`, and gives those without a
    * definition the rewound one. Does nothing if the stored offset has such a list from the same settings.

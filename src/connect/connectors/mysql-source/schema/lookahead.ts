@@ -16,6 +16,7 @@ import {
   readTransactionStart,
   startsTransaction,
 } from "../binlog/events.ts";
+import { TransactionOutcome } from "../binlog/outcome.ts";
 import { binlogStatus, loadDefinition } from "../catalog.ts";
 import { scanBinlog, statementOf } from "../scan.ts";
 import type { Session } from "../session.ts";
@@ -84,8 +85,12 @@ export class Lookahead {
     const from = this.#scannedUpTo !== null && comparePlaces(this.#scannedUpTo, place) > 0 ? this.#scannedUpTo : place;
     this.#statements = this.#statements.filter((statement) => comparePlaces(statement.end, place) > 0);
     let hasEffect = true;
+    let transaction: TransactionOutcome | null = null;
     for await (const events of scanBinlog(this.#session, from, to)) {
       for (const event of events) {
+        // A crash can roll back a CREATE TABLE ... SELECT whose statement is in the binlog.
+        if (transaction?.add(event) === "torn") this.#forgetFrom(transaction.start);
+        if (transaction?.state !== "open") transaction = TransactionOutcome.startedBy(event);
         if (startsTransaction(event.type)) hasEffect = !readTransactionStart(event).hasNoEffect;
         if (!hasEffect || !isQuery(event.type)) continue;
         const query = readQuery(event);
@@ -119,6 +124,10 @@ export class Lookahead {
       names = all.map(({ name }) => name);
     }
     throw new RetriableError("Tables are being renamed faster than their definitions can be read");
+  }
+
+  #forgetFrom(place: Place): void {
+    this.#statements = this.#statements.filter(({ end }) => comparePlaces(end, place) <= 0);
   }
 
   /**
