@@ -36,13 +36,14 @@ function change(topic, key, fields, mark?, table = topic) {
     headers: mark ? [readingHeader({ phase, id: Number(id), topic })] : [],
   };
 }
+const TOLERANT = { "errors.tolerance": "all" };
 const id = (value) => ({ id: [INT, value] });
 
 export function copyTests(open: () => Promise<CopyDatabase>): void {
   const tasks = [];
   afterEach(() => Promise.all(tasks.splice(0).map((task) => task.stop())));
 
-  async function start(setup = "") {
+  async function start(setup = "", settings = {}) {
     const db = await open();
     if (setup !== "") for (const statement of setup.split(";")) await db.sql(statement);
     const raw = {
@@ -51,6 +52,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       "primary.key.mode": "record_key",
       "delete.enabled": "true",
       "schema.evolution": "basic",
+      ...settings,
     };
     // Of two partitions, the test writes the first. The second has one record, and is as far as `other` says.
     const progress = { offset: 0, other: 1 };
@@ -58,10 +60,11 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     const [delivered, committed] = [new Set(), new Set()];
     const run = async (more = {}) => {
       const { context, seen } = sinkContext({ ...raw, ...more });
+      const writtenTo = (topic) => task.heldPositions().find((each) => each.topic === topic)?.offset ?? progress.offset;
       const task = await sink.start(parseSettings(sink.settings, context.rawConfig), {
         ...context,
         offsetRanges: async () => [progress.offset, 1].map((end) => ({ start: 0, end })),
-        committedOffsets: async (topic) => (committed.has(topic) ? [progress.offset, progress.other] : [null, null]),
+        committedOffsets: async (topic) => (committed.has(topic) ? [writtenTo(topic), progress.other] : [null, null]),
         requestCommit() {
           for (const topic of delivered) committed.add(topic);
         },
@@ -119,9 +122,9 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     ["int", [LONG, 2 ** 40], [LONG, 1]],
     ["float(24)", [typed("float64"), 0.123456789012], [typed("float64"), 0.5]],
   ])("cuts no value for a user's %s column, names the column, and goes on (%#)", async (type, cut, whole) => {
-    const { put, rows, seen, run } = await start(`CREATE TABLE t (id int PRIMARY KEY, v ${type})`);
+    const { put, rows, seen, run } = await start(`CREATE TABLE t (id int PRIMARY KEY, v ${type})`, TOLERANT);
     await put(change("t", id(1), { v: cut }), change("t", id(2), { v: whole }), change("u", id(3), {}));
-    expect([(await rows("t")).map((row) => row[0]), await rows("u"), seen.dropped.length]).toEqual([["2"], ["3"], 1]);
+    expect([(await rows("t")).map((row) => row[0]), await rows("u"), seen.rejected.length]).toEqual([["2"], ["3"], 1]);
     const restarted = await run();
     await restarted.put();
     expect(restarted.seen.warning).toMatch(/rows was skipped. Column .v. of .* cannot hold .*: odradek reread t$/);
@@ -212,7 +215,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     await put(change("log", null, { v: [INT, 1] }), { topic: "log", key: null, value: null }, change("t", id(1), {}));
     expect([await rows("t"), seen.warning]).toEqual([
       ["1"],
-      expect.stringContaining('"log" are skipped. The record has no key'),
+      expect.stringContaining("from offset 0 of log-0. The record has no key"),
     ]);
   });
 
@@ -342,7 +345,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
   });
 
   test("a row that the table cannot take holds up nothing else, and its next change repairs the copy", async () => {
-    const { db, put, rows, seen, run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
+    const { db, put, rows, seen, run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))", TOLERANT);
     const row = (n, text, mark?) => change("t", id(n), { v: [TEXT, text] }, mark);
     await put(row(1, db.isPostgres ? "a\0" : "long"), row(2, "long"), row(3, "ok"), change("u", id(1), {}));
     expect([await rows("t"), await rows("u")]).toEqual([["3 ok"], ["1"]]);
@@ -359,6 +362,48 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect(await rows("t")).toEqual(["1 a", "3 ok", "4 new"]);
     await next.put(row(1, "z", "done 5"));
     expect([await rows("t"), next.seen.tables]).toEqual([["1 z", "4 new"], []]);
+  });
+
+  test("rows wait until their table is repaired or their parent has arrived, and no offset passes them", async () => {
+    const { db, put, rows, seen, task } = await start(`CREATE TABLE keyless (id int, v text);
+      CREATE TABLE narrow (id int PRIMARY KEY, v varchar(5)); CREATE TABLE parent (id int PRIMARY KEY);
+      CREATE TABLE child (id int PRIMARY KEY, v text, FOREIGN KEY (id) REFERENCES parent (id))`);
+    const [tables, ids] = [["keyless", "narrow", "child"], Array.from({ length: 11 }, (_, n) => n)];
+    const state = async () => [
+      await Array.fromAsync(tables, async (table) => (await rows(table)).length),
+      (await task.flush(tables.map((topic) => ({ topic, partition: 0, offset: 99 })))).map(({ offset }) => offset),
+    ];
+    await put(...ids.filter((n) => n !== 4).map((n) => change("parent", id(n), {})));
+    await put(
+      ...tables.flatMap((table) => ids.map((n) => change(table, id(n), { v: [TEXT, n === 4 ? "too long" : ""] }))),
+    );
+    expect(await state()).toEqual([
+      [0, 10, 10],
+      [10, 25, 36],
+    ]);
+    expect(seen.tables.map(({ table }) => table)).toEqual(tables);
+    await db.sql("ALTER TABLE keyless ADD PRIMARY KEY (id)");
+    await db.sql(`ALTER TABLE narrow ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
+    await put(change("parent", id(4), {}));
+    await until(() => put().then(() => seen.warning === null));
+    expect([...(await state()), seen.dropped]).toEqual([[11, 11, 11], [99, 99, 99], []]);
+  });
+
+  test("a waiting row delays the end of its snapshot, until its next change replaces it", async () => {
+    const { put, rows, seen } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
+    const row = (n, text, mark?) => change("t", id(n), { v: [TEXT, text] }, mark);
+    await put(row(1, "a"), row(2, "b"), row(1, "long", "open 5"), row(3, "c", "last 5"));
+    expect([await rows("t"), seen.warning]).toEqual([["1 a", "2 b", "3 c"], expect.stringContaining("1 of its rows")]);
+    await put(row(1, "z", "done 5"));
+    await until(() => put().then(() => seen.tables.length === 0));
+    expect(await rows("t")).toEqual(["1 z", "3 c"]);
+  });
+
+  test("rows without a key stop waiting at a snapshot with one, also if the sink ignores deletes", async () => {
+    const { put, rows, seen, task } = await start("", { "delete.enabled": "false" });
+    await put(change("t", null, id(1)), change("t", id(1), {}, "last 5"));
+    await until(() => put().then(() => seen.tables.length === 0));
+    expect([await rows("t"), task.heldPositions()]).toEqual([["1"], []]);
   });
 
   test("deleting a row whose key the table cannot hold repairs the copy", async () => {

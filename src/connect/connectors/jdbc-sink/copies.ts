@@ -36,7 +36,7 @@ import { type Change, type Destination, destinationOf, Misfit, shapeOf, shown } 
 import { CopyStates, keyDigest, type StoredCopy, tableStateOf } from "./copy-states.ts";
 import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
 import { differ, firstFeedOf, isOnlyFeed, topicOfFeed } from "./feeds.ts";
-import type { SinkOptions } from "./options.ts";
+import { type SinkOptions, skipsMisfits } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
 import type { Tables } from "./tables.ts";
 import type { TopicGap } from "./topic-gaps.ts";
@@ -78,6 +78,11 @@ export class Copies {
    * The copies whose states could not be stored, for lack of a privilege or a valid name, each as the status has it.
    */
   readonly #unstored = new Map<string, TableState | null>();
+  /**
+   * By copy and revision of its state: why its table could not be changed for a record of the present batch. Each
+   * attempt makes the writer plan the batch again, so there must be only one.
+   */
+  readonly #obstacles = new Map<string, Misfit>();
   /** The source has ended some snapshot that is not yet published. */
   isBusy = false;
   /** This task has changed a state since the last upkeep. */
@@ -98,7 +103,17 @@ export class Copies {
     this.#states.clear();
   }
 
-  /** Null if the database takes the table's name. Otherwise the status names the table, and its records are skipped. */
+  beginBatch(): void {
+    this.#obstacles.clear();
+  }
+
+  /** Whether a later snapshot has the record's row, if that still exists. It need not be one that removes rows. */
+  isReadAgain({ table, record, mark }: Destination): boolean {
+    const state = this.#cache.get(table);
+    return isSuperseded(state && !state.isShared ? { ...state, supersedes: true } : null, record, mark);
+  }
+
+  /** Null if the database takes the table's name. */
   checkName(destination: Destination): Misfit | null {
     try {
       this.#tables.nameOf(destination.table);
@@ -106,6 +121,7 @@ export class Copies {
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       const step = "Change table.name.format, or rename the topic with a RegexRouter";
+      if (!skipsMisfits(this.#context.rawConfig)) return new Misfit(`${error.message}. ${step}`);
       this.#noteUnstored(destination, `its records are skipped. ${printable(error.message, [])}`, step);
       return new Misfit(error.message);
     }
@@ -164,7 +180,7 @@ export class Copies {
     if (snapshot.mode === "undecided") {
       if (snapshot.isSpoiled) return isInvented ? null : { table, keys: null };
       const first = isInvented ? shapeOf(change, this.#options) : change;
-      if (first?.kind === "write") await this.#decide(first, state.id);
+      if (first?.kind === "write") await this.#oncePerBatch(first, state, () => this.#decide(first, state.id));
       return null;
     }
     if (isInvented) return null;
@@ -179,40 +195,45 @@ export class Copies {
     return { table, keys: work };
   }
 
-  /** Returns false if the table was replaced instead, so that the change fits now. */
-  async misfit(
-    destination: Destination,
-    change: Change | null,
-    state: StoredCopy | null,
-    { message }: Misfit,
-  ): Promise<boolean> {
-    const { mark } = destination;
-    const text = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
-    if (this.#unstored.has(destination.table)) {
-      this.#noteUnstored(destination, `${text}. ${UNTRACKED}`);
-      return true;
-    }
-    let isReplaced = false;
-    // Different messages can alternate, so the first one stands.
-    if (standingFault(state)?.code === "skipped") return true;
-    try {
-      await this.#apply(destination, async (now, save) => {
-        // The record was judged by an outdated state, and is planned again.
-        if (now.revision !== (state?.revision ?? 0)) return null;
-        // The snapshot of an empty table has not always shown its columns.
-        const isComplete = now.snapshot === null && now.fault === null && !now.isShared;
-        if (change?.kind === "write" && isComplete && mark?.id === now.id)
-          isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot);
-        if (isReplaced) await save(now);
-        else this.#context.log("warn", text);
-        return isReplaced ? null : { type: "skipped", text };
+  /**
+   * The snapshot of an empty table has not always shown its columns. Returns what is still in the change's way, or null
+   * if the table was replaced or its state has changed, so that the batch is planned again.
+   */
+  async replaceIfEmpty(change: Change, state: StoredCopy | null, misfit: Misfit): Promise<Misfit | null> {
+    const isComplete = state !== null && state.snapshot === null && state.fault === null && !state.isShared;
+    if (change.kind !== "write" || !isComplete || change.mark?.id !== state.id) return misfit;
+    const replace: EventSource = async (now, save) => {
+      if (now.revision !== state.revision) return null;
+      const isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot).catch((error: Error) => {
+        // A policy or a view keeps the empty table from being replaced.
+        const isKept = error instanceof Misfit || this.#dialect.failureOf(error).isDependedOn;
+        throw isKept ? new Misfit(`${misfit.message}, and ${error.message}`) : error;
       });
+      if (!isReplaced) throw misfit;
+      await save(now);
+      return null;
+    };
+    try {
+      await this.#oncePerBatch(change, state, () => this.#apply(change, replace));
+      return null;
     } catch (error) {
-      // A policy or a view keeps the empty table from being replaced.
-      if (change === null || !(error instanceof Misfit || this.#dialect.failureOf(error).isDependedOn)) throw error;
-      return this.misfit(destination, null, state, new Misfit(`${message}, and ${(error as Error).message}`));
+      if (error instanceof Misfit) return error;
+      throw error;
     }
-    return !isReplaced;
+  }
+
+  /** Notes that the table's definition makes the sink skip records. */
+  async skipped(destination: Destination, state: StoredCopy | null, { message }: Misfit): Promise<void> {
+    const text = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
+    if (this.#unstored.has(destination.table)) return this.#noteUnstored(destination, `${text}. ${UNTRACKED}`);
+    // Different messages can alternate, so the first one stands.
+    if (standingFault(state)?.code === "skipped") return;
+    await this.#apply(destination, async (now) => {
+      // The record was judged by an outdated state, and is planned again.
+      if (now.revision !== (state?.revision ?? 0)) return null;
+      this.#context.log("warn", text);
+      return { type: "skipped", text };
+    });
   }
 
   /**
@@ -307,6 +328,19 @@ export class Copies {
     this.#context.setMetric("RebuildingTables", open.length);
     const stored = [...states].map(([copy, state]) => tableStateOf(copy, state, this.#blocked.get(copy)?.problem));
     return [...stored, ...this.#unstored.values()].filter((each) => each !== null);
+  }
+
+  async #oncePerBatch(
+    { table }: Destination,
+    { revision }: StoredCopy,
+    attempt: () => Promise<unknown>,
+  ): Promise<void> {
+    const id = `${revision} ${table}`;
+    if (this.#obstacles.has(id)) throw this.#obstacles.get(id);
+    await attempt().catch((error: unknown) => {
+      if (error instanceof Misfit) this.#obstacles.set(id, error);
+      throw error;
+    });
   }
 
   #noteUnstored(

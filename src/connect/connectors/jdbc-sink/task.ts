@@ -1,17 +1,21 @@
 /** The task of the JDBC sink: batches, the search for a bad record, and retries. */
 
+import { partitionName } from "../../../client/topic-partitions.ts";
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { TableState } from "../../api/table-state.ts";
 import { hasCaptureHeader } from "../../values/reading-header.ts";
 import { readingOf } from "../sink-support/readings.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
 import type { Dialect } from "./dialect.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
-import { followsKeys, type SinkOptions } from "./options.ts";
+import { followsKeys, type SinkOptions, skipsMisfits } from "./options.ts";
 import { postgresDialect } from "./postgres/dialect.ts";
+import { RowRetries, rowEffects } from "./retries.ts";
 import { TopicGaps } from "./topic-gaps.ts";
+import { WaitingRows } from "./waiting-rows.ts";
 import { type SkippedRecord, Writer } from "./writer.ts";
 
 export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysqlDialect : postgresDialect);
@@ -49,6 +53,12 @@ export class JdbcSinkTask implements SinkTask {
   readonly #topicIds = new Map<string, string | null>();
   readonly #gaps = new TopicGaps();
   readonly #dialect: Dialect;
+  readonly #waiting: WaitingRows;
+  readonly #rowRetries: RowRetries;
+  /** The copies that were not complete at the last upkeep, apart from their waiting rows. */
+  #storedTables: readonly TableState[] = [];
+  /** The size of the waiting rows that the status shows. */
+  #shownBytes = 0;
   #upkeepMs = -Infinity;
   /** About the copies. */
   #warning: string | null = null;
@@ -57,10 +67,12 @@ export class JdbcSinkTask implements SinkTask {
     this.options = options;
     this.context = context;
     this.#dialect = dialectOf(options);
+    this.#waiting = new WaitingRows(rowEffects(options));
+    this.#rowRetries = new RowRetries(this.#waiting);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    if (records.length === 0) return this.#upkeep();
+    if (records.length === 0 && this.#waiting.isEmpty) return this.#upkeep();
     if (this.options.keyMode === "kafka") this.#checkTopics(records);
     const { batchSize, maxRetries, retryBackoffMs } = this.options;
     const pending = records.filter((record) => !this.done.has(record));
@@ -68,6 +80,11 @@ export class JdbcSinkTask implements SinkTask {
       const writer = await this.#opened();
       await this.#storeGaps(writer, pending);
       for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
+      await this.#rowRetries.runIfDue(async (turn) => {
+        // The user may have repaired a table.
+        writer.clear();
+        for (const batch of batchesOf(turn, batchSize)) await this.write(writer, batch);
+      });
     } catch (error) {
       await this.stop();
       const isRetriable = error instanceof RetriableError || this.#dialect.failureOf(error).isRetriable;
@@ -79,7 +96,14 @@ export class JdbcSinkTask implements SinkTask {
     if (this.retries > 0) this.context.setWarning(this.#warning);
     this.retries = 0;
     this.done.clear();
+    const replays = this.#waiting.takeReplays(performance.now());
+    if (replays.length > 0) (this.context.redeliver ?? this.context.rewind)(replays);
     await this.#upkeep();
+    if (this.#waiting.keptBytes !== this.#shownBytes) this.#showTables();
+  }
+
+  heldPositions(): readonly RecordPosition[] {
+    return this.#waiting.positions;
   }
 
   missedRecords(partitions: readonly TopicPartition[], cause: string): void {
@@ -93,11 +117,15 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
-    return positions.filter((position) => !this.#gaps.has(position));
+    const held = new Map(this.#waiting.positions.map((each) => [partitionName(each), each]));
+    return positions.filter((each) => !this.#gaps.has(each)).map((each) => held.get(partitionName(each)) ?? each);
   }
 
   close(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#gaps.delete(partition);
+    for (const partition of partitions) {
+      this.#gaps.delete(partition);
+      this.#waiting.close(partition);
+    }
   }
 
   async stop(): Promise<void> {
@@ -134,16 +162,24 @@ export class JdbcSinkTask implements SinkTask {
     try {
       const writer = await this.#opened();
       await this.#storeGaps(writer, []);
-      const tables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
-      const warning = incompleteWarning(tables);
-      this.context.setTables?.(tables);
-      if (warning !== this.#warning) this.context.setWarning(warning);
-      this.#warning = warning;
+      this.#storedTables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
+      this.#showTables();
     } catch (error) {
       this.context.log("debug", `Cannot check the state of the copies: ${(error as Error).message}`);
       await this.stop();
     }
     this.#upkeepMs = performance.now();
+  }
+
+  #showTables(): void {
+    const waiting = this.#waiting.states;
+    const names = new Set(waiting.map(({ table }) => table));
+    const tables = [...waiting, ...this.#storedTables.filter(({ table }) => !names.has(table))];
+    const warning = incompleteWarning(tables);
+    this.context.setTables?.(tables);
+    if (warning !== this.#warning) this.context.setWarning(warning);
+    if (this.#shownBytes === 0 && waiting.length > 0) this.context.log("warn", warning as string);
+    [this.#warning, this.#shownBytes] = [warning, this.#waiting.keptBytes];
   }
 
   /** The offsets of a topic that is created again are the keys of rows that its predecessor wrote. */
@@ -179,18 +215,22 @@ export class JdbcSinkTask implements SinkTask {
       const reason = printable((error as Error).message, []);
       const message = `${this.#dialect.name} rejected the record (${failure.code}): ${reason}`;
       const [record, rejection] = [records[0]!, error instanceof DataError ? error : new DataError(message)];
-      if (failure.isBadRow && (await writer.skips(record, rejection, failure.isBadValue)))
-        misfits = [{ record, error: rejection }];
-      else {
+      const verdict = await writer.judge(record, rejection, failure);
+      if (verdict === "misfit") misfits = [{ record, error: rejection }];
+      else if (verdict === "bad") {
         await this.context.reject(record, rejection);
         if (hasCaptureHeader(record)) this.skippedChange(record.origin);
       }
     }
+    const problems = new Map<SinkRecord, string>();
     for (const { record, error } of misfits) {
-      if (this.context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all")
-        await this.context.reject(record, error);
-      else this.context.reportDropped(error.message);
+      if (skipsMisfits(this.context.rawConfig)) await this.context.reject(record, error);
+      else if (!writer.isReadAgain(record)) problems.set(record, printable(error.message, []));
     }
-    for (const record of records) this.done.add(record);
+    const nowMs = performance.now();
+    for (const record of records) {
+      this.#waiting.settle(record, problems.get(record) ?? null, nowMs);
+      this.done.add(record);
+    }
   }
 }

@@ -1,6 +1,7 @@
 /** Writes records over one connection, each call in one transaction. */
 
 import type { SinkTaskContext } from "../../api/connector.ts";
+import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
 import { isSuperseded } from "../sink-support/copy-machine.ts";
@@ -9,11 +10,11 @@ import { BadValue, type Change, changeOf, type Destination, destinationOf, Misfi
 import { Copies } from "./copies.ts";
 import { keyDigest, type StoredCopy } from "./copy-states.ts";
 import type { Dialect, Table, Target } from "./dialect.ts";
-import { followsKeys, type SinkOptions } from "./options.ts";
+import { followsKeys, type SinkOptions, skipsMisfits } from "./options.ts";
 import { groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
 import { Tables } from "./tables.ts";
 
-/** A change event that its table cannot take. The copy's state notes that, and the other tables go on. */
+/** A change event that its table cannot take. It waits or is skipped, and the other records go on. */
 export interface SkippedRecord {
   readonly record: SinkRecord;
   readonly error: Misfit;
@@ -49,6 +50,7 @@ export class Writer {
   readonly #target: Target;
   readonly #tables: Tables;
   readonly #options: SinkOptions;
+  readonly #skipsMisfits: boolean;
   readonly #signal: AbortSignal;
   readonly #placeholder: Placeholder;
   readonly #warn: (message: string) => void;
@@ -56,6 +58,7 @@ export class Writer {
   constructor(target: Target, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
     this.#target = target;
     this.#options = options;
+    this.#skipsMisfits = skipsMisfits(context.rawConfig);
     this.#signal = context.signal;
     this.#warn = (message) => context.log("warn", message);
     this.#tables = new Tables(target, dialect, options, this.#warn);
@@ -71,6 +74,7 @@ export class Writer {
       if (mark?.phase === "dropped") await this.copies?.abandon(record, mark);
       else records.push(record);
     }
+    this.copies?.beginBatch();
     const noted = new Set<SinkRecord>();
     for (;;) {
       try {
@@ -93,14 +97,28 @@ export class Writer {
     }
   }
 
-  /** For a record that the database has rejected. Whether its copy's state notes that, so that the task may go on. */
-  async skips(record: SinkRecord, error: Error, isInvalidValue: boolean): Promise<boolean> {
+  /**
+   * What a record is that could not be written alone. A `misfit` is as those that `write` returns. A `needless` one
+   * deletes a row whose key the table cannot hold. Any other is `bad`, and `errors.tolerance` applies to it.
+   */
+  async judge(
+    record: SinkRecord,
+    error: Error,
+    { isBadRow, isBadValue }: ReturnType<Dialect["failureOf"]>,
+  ): Promise<"misfit" | "needless" | "bad"> {
+    const change = this.#validChange(record);
+    if (this.copies === null || !change?.isCaptured) return "bad";
+    if (change.kind === "delete" && isBadRow && isBadValue) {
+      await this.copies.repaired(change);
+      return "needless";
+    }
+    return !this.#skipsMisfits || (isBadRow && (await this.copies.reject([change], error.message))) ? "misfit" : "bad";
+  }
+
+  /** Whether a misfit need not wait, because the source has read its table again since. */
+  isReadAgain(record: SinkRecord): boolean {
     const destination = destinationOf(record, this.#options);
-    if (this.copies === null || !destination?.isCaptured) return false;
-    const kind = changeOf(destination, this.#options)?.kind;
-    if (kind !== "delete" || !isInvalidValue) return this.copies.reject([destination], error.message);
-    await this.copies.repaired(destination);
-    return true;
+    return destination !== null && this.copies?.isReadAgain(destination) === true;
   }
 
   /** Forgets what it knows of the database. */
@@ -111,6 +129,16 @@ export class Writer {
 
   close(): Promise<void> {
     return this.#target.close();
+  }
+
+  #validChange(record: SinkRecord): Change | null {
+    try {
+      const destination = destinationOf(record, this.#options);
+      return destination && changeOf(destination, this.#options);
+    } catch (error) {
+      if (error instanceof DataError) return null;
+      throw error;
+    }
   }
 
   async #plan(records: readonly SinkRecord[]): Promise<Plan> {
@@ -160,9 +188,13 @@ export class Writer {
           continue;
         }
         if (rejectedId !== null) plan.repairs.delete(rejectedId);
-        if (error instanceof BadValue && !(await copies.reject([destination], error.message))) throw error;
-        if (error instanceof BadValue || (await copies.misfit(destination, change, state, error)))
-          plan.skipped.push({ record, error });
+        const misfit =
+          error instanceof BadValue || change === null ? error : await copies.replaceIfEmpty(change, state, error);
+        if (misfit === null) continue;
+        plan.skipped.push({ record, error: misfit });
+        if (!this.#skipsMisfits) continue;
+        if (!(error instanceof BadValue)) await copies.skipped(destination, state, misfit);
+        else if (!(await copies.reject([destination], error.message))) throw error;
       }
     }
     return plan;
