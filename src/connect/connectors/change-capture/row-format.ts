@@ -140,7 +140,7 @@ export class RowFormats {
     });
     const omitted = columns.find(({ type }) => type === null);
     const omission = omitted && columnLoss(omitted.name, unsupportedType(omitted));
-    return this.format(table, fields, this.config["event.converting.failure.handling.mode"], omission);
+    return this.format(table, fields, "value", omission);
   }
 
   /** Null for a table without a key. Filters and masks do not apply to keys. */
@@ -166,13 +166,13 @@ export class RowFormats {
         );
       return field;
     });
-    return Object.assign(this.format(table, fields, "fail"), { deletionLoss });
+    return Object.assign(this.format(table, fields, "key"), { deletionLoss });
   }
 
   private format(
     table: TableDescription,
     fields: readonly ColumnField[],
-    failureMode: string,
+    part: "key" | "value",
     omission?: string,
   ): RowFormat {
     const names = new Set<string>();
@@ -181,10 +181,11 @@ export class RowFormats {
         throw new Error(`field.name.adjustment.mode gives two columns the name ${fullName(table, name)}`);
       names.add(name);
     }
+    const failureMode = part === "key" ? "fail" : this.config["event.converting.failure.handling.mode"];
     const onFailure: OnFailure = ({ column, schema }, reason) => {
       const name = fullName(table, column);
       if (failureMode === "fail" || !schema.optional)
-        throw new DataError(`Cannot convert a value of ${name}: ${reason}`);
+        throw new DataError(`Cannot convert a value of ${name}: ${reason}. ${remedyOf(part, schema)}`);
       if (failureMode === "warn") this.warn(`Writing null for values of ${name}: ${reason}`);
       return null;
     };
@@ -219,6 +220,13 @@ export class RowFormats {
     this.warnings.add(message);
     this.log(message);
   }
+}
+
+/** To update the row is no remedy: the database's log still has the change that failed. */
+function remedyOf(part: "key" | "value", { optional }: Schema): string {
+  if (part === "key") return "To go on without this key column, choose another key with message.key.columns";
+  const asNull = optional ? ", or set event.converting.failure.handling.mode=warn to write null" : "";
+  return `To go on without the value, leave the column out with column.exclude.list or column.include.list${asNull}`;
 }
 
 const fullName = (table: TableDescription, column: string): string => `${table.schema}.${table.name}.${column}`;

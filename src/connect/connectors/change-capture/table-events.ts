@@ -1,5 +1,6 @@
 /** Builds the records of one table's changes: Debezium's key and envelope. */
 
+import { DataError } from "../../api/errors.ts";
 import type { Header, SourceMap, SourceRecord } from "../../api/records.ts";
 import type { Schema, Struct } from "../../api/schema.ts";
 import { adjustName } from "../../values/avro-names.ts";
@@ -8,6 +9,7 @@ import { topicOf } from "./names.ts";
 import { emptyValue, type TableHooks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import type { RowFormat, RowFormats } from "./row-format.ts";
+import { rowPlace } from "./row-place.ts";
 import { nanosFrom, type SourceBlock } from "./source-block.ts";
 import type { ColumnDescription, Position, Row, TableDescription, TableEvents } from "./tables.ts";
 import { TRANSACTION_BLOCK, type Transactions } from "./transactions.ts";
@@ -100,7 +102,11 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   }
 
   read(out: SourceRecord[], row: Row, position: P): void {
-    out.push(this.record(this.keyOf(row), this.envelope("r", null, row, position), position.offset));
+    try {
+      out.push(this.record(this.keyOf(row), this.envelope("r", null, row, position), position.offset));
+    } catch (error) {
+      throw this.withPlace(error, position);
+    }
   }
 
   empty(out: SourceRecord[], position: P): void {
@@ -111,20 +117,38 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   }
 
   insert(out: SourceRecord[], row: Row, position: P): void {
-    this.fitting(null, row).pushInsert(out, row, position);
+    try {
+      this.fitting(null, row).pushInsert(out, row, position);
+    } catch (error) {
+      throw this.withPlace(error, position);
+    }
   }
 
   update(out: SourceRecord[], before: Row | null, after: Row, position: P): void {
-    this.fitting(before, after).pushUpdate(out, before, after, position);
+    try {
+      this.fitting(before, after).pushUpdate(out, before, after, position);
+    } catch (error) {
+      throw this.withPlace(error, position);
+    }
   }
 
   delete(out: SourceRecord[], before: Row, position: P): void {
     const table = this.fitting(before, null);
-    if (!this.skips.d) table.pushDelete(out, table.keyOf(before), before, position, position.offset);
+    try {
+      if (!this.skips.d) table.pushDelete(out, table.keyOf(before), before, position, position.offset);
+    } catch (error) {
+      throw this.withPlace(error, position);
+    }
   }
 
   truncate(out: SourceRecord[], position: P): void {
     if (!this.skips.t) out.push(this.record(null, this.envelope("t", null, null, position), position.offset));
+  }
+
+  /** Adds the row's position to the error of a value that could not be converted. */
+  private withPlace(error: unknown, position: P): unknown {
+    if (!(error instanceof DataError)) return error;
+    return new DataError(`${error.message}. The row is of ${rowPlace(this.source(position))}`);
   }
 
   /**

@@ -3,10 +3,11 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { RecordHeader } from "../../../../protocol/records/builder.ts";
 import type { Client } from "../../../client/client.ts";
-import type { Producer } from "../../../client/producer/producer.ts";
+import { contentBytes, type Producer } from "../../../client/producer/producer.ts";
 import type { DeliveryCallback } from "../../../client/producer/producer-batch.ts";
 import { DataError } from "../../api/errors.ts";
 import type { Header, SourceRecord } from "../../api/records.ts";
+import { rowPlaceOf } from "../../connectors/change-capture/row-place.ts";
 import { javaString } from "../../values/java-text.ts";
 import type { SourcePlan } from "../config/connector-config.ts";
 import { mapText } from "../offsets/offset-store.ts";
@@ -19,6 +20,20 @@ import type { PendingPoll } from "./pending-offsets.ts";
 
 const PRODUCE: Step = { stage: "KAFKA_PRODUCE", className: "org.apache.kafka.clients.producer.KafkaProducer" };
 const noHeaders: readonly RecordHeader[] = [];
+/**
+ * A record of this size gets its own delivery callback, so that a rejection names it exactly. Smaller ones share a
+ * callback, which saves an allocation for each.
+ */
+const LARGE_RECORD_BYTES = 32 * 1024;
+const SIZE_REMEDY =
+  "Raise the connector's producer.override.max.request.size and the topic's max.message.bytes above the record's size";
+const ROW_SIZE_REMEDY = `${SIZE_REMEDY}, or add the large column to column.exclude.list`;
+const STEP_REMEDY =
+  "Correct the cause, or set errors.tolerance=all to skip such records and lose them. Then restart the task.";
+
+const newCallbacks = (): Map<string, DeliveryCallback> => new Map();
+const isTooLarge = (error: Error): boolean => error instanceof KafkaError && error.error === "MESSAGE_TOO_LARGE";
+const asSentence = (text: string): string => (text.endsWith(".") ? text : `${text}.`);
 
 export class RecordWriter {
   readonly #run: TaskRun;
@@ -42,13 +57,13 @@ export class RecordWriter {
   async write(records: readonly SourceRecord[], poll: PendingPoll): Promise<void> {
     const producer = this.#producer;
     const { key: keyStep, value: valueStep, header: headerStep, transforms } = this.#steps;
-    const callbacks = new Map<string, DeliveryCallback>();
-    const callbackOf = (sourceTopic: string): DeliveryCallback => this.#callbackOf(poll, sourceTopic);
-    const topics = new Set<string>();
+    // By the topic after the transforms, and then by the topic before them.
+    const callbacks = new Map<string, Map<string, DeliveryCallback>>();
     const nowMs = Date.now();
     for (let i = 0; i < records.length; i++) {
-      let record: SourceRecord | null = records[i] as SourceRecord;
-      const sourceTopic = record.topic;
+      const polled = records[i] as SourceRecord;
+      const sourceTopic = polled.topic;
+      let record: SourceRecord | null = polled;
       if (record.awaitsEarlier) {
         await producer.flush();
         if (this.#run.failure !== null) return;
@@ -77,46 +92,72 @@ export class RecordWriter {
         value = valueStep.converter.fromConnectData(record.topic, record.valueSchema ?? null, record.value ?? null);
         if (value instanceof Promise) value = await value;
       } catch (error) {
-        if (await this.#errors.retries(records[i], step, error)) i--;
-        else {
-          await this.#errors.skip(badRecord(records[i] as SourceRecord, step, error));
-          this.#deliveries?.skipped(sourceTopic, `${step.className} failed on it`);
-        }
+        if (await this.#errors.retries(polled, step, error)) i--;
+        else await this.#skip(polled, step, error);
         continue;
       }
       const { topic } = record;
       const partition = record.partition ?? undefined;
       if ((partition ?? 0) >= producer.partitionCount(topic)) await this.#prepare(topic, partition ?? 0);
-      topics.add(topic);
       poll.outstanding++;
       const timestamp = record.timestamp ?? -1;
       const encoded = { timestamp: timestamp < 0 ? nowMs : timestamp, key, value, headers };
-      const delivered = callbacks.getOrInsertComputed(sourceTopic, callbackOf);
+      const bytes = contentBytes(encoded);
+      const shared = callbacks.getOrInsertComputed(topic, newCallbacks);
+      const isLarge = bytes >= LARGE_RECORD_BYTES || producer.sizeError(bytes) !== null;
+      let delivered = isLarge ? this.#callbackOf(poll, polled, topic, bytes) : shared.get(sourceTopic);
+      if (delivered === undefined) {
+        delivered = this.#callbackOf(poll, polled, topic, null);
+        shared.set(sourceTopic, delivered);
+      }
       if (key !== null) this.#deliveries?.sending(sourceTopic, topic, producer.partitionCount(topic));
       if (!producer.send(topic, encoded, delivered, partition)) await producer.waitForSpace();
       if (this.#run.failure !== null) return;
     }
     poll.outstanding--;
-    for (const topic of topics) this.#run.topicUsed(topic);
+    for (const topic of callbacks.keys()) this.#run.topicUsed(topic);
   }
 
-  /** A failed record stays outstanding, so no later offset is stored. */
-  #callbackOf(poll: PendingPoll, sourceTopic: string): DeliveryCallback {
+  /** @throws unless errors are tolerated */
+  async #skip(record: SourceRecord, step: Step, error: unknown): Promise<void> {
+    try {
+      await this.#errors.skip(badRecord(record, step, error));
+    } catch (failure) {
+      if (!(failure instanceof DataError)) throw failure;
+      throw new DataError(`${asSentence(failure.message)} ${STEP_REMEDY}`, { cause: error });
+    }
+    this.#deliveries?.skipped(record.topic, `${step.className} failed on it`);
+  }
+
+  /**
+   * A failed record stays outstanding, so no later offset is stored. `bytes` is null if later records share the
+   * callback. The callback must not keep the record, whose memory buffer.memory does not count.
+   */
+  #callbackOf(poll: PendingPoll, record: SourceRecord, topic: string, bytes: number | null): DeliveryCallback {
+    const sourceTopic = record.topic;
+    const row = rowPlaceOf(record);
     return (error) => {
-      if (error === null) poll.outstanding--;
-      else if (this.#isTolerated(error)) {
+      if (error === null) {
+        poll.outstanding--;
+        return;
+      }
+      const place = placeOf(topic, row !== null && bytes === null ? `${row}, or a later row` : row, bytes);
+      if (this.#isTolerated(error)) {
         poll.outstanding--;
         this.#deliveries?.skipped(sourceTopic, "it was too large");
-        const place = "a record that was too large";
         this.#errors.skip({ step: PRODUCE, error, place, details: () => "not kept" }).catch(this.#run.fail);
-      } else this.#run.fail(new Error(`Cannot write a record to Kafka: ${error.message}`, { cause: error }));
+        return;
+      }
+      const sizeRemedy = row === null ? SIZE_REMEDY : ROW_SIZE_REMEDY;
+      const remedy = isTooLarge(error) ? sizeRemedy : "Correct the cause";
+      const problem = `Cannot write a record to Kafka: ${asSentence(error.message)} It is ${place}.`;
+      this.#run.fail(new Error(`${problem} ${remedy}. Then restart the task.`, { cause: error }));
     };
   }
 
   /** Any other error, such as a missing ACL, is not the fault of one record: to skip would lose all of them. */
   #isTolerated(error: Error): boolean {
-    const isTooLarge = error instanceof KafkaError && error.error === "MESSAGE_TOO_LARGE";
-    return isTooLarge && this.#errors.isTolerant && this.#plan.transactionMs === null;
+    return isTooLarge(error) && this.#errors.isTolerant && this.#plan.transactionMs === null;
   }
 
   async #encodeHeaders(topic: string, headers: readonly Header[]): Promise<RecordHeader[]> {
@@ -159,5 +200,10 @@ function badRecord(record: SourceRecord, step: Step, error: unknown): BadRecord 
       return "it cannot be printed";
     }
   };
-  return { step, error, place: `a record for the topic ${record.topic}`, details };
+  return { step, error, place: placeOf(record.topic, rowPlaceOf(record), null), details };
+}
+
+function placeOf(topic: string, row: string | null, bytes: number | null): string {
+  const size = bytes === null ? "" : ` of ${bytes} bytes`;
+  return `a record${size} for the topic ${topic}${row === null ? "" : ` (${row})`}`;
 }

@@ -3,6 +3,7 @@ import { partitionForKey } from "../../../../protocol/partitioner.ts";
 import { until } from "../../../../tests/harness/wait.ts";
 import { startBroker } from "../../../test-broker/kit/index.ts";
 import { ConfigError, DataError, defineSource, RetriableError } from "../../api/index.ts";
+import { sourceBlock } from "../../connectors/mysql-source/source-block.ts";
 import { startTestWorker } from "../../testing/test-worker.ts";
 
 setDefaultTimeout(120_000);
@@ -281,6 +282,77 @@ describe("errors", () => {
     const { trace } = await (await run("secret", { password: "hunter2" })).reaches("FAILED");
     expect(trace).toContain("Caused by: Error: [hidden] is wrong");
     expect(trace + workers.standalone.logs.join()).not.toContain("hunter2");
+  });
+});
+
+describe("an error about a row", () => {
+  const block = sourceBlock("mariadb", "db");
+  const sourceOf = block.builder({ schema: "shop", name: "orders" });
+  const fields = [
+    { name: "source", schema: block.schema },
+    { name: "note", schema: { type: "string", optional: false } },
+  ];
+  const position = {
+    timeMicros: 0,
+    snapshot: "false",
+    serverId: 1,
+    gtid: null,
+    thread: null,
+    file: "binlog.7",
+    pos: 42,
+  };
+  const changes = (notes, more = {}) =>
+    notes.map((note, row) => ({
+      valueSchema: { type: "struct", optional: false, fields },
+      value: { source: sourceOf({ ...position, row, ...more }), note },
+    }));
+  const noteOnly = {
+    transforms: "note,route",
+    "transforms.note.type": "org.apache.kafka.connect.transforms.ExtractField$Value",
+    "transforms.note.field": "note",
+    "transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter",
+    "transforms.route.regex": "(.+)",
+    "transforms.route.replacement": "$1.routed",
+  };
+  const creation = (bytes) => ({
+    "topic.creation.default.partitions": "1",
+    "topic.creation.default.replication.factor": "-1",
+    "topic.creation.default.max.message.bytes": bytes,
+  });
+  const roomy = { "producer.override.max.request.size": "3000000" };
+  const traceOf = async (name, config) => (await (await run(name, { ...noteOnly, ...config })).reaches("FAILED")).trace;
+
+  test.each([
+    ["producer", 2_000_000, {}],
+    ["strict-producer", 2_000, { "producer.override.max.request.size": "1000" }],
+    ["broker", 2_000_000, roomy],
+  ])("that the %s rejects names its size, topic, table, position and the settings", async (name, bytes, config) => {
+    script(name, changes(["a", "x".repeat(bytes)]));
+    const trace = await traceOf(name, config);
+    expect(trace).toContain(`of ${bytes} bytes for the topic ${name}.routed (table shop.orders at binlog.7:42, row 1)`);
+    expect(trace).toMatch(/producer.override.max.request.size.*max.message.bytes.*column.exclude.list.*restart/);
+  });
+
+  test("is avoided by the settings that it names", async () => {
+    const source = script("raised", changes(["a", "x".repeat(2_000_000)]));
+    await committed(await run("raised", { ...noteOnly, ...roomy, ...creation("3000000") }), source, 2);
+  });
+
+  test("names the first possible position if the broker rejects a small record", async () => {
+    script("small", changes(["a", "x".repeat(2_000)]));
+    expect(await traceOf("small", creation("1000"))).toContain(
+      "small.routed (table shop.orders at binlog.7:42, row 0, or a later row). Raise",
+    );
+  });
+
+  test.each([
+    ["VALUE_CONVERTER", { "value.converter": "Picky" }],
+    ["TRANSFORMATION", { "transforms.note.field": "missing" }],
+  ])("in the stage %s names its table, its position and a remedy", async (stage, config) => {
+    script(stage, changes(["bad"], { snapshot: "true" }));
+    expect(await traceOf(stage, config)).toMatch(
+      new RegExp(`Stage ${stage} .*table shop.orders in the snapshot at binlog.7:42.*errors.tolerance=all.*restart`),
+    );
   });
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { DataError } from "../../../api/errors.ts";
 import { parseSettings } from "../../../settings/parse-settings.ts";
 import { decimalToText } from "../../../values/decimal.ts";
 import { createEvents } from "./events.ts";
@@ -164,6 +165,26 @@ describe.each([
   test("fails the task on request, or if the column is NOT NULL", () => {
     expect(() => tableOf(type, { "event.converting.failure.handling.mode": "fail" }).convert(text)).toThrow(reason);
     expect(() => tableOf(type, {}, { isNullable: false }).convert(text)).toThrow("Cannot convert a value of s.t.c");
+  });
+
+  test.each(["read", "insert", "update", "delete"])("is reported with its position and a remedy: %s", (operation) => {
+    const rows = operation === "update" ? [null, ["1", text]] : [["1", text]];
+    const failing =
+      (settings, column = {}) =>
+      () =>
+        tableOf(type, settings, column).records(operation, ...rows);
+    const strict = failing({ "event.converting.failure.handling.mode": "fail" });
+    expect(strict).toThrow(DataError);
+    expect(strict).toThrow("mode=warn to write null. The row is of table s.t at LSN 20");
+    expect(failing({}, { isNullable: false })).toThrow("column.exclude.list or column.include.list. The row");
+    expect(failing({ "message.key.columns": "s.t:c" })).toThrow("another key with message.key.columns. The row");
+  });
+
+  test("is ignored in an excluded column", () => {
+    const settings = { "event.converting.failure.handling.mode": "fail", "column.exclude.list": "s.t.c" };
+    const { records, warnings } = tableOf(type, settings, { isNullable: false });
+    const [{ value }] = records("update", ["1", text], ["1", undefined]);
+    expect([value.before, value.after, warnings]).toEqual([{ id: 1 }, { id: 1 }, []]);
   });
 });
 
