@@ -1,6 +1,7 @@
 /**
  * Tells a record that is delivered again from one that is lost, when the index has a higher version than its offset.
  * If it is delivered again, the record with that version as its offset follows in its partition, with the same id.
+ * It serves the settings that allow such a loss. Otherwise `HeldRecords` keeps the record.
  */
 import type { TaskContext } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/records.ts";
@@ -14,12 +15,15 @@ interface Conflict {
   readonly records: number;
 }
 
-const CONFLICTS_MAX = 100_000;
+export const CONFLICTS_MAX = 100_000;
 /** After so many calls of `put` without records, the partitions have been read to their ends. */
 const IDLE_PUTS = 3;
 
 const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
-const keyOf = ({ record, index, id }: Action): string => `${nameOf(record.origin)} ${index} ${id}`;
+export const keyOf = ({ record, index, id }: Action): string => `${nameOf(record.origin)} ${index} ${id}`;
+
+export const describeConflict = ({ record, index }: Action): string =>
+  `Index ${index} has a higher version of the document than offset ${record.origin.offset} of ${nameOf(record.origin)}, as when its id has moved to another partition, or it was changed by hand`;
 
 /** Null if the server's reason does not name it. */
 export function currentVersionIn(reason: string | undefined): number | null {
@@ -48,9 +52,8 @@ export class Conflicts {
 
   /** `version` is null if it is unknown. */
   outdated(action: Action, version: number | null): void {
-    const { record, index } = action;
-    const partition = nameOf(record.origin);
-    const message = `Index ${index} has a higher version of the document than offset ${record.origin.offset} of ${partition}, as when its id has moved to another partition, or it was changed by hand`;
+    const partition = nameOf(action.record.origin);
+    const message = describeConflict(action);
     const records = (this.#open.get(keyOf(action))?.records ?? 0) + 1;
     if (version === null || this.#open.size >= CONFLICTS_MAX) this.#context.reportDropped(message);
     else this.#open.set(keyOf(action), { partition, version, message, records });

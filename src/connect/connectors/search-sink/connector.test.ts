@@ -1,6 +1,10 @@
 import { afterEach, expect, test } from "bun:test";
-import { recordsOf, startSink, structOf, typed, validated } from "../sink-support/testing/sink.ts";
+import { skippableClock } from "../iceberg-sink/testing/clock.ts";
+import { recordsOf, sinkContext, startSink, structOf, typed, validated } from "../sink-support/testing/sink.ts";
 import { elasticsearch, opensearch } from "./connector.ts";
+import { HELD_BYTES_MAX, HeldRecords, RETRY_INTERVAL_MS } from "./held-records.ts";
+
+const skip = skippableClock();
 
 // tests/system/connect/opensearch runs the sink on a real server. This one fails on demand.
 let server: Bun.Server<undefined> | undefined;
@@ -130,12 +134,15 @@ function versioned(versions) {
   };
 }
 
-test("records that are delivered again are not reported as dropped", async () => {
-  const { deliver, seen } = await start({}, versioned(new Map()));
-  const records = keyed("a", "b", "a", "a");
-  for (const batch of [records, records.slice(0, 2), records.slice(2), [], [], []]) await deliver(batch);
-  expect([seen.dropped, seen.warning]).toEqual([[], null]);
-});
+test.each([{}, { "behavior.on.version.conflict": "ignore" }])(
+  "records that are delivered again are not reported as dropped: %j",
+  async (settings) => {
+    const { deliver, seen } = await start(settings, versioned(new Map()));
+    const records = keyed("a", "b", "a", "a");
+    for (const batch of [records, records.slice(0, 2), records.slice(2), [], [], []]) await deliver(batch);
+    expect([seen.dropped, seen.warning]).toEqual([[], null]);
+  },
+);
 
 test("the record after a delete by hand, which took its version, is stored", async () => {
   const { deliver, seen, bulks } = await start({}, versioned(new Map([["a", 0]])));
@@ -147,8 +154,8 @@ test("the record after a delete by hand, which took its version, is stored", asy
 test.each([
   ["passes the document's version", [keyed("a", "b", "c").slice(1)]],
   ["ends before it", [[], [], []]],
-])("a record whose id has moved is reported as dropped when its partition %s", async (_, later) => {
-  const { deliver, seen } = await start({}, versioned(new Map([["a", 2]])));
+])("with ignore, a record whose id has moved is dropped when its partition %s", async (_, later) => {
+  const { deliver, seen } = await start({ "behavior.on.version.conflict": "ignore" }, versioned(new Map([["a", 2]])));
   await deliver(keyed("a"));
   expect([seen.dropped, seen.warning]).toEqual([[], expect.stringContaining("moved to another partition")]);
   for (const batch of later) await deliver(batch);
@@ -163,4 +170,50 @@ test.each([
   const { deliver, puts } = await start({}, undefined, mappings);
   await deliver(recordsOf("t", [{ key: "a", value: { s: "x" }, valueSchema: structOf({ s: typed("string") }) }]));
   expect(puts).toHaveLength(count);
+});
+
+const at = (offset) => [{ topic: "t", partition: 0, offset }];
+
+test("a record whose document has a higher version is held, also through a 429, until that is deleted", async () => {
+  const versions = new Map([["b", 9]]);
+  const { task, deliver, seen } = await start({}, (action, request) =>
+    request === 3 ? failure(429, "rejected") : versioned(versions)(action),
+  );
+  for (const batch of [keyed("a", "b", "c"), [], [], []]) {
+    await deliver(batch);
+    expect([seen.dropped, task.heldPositions(), await task.flush(at(3))]).toEqual([[], at(1), at(1)]);
+    skip(RETRY_INTERVAL_MS);
+  }
+  expect([versions.get("c"), seen.warning]).toEqual([2, expect.stringMatching(/offset 1 of t-0.*delete the document/)]);
+  versions.delete("b");
+  await deliver([]);
+  expect([versions.get("b"), seen.warning, await task.flush(at(3))]).toEqual([1, null, at(3)]);
+});
+
+test("a later record of its document replaces a held one", async () => {
+  const { task, deliver } = await start({}, versioned(new Map([["a", 2]])));
+  const records = keyed("a", "a", "b", "a");
+  await deliver(records.slice(0, 3));
+  expect(task.heldPositions()).toEqual(at(1));
+  await deliver(records.slice(3));
+  expect(task.heldPositions()).toEqual([]);
+});
+
+test("held records beyond the memory limit are read again", () => {
+  const requested = [];
+  const held = new HeldRecords({ ...sinkContext({}).context, redeliver: (all) => requested.push(...all) });
+  const actions = keyed("a", "b", "c").map((record) => ({
+    record,
+    index: "t",
+    id: record.key,
+    sizeBytes: HELD_BYTES_MAX,
+  }));
+  for (const action of actions) held.hold(action);
+  skip(RETRY_INTERVAL_MS);
+  expect([held.takeRetries(), requested]).toEqual([[actions[0].record], []]);
+  held.release(actions[0]);
+  skip(RETRY_INTERVAL_MS);
+  expect([held.takeRetries(), requested, [...held.positions.values()]]).toEqual([[], at(1), at(1)]);
+  held.forget(requested);
+  expect(held.positions.size).toBe(0);
 });

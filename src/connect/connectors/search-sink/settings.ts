@@ -68,7 +68,7 @@ export const SETTINGS = {
     type: "string",
     default: "ignore",
     oneOf: ["fail", "report", "warn", "ignore"],
-    doc: "With fail and report, a record that is not newer than its document is a bad record.",
+    doc: "With fail and report, a record that is not newer than its document is a bad record. Unless it is set, such a record is retried.",
   },
   "drop.invalid.message": {
     type: "boolean",

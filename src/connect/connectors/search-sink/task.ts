@@ -1,11 +1,13 @@
 /** The task of the search sink: one bulk request at a time, and what follows from the result of each action. */
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
+import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
-import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
 import { type Action, Actions, replacingEqual } from "./actions.ts";
 import { Cluster, isBusy, type ServerError } from "./cluster.ts";
 import { Conflicts, currentVersionIn } from "./conflicts.ts";
+import { HeldRecords } from "./held-records.ts";
 import { Indexes } from "./indexes.ts";
 import { type Config, SETTINGS } from "./settings.ts";
 
@@ -29,6 +31,10 @@ export class SearchSinkTask implements SinkTask {
   readonly #done = new Set<SinkRecord>();
   #retries = 0;
   readonly #conflicts: Conflicts;
+  readonly #held: HeldRecords;
+  readonly #isTolerant: boolean;
+  /** Whether the user has allowed the loss of a record whose document has a higher version. */
+  readonly #dropsConflicts: boolean;
   #conflictCount = 0;
 
   constructor(config: Config, context: SinkTaskContext) {
@@ -37,12 +43,16 @@ export class SearchSinkTask implements SinkTask {
     this.#cluster = new Cluster(config, context.signal);
     this.#actions = new Actions(config);
     this.#conflicts = new Conflicts(context);
+    this.#held = new HeldRecords(context);
+    this.#isTolerant = context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all";
+    this.#dropsConflicts = this.#isTolerant || Boolean(context.rawConfig["behavior.on.version.conflict"]?.trim());
     this.#indexes = new Indexes(this.#cluster, context);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     const doneBefore = this.#done.size;
     try {
+      await this.#write(this.#held.takeRetries());
       await this.#write(records.filter((record) => !this.#done.has(record)));
     } catch (error) {
       if (!(error instanceof RetriableError)) throw error;
@@ -54,13 +64,26 @@ export class SearchSinkTask implements SinkTask {
       throw new RetriableError(error.message, { retryAfterMs });
     }
     this.#conflicts.settle(records.length > 0);
-    this.#context.setWarning(this.#conflicts.warning);
+    this.#context.setWarning(this.#held.warning ?? this.#conflicts.warning);
     this.#retries = 0;
     this.#done.clear();
   }
 
+  heldPositions(): RecordPosition[] {
+    return [...this.#held.positions.values()];
+  }
+
+  async flush(positions: readonly RecordPosition[]): Promise<RecordPosition[]> {
+    const held = this.#held.positions;
+    return positions.map((each) => ({
+      ...each,
+      offset: Math.min(each.offset, held.get(partitionName(each))?.offset ?? Infinity),
+    }));
+  }
+
   close(partitions: readonly TopicPartition[]): void {
     this.#conflicts.forget(partitions);
+    this.#held.forget(partitions);
   }
 
   async #write(records: readonly SinkRecord[]): Promise<void> {
@@ -125,6 +148,7 @@ export class SearchSinkTask implements SinkTask {
       const isStored = error === undefined && (status < 300 || (status === 404 && action.operation === "delete"));
       // A later record of the same request has replaced the document between the two attempts.
       if (isStored || (isRepeated && status === 409)) {
+        this.#held.release(action);
         this.#done.add(action.record);
         continue;
       }
@@ -135,7 +159,10 @@ export class SearchSinkTask implements SinkTask {
       } else if (status === 409) {
         const version = currentVersionIn(error?.reason);
         const isOpen = isLenient && action.isVersionedByOffset;
-        if (isOpen && version !== action.record.origin.offset) this.#conflicts.outdated(action, version);
+        if (isOpen && version !== action.record.origin.offset) {
+          if (this.#dropsConflicts) this.#conflicts.outdated(action, version);
+          else this.#held.hold(action);
+        }
         if (isOpen && version === action.record.origin.offset) equal.push(replacingEqual(action));
         else await this.#outdated(action, problem);
       } else if (status === 400 && BAD_DOCUMENT.test(error?.type ?? "")) await this.#rejected(action, problem);
@@ -155,18 +182,19 @@ export class SearchSinkTask implements SinkTask {
     this.#done.add(record);
   }
 
-  #rejected({ record, index }: Action, problem: string): Promise<void> {
-    return this.#giveUp(
+  async #rejected(action: Action, problem: string): Promise<void> {
+    const { record, index } = action;
+    await this.#giveUp(
       record,
       new DataError(`Index ${index} rejected the document: ${problem}`),
       this.#config["behavior.on.malformed.documents"],
     );
+    this.#held.release(action);
   }
 
   async #giveUp(record: SinkRecord, error: DataError, behavior: string): Promise<void> {
-    const isTolerated = this.#context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all";
     const { topic, partition, offset } = record.origin;
-    if (isTolerated || behavior === "fail" || behavior === "report") await this.#context.reject(record, error);
+    if (this.#isTolerant || behavior === "fail" || behavior === "report") await this.#context.reject(record, error);
     else {
       const message = `Dropping offset ${offset} of ${topic}-${partition}: ${error.message}`;
       this.#context.log(behavior === "warn" ? "warn" : "debug", message);
