@@ -12,6 +12,8 @@ export interface Pause {
   readonly tables: readonly string[];
   /** A reading with a greater id replaces those tables. Infinity if they cannot be rebuilt. */
   readonly readingId: number;
+  /** By table that may have rejected the record: its definition at that time. Null if it did not exist. */
+  readonly definitions: ReadonlyMap<string, string | null>;
   readonly state: TableState;
   /** The record's key as text. Null if no later record can take its place. */
   readonly key: string | null;

@@ -19,6 +19,7 @@ import { AwaitsOldRow } from "./writer/unavailable.ts";
 /** A record waits for another partition until so many are behind it, or for two commit intervals and a minute. */
 export const HELD_RECORDS_MAX = 50_000;
 export const HELD_MS_MIN = 60_000;
+const NO_TABLES: readonly string[] = [];
 
 export class Dispatcher {
   /** Stands for as long as the task runs. */
@@ -122,9 +123,10 @@ export class Dispatcher {
         assigned.next = offset + 1;
         continue;
       }
+      let names: readonly string[] | null = NO_TABLES;
       try {
         const change = changeOf(record, this.#upserts);
-        const names = change === null ? [] : this.#routing.tablesOf(record, change);
+        if (change !== null) names = this.#routing.tablesOf(record, change);
         for (const name of names ?? []) {
           const writer = this.#tables.get(name);
           const claim = writer?.claims.get(assigned.name);
@@ -144,7 +146,7 @@ export class Dispatcher {
           continue;
         }
         if (!(error instanceof DataError)) throw error;
-        if (!this.pauses.pause(record, mark, this.#unroutedTablesOf(record), error)) {
+        if (!this.pauses.pause(record, mark, this.#unroutedTablesOf(record), names, error)) {
           await this.#context.reject(record, error);
           if (mark !== null || isChangeEvent(record))
             this.skipped(this.#unroutedTablesOf(record), assigned.topic, mark);
@@ -234,8 +236,7 @@ export class Dispatcher {
     await writer.followReading({ record, change, mark, shape, endOffsets });
     if (writer.rebuilder.isOutdated(record, mark)) return writer.skip(assigned.name, record.origin.offset);
     try {
-      const isWritten = await writer.rows.writeSlowly(record, change, { inferShape, mayHaveEarlierRecords });
-      if (!isWritten) this.#context.reportDropped(`table ${name} has no key`);
+      await writer.rows.writeSlowly(record, change, { inferShape, mayHaveEarlierRecords });
     } catch (error) {
       // The reading of an empty table ends with the deletion of a made-up key, which need not be a valid one.
       if (!(error instanceof DataError && change.kind === "delete" && mark?.phase === "last")) throw error;

@@ -109,13 +109,13 @@ test("events without a schema cause a warning that names the source's setting", 
   expect(seen.warning).toBeNull();
 });
 
-test("a table without a key gets the inserts, beside a table with one, and also a later task warns", async () => {
+test("a table without a key gets the inserts and pauses at an update, and also a later task warns", async () => {
   const lake = lakeWith(BY_TOPIC);
   const keyless = eventsOf({ v: INT }, []);
   const events = [..."rcud"].map((op) => keyless(op, { v: 1 }));
   const { seen, offsets } = await writeTwoTopics(lake, [...events, { value: null }], OLD_EVENTS);
-  expect([await lake.rows(), await lake.rows("db.u"), offsets]).toEqual([[{ v: 1 }, { v: 1 }], OLD_ROWS, [5, 2]]);
-  expect(seen.dropped).toEqual(Array(3).fill("table db.t has no key"));
+  expect([await lake.rows(), await lake.rows("db.u"), offsets]).toEqual([[{ v: 1 }, { v: 1 }], OLD_ROWS, [2, 2]]);
+  expect([seen.dropped, seen.warning]).toEqual([[], expect.stringMatching(/paused at offset 2.*db.t has no key/)]);
   expect((await writeTwoTopics(lake, [], [])).seen.warning).toContain("db.t (its source has no key");
 });
 
@@ -411,4 +411,54 @@ test("a change event that errors.tolerance skips leaves its table incomplete, al
   await task.put([{ ...after("r", { code: "a", w: "x" }, ["last", 5]), ...origin, origin }]);
   await task.flush([{ ...origin, offset: 4 }]);
   expect(seen.tables).toEqual([]);
+});
+
+test("the lag counts from the update of a table without a key, until a reading with a key replaces it", async () => {
+  const lake = lakeWith(UPSERT);
+  const { task, write, seen } = await lake.start();
+  await write([..."cuc"].map((op) => eventsOf({ v: INT }, [])(op, { v: 1 })));
+  expect(task.heldPositions()).toEqual([{ topic: "t", partition: 0, offset: 1 }]);
+  await write([before("r", OLD_ROWS[0], ["last", 5])]);
+  expect([await lake.rows(), task.heldPositions(), seen.warning]).toEqual([[OLD_ROWS[0]], [], null]);
+});
+
+test("with errors.tolerance=all, the updates and deletes of a table without a key are dead letters", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  const { write, seen } = await lake.start();
+  await write([...[..."cucd"].map((op) => eventsOf({ v: INT }, [])(op, { v: 1 })), { value: null }]);
+  expect([(await lake.rows()).length, seen.places]).toEqual([2, ["0@1", "0@3"]]);
+});
+
+test.each([
+  ["can be rebuilt", {}],
+  ["is only appended to", { "iceberg.tables.upsert-mode-enabled": "false" }],
+  [
+    "a route field chooses",
+    {
+      "odradek.iceberg.namespace": "",
+      "iceberg.tables.dynamic-enabled": "true",
+      "iceberg.tables.route-field": "after.to",
+    },
+  ],
+])("widening a column ends the pause of a table that %s", async (_, settings) => {
+  const lake = lakeWith({ ...BY_TOPIC, "iceberg.tables.evolve-schema-enabled": "false", ...settings });
+  const row = (id, type, v) => eventsOf({ id: INT, v: typed(type), to: STRING })("c", { id, v, to: "db.t" });
+  lake.produce([row(1, "int32", 1), row(2, "int64", 2 ** 40), row(3, "int64", 3)]);
+  const member = await Member.join(lake, [0]);
+  await expect(drain(lake, [member])).rejects.toThrow("no progress");
+  expect([member.seen.rewinds, lake.groupOffsets]).toEqual([0, [1]]);
+  const table = await lake.table();
+  const schema = {
+    ...JSON.parse(JSON.stringify(table.schema, (_, each) => (each?.name === "v" ? { ...each, type: "long" } : each))),
+    "schema-id": 9,
+  };
+  await table.commit(() => ({
+    updates: [
+      { action: "add-schema", schema, "last-column-id": table.metadata["last-column-id"] },
+      { action: "set-current-schema", "schema-id": -1 },
+    ],
+  }));
+  await drain(lake, [member]);
+  const values = (await lake.rows()).map((each) => Number((each.after ?? each).v));
+  expect([values.sort((a, b) => a - b), member.seen.warning]).toEqual([[1, 3, 2 ** 40], null]);
 });

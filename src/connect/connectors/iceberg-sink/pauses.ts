@@ -5,7 +5,8 @@
  * partition's records, commits no offset past the one that did not fit, and says so in its status. Nothing is lost,
  * because a restarted task begins at that record again. The pause ends without a restart when the source reads the
  * table again, since that reading replaces everything that was skipped. It also ends when the row is repaired: the task
- * then reads the partition again, and leaves out the records that do not fit if their keys have later ones.
+ * then reads the partition again, and leaves out the records that do not fit if their keys have later ones. The task
+ * reads it again, too, when the table's definition has changed.
  */
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { DataError } from "../../api/errors.ts";
@@ -17,6 +18,8 @@ import { plainText } from "../sink-support/values.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
 import type { OpenTables } from "./open-tables.ts";
 import { changeOf, isChangeEvent } from "./rows/changes.ts";
+import { COPY_OF, ONLY_CONNECTOR } from "./table/properties.ts";
+import { TableGone } from "./table/table.ts";
 import { hasUnavailableValue } from "./writer/unavailable.ts";
 
 const LATER_KEYS_MAX = 10_000;
@@ -54,8 +57,14 @@ export class Pauses {
     return this.#assignment.partitions.flatMap(({ pause }) => pause?.state ?? []);
   }
 
-  /** False if the record is to be rejected instead. `tables` is empty if a route field chooses them. */
-  pause(record: SinkRecord, mark: ReadingMark | null, tables: readonly string[], error: DataError): boolean {
+  /** False if the record is to be rejected instead. `tables` is empty if a route field chooses them, as `routed`. */
+  pause(
+    record: SinkRecord,
+    mark: ReadingMark | null,
+    tables: readonly string[],
+    routed: readonly string[] | null,
+    error: DataError,
+  ): boolean {
     const { "errors.tolerance": tolerance = "", topics = "", "topics.regex": pattern = "" } = this.#context.rawConfig;
     if (tolerance.trim().toLowerCase() === "all") return false;
     const assigned = this.#assignment.of(record.origin);
@@ -72,22 +81,24 @@ export class Pauses {
 
     const topic = mark?.topic ?? assigned.topic;
     const command = rereadCommand(topic);
-    let advice = "Change the table or the connector so that the record fits, and restart the task";
+    let advice = "Change the table or the connector so that the record fits";
     if (lacksKey) advice = "Give the source table a primary key, or leave its topic out";
     // If the reading's own row does not fit the new version, another reading would end the same way.
     else if (canRebuild && (mark === null || mark.phase === "done"))
       advice = `Repair that row in the source. Or, to rebuild the table, run: ${command}`;
-    else if (obstacles[0]?.remedy) advice += `. Or ${obstacles[0].remedy}, restart the task, and run: ${command}`;
+    else if (obstacles[0]?.remedy) advice += `. Or ${obstacles[0].remedy}, and run: ${command}`;
     const table = tables.join(", ") || assigned.topic;
     const { offset } = record.origin;
     const reason = `it is paused at offset ${offset} of ${assigned.name}. ${error.message}`;
     const readingIds = tables.map((name) => this.#tables.get(name)?.table.readingId ?? 0);
     const readingId = canRebuild ? Math.max(mark?.id ?? 0, ...readingIds) : Infinity;
+    const suspects = routed ?? this.#tables.writers.map((writer) => writer.table.name);
     assigned.pause = {
       key,
       offset,
       tables,
       readingId,
+      definitions: new Map([...tables, ...suspects].map((name) => [name, this.#definitionOf(name)])),
       state: { table, topic, state: "incomplete", reason, remedy: advice },
     };
     this.#context.log("warn", `Table ${table}: ${reason}. ${advice}`);
@@ -107,11 +118,18 @@ export class Pauses {
     return false;
   }
 
-  /** A partition may get no record of the later reading. Its pause then ends when its tables are being rebuilt. */
+  /**
+   * Refreshes the paused tables. A partition may get no record of the later reading. Its pause then ends when its
+   * tables are being rebuilt.
+   */
   async endObsolete(): Promise<void> {
     for (const assigned of this.#assignment.partitions) {
       const { pause } = assigned;
-      if (pause === null || pause.readingId === Infinity) continue;
+      if (pause === null) continue;
+      if (pause.readingId === Infinity) {
+        for (const name of pause.definitions.keys()) await this.#refresh(name);
+        continue;
+      }
       let isObsolete = true;
       for (const name of pause.tables) {
         const writer = await this.#tables.claimed(name);
@@ -122,14 +140,34 @@ export class Pauses {
     }
   }
 
-  /** Whether the task should read its partitions again now, because a row that caused a pause has changed since. */
+  /** Whether the task should read its partitions again now, because the row or the table of a pause has changed. */
   takeRetry(): boolean {
     const isRepaired = this.#assignment.partitions.some(
-      (each) => each.pause && this.#laterOf(each).has(each.pause.key),
+      (each) =>
+        each.pause &&
+        (this.#laterOf(each).has(each.pause.key) ||
+          [...each.pause.definitions].some(([name, old]) => this.#definitionOf(name) !== old)),
     );
     if (!isRepaired || performance.now() < this.#retryAtMs) return false;
     this.#retryAtMs = performance.now() + RETRY_PAUSE_MS;
     return true;
+  }
+
+  /** A table that was dropped, or is one too many to open, stays paused and does not stop the others. */
+  async #refresh(name: string): Promise<void> {
+    try {
+      await (this.#tables.get(name)?.table.refresh() ?? this.#tables.claimed(name));
+    } catch (failure) {
+      if (!(failure instanceof TableGone || failure instanceof DataError)) throw failure;
+    }
+  }
+
+  /** What decides whether a record fits the table, and whether the table may be rebuilt. */
+  #definitionOf(name: string): string | null {
+    const table = this.#tables.get(name)?.table;
+    if (table === undefined) return null;
+    const { properties = {}, "default-spec-id": specId } = table.metadata;
+    return [table.schema["schema-id"], specId, properties[COPY_OF], properties[ONLY_CONNECTOR]].join(" ");
   }
 
   #laterOf({ name, topic }: Assigned): Map<string | null, number> {

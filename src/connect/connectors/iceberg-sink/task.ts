@@ -29,6 +29,8 @@ export const CHECK_INTERVAL_MS = 30_000;
 const POLL_INTERVAL_MS = 2_000;
 const WARNINGS_MAX = 10;
 
+const heldOffsetOf = ({ pause, held }: Assigned): number | undefined => pause?.offset ?? held[0]?.origin.offset;
+
 export class IcebergSinkTask implements SinkTask {
   readonly followsSnapshots = true;
   readonly #config: IcebergConfig;
@@ -79,6 +81,13 @@ export class IcebergSinkTask implements SinkTask {
 
   skippedChange({ topic }: RecordPosition): void {
     this.#dispatcher.skipped(this.#routing.tablesOfTopic(topic) ?? [], topic, null);
+  }
+
+  heldPositions(): RecordPosition[] {
+    return this.#assignment.partitions.flatMap((each) => {
+      const offset = heldOffsetOf(each);
+      return offset === undefined ? [] : [{ topic: each.topic, partition: each.partition, offset }];
+    });
   }
 
   /** The group's offsets follow those of all tables, so a task that starts from them misses no record. */
@@ -190,11 +199,11 @@ export class IcebergSinkTask implements SinkTask {
     return this.#tables.writers.some(({ batch }) => batch !== null);
   }
 
-  /** Whether the task waits for something that another task will commit. */
+  /** Whether the task waits for something that another task or the user will commit. */
   get #isWaiting(): boolean {
     return (
       this.#tables.writers.some(({ rebuilder }) => rebuilder.awaitsPartitions) ||
-      this.#assignment.partitions.some(({ pause }) => pause !== null && pause.readingId !== Infinity)
+      this.#assignment.partitions.some(({ pause }) => pause !== null)
     );
   }
 
@@ -226,10 +235,10 @@ export class IcebergSinkTask implements SinkTask {
     if (this.#rewindAtMs !== null || (this.#hasBatch && !isDue)) return [];
     this.#pollAtMs = Infinity;
     await this.#dispatcher.pauses.endObsolete();
-    const taken = positions.map((each) => {
-      const { pause, held } = this.#assignment.of(each);
-      return { ...each, offset: pause?.offset ?? held[0]?.origin.offset ?? each.offset };
-    });
+    const taken = positions.map((each) => ({
+      ...each,
+      offset: heldOffsetOf(this.#assignment.of(each)) ?? each.offset,
+    }));
     this.#noteBeginnings(taken);
     await this.#tables.openCreated();
     const checks = performance.now() >= this.#checkAtMs && !this.#context.signal.aborted;

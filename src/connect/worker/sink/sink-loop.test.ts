@@ -27,6 +27,7 @@ const scripted = defineSink({
         sink.records.push(...records);
       },
       flush: async (positions) => sink.flush?.(positions),
+      heldPositions: () => sink.held ?? [],
       close: (partitions) => void note("close", partitions),
       stop: () => void sink.calls.push("stop"),
     };
@@ -119,6 +120,25 @@ describe("delivery", () => {
     await broker.createTopic({ name: `${name}.new`, partitions: 1 });
     await connector.until(() => sink.calls.filter((call) => call.startsWith("open")).length > 1);
     expect(sink.records.length).toBeLessThan(5_000);
+  });
+
+  test("the lag counts from a held record, and redeliver repeats only its partition, from there", async () => {
+    const records = ["1", "2", "3", "4"].map((value, at) => ({ value, partition: at < 3 ? 0 : 1 }));
+    const sink = await script("held", records, {}, 2);
+    sink.held = [{ topic: "held", partition: 0, offset: 1 }];
+    sink.flush = () => sink.held;
+    sink.put = (_records, context) => {
+      sink.context = context;
+    };
+    const connector = await run("held");
+    await connector.until(() => sink.records.length === 4 && connector.progress().lag === 2);
+    sink.calls.length = 0;
+    sink.context.redeliver([...sink.held, { topic: "foreign", partition: 0 }]);
+    await connector.until(() => sink.records.length >= 6);
+    sink.held = [];
+    await connector.until(() => connector.progress().lag === 0);
+    expect(sink.values().slice(4)).toEqual([2, 3]);
+    expect(sink.calls).toEqual(["close 0 0", "open 0 0"]);
   });
 
   test("only what flush returns is committed, and open can say where to start", async () => {

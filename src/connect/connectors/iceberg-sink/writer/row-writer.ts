@@ -89,17 +89,19 @@ export class RowWriter {
   }
 
   /**
-   * Also evolves the table, and reads the values that an update has left out. False if the record is left out,
-   * because it changes a row of a table without a key. @throws DataError, StaleBatch or AwaitsOldRow
+   * Also evolves the table, and reads the values that an update has left out.
+   * @throws DataError, StaleBatch or AwaitsOldRow
    */
-  async writeSlowly(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<boolean> {
+  async writeSlowly(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<void> {
     await this.followTable();
     if (this.isKeyless && !isInsertion(record, change)) {
-      if ((record.key ?? null) === null) return false;
-      throw new DataError("The record has a key, but the table was created for records without one");
+      if ((record.key ?? null) !== null)
+        throw new DataError("The record has a key, but the table was created for records without one");
+      // The tombstone after a delete event has neither a key nor a value, so it adds nothing to that event.
+      if (record.value === null && readingOf(record) === null) return;
+      throw new DataError(`Table ${this.#table.name} has no key, so an update or a delete cannot find its row`);
     }
     await (change.kind === "delete" ? this.deleteSlowly(record, change) : this.#writeRow(record, change, surroundings));
-    return true;
   }
 
   async #writeRow(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<void> {

@@ -63,7 +63,7 @@ export class TableWriter {
     const { state } = this.rebuilder;
     if (state !== null || !this.rows.isKeyless) return state;
     const [topic = ""] = [...this.#writingTopics, ...this.#claimedTopics];
-    const reason = "its source has no key, so inserts are appended, and updates and deletes are left out";
+    const reason = "its source has no key, so inserts are appended, and updates and deletes cannot be applied";
     return {
       table: this.table.name,
       topic,
