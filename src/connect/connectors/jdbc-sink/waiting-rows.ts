@@ -36,7 +36,7 @@ interface Kept {
 }
 
 interface Backlog extends TopicPartition {
-  /** By table and key, in the order of their turns for a retry. Each row's records are in the order of their offsets. */
+  /** By table and key, in the order of their turns for a retry. Each row's records are sorted by offset. */
   readonly rows: Map<string, Kept[]>;
   /** From this offset on, no record is kept. */
   overflow: { readonly offset: number; replayAtMs: number } | null;

@@ -65,8 +65,8 @@ export class TransactionOutcome {
   }
 
   /**
-   * Takes the transaction's events a second time, in order. Rolled-back rows and their ROLLBACK TO become events without
-   * an effect. They keep their places, at which an offset may be.
+   * Takes the transaction's events a second time, in order. Rolled-back rows and their ROLLBACK TO become events
+   * without an effect. They keep their places, at which an offset may be.
    */
   filter(event: BinlogEvent): BinlogEvent {
     assert(this.state === "ended", "Only a transaction whose end is known gives events");
