@@ -22,6 +22,7 @@ import {
   readQuery,
   readRotate,
   readTransactionStart,
+  serverVersionOf,
   startsTransaction,
   unpack,
   type XaCommand,
@@ -162,7 +163,7 @@ export class ChangeReader {
     else if (type === EventType.PAYLOAD) return unpack(event);
     else if (type === EventType.XA_PREPARE) return this.#xaPrepare(event);
     else if (type === EventType.ROTATE) this.#rotate(event);
-    else if (type === EventType.FORMAT) this.#offsets.fileOpened(event);
+    else if (type === EventType.FORMAT) this.#fileOpened(event);
     else if (type === EventType.INCIDENT) this.#incident();
     else if (type === EventType.TORN) return this.#torn(event);
     else if (!isKnownType(type)) {
@@ -183,8 +184,12 @@ export class ChangeReader {
   #rotate({ body }: BinlogEvent): void {
     assert(this.#transaction === null, "A transaction that gives records ends in its file");
     this.#mapped.clear();
-    this.#tables.clear();
     this.#offsets.rotate(readRotate(body), this.#timeMicros);
+  }
+
+  #fileOpened(format: BinlogEvent): void {
+    this.#offsets.fileOpened(format);
+    this.#tables.fileOpened(serverVersionOf(format));
   }
 
   #incident(): void {

@@ -52,6 +52,8 @@ export class StreamedTables {
   #cache = new BoundedCache<MappedTable>(CACHED_MAPS_MAX);
   /** The bytes under which each captured table is cached. */
   readonly #cachedAs = new Map<string, string>();
+  /** Of the server that wrote the file that is being read. */
+  #fileVersion = "";
 
   constructor(
     session: Session,
@@ -74,7 +76,7 @@ export class StreamedTables {
     const cursor = new Cursor(tableMap);
     const name = readTableName(cursor);
     if (!this.#session.filter.captures(name)) return this.#cache.set(id, null);
-    const map = readTableMap(cursor, this.#session.server.isMariaDb);
+    const map = readTableMap(cursor, this.#session.server.isMariaDb, this.#fileVersion);
     if (this.#isSequence(name, map)) return this.#cache.set(id, null);
     this.#evict(name);
     this.#cachedAs.set(this.#history.idOf(name), id);
@@ -94,7 +96,8 @@ export class StreamedTables {
   }
 
   /** After a restart of the server, the ids in table maps start again. */
-  clear(): void {
+  fileOpened(serverVersion: string): void {
+    this.#fileVersion = serverVersion;
     this.#cache = new BoundedCache(CACHED_MAPS_MAX);
     this.#cachedAs.clear();
   }

@@ -135,6 +135,9 @@ export class EventReader {
   }
 }
 
+/** From a format description, such as 8.0.19-log. */
+export const serverVersionOf = ({ body }: BinlogEvent): string => body.toString("latin1", 2, body.indexOf(0, 2));
+
 export function readRotate(body: Buffer): Place {
   return { pos: Number(body.readBigUInt64LE(0)), file: body.toString("utf8", 8) };
 }

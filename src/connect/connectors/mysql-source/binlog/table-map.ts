@@ -52,7 +52,6 @@ const NUMERIC: readonly number[] = [
   Type.DOUBLE,
   Type.LONGLONG,
   Type.INT24,
-  Type.YEAR,
   Type.DECIMAL,
 ];
 const WITH_CHARSET: readonly number[] = [Type.VARCHAR, Type.STRING, Type.BLOB, Type.VECTOR];
@@ -111,7 +110,11 @@ function readColumn(type: number, metadata: Cursor): MappedColumn {
   return { ...column, type: first | 0x30, size: metadata.uint(1) + ((~first & 0x30) << 4) };
 }
 
-export function readTableMap(cursor: Cursor, isMariaDb: boolean): TableMap {
+/** MySQL logs whether a YEAR is unsigned only since 8.0.22. That moves the bits of the columns after it. */
+const hasSignOfYear = (version: string): boolean => Number(/^8\.0\.(\d+)/.exec(version)?.[1] ?? Infinity) >= 22;
+
+/** `version` is of the server that wrote the file, which may have been upgraded since. */
+export function readTableMap(cursor: Cursor, isMariaDb: boolean, version: string): TableMap {
   const types = cursor.take(cursor.packed());
   const metadata = new Cursor(cursor.take(cursor.packed()));
   const columns = Array.from(types, (type) => readColumn(type, metadata));
@@ -126,7 +129,7 @@ export function readTableMap(cursor: Cursor, isMariaDb: boolean): TableMap {
     const field = new Cursor(cursor.take(cursor.packed()));
     const collated = kind < 10 ? texts : ofTypes(Type.ENUM, Type.SET);
     if (kind === 1) {
-      for (const [at, column] of ofTypes(...NUMERIC).entries())
+      for (const [at, column] of ofTypes(...NUMERIC, ...(hasSignOfYear(version) ? [Type.YEAR] : [])).entries())
         column.isUnsigned = ((field.bytes[at >> 3] as number) & (0x80 >> (at & 7))) !== 0;
     } else if (kind === 2 || kind === 10) {
       const usual = field.packed();
