@@ -45,9 +45,12 @@ export interface StoredPoint extends ResumePoint {
 /** Releases up to 0.9 did not derive the positions that MariaDB 11.4 leaves out. Their offsets lack this field. */
 export const EXACT_POSITIONS = { odradek_positions: "exact" } as const;
 
-/** Those releases stored a negative position there. It names no change, so the whole transaction is read again. */
+/** Makes the stream repeat the whole transaction at `pos`, and still expect its commit. */
+export const beforeFirstChange = (pos: number): StoredPoint["partial"] => ({ pos, row: -1 });
+
+/** Releases up to 0.9 stored a negative position on MariaDB 11.4, which names no change. */
 function partialAt(start: number, pos: number, row: number): StoredPoint["partial"] {
-  return pos < 0 ? { pos: start, row: -1 } : { pos, row };
+  return pos < 0 ? beforeFirstChange(start) : { pos, row };
 }
 
 export function parseOffset(offset: SourceMap): StoredPoint {

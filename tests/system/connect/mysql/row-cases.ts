@@ -39,6 +39,16 @@ export function rowTests(flavor: Flavor, server: () => Mysql, database): void {
     },
   );
 
+  test("no row of an XA transaction is skipped in place of those of a table that was excluded meanwhile", async () => {
+    const db = await database("CREATE TABLE u LIKE t");
+    const offset = await stopped(db);
+    await db.query(`XA START 'x'; INSERT INTO u VALUES (1, ''); INSERT INTO t VALUES (2, ''), (3, '');
+      XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'`);
+    const [{ sourceOffset }] = await db.start({}, offset).take(1);
+    const inside = { ...sourceOffset, odradek_readings: offset.odradek_readings };
+    expect(await db.start({ "table.exclude.list": ".*[.]u" }, inside).through("c t 3")).toEqual(["c t 2", "c t 3"]);
+  });
+
   if (flavor !== "mariadb") return;
 
   test("COMPRESSED columns are decoded, or skipped if they are excluded", async () => {
