@@ -58,7 +58,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     const progress = { offset: 0, other: 1 };
     // A topic has committed offsets once the task has asked for a commit after its first record.
     const [delivered, committed] = [new Set(), new Set()];
-    const run = async (more = {}) => {
+    const run = async (more = {}, ownContext = {}) => {
       const { context, seen } = sinkContext({ ...raw, ...more });
       const writtenTo = (topic) => task.heldPositions().find((each) => each.topic === topic)?.offset ?? progress.offset;
       const task = await sink.start(parseSettings(sink.settings, context.rawConfig), {
@@ -68,6 +68,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
         requestCommit() {
           for (const topic of delivered) committed.add(topic);
         },
+        ...ownContext,
       });
       tasks.push(task);
       const origin = (topic) => {
@@ -387,6 +388,27 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     await put(change("parent", id(4), {}));
     await until(() => put().then(() => seen.warning === null));
     expect([...(await state()), seen.dropped]).toEqual([[11, 11, 11], [99, 99, 99], []]);
+  });
+
+  test("the next task writes only the waiting records again, unless the offsets or the topic are new", async () => {
+    const { db, put, rows, run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
+    const records = ["long", "a"].map((text, offset) => ({
+      ...change("t", id(offset), { v: [TEXT, text] }),
+      origin: { topic: "t", partition: 0, offset },
+    }));
+    const restart = async (committed, delivered, settings = {}) => {
+      const next = await run(settings, { committedOffsets: async () => [committed] });
+      await next.task.open([{ topic: "t", partition: 0 }]);
+      await next.put(...delivered);
+      return [await rows("t"), next.seen.warning];
+    };
+    await put(...records);
+    await db.sql("UPDATE t SET v = 'own'");
+    for (const _ of [1, 2]) expect(await restart(0, records)).toEqual([["1 own"], expect.stringContaining("1 of its")]);
+    expect(await restart(null, records)).toEqual([["1 a"], expect.stringContaining("1 of its")]);
+    for (const _ of [1, 2]) expect((await restart(null, [], { "test.topic.id": "new" }))[1]).toContain("created again");
+    await db.sql(`ALTER TABLE t ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
+    expect(await restart(0, records)).toEqual([["0 long", "1 a"], null]);
   });
 
   test("a waiting row delays the end of its snapshot, until its next change replaces it", async () => {

@@ -78,7 +78,8 @@ export function encodeCopy({ snapshot, fault, ...rest }: StoredCopy): string {
   return json.replace(/[^ -~]/g, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-const digest = (...parts: string[]): string => createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 16);
+export const digest = (...parts: string[]): string =>
+  createHash("sha256").update(parts.join("\0")).digest("hex").slice(0, 16);
 
 export const keyDigest = ({ key = null, keySchema = null }: SinkRecord): string =>
   digest(key === null ? "" : plainText(keySchema, key));

@@ -3,8 +3,8 @@ import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { DataError } from "../../api/errors.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
+import { plainText } from "../sink-support/values.ts";
 import { changeOf, destinationOf } from "./changes.ts";
-import { keyDigest } from "./copy-states.ts";
 import type { SinkOptions } from "./options.ts";
 import type { RowEffect, WaitingRows } from "./waiting-rows.ts";
 
@@ -14,6 +14,9 @@ const TURN_RECORDS = 50;
 const FAILING_MS_MAX = 500;
 /** The pause after a round is at least this many times as long as those turns. */
 const PAUSE_FACTOR = 5;
+
+/** Without what MySQL's usual collations ignore: case, accents and trailing spaces. */
+const collated = (text: string): string => text.normalize("NFKD").replace(/\p{M}/gu, "").toUpperCase().trimEnd();
 
 export function rowEffects(options: SinkOptions): (record: SinkRecord) => RowEffect | null {
   const placeholder = new Placeholder(options.placeholder);
@@ -27,10 +30,9 @@ export function rowEffects(options: SinkOptions): (record: SinkRecord) => RowEff
       if (change.kind === "truncate") return { table, key: null, replaces: "table" };
       const isPart = change.fields.some(({ value }) => placeholder.matches(value));
       // `primary.key.fields` may choose a part of the record's key.
-      const key = change.key.map(
-        ({ name, schema, value }) => name + keyDigest({ ...record, keySchema: schema, key: value }),
-      );
-      return { table, key: key.join(), replaces: isPart ? "part" : "row" };
+      const parts = change.key.flatMap(({ name, schema, value }) => [name, plainText(schema, value)]);
+      const [key, spelling] = [JSON.stringify(parts.map(collated)), JSON.stringify(parts)];
+      return { table, key, spelling, replaces: isPart ? "part" : "row" };
     } catch (error) {
       if (error instanceof DataError) return { table, key: null, replaces: "row" };
       throw error;

@@ -15,6 +15,7 @@ import { followsKeys, type SinkOptions, skipsMisfits } from "./options.ts";
 import { postgresDialect } from "./postgres/dialect.ts";
 import { RowRetries, rowEffects } from "./retries.ts";
 import { TopicGaps } from "./topic-gaps.ts";
+import { WaitCheckpoints } from "./wait-checkpoints.ts";
 import { WaitingRows } from "./waiting-rows.ts";
 import { type SkippedRecord, Writer } from "./writer.ts";
 
@@ -54,6 +55,7 @@ export class JdbcSinkTask implements SinkTask {
   readonly #gaps = new TopicGaps();
   readonly #dialect: Dialect;
   readonly #waiting: WaitingRows;
+  readonly #checkpoints: WaitCheckpoints;
   readonly #rowRetries: RowRetries;
   /** The copies that were not complete at the last upkeep, apart from their waiting rows. */
   #storedTables: readonly TableState[] = [];
@@ -68,23 +70,30 @@ export class JdbcSinkTask implements SinkTask {
     this.context = context;
     this.#dialect = dialectOf(options);
     this.#waiting = new WaitingRows(rowEffects(options));
+    this.#checkpoints = new WaitCheckpoints(context, this.#dialect);
     this.#rowRetries = new RowRetries(this.#waiting);
+  }
+
+  async open(partitions: readonly TopicPartition[]): Promise<undefined> {
+    if (followsKeys(this.options)) for (const partition of partitions) this.#checkpoints.open(partition);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     if (records.length === 0 && this.#waiting.isEmpty) return this.#upkeep();
     if (this.options.keyMode === "kafka") this.#checkTopics(records);
     const { batchSize, maxRetries, retryBackoffMs } = this.options;
-    const pending = records.filter((record) => !this.done.has(record));
     try {
       const writer = await this.#opened();
-      await this.#storeGaps(writer, pending);
+      const pending = records.filter((record) => !this.done.has(record) && !this.#checkpoints.isWritten(record));
+      await this.#storeGaps(writer, records);
       for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
+      this.#waiting.reached(records);
       await this.#rowRetries.runIfDue(async (turn) => {
         // The user may have repaired a table.
         writer.clear();
         for (const batch of batchesOf(turn, batchSize)) await this.write(writer, batch);
       });
+      await this.#checkpoints.save(writer.target, records, this.#waiting.offsets, this.#gaps.all);
     } catch (error) {
       await this.stop();
       const isRetriable = error instanceof RetriableError || this.#dialect.failureOf(error).isRetriable;
@@ -118,13 +127,16 @@ export class JdbcSinkTask implements SinkTask {
 
   async flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
     const held = new Map(this.#waiting.positions.map((each) => [partitionName(each), each]));
-    return positions.filter((each) => !this.#gaps.has(each)).map((each) => held.get(partitionName(each)) ?? each);
+    return positions
+      .filter((each) => !this.#gaps.has(each) && !this.#checkpoints.blocksCommit(each))
+      .map((each) => held.get(partitionName(each)) ?? each);
   }
 
   close(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) {
       this.#gaps.delete(partition);
       this.#waiting.close(partition);
+      this.#checkpoints.close(partition);
     }
   }
 
@@ -137,6 +149,9 @@ export class JdbcSinkTask implements SinkTask {
   async #opened(): Promise<Writer> {
     const { options, context } = this;
     this.writer ??= new Writer(await this.#dialect.open(options, context), this.#dialect, options, context);
+    await this.#checkpoints.load(this.writer.target, (partition) =>
+      this.missedRecords([partition], "the topic was created again while rows were waiting"),
+    );
     return this.writer;
   }
 

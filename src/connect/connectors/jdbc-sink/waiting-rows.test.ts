@@ -70,6 +70,16 @@ test.each([0, 7000, Infinity])("a repaired copy becomes equal to its source, wit
   for (let seed = 1; seed <= 100; seed++) run(new Dice(seed, "waiting rows"), bytesMax);
 });
 
+test("a write follows the waiting delete of a key that a collation may take as equal", () => {
+  const waiting = new WaitingRows(({ key }) => ({ table: "t", key: "BOB", spelling: key, replaces: "row" }));
+  const records = ["bob", "Bob"].map((key, offset) => ({ key, value: null, origin: { ...PARTITION, offset } }));
+  waiting.settle(records[0], "a child row refers to it", 0);
+  waiting.settle(records[1], null, 0);
+  expect([...waiting.turns(9)]).toEqual([records]);
+  for (const record of records) waiting.settle(record, null, 0);
+  expect(waiting.isEmpty).toBe(true);
+});
+
 test("while a kept row never fits, the others are read again at growing intervals", () => {
   const waiting = new WaitingRows(effectOf, 0);
   const minutes = [];

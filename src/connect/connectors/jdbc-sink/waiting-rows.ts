@@ -22,16 +22,25 @@ const REPLAY_MS = { first: 60_000, max: 86_400_000 };
 /** What writing a record does. A `part` of a row leaves out a large value that has not changed. */
 export interface RowEffect {
   readonly table: string;
-  /** Null if the record names no row. */
+  /** Null if the record names no row. Keys that a collation may take as equal, such as bob and Bob, are the same. */
   readonly key: string | null;
+  /** Tells those apart. */
+  readonly spelling?: string;
   readonly replaces: "part" | "row" | "table";
+}
+
+/** The offsets of a partition's kept records, in order. All other records before `end` are written. */
+export interface WaitingOffsets extends TopicPartition {
+  readonly offsets: readonly number[];
+  readonly end: number;
 }
 
 interface Kept {
   readonly record: SinkRecord;
   readonly table: string;
+  readonly spelling: string | undefined;
   readonly bytes: number;
-  /** Null for a part of a row that was written, but must be written again after an earlier record. */
+  /** Null for a record that was written, but must be written again after an earlier record. */
   problem: string | null;
 }
 
@@ -84,6 +93,14 @@ export class WaitingRows {
     });
   }
 
+  get offsets(): WaitingOffsets[] {
+    return Array.from(this.#backlogs.values(), ({ topic, partition, rows, overflow, lastOffset }) => {
+      const end = overflow?.offset ?? lastOffset + 1;
+      const offsets = [...rows.values()].flatMap((row) => row.map(offsetOf));
+      return { topic, partition, offsets: offsets.sort((a, b) => a - b), end };
+    });
+  }
+
   /** For the task's status. */
   get states(): TableState[] {
     const firsts = [...this.#backlogs.values()].flatMap(({ rows }) =>
@@ -96,7 +113,7 @@ export class WaitingRows {
         const [name, topic] = [partitionName(record.origin), readingOf(record)?.topic ?? record.origin.topic];
         const count = `${this.#backlogs.get(name)?.overflow ? "at least " : ""}${own.length}`;
         const reason = `${count} of its rows cannot be written yet, from offset ${record.origin.offset} of ${name}. ${problem ?? "It is being retried"}`;
-        const remedy = `Repair the table, or those rows in the source: the sink keeps trying. After a migration of the source, run: ${rereadCommand(topic)}`;
+        const remedy = `Repair the table, or those rows in the source: the sink keeps trying. To skip them, set errors.tolerance=all. After a migration of the source, run: ${rereadCommand(topic)}`;
         return { table, topic, state: "incomplete", reason, remedy };
       },
     );
@@ -114,10 +131,17 @@ export class WaitingRows {
       overflow: null,
       lastOffset: offset,
     }));
-    backlog.lastOffset = Math.max(backlog.lastOffset, offset);
     const effect = this.#effectOf(record);
     if (effect !== null) this.#apply(backlog, record, effect, problem, nowMs);
     if (backlog.rows.size === 0 && backlog.overflow === null) this.#backlogs.delete(name);
+  }
+
+  /** These records are settled, by this task or an earlier one. */
+  reached(records: readonly SinkRecord[]): void {
+    for (const { origin } of this.isEmpty ? [] : records) {
+      const backlog = this.#backlogs.get(partitionName(origin));
+      if (backlog !== undefined) backlog.lastOffset = origin.offset;
+    }
   }
 
   /** One round of retries: each kept record once. A round that is abandoned continues with the other rows next time. */
@@ -161,11 +185,12 @@ export class WaitingRows {
   }
 
   #apply(backlog: Backlog, record: SinkRecord, effect: RowEffect, problem: string | null, nowMs: number): void {
-    const [{ table, key, replaces }, { offset }] = [effect, record.origin];
+    const [{ table, key, spelling, replaces }, { offset }] = [effect, record.origin];
     const id = `${table}\0${key ?? `at ${offset}`}`;
+    if (problem === null && replaces === "row") this.#removeUpTo(backlog, id, offset - 1, spelling);
     const row = backlog.rows.get(id) ?? [];
     const kept = row.find((each) => offsetOf(each) === offset);
-    const followsWaiting = replaces === "part" && row.some((each) => offsetOf(each) < offset);
+    const followsWaiting = row.some((each) => offsetOf(each) < offset);
     if (problem === null && !followsWaiting) {
       const ids =
         replaces === "table" ? [...backlog.rows.keys()].filter((each) => each.startsWith(`${table}\0`)) : [id];
@@ -178,7 +203,7 @@ export class WaitingRows {
       const bytes = RECORD_OVERHEAD_BYTES + bytesOf(record.key) + bytesOf(record.value);
       const fits = backlog.rows.size === 0 || this.#bytes + bytes <= this.#bytesMax;
       if (fits) {
-        backlog.rows.getOrInsert(id, row).push({ record, table, bytes, problem });
+        backlog.rows.getOrInsert(id, row).push({ record, table, spelling, bytes, problem });
         this.#bytes += bytes;
       }
       // A truncation that succeeds late also removes the rows that were written after it.
@@ -190,9 +215,14 @@ export class WaitingRows {
     }
   }
 
-  #removeUpTo({ rows }: Backlog, id: string, offset: number): void {
-    const row = rows.get(id) ?? [];
-    while (row[0] !== undefined && offsetOf(row[0]) <= offset) this.#bytes -= (row.shift() as Kept).bytes;
-    if (row.length === 0) rows.delete(id);
+  /** With `spelling`, only the records of exactly that key. */
+  #removeUpTo({ rows }: Backlog, id: string, offset: number, spelling?: string): void {
+    const left: Kept[] = [];
+    for (const each of rows.get(id) ?? []) {
+      if (offsetOf(each) > offset || (spelling ?? each.spelling) !== each.spelling) left.push(each);
+      else this.#bytes -= each.bytes;
+    }
+    if (left.length === 0) rows.delete(id);
+    else rows.set(id, left);
   }
 }

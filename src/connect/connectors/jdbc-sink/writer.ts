@@ -66,6 +66,10 @@ export class Writer {
     this.copies = followsKeys(options) ? new Copies(target, this.#tables, dialect, options, context) : null;
   }
 
+  get target(): Target {
+    return this.#target;
+  }
+
   /** All of the records but those that it returns, or none. */
   async write(all: readonly SinkRecord[]): Promise<readonly SkippedRecord[]> {
     const records: SinkRecord[] = [];

@@ -18,7 +18,14 @@ import { BINLOG_ERROR, BinlogStream } from "./binlog/stream.ts";
 import { binlogFiles, binlogStatus, capturedTables, LEGACY_POSITIONS } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource, waitingCommits } from "./chunks.ts";
-import { beforeFirstChange, EXACT_POSITIONS, offsetAt, PositionLostError, parseOffset, type StoredPoint } from "./offset.ts";
+import {
+  beforeFirstChange,
+  EXACT_POSITIONS,
+  offsetAt,
+  PositionLostError,
+  parseOffset,
+  type StoredPoint,
+} from "./offset.ts";
 import { gtidsAt } from "./scan.ts";
 import { SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
 import { checkBlindSpots, checkFileLength, checkTransactions } from "./server-checks.ts";

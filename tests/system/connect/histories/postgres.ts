@@ -79,8 +79,11 @@ async function openSandbox(server: Postgres, schema: string): Promise<Sandbox> {
 }
 
 export async function postgresDialect(server: Postgres): Promise<Dialect> {
+  // These roles exist since PostgreSQL 14.
+  const hasRoles = (await server.query("SELECT FROM pg_roles WHERE rolname = 'pg_read_all_data'")).length > 0;
+  const rights = hasRoles ? "IN ROLE pg_read_all_data, pg_write_all_data" : "SUPERUSER";
   await server.query(`CREATE ROLE capture LOGIN REPLICATION PASSWORD '${server.options.password}'
-    IN ROLE pg_read_all_data, pg_write_all_data; CREATE PUBLICATION dbz_publication FOR ALL TABLES`);
+    ${rights}; CREATE PUBLICATION dbz_publication FOR ALL TABLES`);
   let count = 0;
   return { name: "postgres", kinds: KINDS, open: () => openSandbox(server, `h${count++}`) };
 }
