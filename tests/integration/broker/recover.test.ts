@@ -107,7 +107,8 @@ test("recover completes a split, so that no batch is in two segments", async () 
       image ??= node.disk.crashImage({ below: (n) => n - 1 });
     return null;
   };
-  await node.until(new SegmentSplit(log, () => false).run(() => written.length / 2));
+  const space = { pieceBytesMax: () => written.length / 2, frees: (_, move) => move().then(() => true) };
+  await node.until(new SegmentSplit(log, { offset: 1, reason: "records deleted" }, () => false).run(space));
   const { out, exitCode } = await run(recover, image);
   image.crash("none");
   const logs = names(image).filter((name) => name.includes(".log"));
