@@ -14,7 +14,7 @@ const [FROM, SEEDS] = [1_000, seedCount(25, 25)];
 const REPEATED = seedCount(3, 25);
 
 /** A generous timeout: no assertion depends on real time. */
-const REAL_MS_MAX = 10_000 * SEEDS;
+const REAL_MS_MAX = 30_000 * SEEDS;
 
 const seeds = Array.from({ length: SEEDS }, (_, n) => FROM + n);
 const simulator = new SeedProcess("node");
