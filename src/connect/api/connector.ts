@@ -75,6 +75,11 @@ export interface SinkTaskContext extends TaskContext {
    * partition without one. @throws RetriableError @internal
    */
   committedOffsets?(topic: string, count: number): Promise<readonly (number | null)[]>;
+  /**
+   * The committed offset, if a task has committed it as one of its `heldPositions`. Null after a reset of the offsets,
+   * even to the same value. @throws RetriableError @internal
+   */
+  heldOffset?(partition: TopicPartition): Promise<number | null>;
   /** Names a table that is a copy of a captured one, so that the status says whether it was compared. @internal */
   noteCopy?(table: string): void;
   /** Skips a record and writes it to the dead-letter topic, if there is one. Throws unless `errors.tolerance=all`. */

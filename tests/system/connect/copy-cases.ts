@@ -397,7 +397,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       origin: { topic: "t", partition: 0, offset },
     }));
     const restart = async (committed, delivered, settings = {}) => {
-      const next = await run(settings, { committedOffsets: async () => [committed] });
+      const next = await run(settings, { heldOffset: async () => committed });
       await next.task.open([{ topic: "t", partition: 0 }]);
       await next.put(...delivered);
       return [await rows("t"), next.seen.warning];

@@ -75,11 +75,11 @@ export class WaitCheckpoints {
       const text = texts.get(digest(name));
       if (text !== undefined) {
         const checkpoint = v.parse(checkpointSchema, JSON.parse(text));
-        const committed = await this.#context.committedOffsets?.(partition.topic, partition.partition + 1);
+        const committed = await this.#context.heldOffset?.(partition);
         this.#stored.set(name, checkpoint);
         if (checkpoint.topicId !== this.#context.topicId(partition.topic)) onLost(partition);
         // Otherwise the offsets were reset, to write everything again, or the task died before its commit.
-        else if (committed?.[partition.partition] === startOf(checkpoint) && checkpoint.ranges.length > 0)
+        else if (committed === startOf(checkpoint) && checkpoint.ranges.length > 0)
           this.#resuming.set(name, checkpoint);
         else await this.#write(target, name, undefined);
       }

@@ -59,10 +59,10 @@ function run(dice, bytesMax) {
     dice.shuffled([steps.append, steps.append, ...Object.values(steps)])[0]();
     // A lag of 0 promises an equal copy.
     if (position === log.length && waiting.isEmpty) expect(copy).toEqual(source);
-    expect([...waiting.turns(9)].flat().length).toBeLessThanOrEqual(Math.max(1, bytesMax / 2000));
+    expect(waiting.offsets[0]?.offsets.length ?? 0).toBeLessThanOrEqual(Math.max(1, bytesMax / 2000));
   }
   rejected.clear();
-  for (const step of [steps.read, steps.retry, steps.read, steps.commit]) step();
+  for (const _ of log) for (const step of [steps.read, steps.retry, steps.read, steps.commit]) step();
   expect([copy, committed]).toEqual([source, log.length]);
 }
 
@@ -78,6 +78,13 @@ test("a write follows the waiting delete of a key that a collation may take as e
   expect([...waiting.turns(9)]).toEqual([records]);
   for (const record of records) waiting.settle(record, null, 0);
   expect(waiting.isEmpty).toBe(true);
+});
+
+test("a turn has only the first and the last records of a row that has changed often", () => {
+  const waiting = new WaitingRows(effectOf);
+  for (let offset = 0; offset < 1000; offset++)
+    waiting.settle({ key: "1", value: "write", origin: { ...PARTITION, offset } }, "no", 0);
+  expect([...waiting.turns(4)].flat().map(({ origin }) => origin.offset)).toEqual([0, 1, 998, 999]);
 });
 
 test("while a kept row never fits, the others are read again at growing intervals", () => {

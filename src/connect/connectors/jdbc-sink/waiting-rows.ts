@@ -144,8 +144,12 @@ export class WaitingRows {
     }
   }
 
-  /** One round of retries: each kept record once. A round that is abandoned continues with the other rows next time. */
+  /**
+   * One round of retries. A round that is abandoned continues with the other rows next time. A row can have thousands
+   * of failed records, so only its first and last ones are tried: any whole one that succeeds replaces those before.
+   */
   *turns(recordsMax: number): Generator<SinkRecord[]> {
+    const endRecords = Math.ceil(recordsMax / 2);
     for (const [name, backlog] of [...this.#backlogs]) {
       this.#backlogs.delete(name);
       this.#backlogs.set(name, backlog);
@@ -153,7 +157,8 @@ export class WaitingRows {
       for (const id of [...backlog.rows.keys()]) {
         const row = backlog.rows.get(id) ?? [];
         if (backlog.rows.delete(id)) backlog.rows.set(id, row);
-        for (const { record } of row) turn.push(record);
+        const untried = new Set(row.filter(({ problem }) => problem !== null).slice(endRecords, -endRecords));
+        for (const each of row) if (!untried.has(each)) turn.push(each.record);
         if (turn.length < recordsMax) continue;
         yield turn.sort((a, b) => a.origin.offset - b.origin.offset);
         turn = [];

@@ -15,6 +15,9 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, TopicPartition } from "../../api/records.ts";
 
+/** In the metadata of a held offset. It can follow a start mark, to whose readers it is one more pair. */
+const HELD_MARK = "odradek_held=1";
+
 export interface SinkListener extends AssignmentListener {
   /** The partition's next records are no longer in its log. */
   outOfRange(partition: TopicPartition): void;
@@ -68,9 +71,19 @@ export class SinkConsumer {
   /** Also of the partitions that other members have. @throws RetriableError */
   async committedOffsets(topic: string, count: number): Promise<(number | null)[]> {
     const partitions = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
+    const committed = await this.#fetchCommitted(topic, partitions);
+    return partitions.map((each) => committed.get(partitionName(each))?.offset ?? null);
+  }
+
+  /** @throws RetriableError */
+  async heldOffset(partition: TopicPartition): Promise<number | null> {
+    const committed = (await this.#fetchCommitted(partition.topic, [partition])).get(partitionName(partition));
+    return committed?.metadata?.endsWith(HELD_MARK) ? committed.offset : null;
+  }
+
+  async #fetchCommitted(topic: string, partitions: TopicPartition[]): ReturnType<typeof fetchCommitted> {
     try {
-      const committed = await fetchCommitted(this.#group.coordinator, this.#group.settings.groupId, partitions);
-      return partitions.map((each) => committed.get(partitionName(each))?.offset ?? null);
+      return await fetchCommitted(this.#group.coordinator, this.#group.settings.groupId, partitions);
     } catch (cause) {
       throw new RetriableError(`Cannot fetch the committed offsets of topic ${topic}: ${messageOf(cause)}`, { cause });
     }
@@ -130,14 +143,26 @@ export class SinkConsumer {
     });
   }
 
-  /** Leaves out what has not changed, and topics that are deleted or created again. */
-  async commit(positions: readonly RecordPosition[], timeoutMs: number): Promise<void> {
+  /** Leaves out what has not changed and is not `held`, and topics that are deleted or created again. */
+  async commit(
+    positions: readonly RecordPosition[],
+    timeoutMs: number,
+    held: readonly RecordPosition[] = [],
+  ): Promise<void> {
     const group = this.#group;
     for (const each of positions) group.owned.get(partitionName(each))?.resolve(each.offset);
     const owned = group.ownedOf(positions);
     await this.#client.retry(() => group.checkTopicIds(owned), { timeoutMs });
     const current = owned.filter(({ feed }) => feed.topicId === group.metadata.topics.get(feed.topic)?.topicId);
-    await group.commits.commit(() => group.commits.uncommitted(current), timeoutMs);
+    const heldOffsets = new Map(held.map((each) => [partitionName(each), each.offset]));
+    const due = () =>
+      current.flatMap((progress) => {
+        const { feed, resolved: offset, isLost } = progress;
+        if (isLost || heldOffsets.get(partitionName(feed)) !== offset) return group.commits.uncommitted([progress]);
+        const position = group.commits.positionOf({ topic: feed.topic, partition: feed.partition, offset });
+        return { ...position, metadata: position.metadata ? `${position.metadata},${HELD_MARK}` : HELD_MARK };
+      });
+    await group.commits.commit(due, timeoutMs);
   }
 
   /** The records after `positions()`. Null outside the group, and if an end offset or a position is unknown. */

@@ -307,3 +307,16 @@ describe("bad records", () => {
     expect((await connector.reaches("FAILED")).trace).toContain("errors.deadletterqueue.topic.replication.factor=3");
   });
 });
+
+test("an offset counts as held only if a task has committed it so, also without a change of its value", async () => {
+  const position = { topic: "marked", partition: 0, offset: 0 };
+  const sink = await script("marked", [{ value: "1" }], { flush: () => [position] });
+  const task = await run("marked");
+  await task.until(() => sink.records.length === 1);
+  sink.context.requestCommit();
+  await task.until(async () => (await offsets(task))[0] === 0);
+  expect(await sink.context.heldOffset(position)).toBeNull();
+  sink.held = [position];
+  sink.context.requestCommit();
+  await task.until(async () => (await sink.context.heldOffset(position)) === 0);
+});

@@ -117,6 +117,7 @@ export class SinkLoop implements TaskLoop {
       topicId: (topic) => this.#consumer.topicIdOf(topic),
       offsetRanges: (topic) => offsetRangesOf(client, topic),
       committedOffsets: (topic, count) => this.#consumer.committedOffsets(topic, count),
+      heldOffset: (partition) => this.#consumer.heldOffset(partition),
       reject: (record, error) =>
         this.#reader.reject(record, error).catch((failure: unknown) => {
           // Also if the task swallows the error, the record must not be committed.
@@ -221,7 +222,7 @@ export class SinkLoop implements TaskLoop {
       (each) => each.offset >= 0 && each.offset <= (limits.get(partitionName(each)) ?? -1),
     );
     try {
-      await this.#consumer.commit(safe, this.#worker["offset.flush.timeout.ms"]);
+      await this.#consumer.commit(safe, this.#worker["offset.flush.timeout.ms"], this.#task?.heldPositions?.());
       this.#run.stalls.succeeded("commit");
     } catch (failure) {
       this.#run.retrying("commit", `Cannot commit offsets, so records may be delivered again: ${messageOf(failure)}`);
