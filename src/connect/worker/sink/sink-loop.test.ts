@@ -311,6 +311,7 @@ describe("bad records", () => {
 test("an offset counts as held only if a task has committed it so, also without a change of its value", async () => {
   const position = { topic: "marked", partition: 0, offset: 0 };
   const sink = await script("marked", [{ value: "1" }], { flush: () => [position] });
+  sink.put = (_, context) => Object.assign(sink, { context });
   const task = await run("marked");
   await task.until(() => sink.records.length === 1);
   sink.context.requestCommit();
