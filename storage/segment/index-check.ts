@@ -22,9 +22,12 @@ function implausibleEntry(segment: Segment, nextBase: number | null): string | n
   return faults.find((fault) => fault !== null) ?? lastEntryFault(segment, nextBase);
 }
 
-/** An entry beyond the last batch would block every later entry. */
+/**
+ * An entry beyond the last batch would block every later entry. A power loss leaves one if it keeps the truncation of a
+ * segment, but not that of its index.
+ */
 function lastEntryFault(segment: Segment, nextBase: number | null): string | null {
-  const { offsets, times } = segment;
+  const { offsets, times, aborted } = segment;
   let end: number;
   try {
     end = nextBase ?? segment.readNextOffset();
@@ -32,8 +35,12 @@ function lastEntryFault(segment: Segment, nextBase: number | null): string | nul
     if (error instanceof DiskError) throw error;
     return "the offset index does not lead to the last batch";
   }
-  const behind = [offsets, times].find(({ entries, last }) => entries.count > 0 && last.offset >= end);
-  return behind === undefined
-    ? null
-    : `${behind === offsets ? "the offset index" : "the time index"} has offset ${behind.last.offset}, but the segment ends at ${end}`;
+  const lastOffsets = {
+    "offset index": offsets.entries.count === 0 ? null : offsets.last.offset,
+    "time index": times.entries.count === 0 ? null : times.last.offset,
+    "transaction index": aborted.lastMarkerOffset,
+  };
+  for (const [index, offset] of Object.entries(lastOffsets))
+    if (offset !== null && offset >= end) return `the ${index} has offset ${offset}, but the segment ends at ${end}`;
+  return null;
 }

@@ -121,6 +121,8 @@ test.each<[(base: number) => string, (bytes: Uint8Array) => unknown, string | nu
   [timeIndexName, (bytes) => putInt32(bytes, 20, 3), "the time index has offset 103"],
   [txnIndexName, (bytes) => bytes.with(1, 1), "unsupported version 1"],
   [txnIndexName, (bytes) => putInt64(bytes, 18, BASE - 1), "below the base offset"],
+  [txnIndexName, (bytes) => putInt64(bytes, 18, BASE + 2), null],
+  [txnIndexName, (bytes) => putInt64(bytes, 18, BASE + 3), "the transaction index has offset 103"],
 ])("startup's check of indexes, case %#", (name, change, fault) => {
   const { disk, store: segments } = store();
   const written = segments.open(BASE);

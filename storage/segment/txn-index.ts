@@ -47,9 +47,14 @@ export class TxnIndex {
     return this.count > 0 || this.wasTruncated;
   }
 
+  /** The offset of the last entry's marker. Null without entries. */
+  get lastMarkerOffset(): number | null {
+    return this.count === 0 ? null : this.entry(this.count - 1).lastOffset;
+  }
+
   append(aborted: AbortedTransaction): void {
-    const last = this.count === 0 ? null : this.entry(this.count - 1);
-    assert(last === null || last.lastOffset < aborted.lastOffset, "markers are in offset order");
+    const last = this.lastMarkerOffset;
+    assert(last === null || last < aborted.lastOffset, "markers are in offset order");
     const bytes = new Uint8Array(TXN_ENTRY_BYTES);
     putInt16(bytes, 0, 0);
     putInt64(bytes, 2, aborted.producerId);
