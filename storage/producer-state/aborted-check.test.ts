@@ -46,6 +46,20 @@ test("accepts a valid entry", async () => {
   ]);
 });
 
+test("startup rebuilds an index that a power loss in a split has left with the next segment's entries", async () => {
+  const made = await written();
+  const log = await opened(made, { cleanShutdown: true });
+  log.roll();
+  marker(log, 8, "ABORT");
+  await finish(made.clock, log.close());
+  const { disk } = made;
+  disk.plant(index, Buffer.concat([disk.contentOf(index), disk.contentOf(`/data/orders-0/${txnIndexName(7)}`)]));
+  expect((await opened(made, { cleanShutdown: true })).abortedTransactions(0, 8)).toEqual([
+    { producerId: 9, firstOffset: 4, lastOffset: 6, lastStableOffset: 3 },
+    { producerId: 8, firstOffset: 3, lastOffset: 7, lastStableOffset: 8 },
+  ]);
+});
+
 test.each([
   ["a later batch of the transaction", FIRST_OFFSET_AT, 5],
   ["an earlier transaction", FIRST_OFFSET_AT, 0],
