@@ -21,9 +21,10 @@ async function use(node, topic) {
   client.close();
   const consumer = clientOf(node).consumer({ groupId: "members", maxWaitTimeInMs: 100 });
   await consumer.subscribe({ topic });
-  const joined = new Promise((resolve) => consumer.on(consumer.events.FETCH_START, resolve));
+  const fetched = new Promise((resolve) => consumer.on(consumer.events.FETCH, resolve));
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
-  await joined; // until it fetches, kafkajs drops a commit without an error
+  // Before its first fetch, kafkajs would take the commit as its position, find that out of range, and commit -1.
+  await fetched;
   await consumer.commitOffsets([{ topic, partition: 0, offset: "3" }]);
   await consumer.disconnect();
   const producer = clientOf(node).producer({ transactionalId: "writer", maxInFlightRequests: 1 });
