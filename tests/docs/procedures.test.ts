@@ -61,7 +61,7 @@ describe.skipIf(!available("openssl", has("openssl")))("a cluster's life", () =>
   }
 
   async function restartAllWith(lines) {
-    const [, safeToStop] = page("upgrade", "Rolling restarts");
+    const [safeToStop] = page("upgrade", "Rolling restarts");
     for (const id of IDS) {
       shell.append(`${id}/server.properties`, on(id, lines));
       await run(safeToStop.replace(" 1 ", ` ${id} `));
