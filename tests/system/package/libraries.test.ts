@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isLong, LONG_ONLY } from "../../../base/testing/long.ts";
+import { version } from "../../../package.json";
 import { Kafka } from "../../../src/lib/client.ts";
 import { startBroker, type TestBroker } from "../../../src/test-broker/kit/index.ts";
 import { lockedPackages } from "../../../tools/locked-packages.ts";
@@ -11,6 +12,7 @@ import { startApache, startOdradek } from "../../harness/brokers.ts";
 import { run } from "../../harness/launched.ts";
 import { NPM_INSTALL } from "../../harness/npm.ts";
 import { temporary } from "../../harness/place.ts";
+import { blocks } from "../../harness/shell.ts";
 import { until } from "../../harness/wait.ts";
 import { BUNDLERS, bundlings, ESBUILD, runBundled } from "./support/bundlers.ts";
 import { growStore } from "./support/streams.ts";
@@ -183,6 +185,11 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
       "@opentelemetry/sdk-trace-node@2.1.0",
     ];
     run(path, ...NPM_INSTALL, "--ignore-scripts", ...NEST, ...others);
+    if (version.includes("-")) {
+      const [dropSuffix] = blocks("docs/from-kafkajs.md", "OpenTelemetry and a release candidate");
+      const env = ["env", `TMPDIR=${folder}`, "npm_config_prefer_offline=true", "npm_config_audit=false"];
+      run(path, ...env, "sh", "-ec", dropSuffix.replace("PATH", join(folder, "packages")));
+    }
     const copies = [...new Bun.Glob("**/node_modules/kafkajs/package.json").scanSync(path)];
     expect(copies).toEqual(["node_modules/kafkajs/package.json"]);
     const typed = `import type { KafkaOptions } from "@nestjs/microservices";
