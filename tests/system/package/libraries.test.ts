@@ -185,11 +185,6 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
       "@opentelemetry/sdk-trace-node@2.1.0",
     ];
     run(path, ...NPM_INSTALL, "--ignore-scripts", ...NEST, ...others);
-    if (version.includes("-")) {
-      const [dropSuffix] = blocks("docs/from-kafkajs.md", "OpenTelemetry and a release candidate");
-      const env = ["env", `TMPDIR=${folder}`, "npm_config_prefer_offline=true", "npm_config_audit=false"];
-      run(path, ...env, "sh", "-ec", dropSuffix.replace("PATH", join(folder, "packages")));
-    }
     const copies = [...new Bun.Glob("**/node_modules/kafkajs/package.json").scanSync(path)];
     expect(copies).toEqual(["node_modules/kafkajs/package.json"]);
     const typed = `import type { KafkaOptions } from "@nestjs/microservices";
@@ -221,6 +216,15 @@ describe.skipIf(!isLong)(`under other libraries ${LONG_ONLY}`, () => {
         own: "process first",
       },
     });
+
+    // The instrumentation at its defaults, as a program that does not create it has it.
+    const isPatched = `new (require("@opentelemetry/instrumentation-kafkajs").KafkaJsInstrumentation)();
+      require("kafkajs").Kafka.prototype.producer.__wrapped === true`;
+    expect(await output(path, "node", "-p", isPatched)).toBe(String(!version.includes("-")));
+    const [, repack] = blocks("docs/from-kafkajs.md", "OpenTelemetry");
+    const env = ["env", `TMPDIR=${folder}`, "npm_config_prefer_offline=true", "npm_config_audit=false"];
+    run(path, ...env, "sh", "-ec", repack.replace(/PATH\S+/, tarballs[0]));
+    expect(await output(path, "node", "-p", isPatched)).toBe("true");
   }, 400_000);
 
   test(`zstd works under Jest, which has no import() ${LONG_ONLY}`, () => {

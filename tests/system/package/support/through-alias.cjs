@@ -6,7 +6,13 @@ const { ClientKafka, EventPattern, MessagePattern, Transport } = require("@nestj
 const { firstValueFrom } = require("rxjs");
 // It must be registered before anything loads kafkajs.
 const { KafkaJsInstrumentation } = require("@opentelemetry/instrumentation-kafkajs");
-const instrumentation = new KafkaJsInstrumentation();
+// As in docs/from-kafkajs.md, for a release candidate.
+class Instrumentation extends KafkaJsInstrumentation {
+  init() {
+    return Object.assign(super.init(), { includePrerelease: true });
+  }
+}
+const instrumentation = new Instrumentation();
 const { Kafka } = require("kafkajs");
 
 const client = { brokers: [process.argv[2]], logLevel: 0, retry: { retries: 10 } };
