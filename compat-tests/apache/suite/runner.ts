@@ -16,6 +16,8 @@ const NEEDS_SPARE_CPU = [
   /#testThrottledProducerConsumer$/,
   // A consumer has one poll to join its group, on a cluster that has no offsets topic yet.
   /#testConsumerGroupServiceWithAuthenticationSuccess/,
+  // A classic consumer has one poll of a second to join its group.
+  /#testListGroups$/,
 ];
 
 export interface MethodRun {
