@@ -18,6 +18,8 @@ const NEEDS_SPARE_CPU = [
   /#testConsumerGroupServiceWithAuthenticationSuccess/,
   // A classic consumer has one poll of a second to join its group.
   /#testListGroups$/,
+  // Once the second consumer has its partition, the first one's listener must already have seen that generation.
+  /#testRebalanceAndRejoin$/,
 ];
 
 export interface MethodRun {
