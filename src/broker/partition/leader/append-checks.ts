@@ -1,7 +1,7 @@
 /** What a leader checks before it appends a batch, and the assignment of the batch's offsets. */
 
 import type { RecordScan } from "../../../../base/batch-scanner.ts";
-import { expiryTimeMs } from "../../../../base/expiry-time.ts";
+import { earliestKnownMs } from "../../../../base/expiry-time.ts";
 import type { Clock } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { producerId } from "../../../../protocol/records/batch.ts";
@@ -47,7 +47,7 @@ export function placeBatch(
     const message = `The size of the current ISR (${role.isr.length}) is insufficient to satisfy the min.isr requirement of ${minInsync} for partition ${name}`;
     throw new KafkaError("NOT_ENOUGH_REPLICAS", message);
   }
-  const earliestMs = rules.timestampBeforeMaxMs === Infinity ? nowMs : Math.min(nowMs, expiryTimeMs(clock));
+  const earliestMs = rules.timestampBeforeMaxMs === Infinity ? nowMs : Math.min(nowMs, earliestKnownMs(clock));
   const place = {
     topicPartition: name,
     baseOffset: logEndOffset,

@@ -3,7 +3,7 @@
  * When a valid one cannot be written, the later ones of its partition fail too, so that a retry keeps their order.
  */
 
-import { expiryTimeMs } from "../../../../base/expiry-time.ts";
+import { earliestKnownMs } from "../../../../base/expiry-time.ts";
 import { free } from "../../../../base/free-buffer.ts";
 import type { Steps } from "../../../../base/slices.ts";
 import { type ErrorName, KafkaError } from "../../../../protocol/errors.ts";
@@ -185,7 +185,7 @@ class Production {
     if (timestamp === undefined) return;
     const { clusterClock } = this.#session.services;
     const aheadMs = timestamp - clusterClock.nowMs();
-    if (aheadMs <= futureMsMax && expiryTimeMs(clusterClock) - timestamp <= pastMsMax) return;
+    if (aheadMs <= futureMsMax && earliestKnownMs(clusterClock) - timestamp <= pastMsMax) return;
     const setting = `message.timestamp.${aheadMs > 0 ? "after" : "before"}.max.ms`;
     throw new KafkaError("INVALID_TIMESTAMP", `/timestamp is further from the broker's time than ${setting} allows`);
   }
