@@ -9,7 +9,7 @@ export function expiryTimeMs(clock: Pick<Clock, "nowMs" | "earliestMs">): number
   return clock.earliestMs?.() ?? clock.nowMs();
 }
 
-/** For a decision that cannot be postponed as an expiry can: without a second clock, it follows the node's own. */
+/** For a check or a forecast, which cannot wait for a second clock. Never delete or skip records by this time. */
 export function earliestKnownMs(clock: Pick<Clock, "nowMs" | "earliestMs">): number {
   return expiryTimeMs(clock) || clock.nowMs();
 }

@@ -1,5 +1,6 @@
 /** Odradek's own APIs, with which the HTTP gateway and the budget ask other brokers. ApiVersions does not list them. */
 
+import { earliestKnownMs } from "../../../base/expiry-time.ts";
 import { newDescribeLastReset } from "../../../protocol/generated/own/describe-last-reset.ts";
 import { newDescribeSpace } from "../../../protocol/generated/own/describe-space.ts";
 import type { Message } from "../../../protocol/message.ts";
@@ -53,7 +54,7 @@ export async function describeSpace(
   await forEachReplica(services, led, async (replica) => {
     const { log, partition, replicaIds } = replica;
     const fromOffset = log.logStartOffset;
-    const toOffset = await firstRetained(services, replica, request);
+    const toOffset = await firstRetained(replica, request, earliestKnownMs(services.clusterClock));
     const bytes = (localBytesFrom(log, fromOffset) - localBytesFrom(log, toOffset)) * replicaIds.length;
     cuts.push({ partition, fromOffset, toOffset, bytes });
   });

@@ -1,5 +1,4 @@
 /** Reads the sizes and the retention of a broker's replicas. */
-import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { inParallelSlices } from "../../../base/parallel.ts";
 import { eachFew, inSlices } from "../../../base/slices.ts";
 import { offsetKeeping } from "../../../storage/log/exact-retention.ts";
@@ -37,16 +36,16 @@ export function localBytesFrom(log: Log, offset: number): number {
   return from >= log.logEndOffset ? 0 : log.bytesBetween(from, log.logEndOffset);
 }
 
-/** The first offset that these limits would keep now. The remote tier keeps whole segments. */
+/** The first offset that these limits would keep at that time. The remote tier keeps whole segments. */
 export async function firstRetained(
-  { clusterClock }: SpaceHost,
   replica: Replica,
   { retentionMs, retentionBytes }: RetentionLimits,
+  nowMs: number,
 ): Promise<number> {
   const { log, tier } = replica;
   let offset = log.logStartOffset;
   if (retentionMs >= 0) {
-    const timestamp = Math.max(0, Math.floor(expiryTimeMs(clusterClock) - retentionMs));
+    const timestamp = Math.max(0, Math.floor(nowMs - retentionMs));
     await log.prepareTimestampLookup(timestamp)?.();
     const found = tier?.segmentStartFor(replica, timestamp) ?? log.offsetForTimestamp(timestamp)?.offset;
     offset = Math.max(offset, found ?? log.highWatermark);

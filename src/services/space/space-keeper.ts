@@ -230,7 +230,8 @@ export class SpaceKeeper {
         // A tiered segment is not split. It is uploaded whole, and its local copy is deleted.
         const { log } = replica;
         const limits = localRetentionOf(services.config, replica.topic);
-        const givenUpBytes = log.sizeBytes - localBytesFrom(log, await firstRetained(services, replica, limits));
+        const keptOffset = await firstRetained(replica, limits, expiryTimeMs(services.clusterClock));
+        const givenUpBytes = log.sizeBytes - localBytesFrom(log, keptOffset);
         if (givenUpBytes < Math.max(splitBytesMin(pool), log.local.segments.first.sizeBytes / uploadedPerFreedMax))
           return;
         if (log.segmentCount === 1) log.roll();

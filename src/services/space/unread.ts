@@ -1,4 +1,5 @@
 /** Compares the groups' offsets with what retention has deleted, and will delete soon, in the partitions led here. */
+import { earliestKnownMs } from "../../../base/expiry-time.ts";
 import { NameMap } from "../../../base/name-map.ts";
 import type { UnreadRecords } from "../../../protocol/own/messages/space-report.ts";
 import { TRANSACTION_STATE } from "../../broker/metadata/topic-names.ts";
@@ -81,10 +82,11 @@ export class UnreadWatch {
     const exposures: Exposure[] = [];
     await forEachReplica(services, led, async (replica) => {
       const settings = services.config.topic(replica.topic);
-      const keptOffset = await firstRetained(services, replica, {
+      const limits = {
         retentionMs: settings.get("retention.ms") * SOON_SHARE,
         retentionBytes: Math.floor(settings.get("retention.bytes") * SOON_SHARE),
-      });
+      };
+      const keptOffset = await firstRetained(replica, limits, earliestKnownMs(services.clusterClock));
       // Compaction may already have removed all records below that offset. Retention then has nothing to delete.
       const isCompacted = settings.get("cleanup.policy").includes("compact");
       const keepsAll = isCompacted && (await firstRecordOffset(replica)) >= keptOffset;

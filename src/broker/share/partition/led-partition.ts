@@ -3,7 +3,7 @@
  * and lives as long as this broker leads the partition.
  */
 
-import { earliestKnownMs } from "../../../../base/expiry-time.ts";
+import { expiryTimeMs } from "../../../../base/expiry-time.ts";
 import { type Cancel, type Clock, DiskError, type Logger } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { LogRead } from "../../../../storage/segment/log-read.ts";
@@ -148,7 +148,7 @@ export class LedPartition {
     const { offsetReset } = this.options.rules();
     if (offsetReset === "earliest") return replica.log.logStartOffset;
     if (offsetReset !== "latest") {
-      const timestamp = Math.max(0, earliestKnownMs(this.options.clock) - offsetReset);
+      const timestamp = Math.max(0, expiryTimeMs(this.options.clock) - offsetReset);
       const found = await (replica.tier?.offsetForTimestamp(replica, timestamp, REMOTE_LOOKUP_MS) ??
         replica.log.offsetForTimestamp(timestamp));
       // A record above the high watermark may yet be truncated.
