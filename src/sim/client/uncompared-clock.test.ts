@@ -2,6 +2,7 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { ConfigResourceTypes } from "../../client/api/index.ts";
 import { describeSpace } from "../../services/space/apis.ts";
+import { UnreadWatch } from "../../services/space/unread.ts";
 import { Scenario } from "./scenario.ts";
 
 setDefaultTimeout(120_000);
@@ -56,4 +57,20 @@ test("the preview of a shorter retention has the records that it will delete", (
     const { cuts } = await describeSpace(services, { topic: "t", retentionMs: HOUR, retentionBytes: -1 });
     const cut = cuts.find(({ partition }) => partition === 0);
     expect([cut.fromOffset, cut.toOffset, clusterClock.isAwaited]).toEqual([0, 1, true]);
+  }));
+
+test("a group's unread records count as expiring", () =>
+  Scenario.run(async (s) => {
+    const configEntries = [{ name: "retention.ms", value: String(HOUR) }];
+    const topic = { type: ConfigResourceTypes.TOPIC, name: "t", configEntries };
+    const { services, clusterClock, send } = await waitingNode(s, topic);
+    for (const ageMs of [0.9 * HOUR, 0.9 * HOUR, HOUR / 2]) await send("unread", ageMs);
+    await s.sleep(1_000);
+    const readers = new Map([
+      [services.image().topicsByName.get("t").id, [{ group: "g", offsets: new Map([[0, 0]]) }]],
+    ]);
+    const watch = new UnreadWatch(services);
+    await watch.check(async () => readers);
+    expect(watch.records).toMatchObject([{ group: "g", topic: "t", expiring: 2, deleted: 0 }]);
+    expect(clusterClock.isAwaited).toBe(true);
   }));

@@ -97,6 +97,23 @@ test("a timestamp out of range, an unknown field and a bad header fail alone", a
   ]);
 });
 
+test("an old timestamp fails alone while the node waits for a second clock", async () => {
+  const waiting = await startHttpCluster(1);
+  try {
+    const [send] = waiting.http;
+    await send("POST /topics", { name: "t", partitions: 1, settings: { "message.timestamp.before.max.ms": "600000" } });
+    const { clusterClock } = waiting.nodes[0].services;
+    clusterClock.expectOtherClocks();
+    const { body } = await send("POST /topics/t/records", { records: [{}, { timestamp: 1_000_000 }, {}] });
+    expect(body.offsets.map(({ offset, error }) => offset ?? error)).toEqual([0, "INVALID_TIMESTAMP", 1]);
+    // The leader would reject the record too, but its message does not name the setting.
+    expect(body.offsets[1].message).toContain("message.timestamp.before.max.ms");
+    expect(clusterClock.isAwaited).toBe(true);
+  } finally {
+    await waiting.stop();
+  }
+});
+
 test("REST Proxy's route drops no member that it does not know", async () => {
   const topic = await create();
   const bad = [
