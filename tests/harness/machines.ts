@@ -6,6 +6,8 @@ import { type Finished, run } from "./process.ts";
 import { until } from "./wait.ts";
 
 const ROOT_ARCHIVE = join(cache, "image/systemd.tar");
+/** Root's home directory inside a machine. */
+const HOME = "/root";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /** systemd needs a cgroup of its own: in the one hierarchy of version 2, or in two of a hybrid system. */
 const hierarchies = ["", "/systemd", "/unified"]
@@ -45,6 +47,8 @@ export async function createBridge(directory: string): Promise<void> {
 export class Machine {
   readonly name: string;
   readonly root: string;
+  /** Where this script finds the files that commands in the machine have in their home directory. */
+  readonly home: string;
   readonly #number: number;
   readonly #cgroups: string[];
   #container: Bun.Subprocess | null = null;
@@ -55,6 +59,7 @@ export class Machine {
     this.#number = number;
     this.name = `kafka${number}`;
     this.root = folder(directory, this.name);
+    this.home = join(this.root, HOME);
     this.#cgroups = hierarchies.map((path) => `${path}/odradek-${process.pid}-${number}`);
   }
 
@@ -104,7 +109,7 @@ export class Machine {
 
   /** Runs the command that follows it in the machine. */
   get entering(): string[] {
-    return ["nsenter", "--all", "--target", `${this.#initPid}`, "env", "-i", `PATH=${PATH}`, "HOME=/root"];
+    return ["nsenter", "--all", "--target", `${this.#initPid}`, "env", "-i", `PATH=${PATH}`, `HOME=${HOME}`];
   }
 
   /** As root, in its home. */

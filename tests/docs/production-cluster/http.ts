@@ -15,7 +15,7 @@ await onMachines(process.argv[2], async () => {
     const secured = script
       .replace(/^curl /gm, `curl --noproxy kafka1 --max-time 20 --cacert ca.pem -u web:${user.password} `)
       .replaceAll("localhost:8092", URL);
-    return (await run(["sh", "-c", secured], { cwd: `${kafka1.root}/root` })).stdout;
+    return (await run(["sh", "-c", secured], { cwd: kafka1.home })).stdout;
   }
 
   await check("REST Proxy's quickstart", async () => {

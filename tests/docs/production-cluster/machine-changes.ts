@@ -49,7 +49,7 @@ async function connectThroughNat(): Promise<void> {
       .pipe(inner)
       .pipe(outer);
   }).listen(9092, PUBLIC_ADDRESS);
-  const admin = new Kafka(readClientFile(`${kafka2.root}/root/remote.properties`).kafka).admin();
+  const admin = new Kafka(readClientFile(`${kafka2.home}/remote.properties`).kafka).admin();
   await admin.connect();
   assert.equal((await admin.describeCluster()).brokers[0].host, PUBLIC_ADDRESS);
   await admin.disconnect();

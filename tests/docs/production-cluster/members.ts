@@ -32,7 +32,7 @@ async function revokedToken(kafka4): Promise<void> {
 
 /** Resolves with a function that waits until the machine serves the new certificate. */
 async function ownCertificate(machine): Promise<() => Promise<unknown>> {
-  const cwd = `${machine.root}/root`;
+  const cwd = machine.home;
   const request = `openssl req -x509 -newkey rsa:2048 -nodes -keyout privkey.pem -out fullchain.pem -days 90
     -subj /CN=${machine.name} -addext subjectAltName=DNS:${machine.name}`;
   assert.equal((await run(request.split(/\s+/), { cwd })).exitCode, 0);
@@ -46,7 +46,7 @@ async function fourthNode(kafka4): Promise<void> {
   await enter(kafka4, quotedIn(TRUST, "Use your own", "useradd"));
   await enter(kafka4, "chgrp odradek /etc/ssl/kafka1.pem; chmod 640 /etc/ssl/kafka1.pem");
   await enter(kafka1, quotedIn(TRUST, "Tokens", "invite --token-file"));
-  copyFileSync(`${kafka1.root}/root/FILE`, `${kafka4.root}/root/FILE`);
+  copyFileSync(`${kafka1.home}/FILE`, `${kafka4.home}/FILE`);
   const certificate = quotedIn(TRUST, "Use your own", "--certificate");
   await enter(kafka4, `${quotedIn(TRUST, "Tokens", "join --token-file")} --service ${certificate}`);
   await untilServed();
@@ -83,7 +83,7 @@ async function lockOut(): Promise<void> {
 
 async function lostTrustFile(): Promise<void> {
   await enter(kafka2, `systemctl stop odradek; rm ${CERTIFICATES}/trust.json`);
-  copyFileSync(`${kafka1.root}${CERTIFICATES}/trust.json`, `${kafka2.root}/root/trust.json`);
+  copyFileSync(`${kafka1.root}${CERTIFICATES}/trust.json`, `${kafka2.home}/trust.json`);
   await enter(
     kafka2,
     `cp trust.json ${CERTIFICATES}; ${quotedIn(TRUST, "The files", "chown")}; systemctl start odradek`,

@@ -116,7 +116,7 @@ try {
   assert.match(initial, /Adopted \/root\/data, with 1 topic/);
   const [heading, ...blocks] = (await section("Give an application a user")).split("\n\n");
   const shop = `shop:${/is (\w+)/.exec(heading)[1]}`;
-  fs.copyFileSync(`${kafka1.root}/root/ca.pem`, "ca.pem");
+  fs.copyFileSync(`${kafka1.home}/ca.pem`, "ca.pem");
   fs.writeFileSync("java.properties", blocks[1]);
   fs.writeFileSync("kcat.conf", blocks[2].replace(/^[A-Z].*/gm, ""));
   // With the settings for a fast failover, to which the page refers.

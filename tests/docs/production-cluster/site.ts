@@ -45,7 +45,7 @@ export function quotedIn(page: string, title: string, words: string): string {
 }
 
 export const save = (machine: Machine, name: string, text: string): void =>
-  fs.writeFileSync(`${machine.root}/root/${name}`, text);
+  fs.writeFileSync(`${machine.home}/${name}`, text);
 
 export async function enter(machine: Machine, line: string): Promise<string> {
   console.log(new Date().toISOString(), machine.name, line);
