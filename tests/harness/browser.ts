@@ -3,6 +3,7 @@
 import { expect } from "bun:test";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 import { outsidePackage } from "./outside-packages.ts";
+import { until } from "./wait.ts";
 
 const { default: axe } = await outsidePackage("axe-core");
 
@@ -18,6 +19,8 @@ const flags = [
   "--disable-gpu",
 ];
 
+const PAGE_TIMEOUT_MS = 60_000;
+
 let browser: Promise<Browser> | null = null;
 
 export async function closeBrowser(): Promise<void> {
@@ -32,7 +35,7 @@ export async function withPage(
   browser ??= chromium.launch({ executablePath: chromiumPath as string, args: flags });
   const { origin } = new URL(url);
   const context = await (await browser).newContext({ baseURL: origin, timezoneId: "Asia/Kolkata", ...options });
-  context.setDefaultTimeout(60_000);
+  context.setDefaultTimeout(PAGE_TIMEOUT_MS);
   const page = await context.newPage();
   const problems: string[] = [];
   page.on("pageerror", (error) => problems.push(String(error.stack)));
@@ -73,11 +76,14 @@ export const dialog = (page: Page) => page.locator("dialog[open]");
 export const rows = (scope: Scope, hasText: string | RegExp = "") => scope.locator("tbody tr", { hasText });
 export const sees = (scope: Scope, text: string | RegExp) => scope.getByText(text).first().waitFor();
 
-/** Waits until exactly this many elements match. */
+/** Waits until exactly this many elements match, and the last of them is visible. */
 export async function counts(locator: Locator, count: number): Promise<void> {
-  await locator.nth(count).waitFor({ state: "detached" });
+  await until(() => locator.count(), {
+    holds: (seen) => seen === count,
+    what: `${count} of ${locator}`,
+    timeoutMs: PAGE_TIMEOUT_MS,
+  });
   if (count > 0) await locator.nth(count - 1).waitFor();
-  expect(await locator.count()).toBe(count);
 }
 
 /** Submits the open dialog and waits until it has closed. */
