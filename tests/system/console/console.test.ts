@@ -387,6 +387,7 @@ inBrowser("with ACLs", () => {
         for (const name of ["Produce", "Import", "Purge", "Delete"]) await counts(button(page, name), 0);
         await page.goto("/topics/private");
         await sees(page, "TOPIC_AUTHORIZATION_FAILED");
+        await sees(page, "User:alice");
         await counts(link(page, "ACLs"), 0);
         await page.goto("/acls");
         await sees(page, "CLUSTER_AUTHORIZATION_FAILED");

@@ -206,6 +206,8 @@ export function editingFlows(site, worker) {
         await counts(page.locator("[aria-busy=true]"), 0);
         found.push(...(await violationsOn(page)).map((each) => `${name} ${each}`));
       };
+      // Most sections appear only once the session has loaded.
+      await link(page.locator(".sections"), "Mirrors").waitFor();
       for (const title of isLong ? await page.locator(".sections a").allTextContents() : ["Overview", "Topics"]) {
         await link(page.locator(".sections"), title).click();
         await page.getByRole("heading", { level: 1, name: title }).waitFor();
