@@ -7,7 +7,7 @@ import { until } from "./wait.ts";
 
 const ROOT_ARCHIVE = join(cache, "image/systemd.tar");
 /** Root's home directory inside a machine. */
-const HOME = "/root";
+export const HOME = "/root";
 const PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /** systemd needs a cgroup of its own: in the one hierarchy of version 2, or in two of a hybrid system. */
 const hierarchies = ["", "/systemd", "/unified"]

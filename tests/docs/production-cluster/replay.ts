@@ -7,7 +7,7 @@ import * as fs from "node:fs";
 import { connect } from "node:tls";
 import { Kafka, logLevel } from "kafkajs";
 import { java } from "../../harness/java.ts";
-import { createBridge, Machine } from "../../harness/machines.ts";
+import { createBridge, HOME, Machine } from "../../harness/machines.ts";
 import { root, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { until } from "../../harness/wait.ts";
@@ -43,7 +43,7 @@ async function boot(): Promise<void> {
   await createBridge(path);
   for (const machine of [kafka1, kafka4]) await machine.boot([`${programs}/odradek:/usr/local/bin/odradek`]);
   await kafka4.output("mount -t tmpfs -o noexec none /tmp");
-  for (const [machine, prefix] of new Map([[kafka2, "/opt/node"]]).set(kafka3, "/root/.nvm")) {
+  for (const [machine, prefix] of new Map([[kafka2, "/opt/node"]]).set(kafka3, `${HOME}/.nvm`)) {
     await machine.boot([`${programs}/npm:${prefix}`, `${fs.realpathSync(Bun.which("node"))}:/usr/local/bin/node`]);
     await machine.output(`ln -s ${prefix}/bin/odradek /usr/local/bin/`);
   }
@@ -113,7 +113,7 @@ try {
     echo early | odradek console-producer --topic shop.early && kill $! && wait`);
   await section("Open the firewall");
   const initial = await section("Set up the first node");
-  assert.match(initial, /Adopted \/root\/data, with 1 topic/);
+  assert.match(initial, new RegExp(`Adopted ${HOME}/data, with 1 topic`));
   const [heading, ...blocks] = (await section("Give an application a user")).split("\n\n");
   const shop = `shop:${/is (\w+)/.exec(heading)[1]}`;
   fs.copyFileSync(`${kafka1.home}/ca.pem`, "ca.pem");
