@@ -88,6 +88,33 @@ test("a version cannot be deleted while a live version refers to it", () => {
   expect(deleteVersion("inner", 1)).toBe(1);
 });
 
+const order = {
+  ...avro("Order", { name: "total", type: "Money" }),
+  references: [{ name: "Money", subject: "money", version: 1 }],
+};
+
+test("a soft-deleted version keeps what it refers to from a permanent delete, and from an import", () => {
+  const { run, register, deleteSubject, deleteVersion } = start();
+  register("money", avro("Money", "net", "tax"));
+  register("order", order);
+  deleteSubject("order");
+  deleteSubject("money");
+  const beginImport = () => run({ type: "setMode", subject: "money", mode: "IMPORT", force: false });
+  const attempts = [deleteSubject("money", true), deleteVersion("money", 1, true), beginImport()];
+  expect(attempts).toEqual(["referenced", "referenced", "referenced"]);
+  expect([deleteSubject("order", true), deleteSubject("money", true)]).toEqual([[1], [1]]);
+});
+
+test("the number of a referenced version that an earlier release has removed is not given again", () => {
+  const { state, log, register, deleteSubject } = start();
+  register("money", avro("Money", "net", "tax"));
+  register("order", order);
+  deleteSubject("order");
+  state.apply({ key: log[0].key, value: null }, 0);
+  expect(register("money", avro("Money", "tax", "net")).version).toBe(2);
+  expect(register("order", order)).toBe("invalidSchema");
+});
+
 test("an import needs an empty subject, and keeps the given id and version", () => {
   const { state, run, register, deleteSubject } = start();
   const beginImport = () => run({ type: "setMode", subject: "s", mode: "IMPORT", force: false });

@@ -1,5 +1,5 @@
 /** The changes that clients can ask for. Each is a function from the state to records and a response; no I/O. */
-import { deleteSubject, deleteVersion } from "./deletion.ts";
+import { deleteSubject, deleteVersion, requireUnreferenced } from "./deletion.ts";
 import { RegistryError } from "./errors.ts";
 import type { Work } from "./parsing/jobs.ts";
 import { clearSubjectRecord, contextRecord, type JsonObject, type StoredRecord, settingsRecord } from "./records.ts";
@@ -91,6 +91,7 @@ function setMode(state: RegistryState, subject: string, mode: Mode, force: boole
       const message = "Cannot import since found existing subjects. To import beside them, add force=true.";
       throw new RegistryError("notPermitted", message);
     }
+    requireUnreferenced(state, versions, true);
     // CLEAR_SUBJECT alone would not last: compaction can remove the record that soft-deleted a version before it.
     const tombstones = versions.map((each) => ({ key: recordOf(each).key, value: null }));
     return { records: [...tombstones, clearSubjectRecord(subject), ...records], result: { mode } };

@@ -22,7 +22,7 @@ export function deleteSubject(state: RegistryState, subject: string, permanent: 
     throw new RegistryError("subjectSoftDeleted", message);
   }
   const deleted = permanent ? versions : live;
-  requireUnreferenced(state, deleted);
+  requireUnreferenced(state, deleted, permanent);
   // The record covers soft-deleted versions too, because compaction keeps only a subject's last one.
   const records = permanent ? tombstones(state, subject, versions) : [deleteSubjectRecord(subject, last.version)];
   return { records, result: deleted.map(({ version }) => version) };
@@ -47,7 +47,7 @@ export function deleteVersion(
     const message = `Subject '${subject}' Version ${version} was soft deleted. Set permanent=true to delete permanently`;
     throw new RegistryError("versionSoftDeleted", message);
   }
-  requireUnreferenced(state, [stored]);
+  requireUnreferenced(state, [stored], permanent);
   const records = permanent ? tombstones(state, subject, [stored]) : [{ key, value: { ...value, deleted: true } }];
   return { records, result: version };
 }
@@ -66,12 +66,26 @@ export function versionToDelete(
   throw latest === undefined ? subjectNotFound(subject) : versionNotFound(number);
 }
 
-function requireUnreferenced(state: RegistryState, versions: readonly StoredVersion[]): void {
+/**
+ * A soft-deleted schema still resolves by its id, so it keeps the versions that it refers to from a permanent delete.
+ * Otherwise another schema could take the number of such a version, and the id would decode old records differently.
+ * @throws RegistryError
+ */
+export function requireUnreferenced(
+  state: RegistryState,
+  versions: readonly StoredVersion[],
+  permanent: boolean,
+): void {
   const together = new Set(versions);
   for (const stored of versions) {
-    if (!state.referrersOf(stored).some((each) => isLive(each) && !together.has(each))) continue;
+    const referrers = state.referrersOf(stored).filter((each) => !together.has(each));
+    const hasLive = referrers.some(isLive);
+    if (!hasLive && !(permanent && referrers.length > 0)) continue;
     const path = `/subjects/${encodeURIComponent(stored.subject)}/versions/${stored.version}/referencedby`;
-    const message = `One or more references exist to version ${stored.version} of subject '${stored.subject}'; see ${path}.`;
+    const advice = hasLive
+      ? `see ${path}`
+      : `they are soft-deleted, and must be deleted permanently first; see ${path}?deleted=true`;
+    const message = `One or more references exist to version ${stored.version} of subject '${stored.subject}'; ${advice}.`;
     throw new RegistryError("referenced", message);
   }
 }

@@ -90,8 +90,14 @@ export class RegistryState {
     return this.versionsOf(subject).findLast(isLive);
   }
 
+  /**
+   * Earlier releases and other registries could permanently delete a version that a schema refers to. Its number is
+   * skipped, because a new schema under that number would change what the referring schema's id means.
+   */
   nextVersion(subject: string): number {
-    return (this.versionsOf(subject).at(-1)?.version ?? 0) + 1;
+    let version = (this.versionsOf(subject).at(-1)?.version ?? 0) + 1;
+    while (this.referrersOf({ subject, version }).length > 0) version++;
+    return version;
   }
 
   versionsOfId(id: number, context = DEFAULT_CONTEXT): readonly StoredVersion[] {
@@ -104,7 +110,7 @@ export class RegistryState {
   }
 
   /** The versions that refer to this one directly, including soft-deleted ones. */
-  referrersOf({ subject, version }: SchemaVersion): readonly StoredVersion[] {
+  referrersOf({ subject, version }: Pick<SchemaVersion, "subject" | "version">): readonly StoredVersion[] {
     return this.#byReferenced.get(`${version} ${subject}`);
   }
 

@@ -74,14 +74,17 @@ test("counts follow appends and retention, and a version is kept until its last 
   expect(await purge("orders-value", "&force=true")).toEqual([2]);
 });
 
-test("a subject that names no topic is looked for in all, also through a reference", async () => {
+test("a subject that names no topic is looked for in all, and then keeps what it refers to", async () => {
   await create(client, "events");
   await register("shop.Item", avro("Item"));
   const references = [{ name: "Item", subject: "shop.Item", version: 1 }];
   const { id } = await register("shop.Event", { ...avro("Event", { name: "item", type: "Item" }), references });
   await produce(client, "events", [[null, framed(id)]]);
   expect((await purge("shop.Event")).message).toContain("topic events");
-  expect((await purge("shop.Item")).message).toContain("a schema that refers to it");
+  const referrers = "/subjects/shop.Item/versions/1/referencedby?deleted=true";
+  expect(await purge("shop.Item")).toMatchObject({ error_code: 42206, message: expect.stringContaining(referrers) });
+  expect((await call("DELETE /subjects/shop.Item?permanent=true&force=true")).body.error_code).toBe(42206);
+  expect((await call(`GET ${referrers}`)).body).toEqual([id]);
 });
 
 test("a subject is deleted permanently if its id lives on under the topic's own subject", async () => {

@@ -40,7 +40,8 @@ export const subjectHandlers = {
   async referrers(call: Call) {
     await call.catchUp();
     const referrers = call.state.referrersOf(versionOf(call, call.subject("read"), true));
-    const ids = referrers.filter((each) => isLive(each) && call.mayRead(each.subject)).map(({ id }) => id);
+    const listed = call.flag("deleted") ? referrers : referrers.filter(isLive);
+    const ids = listed.filter((each) => call.mayRead(each.subject)).map(({ id }) => id);
     return call.page([...new Set(ids)].sort((a, b) => a - b));
   },
 

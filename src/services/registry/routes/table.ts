@@ -122,7 +122,7 @@ const routes: Readonly<Record<string, Route>> = {
   [`GET ${version}/referencedby`]: {
     handler: "referrers",
     summary: "The ids of the schemas that refer to a version",
-    query: page,
+    query: ["deleted", ...page],
     right: "read",
   },
   "GET /schemas": {

@@ -5,7 +5,6 @@ import { isInternalTopic } from "../../../broker/metadata/topic-names.ts";
 import type { Permissions } from "../access.ts";
 import { RegistryError } from "../errors.ts";
 import { SCHEMAS_TOPIC } from "../records.ts";
-import { allReferrers } from "../references.ts";
 import type { Registry } from "../registry.ts";
 import type { StoredVersion } from "../state.ts";
 import { splitSubject, topicOfSubject } from "../subjects.ts";
@@ -35,8 +34,8 @@ export function recordsUsing({ counts }: Tally, { id, guid, formerGuid }: Stored
 }
 
 /**
- * Refuses to remove versions that retained records use, themselves or through a reference. The message names only
- * topics that the caller may describe. @throws RegistryError
+ * Refuses to remove versions that retained records use. The message names only topics that the caller may describe.
+ * @throws RegistryError
  */
 export async function requireUnused(
   { store, usage }: Registry,
@@ -52,10 +51,9 @@ export async function requireUnused(
     remaining(version).some(({ subject }) => subject === version.subject);
   // The id lives on under the topic's own subject, which its consumers may read.
   const staysWithTopic = (version: StoredVersion, topic: string): boolean =>
-    going.has(version) &&
     topicOfSubject(splitSubject(version.subject).name) !== topic &&
     remaining(version).some(({ subject }) => topicOfSubject(splitSubject(subject).name) === topic);
-  const needed = [...removed.filter((each) => !staysInSubject(each)), ...allReferrers(state, removed)];
+  const needed = removed.filter((each) => !staysInSubject(each));
   const bySubject = Map.groupBy(needed, ({ subject }) => subject);
   const subjectsByTopic = new Map<TopicImage, string[]>();
   for (const subject of bySubject.keys()) {
@@ -71,9 +69,7 @@ export async function requireUnused(
     const versions = subjects[at]?.flatMap((subject) => bySubject.get(subject) ?? []);
     const used = versions?.find((each) => recordsUsing(tally, each) > 0 && !staysWithTopic(each, topic));
     if (used === undefined) continue;
-    const what = going.has(used)
-      ? `version ${used.version} of subject '${used.subject}'`
-      : "a schema that refers to it";
+    const what = `version ${used.version} of subject '${used.subject}'`;
     throw refusal(`Retained records of ${nameOf(topic)} use ${what} (id ${used.id}), and would become unreadable.`);
   }
   const partial = usages.find(({ gap }) => gap !== null);
