@@ -130,7 +130,7 @@ class FetchRun {
         isRecordLimit: request.shareAcquireMode === RECORD_LIMIT,
         // As in Fetch, the long polls that continue a session are exempt.
         seesAcknowledged: request.maxWaitMs <= 0 || request.shareSessionEpoch === 0,
-        targets: rotated(targets, request.shareSessionEpoch),
+        targets,
       },
       {
         clock: services.clock,
@@ -179,7 +179,7 @@ class FetchRun {
       fetching?.giveBack();
       return response;
     }
-    fetching?.heldBy(context);
+    fetching?.sending(context);
     context.afterSent(() => fetching?.release());
     const { trafficOf } = this.services.replicas;
     const sent = results.filter(({ topicId, data }) => session.mustSend(...sessionUpdateOf(topicId, data)));
@@ -207,12 +207,6 @@ interface PartitionResult {
 
 const sessionUpdateOf = (topicId: string, { partitionIndex: partition, errorCode, records }: PartitionData) =>
   [{ topicId, partition } satisfies SessionPartition, { errorCode, hasRecords: records.length > 0 }] as const;
-
-/** Each request starts with a different partition, so that none starves. */
-function rotated<Target>(targets: readonly Target[], epoch: number): readonly Target[] {
-  const at = epoch < 1 ? 0 : epoch % targets.length;
-  return at === 0 ? targets : [...targets.slice(at), ...targets.slice(0, at)];
-}
 
 function byTopic(results: readonly PartitionResult[]): ShareFetchableTopicResponse[] {
   const topics = new NameMap<ShareFetchableTopicResponse>();

@@ -249,10 +249,6 @@ function incremental(session: Session, epoch: number): ShareContext {
       if (cached === undefined) return errorCode !== 0 || hasRecords;
       const isSent = hasRecords || cached.needsResponse || errorCode !== 0;
       cached.needsResponse = errorCode !== 0; // so that the client learns when the error has cleared
-      if (hasRecords) {
-        session.partitions.delete(key);
-        session.partitions.set(key, cached);
-      }
       return isSent;
     },
   };

@@ -73,6 +73,8 @@ export class LedPartition {
   failure: KafkaError | null = null;
   /** Parked fetches, which wait for new records, released records or the state. */
   readonly waiters: Turns;
+  /** A fetch serves its partitions in the order of this number, and moves those that it has served to the end. */
+  servingOrder = 0;
   private readonly options: LedPartitionOptions;
   private readonly leadsAloneSince: number;
   private readonly writer: StateWriter;

@@ -2,6 +2,10 @@
  * One ShareFetch request. It waits until enough records can be acquired or its time is up, then reads the logs and
  * acquires them. As in Kafka's DelayedShareFetch, `maxBytes` is divided evenly among the partitions with records, and
  * an error in one partition does not affect the others.
+ *
+ * A fetch often reaches its limit in the first partition, so it starts with the one that the group was served from
+ * longest ago. That order belongs to the partitions and not to a session, so it also holds for a member that closes its
+ * session after every fetch.
  */
 import type { Cancel, Clock } from "../../../../base/ports.ts";
 import { code, type ErrorName } from "../../../../protocol/errors.ts";
@@ -29,7 +33,6 @@ export interface ShareFetchParams {
   readonly isRecordLimit: boolean;
   /** Whether to wait for the fsync of the records that were acknowledged to producers before this request. */
   readonly seesAcknowledged: boolean;
-  /** In order of priority. */
   readonly targets: readonly ShareTarget[];
 }
 
@@ -104,9 +107,14 @@ export class ShareFetch {
     this.release();
   }
 
-  /** Registers the connection that holds the bytes until they are sent. */
-  heldBy(holder: ViewHolder): void {
-    for (const { read } of this.taken.values()) if (read !== null) read.holder = holder;
+  /** Call when the response is certain to be sent. `holder` is the connection, which holds the bytes until then. */
+  sending(holder: ViewHolder): void {
+    let last = 0;
+    for (const { servingOrder } of this.led.values()) last = Math.max(last, servingOrder);
+    for (const [led, { acquired, read }] of this.taken) {
+      if (acquired.length > 0) led.servingOrder = ++last;
+      if (read !== null) read.holder = holder;
+    }
   }
 
   /** Call after the bytes have been sent. */
@@ -195,7 +203,7 @@ export class ShareFetch {
     const results: ShareFetchResult[] = [...this.failed];
     let recordsMax = this.params.recordsMax;
     let sentBytes = 0;
-    for (const [target, led] of this.led) {
+    for (const [target, led] of [...this.led].sort(([, a], [, b]) => a.servingOrder - b.servingOrder)) {
       if (led.failure !== null) results.push(errorResult(target, led.failure.error));
       else if (!led.isCurrent) results.push(errorResult(target, "NOT_LEADER_OR_FOLLOWER"));
       else {
