@@ -58,6 +58,34 @@ describe("fetched bytes", () => {
     expect(held.fetchBytesMax(client("b"))).toBe(Infinity);
   });
 
+  const sizes = [[10_001], [14_000], [100_000], [9_000, 14_000]].map((each) => [each]);
+  test.each(sizes)("responses of %j bytes, over that maximum, arrive at the quota's rate", (inTurn) => {
+    const clock = new FakeClock();
+    const held = clientQuotasWith(quotas, clock);
+    let sent = 0;
+    for (let [elapsedMs, turn] = [0, 0]; elapsedMs < 1_000_000; ) {
+      const bytes = inTurn[turn % inTurn.length]!;
+      const waitMs = held.fetched(client("a"), () => bytes, 0);
+      if (waitMs === 0) [sent, turn] = [sent + bytes, turn + 1];
+      expect(sent).toBeLessThanOrEqual(11_000 + Math.max(...inTurn) + elapsedMs);
+      clock.advance(waitMs);
+      elapsedMs += waitMs;
+    }
+    expect(sent).toBeGreaterThan(800_000);
+  });
+
+  test("such a response uses up the quota for small ones too, until the quota is raised", () => {
+    let current = quotas;
+    const clock = new FakeClock();
+    const held = new ClientQuotas({ clock, quotas: () => current, windows });
+    expect(held.fetched(client("a"), () => 1_000_000, 0)).toBe(0);
+    clock.advance(60_000);
+    expect(held.fetched(client("a"), () => 10, 0)).toBe(10_000);
+    current = quotasOf([{ "client-id": "a" }, { consumer_byte_rate: 1_000_000 }]);
+    clock.advance(1_000);
+    expect(held.fetched(client("a"), () => 10, 0)).toBe(0);
+  });
+
   test("the size is not computed for a client without a quota", () => {
     const unmeasured = () => {
       throw new Error("measured");

@@ -8,6 +8,7 @@ import { RecentValues } from "../../../base/recent-values.ts";
 import { Accounts, type Meter } from "./accounts.ts";
 import { type Client, namesOf, type Quotas } from "./limits.ts";
 import { Rate, type Windows } from "./rate.ts";
+import { TokenBucket } from "./token-bucket.ts";
 
 export interface ClientQuotasOptions {
   readonly clock: Pick<Clock, "ticksMs">;
@@ -34,14 +35,23 @@ export interface ClientUse {
 class ClientMeter implements Meter {
   readonly rate: Rate;
   readonly waits = new RecentValues();
+  /** Only for fetches. It is overdrawn by a response too large for `rate`, which would forget it with its window. */
+  overdraft: TokenBucket | null = null;
 
   constructor(windows: Windows) {
     this.rate = new Rate(windows);
   }
 
-  isIdle(nowMs: number): boolean {
-    return this.rate.isIdle(nowMs);
+  isIdle(nowMs: number, perSecond: number): boolean {
+    return this.rate.isIdle(nowMs) && (this.overdraft?.waitMs(perSecond, nowMs) ?? 0) === 0;
   }
+}
+
+/** A bucket without capacity, so that all of the bytes must be waited for. */
+function overdrawnBy(bytes: number, perSecond: number, nowMs: number): TokenBucket {
+  const bucket = new TokenBucket({ count: 0, lengthMs: 0 });
+  bucket.take(bytes, perSecond, nowMs);
+  return bucket;
 }
 
 export class ClientQuotas {
@@ -77,25 +87,57 @@ export class ClientQuotas {
   /**
    * Records the bytes of a fetch response, and returns the throttle time, which is at least `waitMs`. A throttled
    * client gets an empty response, so its bytes are not counted.
+   *
+   * A response has at least one batch, which can be larger than `fetchBytesMax`. Such a response is sent all the same,
+   * and the client gets nothing more until the quota has covered it: 900 KB at 64 KB/s are followed by 14 s of waiting.
    */
   fetched(client: Client, bytesOf: () => number, waitMs: number): number {
     const nowMs = this.nowMs();
     const account = this.#accounts.Fetch.of(this.#options.quotas(), client, nowMs);
     if (account === null) return waitMs;
     const { meter, perSecond } = account;
+    const overdrawnMs = this.overdrawnMs(client);
+    if (overdrawnMs > 0) return Math.max(waitMs, overdrawnMs);
+    meter.overdraft = null;
     const bytes = bytesOf();
+    const isOversized = bytes > this.#bytesMax(perSecond);
     meter.rate.record(bytes, nowMs);
-    const longerMs = Math.max(waitMs, meter.rate.waitMs(perSecond, nowMs));
+    const longerMs = Math.max(waitMs, isOversized ? 0 : meter.rate.waitMs(perSecond, nowMs));
     if (longerMs > 0) meter.rate.record(-bytes, nowMs);
+    else if (isOversized) {
+      // The client waits for all that it has recently fetched, and at least until `rate` has forgotten that.
+      const { count, lengthMs } = this.#options.windows;
+      const owedBytes = Math.max(meter.rate.used(nowMs), (perSecond * count * lengthMs) / 1_000);
+      meter.overdraft = overdrawnBy(owedBytes, perSecond, nowMs);
+    }
     return longerMs;
   }
 
-  /** The maximum size of a fetch response. A larger one would exceed the quota however long the client waited. */
+  /**
+   * The throttle time that follows a response over `fetchBytesMax`. A long wait comes in parts, so that the client's
+   * requests do not time out and a raised quota takes effect.
+   */
+  overdrawnMs(client: Client): number {
+    const nowMs = this.nowMs();
+    const account = this.#accounts.Fetch.of(this.#options.quotas(), client, nowMs);
+    const waitMs = account?.meter.overdraft?.waitMs(account.perSecond, nowMs) ?? 0;
+    return Math.min(waitMs, Math.max(1_000, this.#measuredMs));
+  }
+
+  /** The size to which a fetch is limited. A larger response would exceed the quota however long the client waited. */
   fetchBytesMax(client: Client): number {
     const account = this.#accounts.Fetch.of(this.#options.quotas(), client, this.nowMs());
-    if (account === null) return Infinity;
+    return account === null ? Infinity : this.#bytesMax(account.perSecond);
+  }
+
+  #bytesMax(perSecond: number): number {
+    return Math.floor((perSecond * this.#measuredMs) / 1_000);
+  }
+
+  /** The least time over which a rate is measured. */
+  get #measuredMs(): number {
     const { count, lengthMs } = this.#options.windows;
-    return Math.floor((account.perSecond * (count - 1) * lengthMs) / 1_000);
+    return (count - 1) * lengthMs;
   }
 
   /** Records request time, and returns the throttle time, which is at most one window. */

@@ -49,9 +49,13 @@ export class Rate {
   }
 
   perSecond(nowMs: number): number {
+    return this.used(nowMs) / (this.#measuredMs(nowMs) / 1_000);
+  }
+
+  /** The sum over the recent windows. */
+  used(nowMs: number): number {
     this.#dropOld(nowMs);
-    const used = this.#samples.reduce((total, { sum }) => total + sum, 0);
-    return used / (this.#measuredMs(nowMs) / 1_000);
+    return this.#samples.reduce((total, { sum }) => total + sum, 0);
   }
 
   /** True if all samples have expired. */

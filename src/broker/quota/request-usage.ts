@@ -51,7 +51,9 @@ export class RequestUsage {
   mayFetch(bytesOf: () => number): boolean {
     this.#time();
     this.#wait("Fetch", this.#quotas.fetched(this.#client, bytesOf, this.waitMs));
-    return this.waitMs === 0;
+    if (this.waitMs > 0) return false;
+    this.#wait("Fetch", this.#quotas.overdrawnMs(this.#client));
+    return true;
   }
 
   get fetchBytesMax(): number {

@@ -4,8 +4,10 @@ import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { AlterClientQuotas } from "../../../protocol/generated/alter-client-quotas.ts";
 import { CreateTopics } from "../../../protocol/generated/create-topics.ts";
+import { Fetch } from "../../../protocol/generated/fetch.ts";
 import { Produce } from "../../../protocol/generated/produce.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import { consumerFetch, consumerPartition } from "../../../protocol/testing/consumer-fetch.ts";
 import { LiveConfig } from "../../../src/broker/config/live.ts";
 import { parseStatic } from "../../../src/broker/config/static.ts";
 import type { MetadataImage } from "../../../src/broker/metadata/image.ts";
@@ -48,6 +50,22 @@ test("quota.window.num and quota.window.size.seconds: how long a burst may make 
     await node.stop();
   }
   expect(waits).toEqual([2, 7, 2]);
+});
+
+test("a batch of 900 KB arrives under a consumer quota of 64 KB/s, and the next one when that is covered", async () => {
+  node = await MemoryNode.start();
+  await createTopic(node, "orders");
+  for (let n = 0; n < 2; n++) await produce(900_000);
+  await hold("consumer_byte_rate", 64_000);
+  const arrivedMs: number[] = [];
+  for (let attempt = 0; attempt < 10 && arrivedMs.length < 2; attempt++) {
+    const request = consumerFetch({ topic: "orders" }, [consumerPartition(0, arrivedMs.length)]);
+    const { responses, throttleTimeMs } = await node.call(Fetch, 12, request);
+    if (responses.length > 0) arrivedMs.push(node.clock.ticksMs());
+    node.clock.advance(throttleTimeMs);
+  }
+  expect(arrivedMs).toHaveLength(2);
+  expect(arrivedMs[1]! - arrivedMs[0]!).toBeWithin(14_000, 15_000);
 });
 
 test("controller.quota.window.num and controller.quota.window.size.seconds: how much may be created at once", async () => {
