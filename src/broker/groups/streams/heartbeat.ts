@@ -21,7 +21,7 @@ import { copartitioned } from "./partition-counts.ts";
 import { reconciled } from "./reconcile.ts";
 import { requireStreamsGroup, requireTasks, streamsGroupToJoin } from "./require.ts";
 import { defaultHeartbeatResponse, type HeartbeatResult } from "./responses.ts";
-import { affectsAssignment, replaceStatic, requireInstance, staticMember } from "./static-members.ts";
+import { affectsAssignment, moveToProcess, replaceStatic, requireInstance, staticMember } from "./static-members.ts";
 import { status } from "./status.ts";
 import { reportOffsets } from "./task-offsets.ts";
 import { hasAll, listsOwned, listTasks, noTasks, sameOwned, type TaskSets, tasksFrom } from "./tasks.ts";
@@ -63,7 +63,8 @@ function heartbeat(
   const change = new GroupChange(context, group);
   const found = findMember(change, request);
   const metadata = updated(found.metadata, request, caller);
-  const member = sameMetadata(found.metadata, metadata) ? found : change.describe(found, metadata);
+  const moved = request.memberEpoch === 0 ? moveToProcess(change, found, metadata.processId) : found;
+  const member = sameMetadata(found.metadata, metadata) ? found : change.describe(moved, metadata);
   const topology = resolveTopology(change, request);
   const memberChanged = request.instanceId === null ? member !== found : affectsAssignment(found.metadata, metadata);
   const topics = refreshTopology(change, topology, memberChanged, request);

@@ -1,11 +1,12 @@
 /**
  * Application instances randomly join, leave and stop heartbeating, while topics grow, responses are lost and the
- * coordinator restarts. No task is ever active twice. Once the changes stop, each task is active and has as many
- * standbys as possible.
+ * coordinator restarts. Static members also return in other processes. No task is ever active twice, and no process has
+ * a task twice. Once the changes stop, each task is active and has as many standbys as possible.
  */
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../base/prng.ts";
 import { seedsOf } from "../../../../base/testing/model.ts";
+import { STATIC_LEAVE_EPOCH } from "../modern/requests.ts";
 import { StreamsClient } from "../testing/streams-client.ts";
 import { GroupWorld } from "../testing/world.ts";
 
@@ -34,14 +35,20 @@ class Model {
     for (const name of ["t", "t-changelog"]) this.world.putTopic(name, this.tasks);
   }
 
+  private thread(memberId: string, instanceId: string | null): StreamsClient {
+    const member = new StreamsClient(this.world, memberId, undefined, `process ${this.random.below(4)}`);
+    member.instanceId = instanceId;
+    return member;
+  }
+
   async step(): Promise<void> {
     const { random, world, members } = this;
     const member = members[random.below(Math.max(members.length, 1))];
-    switch (random.below(12)) {
+    switch (random.below(13)) {
       case 0:
         if (members.length < 6) {
           const id = `m${this.joined++}`;
-          members.push(new StreamsClient(world, id, undefined, `process ${random.below(4)}`));
+          members.push(this.thread(id, random.below(2) === 0 ? `instance of ${id}` : null));
         }
         break;
       case 1:
@@ -63,6 +70,14 @@ class Model {
       case 6:
         await member?.report(); // the response is lost
         break;
+      case 7:
+        if (member !== undefined && member.instanceId !== null) {
+          await member.leave(STATIC_LEAVE_EPOCH);
+          const successor = this.thread(`m${this.joined++}`, member.instanceId);
+          members[members.indexOf(member)] = successor;
+          await successor.beat();
+        }
+        break;
       default:
         await member?.beat();
     }
@@ -73,6 +88,10 @@ class Model {
   private running(): number[] {
     const all = this.members.flatMap(({ active }) => active);
     expect(new Set(all).size).toBe(all.length);
+    for (const threads of Map.groupBy(this.members, ({ processId }) => processId).values()) {
+      const here = threads.flatMap(({ active, standby }) => [...active, ...standby]);
+      expect(new Set(here).size, "a process has a task once").toBe(here.length);
+    }
     return all.sort((left, right) => left - right);
   }
 
@@ -86,15 +105,10 @@ class Model {
     expect(this.running()).toEqual(all);
     const copies = Math.min(this.standbyReplicas, processes.size - 1);
     expect(this.members.flatMap(({ standby }) => standby)).toHaveLength(Math.max(copies, 0) * this.tasks);
-    for (const processId of processes) {
-      const threads = this.members.filter((member) => member.processId === processId);
-      const here = threads.flatMap(({ active, standby }) => [...active, ...standby]);
-      expect(new Set(here).size, "a process has a task once").toBe(here.length);
-    }
   }
 }
 
-test.each(seedsOf(30))("no task runs twice, and in the end each runs (seed %d)", async (seed) => {
+test.each(seedsOf(60))("no task runs twice, and in the end each runs (seed %d)", async (seed) => {
   const model = new Model(seed);
   await model.start();
   for (let i = 0; i < 120; i++) await model.step();

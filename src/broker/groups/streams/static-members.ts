@@ -3,9 +3,9 @@ import { NameMap } from "../../../../base/name-map.ts";
 import { STATIC_LEAVE_EPOCH } from "../modern/requests.ts";
 import { fencedInstance, unknownInstance, unreleasedInstance } from "../require.ts";
 import type { GroupChange } from "./change.ts";
-import type { StreamsGroup } from "./group.ts";
+import { type StreamsGroup, taskKey } from "./group.ts";
 import { type Metadata, type StreamsMember, sameMetadata } from "./member.ts";
-import { noTasks, nothingOwned } from "./tasks.ts";
+import { noTasks, nothingOwned, type OwnedTasks, sameOwned, type Tasks } from "./tasks.ts";
 import { cancelTimers } from "./timers.ts";
 
 export function staticMember({ members }: StreamsGroup, instanceId: string | null): StreamsMember | undefined {
@@ -36,6 +36,38 @@ export function replaceStatic(change: GroupChange, before: StreamsMember, member
   change.target(memberId, group.targets.get(before.memberId) ?? noTasks);
   change.advance(member);
   return member;
+}
+
+/**
+ * A member that rejoins from another process gives up the tasks that other members of that process have, in any role,
+ * because the threads of a process share a state directory. It runs no task while it joins, so it has none to revoke.
+ */
+export function moveToProcess(change: GroupChange, member: StreamsMember, processId: string): StreamsMember {
+  if (processId === member.metadata.processId) return member;
+  const { active, copies } = change.group;
+  const isFree = (subtopologyId: string, partition: number): boolean => {
+    const key = taskKey(subtopologyId, partition);
+    return active.get(key) !== processId && copies.get(key)?.has(processId) !== true;
+  };
+  const freeCopies = (tasks: Tasks): Tasks =>
+    withoutEmpty(Array.from(tasks, ([id, partitions]) => [id, new Set([...partitions].filter((p) => isFree(id, p)))]));
+  const freeOf = (tasks: OwnedTasks): OwnedTasks => ({
+    active: withoutEmpty(
+      Array.from(tasks.active, ([id, epochs]) => [id, new Map([...epochs].filter(([p]) => isFree(id, p)))]),
+    ),
+    standby: freeCopies(tasks.standby),
+    warmup: freeCopies(tasks.warmup),
+  });
+  const moved = { ...member, owned: freeOf(member.owned), revoking: freeOf(member.revoking) };
+  if (sameOwned(moved.owned, member.owned) && sameOwned(moved.revoking, member.revoking)) return member;
+  change.advance(moved);
+  return moved;
+}
+
+function withoutEmpty<Partitions extends { readonly size: number }>(
+  entries: readonly (readonly [subtopologyId: string, Partitions])[],
+): ReadonlyMap<string, Partitions> {
+  return new NameMap(entries.filter(([, partitions]) => partitions.size > 0));
 }
 
 /** The member after a temporary leave. Its successor starts at epoch 0, and so do its tasks. */

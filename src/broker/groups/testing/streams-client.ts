@@ -33,6 +33,7 @@ export const reading = (topic: string, subtopologies: number): Topology => ({
 export class StreamsClient {
   readonly memberId: string;
   readonly processId: string;
+  instanceId: string | null = null;
   epoch = 0;
   /** Partitions of the one subtopology. */
   active: number[] = [];
@@ -87,8 +88,8 @@ export class StreamsClient {
     return this.send({ memberEpoch: this.epoch });
   }
 
-  async leave(): Promise<void> {
-    await this.send({ memberEpoch: -1 });
+  async leave(memberEpoch = -1): Promise<void> {
+    await this.send({ memberEpoch });
     this.begin();
   }
 
@@ -99,7 +100,7 @@ export class StreamsClient {
   }
 
   private async send(request: Partial<StreamsGroupHeartbeatRequest>): Promise<StreamsGroupHeartbeatResponse> {
-    const pending = this.world.streamsHeartbeat({ memberId: this.memberId, ...request });
+    const pending = this.world.streamsHeartbeat({ memberId: this.memberId, instanceId: this.instanceId, ...request });
     await this.world.turn();
     const { response, missingTopics } = await pending;
     this.missingTopics = missingTopics.map(({ name }) => name);
