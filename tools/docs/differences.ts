@@ -39,6 +39,8 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Producer state expires `producer.id.expiration.ms` after the last write. Apache goes by record timestamps, so it can forget a backfilling producer and accept duplicates.",
   ],
   Responses: [
+    "A Metadata request of versions 4 to 12 that creates a topic automatically waits for it, and gets LEADER_NOT_AVAILABLE if that takes over a second. So the first use of a topic works in kafkajs, as it did with ZooKeeper. Apache responds with UNKNOWN_TOPIC_OR_PARTITION at once, as Odradek does to the other versions.",
+    "`_schemas`, `__remote_log_metadata`, Connect's topics and Odradek's own are never created automatically, because the default settings would delete their state.",
     "Lists have Apache's order, except a few that it derives from hash tables or its source code, such as DescribeConfigs entries, ListGroups and group members (`compat-tests/apache/oracle/masks.ts`).",
     "Invalid input on which Apache hangs, closes the connection or fails over gets a response, and an error message over 32 KiB is shortened. A few values that Apache accepts are rejected, such as the quota address `127.9` (`otherwise` in `compat-tests/apache/oracle/invalid/`).",
   ],
@@ -64,6 +66,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "With by_duration, a partition without so recent a record starts at its end. Apache returns OFFSET_NOT_AVAILABLE.",
     "The acknowledge type 100, which odradek/client sends, releases a record without counting its delivery. Apache returns INVALID_REQUEST.",
     "An unknown topic id fails only its partitions, not the whole fetch.",
+    "A fetch starts with the partition that the group was served from longest ago, so each partition with a backlog progresses. Apache rotates the partitions within each session.",
     "A fetch takes at most 1 MiB, or one batch, from each partition.",
     "With read_committed, acknowledging aborted records, which no member receives, succeeds. Apache returns INVALID_RECORD_STATE.",
     "Records withheld by a quota are released immediately. Apache keeps them locked and counts a delivery.",
@@ -77,6 +80,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   "Streams groups": [
     "An instance with `application.server` is told when its source topics are missing. Apache returns UNKNOWN_SERVER_ERROR.",
     "An instance that reports tasks other than its assignment gets the assignment again. With Apache, it may never run them.",
+    "A static member that returns in another process gives up the tasks that other threads of that process have, so no process has a task twice.",
     "A topology with over 50,000 tasks gets STREAMS_INVALID_TOPOLOGY.",
   ],
   Compaction: [
@@ -109,6 +113,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   Quotas: [
     "`request_percentage` counts time on the event loop and on validation threads; 100 is one core. Waiting is free.",
     "A client is measured only from its first request under a quota.",
+    "A batch that is larger than ten seconds of `consumer_byte_rate` is sent, and the client then waits until the quota has covered it. Apache never sends it.",
     "IP quotas need an address; host names are not resolved.",
     "Controller connections have no creation rate limit.",
   ],

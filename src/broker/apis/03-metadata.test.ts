@@ -9,6 +9,7 @@ import { clusterImage, directoryOf, type TestBroker } from "../metadata/testing/
 import { metadata } from "./03-metadata.ts";
 import type { Services } from "./handler/services.ts";
 import { DataPlane } from "./testing/data-plane.ts";
+import type { CreationResult } from "./topics/auto-topic-creation.ts";
 
 const ALPHA = "AlphaAlphaAlphaAlphaAA";
 
@@ -23,8 +24,10 @@ async function plane(
 ) {
   const made = await DataPlane.open(overrides);
   const autoCreated: string[] = [];
+  const creations = new Map<string, Promise<CreationResult>>();
   const autoTopics = {
     create: (names: readonly string[]) => autoCreated.push(...names),
+    creationOf: (name: string) => creations.get(name),
   } as unknown as Services["autoTopics"];
   Object.assign(made.services, { autoTopics });
   made.image = applyRecords(clusterImage(brokers), [
@@ -53,6 +56,8 @@ async function plane(
   return {
     getMetadata: (request: Partial<MetadataRequest>, version?: number) => getMetadata(made, request, version),
     autoCreated,
+    creations,
+    made,
   };
 }
 
@@ -121,6 +126,23 @@ test("a missing topic is created if broker and client allow it, and the client m
     ["beta", "UNKNOWN_TOPIC_OR_PARTITION"],
   ]);
   expect(autoCreated).toEqual(["beta"]);
+});
+
+test("in versions 4 to 12, a topic that is still coming gets LEADER_NOT_AVAILABLE, and a rejected one is unknown", async () => {
+  const { getMetadata, creations, made } = await plane();
+  creations.set("slow", new Promise(() => {}));
+  creations.set("created-elsewhere", Promise.resolve({ failed: [] }));
+  creations.set("rejected", Promise.resolve({ failed: ["rejected"] }));
+  const errorsIn = async (version: number) => {
+    const response = getMetadata({ topics: named(...creations.keys()) }, version);
+    await made.settle();
+    made.clock.advance(1_000);
+    const { topics } = await response;
+    return [...creations.keys()].map((name) => errorName(topics.find((each) => each.name === name)?.errorCode ?? -1));
+  };
+  const [coming, unknown] = ["LEADER_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"] as const;
+  for (const version of [4, 12]) expect(await errorsIn(version)).toEqual([coming, coming, unknown]);
+  for (const version of [3, 13]) expect(await errorsIn(version)).toEqual([unknown, unknown, unknown]);
 });
 
 test.each([

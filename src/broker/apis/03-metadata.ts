@@ -4,17 +4,18 @@
  * topic ids in the response, v12 also in the request (KIP-516), v11 without the cluster's operations (KIP-700), v13 a
  * top-level error code.
  * Top-level errors: INVALID_REQUEST for a null name or a topic id before v12, UNKNOWN_SERVER_ERROR for neither; per
- * topic: UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION (also of a topic being created), INVALID_TOPIC_EXCEPTION; per
- * partition (KRaftMetadataCache): LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND (from v6), REPLICA_NOT_AVAILABLE (v0 only).
+ * topic: UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION (also of a topic being created, but see `afterCreation`),
+ * INVALID_TOPIC_EXCEPTION; per partition (KRaftMetadataCache): LEADER_NOT_AVAILABLE, LISTENER_NOT_FOUND (from v6),
+ * REPLICA_NOT_AVAILABLE (v0 only).
  */
 
 import { hashMapOrder, hashOrder, javaHash } from "../../../base/java-hash.ts";
-import { distinct } from "../../../base/name-map.ts";
+import { distinct, NameSet } from "../../../base/name-map.ts";
 import { scalaSetOrder } from "../../../base/scala-order.ts";
 import { eachFew, inSlices, SMALL_COUNT, type Steps } from "../../../base/slices.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { CLUSTER_NAME } from "../../../protocol/acls.ts";
-import { code, KafkaError } from "../../../protocol/errors.ts";
+import { code, type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import {
   Metadata,
   type MetadataRequest,
@@ -38,6 +39,10 @@ const NO_CONTROLLER = -1;
 const TOPIC_IDS_SINCE = 12;
 const AUTHORIZED_OPERATIONS_SINCE = 8;
 const CLUSTER_OPERATIONS_UNTIL = 10;
+const AWAITS_CREATION_SINCE = 4;
+const AWAITS_CREATION_UNTIL = 12;
+/** Later responses on the connection wait too, so the wait must stay far below a client's timeouts. */
+const CREATION_WAIT_MS = 1_000;
 
 export const metadata = api({
   message: withEncodedArray(Metadata, "topics"),
@@ -63,7 +68,13 @@ export const metadata = api({
     const { topics } = request;
     const image = services.image();
     if (topics !== null && (topics.length > 0 || context.apiVersion > 0)) {
-      return inSlices(services.clock, Metadata.name, namedTopics(services, image, request, topics, context));
+      const response = inSlices(services.clock, Metadata.name, namedTopics(services, image, request, topics, context));
+      const { apiVersion } = context;
+      const awaitsCreation = apiVersion >= AWAITS_CREATION_SINCE && apiVersion <= AWAITS_CREATION_UNTIL;
+      if (!awaitsCreation || !request.allowAutoTopicCreation) return response;
+      return response instanceof Promise
+        ? response.then((first) => afterCreation(services, request, context, first))
+        : afterCreation(services, request, context, response);
     }
     const operations = operationsFor(services, request, context);
     const known = services.authorizer || operations !== null ? null : knownListing(image, context);
@@ -82,6 +93,53 @@ function* allTopics(services: Services, request: MetadataRequest, context: Reque
   const mayDescribe = (name: string): boolean => allows(services, context, "DESCRIBE", "TOPIC", name, true);
   const topics = known ?? (yield* listTopics(image, context, mayDescribe, operations));
   return responseOf(services, image, request, context, topics);
+}
+
+/**
+ * Waits for the topics that are being created, and responds with them. One that takes too long gets
+ * LEADER_NOT_AVAILABLE, as every new topic did from a broker with ZooKeeper. Clients of that time, such as kafkajs,
+ * retry that error, but fail on the UNKNOWN_TOPIC_OR_PARTITION with which Kafka 4 responds.
+ *
+ * Version 13 came with Kafka 4, so its clients expect that error. Apache's own tests also require it of version 1.
+ */
+function afterCreation(
+  services: Services,
+  request: MetadataRequest,
+  context: RequestContext,
+  first: MetadataResponse,
+): MetadataResponse | Promise<MetadataResponse> {
+  const { autoTopics, clock } = services;
+  // A large response is built in slices, during which a creation can end.
+  const awaited = namesWith(first, "UNKNOWN_TOPIC_OR_PARTITION").filter(
+    (name) => autoTopics.creationOf(name) !== undefined || services.image().topicsByName.has(name),
+  );
+  if (awaited.length === 0) return first;
+  const respond = async (): Promise<MetadataResponse> => {
+    const coming = new NameSet(awaited);
+    const creations = Array.from(new Set(awaited.map((name) => autoTopics.creationOf(name))), async (creation) => {
+      for (const name of (await creation)?.failed ?? []) coming.delete(name);
+    });
+    const timeout = Promise.withResolvers<void>();
+    const cancel = clock.after(CREATION_WAIT_MS, timeout.resolve);
+    await Promise.race([Promise.all(creations), timeout.promise]);
+    cancel();
+    const again = { ...request, allowAutoTopicCreation: false };
+    const steps = namedTopics(services, services.image(), again, request.topics ?? [], context);
+    const response = await inSlices(clock, Metadata.name, steps);
+    // Without creation, a topic that the client may not create looks merely unknown.
+    const denied = new NameSet(namesWith(first, "TOPIC_AUTHORIZATION_FAILED"));
+    for (const topic of response.topics) {
+      if (topic.errorCode !== code("UNKNOWN_TOPIC_OR_PARTITION")) continue;
+      if (denied.has(topic.name ?? "")) topic.errorCode = code("TOPIC_AUTHORIZATION_FAILED");
+      else if (coming.has(topic.name ?? "")) topic.errorCode = code("LEADER_NOT_AVAILABLE");
+    }
+    return response;
+  };
+  return respond();
+}
+
+function namesWith({ topics }: MetadataResponse, error: ErrorName): string[] {
+  return topics.flatMap(({ name, errorCode }) => (errorCode === code(error) && name !== null ? name : []));
 }
 
 function* namedTopics(
@@ -199,7 +257,7 @@ function givenName({ name }: MetadataRequestTopic): string {
   return name;
 }
 
-/** Does not wait for the creation. The client retries until the topic exists. */
+/** Does not wait for the creation. */
 function autoCreate({ autoTopics }: Services, names: readonly string[], context: RequestContext): void {
   const { apiVersion, clientId, clientHost, principal, tokenGroups } = context;
   const valid = names.filter((name) => topicNameProblem(name) === null);

@@ -46,6 +46,15 @@ export const topicSubjects: readonly Subject[] = [
     version: 10,
     // Lists the topics of other subjects.
     except: /^topics = null/,
+    // At this version Odradek responds after the creation, so that kafkajs can use a new topic.
+    otherwise: {
+      valid: 0,
+      "topics = duplicate": 0,
+      "topics[].topicId = zero": 0,
+      "topics[].name = wrong case": 0,
+      "includeClusterAuthorizedOperations = inverted": 0,
+      "includeTopicAuthorizedOperations = inverted": 0,
+    },
   },
   {
     api: "CreatePartitions",

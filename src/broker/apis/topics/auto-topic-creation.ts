@@ -1,12 +1,13 @@
 /**
  * Automatic topic creation: the coordinators' topics on first use, and other topics through Metadata if
- * auto.create.topics.enable is set. The client gets a retriable error until the topic exists.
+ * auto.create.topics.enable is set.
  */
-import { NameSet } from "../../../../base/name-map.ts";
+import { NameMap } from "../../../../base/name-map.ts";
 import type { Logger } from "../../../../base/ports.ts";
-import { errorName } from "../../../../protocol/errors.ts";
+import { code, errorName } from "../../../../protocol/errors.ts";
 import { type CreatableTopic, CreateTopics } from "../../../../protocol/generated/create-topics.ts";
 import type { LiveConfig } from "../../config/live.ts";
+import { ownerOf, type TopicOwner } from "../../config/own-topics.ts";
 import { type ControllerChannel, type ControllerContext, ownContext } from "../../metadata/controller/channel.ts";
 
 const createTopicsVersion = 7;
@@ -15,11 +16,17 @@ const asDefault = -1;
 /** The most failures of one request that are logged by name. */
 const LOGGED_FAILURES_MAX = 10;
 
+export interface CreationResult {
+  /** The topics of the request that do not exist. One that another broker has just created is not among them. */
+  readonly failed: readonly string[];
+}
+
 export class AutoTopicCreation {
   private readonly config: LiveConfig;
   private readonly controller: ControllerChannel;
   private readonly logger: Logger;
-  private readonly inFlight = new NameSet();
+  private readonly inFlight = new NameMap<Promise<CreationResult>>();
+  private readonly loggedOwners = new Set<TopicOwner>();
 
   constructor(config: LiveConfig, controller: ControllerChannel, logger: Logger) {
     this.config = config;
@@ -32,9 +39,8 @@ export class AutoTopicCreation {
    * Without a context, the request is this node's own.
    */
   create(wanted: readonly string[], context: ControllerContext = ownContext(createTopicsVersion)): void {
-    const names = wanted.filter((name) => !this.inFlight.has(name));
+    const names = wanted.filter((name) => !this.inFlight.has(name) && !this.isLeftToOwner(name));
     if (names.length === 0) return;
-    for (const name of names) this.inFlight.add(name);
     const done = (): void => {
       for (const name of names) this.inFlight.delete(name);
     };
@@ -43,7 +49,7 @@ export class AutoTopicCreation {
       timeoutMs: this.config.get("request.timeout.ms"),
       validateOnly: false,
     };
-    this.controller.send(CreateTopics, request, { ...context, apiVersion: createTopicsVersion }).then(
+    const creation = this.controller.send(CreateTopics, request, { ...context, apiVersion: createTopicsVersion }).then(
       ({ topics }) => {
         done();
         const failed = topics.filter(({ errorCode }) => errorCode !== 0);
@@ -54,13 +60,38 @@ export class AutoTopicCreation {
         }
         if (failed.length > LOGGED_FAILURES_MAX)
           this.logger.warn(`Auto topic creation failed for ${failed.length - LOGGED_FAILURES_MAX} more topics`);
+        const missing = failed.filter(({ errorCode }) => errorCode !== code("TOPIC_ALREADY_EXISTS"));
+        return { failed: missing.map(({ name }) => name) };
       },
       (error) => {
         done();
         const what = names.length === 1 ? `topic ${names[0]}` : `${names.length} topics`;
         this.logger.warn(`Auto topic creation failed for ${what}: ${String(error)}`);
+        return { failed: names };
       },
     );
+    for (const name of names) this.inFlight.set(name, creation);
+  }
+
+  /** The request that is creating the topic, if one is in flight. It never rejects. */
+  creationOf(name: string): Promise<CreationResult> | undefined {
+    return this.inFlight.get(name);
+  }
+
+  /**
+   * A service creates its own topic, such as `_schemas`, with the settings that keep its state. With the defaults of an
+   * ordinary topic, retention would delete that state.
+   */
+  private isLeftToOwner(name: string): boolean {
+    const owner = ownerOf(name, new Map());
+    if (owner === null) return false;
+    if (!this.loggedOwners.has(owner)) {
+      this.loggedOwners.add(owner);
+      this.logger.warn(
+        `Topic ${name} is not created automatically: the service that keeps its state there creates it. To use the name for something else, create the topic yourself`,
+      );
+    }
+    return true;
   }
 
   private creatable(name: string): CreatableTopic {
