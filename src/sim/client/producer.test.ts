@@ -192,6 +192,28 @@ scenario("partitions: by key, in turn, by a partitioner, and one that was added"
   expect(await partitionsOf(usual, { partition: 2 })).toEqual([2]);
 });
 
+scenario("an application's partitioner gets a message as it is, and may change it", async (s) => {
+  const seen = [];
+  const partitioner = ({ message }) => {
+    seen.push(message.partition);
+    message.value = `${message.value}!`;
+    return "0";
+  };
+  const { producer, count } = await connected(s, { createPartitioner: () => partitioner, transactionalId: "tx" });
+  const given = ["tenant-a", 12_345, -1, 1.5, { region: "eu" }, Object.create(null)];
+  const transaction = await producer.transaction();
+  await transaction.send(to("first", "v"));
+  const lookups = count("Metadata");
+  for (const partition of given) await transaction.send(to(partition, "v"));
+  expect(count("Metadata")).toBe(lookups);
+  await transaction.commit();
+  expect(seen).toEqual(["first", ...given]);
+  await s.until(() => s.values("t", 0)); // it is known once the marker is committed
+  expect(s.values("t", 0)).toEqual(Array(7).fill("v!"));
+  const plain = await connected(s, { createPartitioner: () => () => 1 });
+  expect(await plain.producer.send(to("tenant-a", "v"))).toMatchObject([{ partition: 1 }]);
+});
+
 scenario("each codec works, and one of the application's replaces it in both directions", async (s) => {
   const { producer } = await connected(s);
   const value = "text ".repeat(200);

@@ -55,3 +55,7 @@ export const Partitioners: Readonly<
   JavaCompatiblePartitioner: DefaultPartitioner,
   LegacyPartitioner: partitionerBy(legacyPartitionForKey),
 };
+
+/** Whether it is the application's own, and not a built-in one. */
+export const isOwnPartitioner = (create: ICustomPartitioner | undefined): boolean =>
+  create !== undefined && !Object.values(Partitioners).includes(create);

@@ -58,8 +58,12 @@ export class PendingSend {
   }
 }
 
-/** Before any message of a send is buffered, so that an invalid one sends none. @throws KafkaJSNonRetriableError */
-export function checkMessage(topic: string, message: Message): void {
+/**
+ * Before any message of a send is buffered, so that an invalid one sends none. For an application's own partitioner,
+ * `partition` may be anything, such as a text to hash.
+ * @throws KafkaJSNonRetriableError
+ */
+export function checkMessage(topic: string, message: Message, hasOwnPartitioner: boolean): void {
   const invalid = (reason: string): Error =>
     new KafkaJSNonRetriableError(`Invalid message for topic ${topic}: ${reason}.`);
   if (typeof message !== "object" || message === null) throw invalid("it must be an object");
@@ -75,7 +79,7 @@ export function checkMessage(topic: string, message: Message): void {
       throw invalid(`its header ${name} must be a Buffer, a string or an array of them; serialize an object first`);
     }
   }
-  partitionOf(message);
+  if (!hasOwnPartitioner) partitionOf(message);
   if (
     timestamp !== undefined &&
     timestamp !== null &&

@@ -12,7 +12,7 @@ import { checkOptions, is, type Rules } from "../options.ts";
 import { disconnectedMessages } from "../translate-errors.ts";
 import type { Abortable, ConnectionEventMap } from "../types/config.ts";
 import type { Producer, ProducerConfig, RecordMetadata, Transaction } from "../types/producer.ts";
-import { Partitioners } from "./partitioners.ts";
+import { isOwnPartitioner, Partitioners } from "./partitioners.ts";
 import { type Send, SendQueue } from "./send-queue.ts";
 import { compressionRule, createSender } from "./sender.ts";
 import { Transactions } from "./transactions.ts";
@@ -63,6 +63,7 @@ export function createProducer(context: Context, given: ProducerConfig): Produce
       compression,
       isIdempotent,
       isTransactional: false,
+      hasOwnPartitioner: isOwnPartitioner(config.createPartitioner),
       deliver: (send) => state.deliver(send),
     }),
     connect: (options) => state.connect(options),

@@ -12,7 +12,7 @@ import { KafkaJSNonRetriableError } from "../errors.ts";
 import { parsePartition } from "../options.ts";
 import type { IHeaders, PartitionMetadata } from "../types/config.ts";
 import type { ICustomPartitioner, Message, RecordMetadata, TopicMessages } from "../types/producer.ts";
-import { Partitioners } from "./partitioners.ts";
+import { isOwnPartitioner, Partitioners } from "./partitioners.ts";
 import { PendingSend, partitionOf, recordOf } from "./pending-send.ts";
 
 export interface Send {
@@ -31,6 +31,8 @@ interface Part {
   readonly callback: DeliveryCallback;
   readonly messages: readonly Message[];
   next: number;
+  /** A partition beyond the known ones may have been added since, so the part refreshes the metadata once. */
+  refresh: "unneeded" | "needed" | "done";
 }
 
 interface TopicState {
@@ -42,6 +44,7 @@ interface TopicState {
 
 export class SendQueue {
   readonly producer: Producer;
+  readonly hasOwnPartitioner: boolean;
   readonly #connection: Connection;
   readonly #partitioner: ReturnType<ICustomPartitioner>;
   readonly #hashesKeys: boolean;
@@ -50,6 +53,7 @@ export class SendQueue {
 
   constructor(producer: Producer, connection: Connection, createPartitioner: ICustomPartitioner) {
     this.producer = producer;
+    this.hasOwnPartitioner = isOwnPartitioner(createPartitioner);
     this.#connection = connection;
     this.#partitioner = createPartitioner();
     this.#hashesKeys = createPartitioner === Partitioners.DefaultPartitioner;
@@ -60,7 +64,8 @@ export class SendQueue {
     const pending = new PendingSend(send.delivery.acks !== 0);
     pending.expect(1 + send.topicMessages.length);
     for (const { topic, messages } of send.topicMessages) {
-      const part: Part = { send, topic, pending, callback: pending.callbackFor(topic), messages, next: 0 };
+      const callback = pending.callbackFor(topic);
+      const part: Part = { send, topic, pending, callback, messages, next: 0, refresh: "unneeded" };
       let state = this.#topics.get(topic);
       if (state === undefined) {
         state = { info: undefined, partitionMetadata: [], waiting: null };
@@ -97,7 +102,7 @@ export class SendQueue {
           while (!this.#append(parts[next] as Part, state)) {
             await this.producer.waitForSpace();
             this.#isFull = false;
-            await this.#prepare(topic, state, []);
+            await this.#prepare(topic, state, parts);
           }
         }
       } catch (failure) {
@@ -111,17 +116,16 @@ export class SendQueue {
     if (state.info === undefined) this.#topics.delete(topic);
   }
 
-  /** A message may name a partition that was added since the last metadata. */
   async #prepare(topic: string, state: TopicState, parts: readonly Part[]): Promise<void> {
     while (!this.#isKnown(topic, state)) await this.producer.prepare(topic);
-    const isBeyond = ({ partition }: Message): boolean => (partition ?? 0) >= state.partitionMetadata.length;
-    if (!parts.some(({ messages }) => messages.some(isBeyond))) return;
+    if (!parts.some(({ refresh }) => refresh === "needed")) return;
     await this.producer.prepare(topic);
+    for (const part of parts) part.refresh = "done";
     this.#isKnown(topic, state);
   }
 
   /** False if the rest of the part has to wait. */
-  #append(part: Part, { partitionMetadata, waiting }: TopicState): boolean {
+  #append(part: Part, { partitionMetadata }: TopicState): boolean {
     const { topic, messages, pending, callback, send } = part;
     const nowMs = this.#connection.ports.clock.nowMs();
     const count = partitionMetadata.length;
@@ -129,13 +133,19 @@ export class SendQueue {
       send.signal?.throwIfAborted();
       for (; part.next < messages.length; part.next++) {
         const message = messages[part.next] as Message;
-        if (this.#isFull || (waiting === null && (message.partition ?? 0) >= count)) return false;
-        const record = recordOf(message, nowMs, send.headers);
+        if (this.#isFull) return false;
+        // As in kafkajs, a partitioner sees the message before it is encoded.
+        const hashed = this.#hashesKeys ? recordOf(message, nowMs, send.headers) : null;
         const partition =
-          this.#hashesKeys && record.key !== null
-            ? (partitionOf(message) ?? partitionForKey(record.key, count))
+          hashed !== null && hashed.key !== null
+            ? (partitionOf(message) ?? partitionForKey(hashed.key, count))
             : parsePartition(this.#partitioner({ topic, partitionMetadata, message }));
-        if (partition >= count) throw noPartition(topic, partition, count);
+        if (partition >= count) {
+          if (part.refresh === "done") throw noPartition(topic, partition, count);
+          part.refresh = "needed";
+          return false;
+        }
+        const record = hashed ?? recordOf(message, nowMs, send.headers);
         pending.expect(1);
         this.#isFull = !this.producer.send(topic, record, callback, partition, send.delivery);
       }

@@ -36,6 +36,7 @@ export interface SenderOptions {
   readonly isIdempotent: boolean;
   readonly isTransactional: boolean;
   readonly compression: CompressionTypes;
+  readonly hasOwnPartitioner: boolean;
   /** Must keep the order of its calls. */
   deliver(send: Send): Promise<RecordMetadata[]>;
 }
@@ -45,6 +46,7 @@ export function createSender({
   isIdempotent,
   isTransactional,
   compression: usual,
+  hasOwnPartitioner,
   deliver,
 }: SenderOptions): Sender {
   const deliveries = new Map<number, Delivery>();
@@ -67,7 +69,7 @@ export function createSender({
     for (const { topic, messages } of topicMessages) {
       expect("topic", topic, is.name);
       expect("messages", messages, is.array);
-      for (const message of messages) checkMessage(topic, message);
+      for (const message of messages) checkMessage(topic, message, hasOwnPartitioner);
     }
     const { signal } = options;
     signal?.throwIfAborted();

@@ -108,6 +108,7 @@ export class Transactions {
         compression,
         isIdempotent: true,
         isTransactional: true,
+        hasOwnPartitioner: queue.hasOwnPartitioner,
         deliver: (send) => {
           requireOpen();
           return step(queue.send(send));
