@@ -10,6 +10,7 @@ import type {
   JsonSeedRecord,
   LoggedRequest,
   ReadOptions,
+  ReadyOptions,
   RecordPosition,
   RequestFilter,
   SeedJsonOptions,
@@ -61,6 +62,11 @@ export interface TestBroker extends BrokerInfo, AsyncDisposable {
   readJson<Value = unknown, Key = unknown>(topic: string, options?: ReadOptions): Promise<JsonRecord<Value, Key>[]>;
   /** Resolves when the consumer group has committed past every record. */
   waitForGroup(groupId: string, options?: WaitOptions): Promise<void>;
+  /**
+   * Resolves when the group is stable and knows where it starts in each of its partitions. It receives every record
+   * that is written afterwards, even if it starts at the end.
+   */
+  waitForGroupReady(groupId: string, options?: ReadyOptions): Promise<void>;
   /** Returns to the state after `startBroker`, on the same ports. Connections are dropped. */
   reset(): Promise<void>;
   /** Saves topics, records, offsets, ACLs and the clock. Connections are dropped. */
@@ -79,7 +85,7 @@ export interface TestBroker extends BrokerInfo, AsyncDisposable {
   rebalance(groupId: string): Promise<void>;
   /** Resolves when retention and transaction timeouts have taken effect. Session timeouts stay in real time. */
   advanceClock(ms: number): Promise<void>;
-  /** What clients have sent, oldest first: the last 10,000 requests, or the last 64 MiB. */
+  /** What clients have sent, oldest first: the last 10,000 fetches and 10,000 other requests, or the last 64 MiB. */
   requests(filter?: RequestFilter): Promise<LoggedRequest[]>;
   /** The broker's log so far: warnings and errors, unless `odradek.log.level` is set. */
   logs(): string;
@@ -124,6 +130,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<TestBrok
       (await read(topic, { ...more, decode: true })).map(withParsedJson) as JsonRecord<Value, Key>[],
     readBytes: async (topic, more) => (await read(topic, { ...more, encoding: "base64" })).map(decodeRecord),
     waitForGroup: (groupId, more) => run("wait-for-group", { ...more, groupId }),
+    waitForGroupReady: (groupId, more) => run("wait-for-group-ready", { ...more, groupId }),
     reset: () => run("reset"),
     snapshot: () => server.call("snapshot"),
     restore: ({ id }) => run("restore", { id }),

@@ -31,6 +31,8 @@ export interface BrokerOptions {
   readonly users?: Readonly<Record<string, string>>;
   /** Serve TLS with a certificate from a generated CA. */
   readonly tls?: boolean;
+  /** Lets a fetch wait for records as long as its client asks. By default it ends after 50 ms. */
+  readonly realFetchWait?: boolean;
 }
 
 /** How to reach a test broker. It is also the JSON line that `odradek start --test` prints. */
@@ -153,6 +155,16 @@ export interface WaitOptions {
    * has committed an offset.
    */
   readonly topics?: readonly string[];
+  /** How long to wait before the call rejects. Default: 30,000. */
+  readonly timeoutMs?: number;
+}
+
+/** The options of `waitForGroupReady`. */
+export interface ReadyOptions {
+  /** Topics whose partitions must all be assigned. Default: any partition is enough. */
+  readonly topics?: readonly string[];
+  /** How many members the group must have at least. Default: 1. */
+  readonly members?: number;
   /** How long to wait before the call rejects. Default: 30,000. */
   readonly timeoutMs?: number;
 }

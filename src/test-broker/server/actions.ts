@@ -4,6 +4,7 @@ import { eventually, NotYet } from "./calls.ts";
 import type { TestCluster } from "./cluster.ts";
 import type { ClusterData } from "./data.ts";
 import type { Faults } from "./faults.ts";
+import { type FetchObservers, waitForGroupReady } from "./group-readiness.ts";
 import { rebalance, waitForGroup } from "./groups.ts";
 import { read, seed } from "./records.ts";
 import type { RequestLog } from "./request-log.ts";
@@ -18,13 +19,20 @@ export interface Controlled {
   readonly data: ClusterData;
   readonly faults: Faults;
   readonly requests: RequestLog;
+  readonly fetchObservers: FetchObservers;
 }
 
 function action<Schema extends v.GenericSchema>(schema: Schema, run: (body: v.InferOutput<Schema>) => unknown): Action {
   return async (body) => (await run(schemas.parse(schema, body))) ?? {};
 }
 
-export function actionsOf({ cluster, data, faults, requests }: Controlled): ReadonlyMap<string, Action> {
+export function actionsOf({
+  cluster,
+  data,
+  faults,
+  requests,
+  fetchObservers,
+}: Controlled): ReadonlyMap<string, Action> {
   let last: Promise<unknown> = Promise.resolve();
   /** Actions that stop or start nodes run one at a time. */
   const exclusive = (run: Action): Action => {
@@ -45,6 +53,7 @@ export function actionsOf({ cluster, data, faults, requests }: Controlled): Read
     ["seed", action(schemas.seedSchema, async (spec) => ({ records: await seed(cluster, spec) }))],
     ["read", action(schemas.readSchema, async (spec) => ({ records: await read(cluster, spec) }))],
     ["wait-for-group", action(schemas.waitSchema, (spec) => waitForGroup(cluster, spec))],
+    ["wait-for-group-ready", action(schemas.readySchema, (spec) => waitForGroupReady(cluster, fetchObservers, spec))],
     ["reset", exclusive(action(emptySchema, reset))],
     ["snapshot", exclusive(action(emptySchema, async () => ({ id: await data.snapshot() })))],
     ["restore", exclusive(action(idSchema, ({ id }) => data.restore(id)))],

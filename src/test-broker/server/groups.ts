@@ -23,7 +23,7 @@ const GROUP_KEY = 0;
 const OFFSET_FETCH_VERSION = 7;
 
 /** The first call creates `__consumer_offsets`. @throws NotYet, KafkaError */
-async function coordinatorOf(cluster: TestCluster, groupId: string): Promise<Services> {
+export async function coordinatorOf(cluster: TestCluster, groupId: string): Promise<Services> {
   const request = { key: "", keyType: GROUP_KEY, coordinatorKeys: [groupId] };
   const { nodeId } = succeeded((await call(cluster.anyNode, findCoordinator, request)).coordinators[0]);
   const node = cluster.node(nodeId);
@@ -54,7 +54,8 @@ export function waitForGroup(cluster: TestCluster, { groupId, topics, timeoutMs 
   const attempt = async (): Promise<void> => {
     await checkMarkersWritten(cluster);
     const offsets = await offsetsOf(cluster, groupId);
-    if (topics === undefined && offsets.size === 0) throw new NotYet("it has not committed an offset");
+    if (topics === undefined && offsets.size === 0)
+      throw new NotYet("it has not committed an offset (waitForGroupReady waits until it can receive)");
     const assigned = (await assignedTopics(cluster, groupId)).filter((name) => cluster.image.topicsByName.has(name));
     for (const topic of topics ?? new Set([...offsets.keys(), ...assigned])) {
       for (const partition of topicOf(cluster, topic).partitions.keys()) {
@@ -85,14 +86,14 @@ async function assignedTopics(cluster: TestCluster, groupId: string): Promise<st
 }
 
 /** Null for a classic or unknown group. @throws KafkaError */
-async function consumerProtocolGroup(node: Services, groupId: string) {
+export async function consumerProtocolGroup(node: Services, groupId: string) {
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
   const [group] = (await call(node, consumerGroupDescribe, request)).groups;
   const isDisabled = group?.errorCode === code("UNSUPPORTED_VERSION");
   return isDisabled || group?.errorCode === code("GROUP_ID_NOT_FOUND") ? null : succeeded(group);
 }
 
-async function streamsGroup(node: Services, groupId: string) {
+export async function streamsGroup(node: Services, groupId: string) {
   const request = { groupIds: [groupId], includeAuthorizedOperations: false, includeTopologyDescription: false };
   const [group] = (await call(node, streamsGroupDescribe, request)).groups;
   const isDisabled = group?.errorCode === code("UNSUPPORTED_VERSION");

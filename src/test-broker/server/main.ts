@@ -16,6 +16,7 @@ import { TestCluster } from "./cluster.ts";
 import { serveControl } from "./control-server.ts";
 import { ClusterData } from "./data.ts";
 import { Faults } from "./faults.ts";
+import type { FetchObservers } from "./group-readiness.ts";
 import { interceptedApis } from "./intercept.ts";
 import { RequestLog } from "./request-log.ts";
 import { ControlError, type Options, optionsSchema, parse, parseJson } from "./schemas.ts";
@@ -63,7 +64,8 @@ async function start(
   if (tls !== null) writeFileSync(tls.caFile, tls.ca);
   const faults = new Faults();
   const requests = new RequestLog();
-  const apis = interceptedApis(faults, requests);
+  const fetchObservers: FetchObservers = new Set();
+  const apis = interceptedApis({ faults, requests, fetchObservers, realFetchWait: options.realFetchWait });
   const dataDirectory = join(directory, "data");
   const cluster = new TestCluster({ options, dataDirectory, certificates, workingDirectory, apis, log, onFatal });
   const data = new ClusterData(cluster, options, dataDirectory, files);
@@ -74,7 +76,7 @@ async function start(
     bootstrapServers: cluster.addresses.join(","),
     schemaRegistryUrl: cluster.schemaRegistryUrls[0]!,
     schemaRegistryUrls: cluster.schemaRegistryUrls,
-    controlUrl: serveControl(actionsOf({ cluster, data, faults, requests })),
+    controlUrl: serveControl(actionsOf({ cluster, data, faults, requests, fetchObservers })),
     warnings: [...cluster.warnings, ...warnings],
     securityProtocol: securityProtocolOf(options),
     tls,

@@ -4,7 +4,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { FetchedRecords } from "../../client/requests/fetched-records.ts";
 import type { LoggedRequest } from "../kit/types.ts";
 import { decode } from "./records.ts";
-import { matches, type RequestFacts } from "./request-shape.ts";
+import { isFetch, matches, type RequestFacts } from "./request-shape.ts";
 import type { Filter } from "./schemas.ts";
 
 const REQUESTS_MAX = 10_000;
@@ -18,6 +18,9 @@ interface Entry {
 
 export class RequestLog {
   readonly #entries = new Set<Entry>();
+  /** Fetches and other requests have a limit each, so that idle consumers do not displace what a test looks for. */
+  readonly #fetches = new Set<Entry>();
+  readonly #others = new Set<Entry>();
   #bytes = 0;
 
   /** Copies the request: its byte fields are views of a buffer that is reused. */
@@ -27,13 +30,19 @@ export class RequestLog {
       bytes += view.length;
       return new Uint8Array(view);
     });
-    this.#entries.add({ facts, logged: { ...logged, request: request as LoggedRequest["request"] }, bytes });
+    const entry = { facts, logged: { ...logged, request: request as LoggedRequest["request"] }, bytes };
+    const ofKind = isFetch(facts) ? this.#fetches : this.#others;
+    this.#entries.add(entry);
+    ofKind.add(entry);
     this.#bytes += bytes;
-    for (const oldest of this.#entries) {
-      if (this.#entries.size <= REQUESTS_MAX && this.#bytes <= BYTES_MAX) break;
-      this.#entries.delete(oldest);
-      this.#bytes -= oldest.bytes;
-    }
+    if (ofKind.size > REQUESTS_MAX) this.#removeOldest(ofKind);
+    while (this.#bytes > BYTES_MAX) this.#removeOldest(this.#entries);
+  }
+
+  #removeOldest(entries: ReadonlySet<Entry>): void {
+    const oldest = entries.values().next().value as Entry;
+    for (const each of [this.#entries, this.#fetches, this.#others]) each.delete(oldest);
+    this.#bytes -= oldest.bytes;
   }
 
   list(filter: Filter): LoggedRequest[] {
@@ -43,7 +52,7 @@ export class RequestLog {
   }
 
   clear(): void {
-    this.#entries.clear();
+    for (const each of [this.#entries, this.#fetches, this.#others]) each.clear();
     this.#bytes = 0;
   }
 }

@@ -56,6 +56,8 @@ export interface RequestFacts {
   readonly topicPartitions: readonly RequestTarget[];
 }
 
+export const isFetch = ({ api }: RequestFacts): boolean => api === "Fetch" || api === "ShareFetch";
+
 export function matches(filter: Filter, { api, clientId, topicPartitions }: RequestFacts): boolean {
   if ((filter.api ?? api) !== api || (filter.clientId ?? clientId) !== clientId) return false;
   return (filter.topic ?? filter.partition) === undefined || topicPartitions.some((each) => selects(filter, each));

@@ -48,6 +48,7 @@ export const optionsSchema = v.strictObject({
   settings,
   users: v.optional(v.record(name, name), {}),
   tls: v.optional(v.boolean(), false),
+  realFetchWait: v.optional(v.boolean(), false),
 });
 
 const filter = {
@@ -117,6 +118,8 @@ export const waitSchema = v.strictObject({
   timeoutMs: v.optional(integer(0), 30_000),
 });
 
+export const readySchema = v.strictObject({ ...waitSchema.entries, members: v.optional(integer(1), 1) });
+
 export const leaderSchema = v.strictObject({ topic: name, partition: integer(0), node: v.optional(integer(1)) });
 export const nodeSchema = v.strictObject({ node: integer(1) });
 export const groupSchema = v.strictObject({ groupId: name });
@@ -131,6 +134,7 @@ export type FaultSpec = v.InferOutput<typeof faultSchema>;
 export type SeedSpec = v.InferOutput<typeof seedSchema>;
 export type ReadSpec = v.InferOutput<typeof readSchema>;
 export type WaitSpec = v.InferOutput<typeof waitSchema>;
+export type ReadySpec = v.InferOutput<typeof readySchema>;
 export type LeaderSpec = v.InferOutput<typeof leaderSchema>;
 
 /** @throws ControlError that names the first wrong field */
