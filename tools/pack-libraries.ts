@@ -7,6 +7,7 @@ import { dirname, join, normalize, posix } from "node:path";
 import manifest from "../package.json";
 import { ADDONS, packageOf, prepareForBundlers } from "./bundler-friendly.ts";
 import { linkClient } from "./link-client.ts";
+import { makeDeclarationsPortable } from "./portable-declarations.ts";
 
 interface Library {
   readonly name: string;
@@ -153,6 +154,7 @@ export async function packLibraries(output: string = join(root, "dist", "package
   mkdirSync(compiled, { recursive: true });
   try {
     run([tsc, "-p", "tsconfig.lib.json", "--noCheck", "--stripInternal", "--outDir", compiled], root);
+    makeDeclarationsPortable(compiled);
     await linkClient(compiled);
     const tarballs: string[] = [];
     for (const library of libraries) tarballs.push(await pack(library, compiled, output));

@@ -34,7 +34,7 @@ export class ClientProperties {
   }
 
   /** Ignores case. */
-  choice<const T extends string>(name: string, choices: readonly T[], fallback: T): T {
+  choice<T extends string>(name: string, choices: readonly T[], fallback: T): T {
     const text = this.string(name);
     if (text === undefined) return fallback;
     const choice = findChoice(choices, text);

@@ -144,6 +144,24 @@ describe("installed as kafkajs", () => {
       run(path, join(root, "node_modules/.bin/tsc"), ...flags, ...types, "program.cts", "names.cts");
     }
   }, 300_000);
+
+  // The test above uses the newest TypeScript. Each of these has the Node types of its time.
+  test.each([
+    ["4.9.5", "18.11.18"],
+    ["5.3.3", "20.11.5"],
+  ])(
+    "it also compiles with TypeScript %s, without skipLibCheck",
+    (typescript, nodeTypes) => {
+      const tools = [`typescript@${typescript}`, `@types/node@${nodeTypes}`];
+      const path = newProject(`typescript-${typescript}`, `kafkajs@file:${tarballs[0]}`, ...tools);
+      copyFileSync(join(import.meta.dir, "support/for-kafkajs.cts"), join(path, "program.cts"));
+      writeFileSync(join(path, "module.mts"), 'import { Kafka } from "kafkajs";\nnew Kafka({ brokers: [] });\n');
+      const tsc = ["node", "node_modules/typescript/bin/tsc", "--strict", "--noEmit"];
+      run(path, ...tsc, "--module", "commonjs", "--target", "es2017", "program.cts");
+      run(path, ...tsc, "--module", "node16", "--target", "es2022", "module.mts");
+    },
+    300_000,
+  );
 });
 
 test("the Streams package runs a topology with a store, without Bun or the AWS SDK", async () => {

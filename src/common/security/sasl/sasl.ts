@@ -62,7 +62,7 @@ export class SaslError extends Error {
 /** The provider of a client's token has failed, and may work again later. The broker has rejected nothing. */
 export class TokenUnavailableError extends SaslError {}
 
-export const noToken = new Uint8Array(0);
+export const noToken: Uint8Array = new Uint8Array(0);
 
 export function authenticationFailure(message: string | null = null, cause?: string): ServerStep {
   return { type: "refused", message, ...(cause !== undefined && { cause }) };
