@@ -95,6 +95,8 @@ const rows: readonly (Omit<OwnApi, keyof typeof defaults> & Partial<OwnApi>)[] =
     purpose: "The last reset of a group's offsets." },
   { key: 20_132, name: "DescribeReaders", since: "1.0", request: boundedJson,
     purpose: "The groups and the fetch positions that a broker knows for some topics, before the disk budget deletes." },
+  { key: 20_133, name: "PauseProducers", since: "1.0", request: boundedJson,
+    purpose: "An in-sync follower at its disk budget asks a leader to reject the producers of some partitions." },
   { key: 20_140, name: "DescribeNode", since: "0.9", listeners: ["broker", "controller"],
     request: struct({ wantsReport: "bool", isFresh: "bool", waitMs: "int32" }),
     purpose: "A node's report on itself, for the cluster's status." },

@@ -27,6 +27,7 @@ import { DescribeHistory } from "../services/http/monitor/history-api.ts";
 import { ScanPartition } from "../services/http/search/leader-api.ts";
 import { DescribeLastReset, DescribeSpace } from "../services/space/apis.ts";
 import { DescribeReaders } from "../services/space/describe-readers.ts";
+import { PauseProducers } from "../services/space/pause-producers.ts";
 import { DescribeNode } from "../services/status/node/describe-node.ts";
 import { StatusPeer } from "../services/status/node/status-peer.ts";
 import { ManageTrust, WriteTrust } from "../services/trust/messages.ts";
@@ -98,6 +99,7 @@ const samples = [
   [DescribeSpace, { topic: "t", retentionMs: 1, retentionBytes: 2 }],
   [DescribeLastReset, "g"],
   [DescribeReaders, { topicIds: [ID], offsetsPartitions: [1] }],
+  [PauseProducers, [[ID, 1]]],
   [DescribeNode, { wantsReport: true, isFresh: false, waitMs: 5 }],
   [DescribeStatus, { isFresh: true, waitMs: 5, connection: "c" }],
   [StatusPeer, { action: "standing" }],

@@ -1,38 +1,28 @@
 import { expect, test } from "bun:test";
 import { DiskBudget } from "./disk-budget.ts";
 
-test("beyond the budget, each topic but the backlog's finds room, and again once that space is freed", () => {
-  const budget = new DiskBudget(() => false);
-  const flood = (topic) => {
-    let bytes = 0;
-    expect(() => {
-      for (; bytes < 1e6; bytes += 100) budget.admit(100, "client", topic);
-    }).toThrow("disk budget");
-    return bytes;
-  };
-  budget.measured(100_000, 100_000);
-  expect(flood("busy")).toBe(0);
-  budget.backlogTopic = "in";
-  expect(["in", "busy", "out"].map(flood)).toEqual([0, 2_000, 1_000]);
-  budget.measured(100_000, 103_000);
-  expect(flood("out")).toBe(0);
-  budget.measured(100_000, 100_000);
-  expect(flood("out")).toBe(2_000);
-});
-
-test("a connection finds room in a topic whose share others have used, within the same bound", () => {
-  const budget = new DiskBudget(() => false);
-  budget.measured(100_000, 100_000);
-  budget.backlogTopic = "in";
-  budget.admit(2_000, "client", "out");
-  const flood = (connection, bytes, topic = "out") => {
-    let total = 0;
-    while (budget.lend(connection, bytes, topic, () => budget.admit(bytes, "client", topic))) total += bytes;
-    return total;
-  };
-  const others = Array.from({ length: 1_000 }, (_, n) => flood(`other ${n}`, 100)).reduce((a, b) => a + b);
-  expect(others).toBeLessThan(2_000);
-  expect(flood("application", 10, "in")).toBe(0);
-  expect(flood("application", 10)).toBeGreaterThan(50);
-  expect(() => budget.admit(1, "client", "out")).toThrow("disk budget");
-});
+test.each([
+  ["client", "in", "in", 100],
+  ["client", "out", "in", 104],
+  ["client", "out", null, 100],
+  ["replication", "in", "in", 105],
+  ["client", "exempt", "in", null],
+  ["coordinator", "in", "in", null],
+])(
+  "an append of a %s to topic %s, with the backlog in %s, is rejected from %p percent",
+  (origin, topic, backlog, from) => {
+    const budget = Object.assign(new DiskBudget((each) => each === "exempt"), {
+      limitBytes: 100,
+      backlogTopic: backlog,
+    });
+    const errorAt = (usedBytes) => {
+      try {
+        return Object.assign(budget, { usedBytes }).check(origin, topic);
+      } catch ({ error }) {
+        return error;
+      }
+    };
+    expect(errorAt((from ?? 1_000) - 1)).toBeUndefined();
+    if (from !== null) expect(errorAt(from)).toBe("KAFKA_STORAGE_ERROR");
+  },
+);

@@ -4,6 +4,7 @@
  */
 import type { Clock, Logger } from "../../base/ports.ts";
 import { KafkaError } from "../../protocol/errors.ts";
+import type { LogOwner } from "../log/log-options.ts";
 import type { AppendOrigin } from "../producer-state/append-origin.ts";
 import type { DiskBudget } from "./disk-budget.ts";
 
@@ -58,13 +59,17 @@ export class DiskReserve {
    * Call before each append. Replication and coordinators may use half of the reserve, the metadata log all of it.
    * @throws KAFKA_STORAGE_ERROR, which clients retry.
    */
-  readonly admit = (bytes: number, origin: AppendOrigin, topic = ""): void => {
+  readonly admit = (bytes: number, origin: AppendOrigin, topic = "", owner: LogOwner | null = null): void => {
     if (origin === "raftLeader") return;
     this.refresh(bytes);
     if (origin === "client" ? this.full : !this.leavesHalf(bytes)) {
       throw new KafkaError("KAFKA_STORAGE_ERROR", `The disk of ${this.options.path} is full`);
     }
-    this.budget?.admit(bytes, origin, topic);
+    // A paused follower takes the last records of its leader whatever its budget, and so stays in the ISR.
+    if (owner?.isPaused !== true) this.budget?.check(origin, topic);
+    else if (owner.isLeader === true && origin !== "coordinator")
+      throw new KafkaError("KAFKA_STORAGE_ERROR", "An in-sync follower has reached its disk budget");
+    if (this.budget !== null) this.budget.usedBytes += bytes;
     this.takenBytes += bytes;
     this.admittedBytes += bytes;
   };

@@ -35,6 +35,9 @@ export interface LogOwner {
   compactsBelow?(): number;
   /** Retention keeps the records from this offset on, whatever their age and size. */
   retainsFrom?(): number;
+  readonly isLeader?: boolean;
+  /** The partition's leader takes no new records, because an in-sync follower has reached its disk budget. */
+  readonly isPaused?: boolean;
 }
 
 export interface LogOptions extends LogPlace {
@@ -87,7 +90,7 @@ export interface LogOptions extends LogPlace {
   /** Called at most once, with the number of bytes that recovery has truncated. */
   readonly onRecoveryCut?: (bytes: number) => void;
   /** Called before each append; throws KAFKA_STORAGE_ERROR if the disk is too full. */
-  readonly admit?: (bytes: number, origin: AppendOrigin, topic: string) => void;
+  readonly admit?: (bytes: number, origin: AppendOrigin, topic: string, owner: LogOwner | null) => void;
   /** @internal */
   readonly onLogStartMoved?: () => void;
   /** Segments read so far and to read, during recovery. */

@@ -55,7 +55,7 @@ export class LogTail {
     if (segment === null || !segment.grows || !log.health.isUsable || log.truncating) return false;
     const endOffset = this.#endOffsetAfter(segment, bytes, origin);
     if (endOffset < 0) return false;
-    this.#admit?.(bytes.length, origin, this.#topic);
+    this.#admit?.(bytes.length, origin, this.#topic, log.health.owner);
     try {
       const gathered = mayWait ? (this.#rounds?.gather(this.#commit, bytes, lease) ?? null) : null;
       segment.append(gathered ?? bytes, endOffset - 1, gathered !== null);

@@ -242,7 +242,7 @@ export class Log {
       const { lastOffset: last, offsetDelta, timestamp } = changes.duplicate;
       return { duplicate: true, firstOffset: last - offsetDelta, lastOffset: last, timestamp };
     }
-    this.options.admit?.(bytes.length, origin, this.topic);
+    this.options.admit?.(bytes.length, origin, this.topic, this.health.owner);
     try {
       const { active } = this.segments;
       if (active.mustRollFor(bytes.length, maxTimestamp, lastOffset)) this.local.rollAt(segmentBase);

@@ -17,11 +17,20 @@ export interface SpaceOutlook {
   readonly blocked: BlockedBudget | null;
 }
 
+/** "stopped": the group has no members. "uncommitted": it has members, and no offset in a partition. */
+export type HolderState = "stopped" | "uncommitted";
+
 export interface BlockedBudget {
   /** The groups whose unread records take the most space. */
-  readonly holders: readonly { readonly group: string; readonly bytes: number }[];
+  readonly holders: readonly {
+    readonly group: string;
+    readonly bytes: number;
+    readonly state?: HolderState | undefined;
+  }[];
   /** The consumers that fetch behind all groups, by client id and host. */
   readonly fetchers?: readonly { readonly client: string; readonly bytes: number }[];
+  /** What all groups have read in the partitions whose consumers may not all have fetched yet. */
+  readonly unknownBytes?: number;
   /** Why the groups' offsets are not known, if so. */
   readonly failure: string | null;
 }

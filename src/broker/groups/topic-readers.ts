@@ -1,5 +1,5 @@
 /** Which groups of a shard read some topics, by their offsets or by their subscriptions. */
-import { distinct, NameMap, NameSet } from "../../../base/name-map.ts";
+import { NameMap, NameSet } from "../../../base/name-map.ts";
 import { eachFew, type Steps } from "../../../base/slices.ts";
 import { subscribedTopics as classicTopics } from "./classic/subscription.ts";
 import { subscribedTopics } from "./consumer/group.ts";
@@ -17,7 +17,7 @@ export interface ReadingGroup {
   readonly offsets: readonly (readonly [partition: number, offset: number])[];
   /** The client id and host of each subscribed member, as "id/host". */
   readonly clients: readonly string[];
-  readonly isStable: boolean;
+  readonly hasMembers: boolean;
 }
 
 interface GroupSubscription {
@@ -37,8 +37,8 @@ export function* readingGroups(
   yield* eachFew(listedGroups([state]), ({ groupId, groupState }) => statesById.set(groupId, groupState));
   for (const [group, groupState] of statesById) {
     const { members, has } = subscriptionOf(state, group);
-    const clients = distinct(members.map(({ clientId, clientHost }) => clientId + clientHost));
-    const facts = { group, isShare: state.shareGroups.has(group), isStable: groupState === "Stable" };
+    const clients = members.map(({ clientId, clientHost }) => clientId + clientHost);
+    const facts = { group, isShare: state.shareGroups.has(group), hasMembers: groupState !== "Empty" };
     yield* eachFew(topics, (topic) => {
       const offsets = [...(state.offsets.get(group)?.get(topic) ?? [])]
         .filter(([, committed]) => committed.offset >= 0 && !hides(topic, committed))

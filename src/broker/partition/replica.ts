@@ -21,7 +21,7 @@ import { NO_LEADER, RECOVERING } from "../metadata/image.ts";
 import { ChangeWatchers } from "./change-watchers.ts";
 import type { TopicRules } from "./configs/topic-rules.ts";
 import type { CopyLease } from "./copy-lease.ts";
-import { ConsumerPositions } from "./fetch/consumer-positions.ts";
+import { ConsumerPositions, FAILOVER_MS, RECONNECT_MS } from "./fetch/consumer-positions.ts";
 import { FsyncScheduler, type FsyncTarget } from "./fsync-scheduler.ts";
 import { placeBatch } from "./leader/append-checks.ts";
 import { CommitNotifier } from "./leader/commit-notifier.ts";
@@ -54,8 +54,10 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   sourceRetainsFrom = 0;
   /** Null unless a disk budget may delete records of the partition. */
   consumers: ConsumerPositions | null = null;
-  /** When it was loaded with records, as after a restart; -Infinity if it began empty. */
-  readonly loadedMs: number;
+  /** Before this time, a consumer may be reading although `consumers` lacks it. */
+  consumersKnownFromMs = -Infinity;
+  /** Until then, the leader rejects producers, because an in-sync follower has reached its disk budget. */
+  pausedUntilMs = -Infinity;
   /** AlterReplicaLogDirs may replace it with a copy in another log directory. */
   log: Log;
   readonly produces = new OffsetQueue();
@@ -114,8 +116,7 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     this.fetches = this.notifier.fetches;
     this.followerFetches = this.notifier.followerFetches;
     this.fsyncs = new FsyncScheduler(this, shared.pressure);
-    this.loadedMs = log.logEndOffset === 0 ? -Infinity : shared.clock.ticksMs();
-    if (log.logEndOffset === 0 && this.rules.hasBudgetAge) this.consumers = new ConsumerPositions(-Infinity);
+    if (this.rules.hasBudgetAge) this.watchConsumers();
   }
 
   /** The topic's settings as they are now. */
@@ -186,6 +187,21 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     return this.shared.repairs;
   }
 
+  get isPaused(): boolean {
+    return this.pausedUntilMs > -Infinity && this.shared.clock.ticksMs() < this.pausedUntilMs;
+  }
+
+  /** Notes the positions of consumers from now on. */
+  watchConsumers(): ConsumerPositions {
+    if (this.consumers !== null) return this.consumers;
+    const { clock } = this.shared;
+    this.consumers = new ConsumerPositions(clock);
+    if (this.logEndOffset > 0)
+      this.consumersKnownFromMs = Math.max(this.consumersKnownFromMs, clock.ticksMs() + RECONNECT_MS);
+    this.changes.notify(); // wakes the fetch sessions in which the partition is idle
+    return this.consumers;
+  }
+
   corruptionFound(error: CorruptLog): void {
     error.isReplicated =
       this.role.replicas.length > 1 || error.segmentOffset <= (this.tier?.lastCopiedOffset(this) ?? -1);
@@ -216,7 +232,7 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
     if (role.partitionEpoch < before.partitionEpoch) return;
     this.changes.notify();
     const wasLeading = this.leading;
-    this.role = role;
+    this.setRole(role);
     if (this.failure !== null) return; // a failed replica commits nothing more, whatever the metadata says
     this.leading = role.leader === this.nodeId;
     if (this.leading) this.followsUncleanElection = false;
@@ -234,6 +250,14 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
       if (!this.leading) void this.resign();
       this.notifier.wakeFetches();
     } else this.wakeCandidates();
+  }
+
+  private setRole(role: PartitionRole): void {
+    const { leader, isr } = this.role;
+    const isNewPartition = leader === NO_LEADER && this.logEndOffset === 0;
+    if (!isNewPartition && (leader !== role.leader || isr.some((id) => !role.isr.includes(id))))
+      this.consumersKnownFromMs = this.shared.clock.ticksMs() + FAILOVER_MS;
+    this.role = role;
   }
 
   /** Only a new fetch adds a follower to the ISR, so one that may now join must not stay parked. */
@@ -296,7 +320,7 @@ export class Replica implements LedPartition, FsyncTarget, LogOwner {
   isrChanged({ isr, partitionEpoch }: IsrGrant): void {
     const isRejected = partitionEpoch === this.role.partitionEpoch;
     this.changes.notify();
-    this.role = { ...this.role, isr, partitionEpoch };
+    this.setRole({ ...this.role, isr, partitionEpoch });
     this.advanceOrSync();
     if (!isRejected) this.wakeCandidates();
     this.atTurnEnd();

@@ -13,6 +13,7 @@ import { onCluster } from "../../broker/apis/security/access.ts";
 import type { RecordedReset } from "../../broker/groups/offsets/resets.ts";
 import { DescribeReaders, describeReaders, type ReadersRequest } from "./describe-readers.ts";
 import type { SpaceHost } from "./host.ts";
+import { PauseProducers, type PauseRequest, pauseProducers } from "./pause-producers.ts";
 import { firstRetained, forEachReplica, localBytesFrom } from "./replicas.ts";
 
 /** Without a topic, the response has only the outlooks. */
@@ -73,6 +74,7 @@ const betweenBrokers = {
 export const spaceApis: readonly AnyApi[] = [
   ownApi<SpaceRequest, SpaceResponse>({ ...betweenBrokers, message: DescribeSpace, handle: describeSpace }),
   ownApi<string, LastResetResponse>({ ...betweenBrokers, message: DescribeLastReset, handle: describeLastReset }),
+  ownApi<PauseRequest, Reply>({ ...betweenBrokers, message: PauseProducers, handle: pauseProducers }),
   ownApi<ReadersRequest, Reply>({
     ...betweenBrokers,
     message: DescribeReaders,

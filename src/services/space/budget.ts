@@ -2,18 +2,18 @@
 import { assert } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import { NameMap } from "../../../base/name-map.ts";
-import type { BlockedBudget } from "../../../protocol/own/messages/space-report.ts";
+import type { BlockedBudget, HolderState } from "../../../protocol/own/messages/space-report.ts";
 import type { ReclaimEffort } from "../../../storage/log-dir/reclaim.ts";
 import { BUDGET_AGE_SETTING } from "../../broker/config/rows/own-topic.ts";
 import { isStateTopic } from "../../broker/metadata/state-topics.ts";
 import { policiesFor } from "../../broker/metadata/topic-policies.ts";
-import type { ConsumerPosition } from "../../broker/partition/fetch/consumer-positions.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
-import { type CountedGroup, positionsIn, type ReaderCensus } from "./census.ts";
+import type { ReaderCensus } from "./census.ts";
 import { deleteReadRecords, type ReadLogPrefix } from "./delete-read.ts";
-import { watchConsumers } from "./describe-readers.ts";
 import type { SpaceHost } from "./host.ts";
-import { forEachReplica, localBytesFrom } from "./replicas.ts";
+import { isIn, type SpacePool } from "./pool.ts";
+import { areConsumersKnown, readOffsetOf, slowestConsumer } from "./read-offsets.ts";
+import { forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
 
 /** Under a budget, a log has about this many segments, so that its oldest records can go without a copy of the rest. */
 const SEGMENTS_PER_LOG = 8;
@@ -29,19 +29,16 @@ export function minAgeOf({ config, image }: SpaceHost, { topic, rules, log }: Re
 }
 
 /** Keeps segments small, and consumers watched, from long before the budget has to delete. */
-export function prepareForBudget(
-  services: SpaceHost,
-  replicas: readonly Replica[],
-  budgetBytes: number,
-): Promise<void> {
-  return forEachReplica(services, replicas, (replica) => {
-    const { log } = replica;
-    const mayDelete = minAgeOf(services, replica) !== null;
-    if (mayDelete) watchConsumers(replica, services.clock.ticksMs());
+export async function prepareForBudget(services: SpaceHost, pool: SpacePool, budgetBytes: number): Promise<void> {
+  const large = await replicasWhere(services, (replica) => {
+    if (replica.rules.hasBudgetAge) replica.watchConsumers();
     else replica.consumers = null;
-    const segmentBytes = Math.max(log.sizeBytes / SEGMENTS_PER_LOG, budgetBytes / SEGMENTS_PER_BUDGET_MAX);
-    if (log.tiered.activeSizeBytes < segmentBytes) return;
-    if (log.compaction.settings.tiering === "copy" || mayDelete) log.roll();
+    const { tiered, sizeBytes } = replica.log;
+    const segmentBytes = Math.max(sizeBytes / SEGMENTS_PER_LOG, budgetBytes / SEGMENTS_PER_BUDGET_MAX);
+    return tiered.activeSizeBytes >= segmentBytes && isIn(pool, replica);
+  });
+  await forEachReplica(services, large, (replica) => {
+    if (replica.log.compaction.settings.tiering === "copy" || minAgeOf(services, replica) !== null) replica.log.roll();
   });
 }
 
@@ -84,25 +81,25 @@ export async function deleteRead(
   }
   const prefixes: ReadLogPrefix[] = [];
   const [byGroup, byClient, byTopic] = [new HeldBytes(), new HeldBytes(), new HeldBytes()];
+  const states = new NameMap<HolderState>();
+  let unknownBytes = 0;
   await forEachReplica(services, chosen, (replica) => {
-    const { log, topic, name } = replica;
+    const { log, topic, name, partition } = replica;
     const minAgeMs = minAgeOf(services, replica);
     const groups = census.groups.get(topic) ?? [];
     if (minAgeMs === null || groups.length === 0) return;
-    const positions = positionsIn(census.replicas.get(name) ?? []);
-    // A console consumer that starts at the end holds nothing back. But if it is the only group, no one has read the
-    // earlier records, so they stay as in a topic without a group.
-    const isRead =
-      groups.some(({ offsets }) => offsets.size > 0) ||
-      positions?.some(({ firstOffset }) => firstOffset <= log.logStartOffset);
-    let counted = positions !== null && isRead ? log.lastStableOffset : 0;
+    let counted = log.lastStableOffset;
     for (const group of groups) {
-      const offset = readOffsetOf(group, replica, groups, positions ?? []);
+      const offset = readOffsetOf(group, replica);
       counted = Math.min(counted, offset);
-      // Only the fetches show how far a group without offsets has read, so it is not named before they are known.
-      if (positions !== null || group.offsets.size > 0) byGroup.add(group.group, localBytesFrom(log, offset));
+      byGroup.add(group.group, localBytesFrom(log, offset));
+      if (!group.hasMembers) states.set(group.group, "stopped");
+      else if (!group.offsets.has(partition) && log.sizeBytes > 0) states.set(group.group, "uncommitted");
     }
-    const slowest = positions?.toSorted((a, b) => a.offset - b.offset)[0];
+    const answers = census.replicas.get(name) ?? [];
+    const isKnown = areConsumersKnown(answers);
+    const slowest = isKnown ? slowestConsumer(answers, groups, census.tookMs) : undefined;
+    if (!isKnown) unknownBytes += log.sizeBytes - localBytesFrom(log, counted);
     if (slowest !== undefined && slowest.offset < counted) {
       counted = slowest.offset;
       byClient.add(slowest.client, localBytesFrom(log, counted));
@@ -110,46 +107,34 @@ export async function deleteRead(
     byTopic.add(topic, localBytesFrom(log, counted));
     assert(counted >= 0 && counted <= log.highWatermark, "the budget deletes only committed records");
     const readOffset = (): number =>
-      replica.consumers
-        ?.current(services.clock.ticksMs())
-        .reduce((least, { offset }) => Math.min(least, offset), counted) ?? 0;
-    prefixes.push({ log, readOffset, minAgeMs });
+      (replica.consumers?.current() ?? [])
+        .filter(({ fetchedMs }) => fetchedMs >= census.beganMs)
+        .reduce((least, { offset }) => Math.min(least, offset), counted);
+    if (isKnown) prefixes.push({ log, readOffset, minAgeMs });
   });
   await deleteReadRecords(services, prefixes, wantedBytes, splitEffort);
-  const bytesMin = wantedBytes / 4; // a reader that is a little behind is not the cause
+  // Readers that are only a little behind are not the cause, however many they are.
+  const bytesMin =
+    byTopic.totalBytes < wantedBytes / 4 ? Infinity : Math.max(byGroup.mostBytes, byClient.mostBytes) / 4;
   return {
-    holders: byGroup.largest(bytesMin).map(([group, bytes]) => ({ group, bytes })),
+    holders: byGroup.largest(bytesMin).map(([group, bytes]) => ({ group, bytes, state: states.get(group) })),
     fetchers: byClient.largest(bytesMin).map(([client, bytes]) => ({ client, bytes })),
+    unknownBytes,
     backlogTopic: byTopic.largest(1)[0]?.[0],
     failure: null,
   };
 }
 
-/** The offset below which a group needs no record. `groups` are all of the topic, and `positions` the partition's. */
-export function readOffsetOf(
-  { offsets, clients, isStable }: CountedGroup,
-  { partition, logEndOffset, isLeader, leaderHighWatermark }: Replica,
-  groups: readonly CountedGroup[],
-  positions: readonly ConsumerPosition[],
-): number {
-  const offset = offsets.get(partition);
-  // An offset beyond the partition's end is left from another log, and says nothing about these records.
-  if (offset !== undefined) return offset > Math.max(logEndOffset, isLeader ? 0 : leaderHighWatermark) ? 0 : offset;
-  // A group that commits would read the partition again after a crash, however far it has fetched.
-  if (offsets.size > 0) return 0;
-  // A fetch names no group, so a member is recognized by its client id and host. Groups that share those need one
-  // consumer each: otherwise a group that has not begun to read would pass for one that is at the end.
-  const tailing = positions.filter(({ client, isTailing }) => isTailing && clients.includes(client));
-  const alike = groups.filter((each) => tailing.some(({ client }) => each.clients.includes(client)));
-  const isAtEnd = isStable && tailing.length > 0 && tailing.length >= alike.length;
-  return isAtEnd ? Math.min(...tailing.map((each) => each.offset)) : 0;
-}
-
 class HeldBytes {
+  totalBytes = 0;
+  mostBytes = 0;
   readonly #byName = new NameMap<number>();
 
   add(name: string, bytes: number): void {
-    this.#byName.set(name, (this.#byName.get(name) ?? 0) + bytes);
+    const sum = (this.#byName.get(name) ?? 0) + bytes;
+    this.#byName.set(name, sum);
+    this.totalBytes += bytes;
+    this.mostBytes = Math.max(this.mostBytes, sum);
   }
 
   largest(bytesMin: number): [name: string, bytes: number][] {

@@ -8,7 +8,6 @@ import type { Peers } from "../../broker/internode/peers.ts";
 import { LISTS_READERS } from "../../broker/metadata/candidates.ts";
 import { CONSUMER_OFFSETS } from "../../broker/metadata/topic-names.ts";
 import { unfencedBrokerIds } from "../../broker/metadata/topic-view.ts";
-import type { ConsumerPosition } from "../../broker/partition/fetch/consumer-positions.ts";
 import {
   type BrokerReaders,
   DescribeReaders,
@@ -20,16 +19,24 @@ import {
 import type { SpaceHost } from "./host.ts";
 import { groupsOfOlderBroker, type VisibleGroups } from "./older-brokers.ts";
 
-export interface CountedGroup extends Pick<ReadingGroup, "group" | "clients" | "isStable"> {
+export interface CountedGroup extends Pick<ReadingGroup, "group" | "clients" | "hasMembers"> {
   /** By partition. */
   readonly offsets: ReadonlyMap<number, number>;
+}
+
+export interface CountedReplica extends ReplicaReaders {
+  /** By client: its connections that fetch any partition of the topic at this replica's broker. */
+  readonly connections: ReadonlyMap<string, ReadonlySet<string | null>>;
 }
 
 export interface ReaderCensus {
   /** By topic. */
   readonly groups: ReadonlyMap<string, readonly CountedGroup[]>;
   /** By partition name. */
-  readonly replicas: ReadonlyMap<string, readonly ReplicaReaders[]>;
+  readonly replicas: ReadonlyMap<string, readonly CountedReplica[]>;
+  readonly beganMs: number;
+  /** The brokers have measured their times at different moments within this. */
+  readonly tookMs: number;
 }
 
 /** @throws unless every active broker and every partition of `__consumer_offsets` is covered */
@@ -40,6 +47,7 @@ export async function takeCensus(
   topicIds: readonly string[],
 ): Promise<ReaderCensus> {
   const { clock, image, nodeId } = services;
+  const beganMs = clock.ticksMs();
   const asked = new Map(unfencedBrokerIds(image()).map((id): [number, number[]] => [id, []]));
   for (const [partition, { leader }] of image().topicsByName.get(CONSUMER_OFFSETS)?.partitions.entries() ?? []) {
     const led = asked.get(leader);
@@ -62,22 +70,23 @@ export async function takeCensus(
     }
   };
   const groups = new NameMap<CountedGroup[]>();
-  const replicas = new NameMap<ReplicaReaders[]>();
+  const replicas = new NameMap<CountedReplica[]>();
   function* merge(answers: readonly BrokerReaders[]): Steps {
     for (const answer of answers) {
       yield* eachFew(answer.groups, (each) =>
         groups.getOrInsertComputed(each.topic, () => []).push({ ...each, offsets: new Map(each.offsets) }),
       );
-      yield* eachFew(answer.replicas, (each) => replicas.getOrInsertComputed(each.name, () => []).push(each));
+      const byTopic = new NameMap<NameMap<Set<string | null>>>();
+      yield* eachFew(answer.replicas, (each) => {
+        const connections = byTopic.getOrInsertComputed(each.name.replace(/-\d+$/, ""), () => new NameMap());
+        for (const { client, connectionId } of each.positions ?? [])
+          connections.getOrInsertComputed(client, () => new Set()).add(connectionId);
+        replicas.getOrInsertComputed(each.name, () => []).push({ ...each, connections });
+      });
     }
   }
   const answers = await Promise.all(Array.from(asked, ask));
+  const tookMs = clock.ticksMs() - beganMs;
   await inSlices(clock, "disk budget", merge(answers));
-  return { groups, replicas };
-}
-
-/** The consumers of all replicas of a partition. Null if some may be missing. */
-export function positionsIn(replicas: readonly ReplicaReaders[]): ConsumerPosition[] | null {
-  const isComplete = replicas.some(({ isLeader }) => isLeader) && replicas.every(({ positions }) => positions !== null);
-  return isComplete ? replicas.flatMap(({ positions }) => positions ?? []) : null;
+  return { groups, replicas, beganMs, tookMs };
 }

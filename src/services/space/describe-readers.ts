@@ -9,13 +9,6 @@ import { newDescribeReaders } from "../../../protocol/generated/own/describe-rea
 import type { Message } from "../../../protocol/message.ts";
 import type { Reply } from "../../../protocol/own/messages/json-reply.ts";
 import type { ReadingGroup } from "../../broker/groups/topic-readers.ts";
-import {
-  CONNECTED_MS,
-  type ConsumerPosition,
-  ConsumerPositions,
-  SETTLE_MS,
-} from "../../broker/partition/fetch/consumer-positions.ts";
-import type { Replica } from "../../broker/partition/replica.ts";
 import type { SpaceHost } from "./host.ts";
 import { replicasWhere } from "./replicas.ts";
 
@@ -26,6 +19,18 @@ export interface ReadersRequest {
   readonly topicIds: readonly string[];
   /** Of `__consumer_offsets`. The broker must serve all of them. */
   readonly offsetsPartitions: readonly number[];
+}
+
+export interface ConsumerPosition {
+  /** "id/host" */
+  readonly client: string;
+  /** Null for fetches that cannot be told from other readers', such as those over HTTP. */
+  readonly connectionId: string | null;
+  readonly offset: number;
+  /** Since it began to read the partition, or came back to it. */
+  readonly readingMs: number;
+  /** Since its last fetch. */
+  readonly quietMs: number;
 }
 
 export interface ReplicaReaders {
@@ -43,25 +48,6 @@ export interface BrokerReaders {
 
 export const DescribeReaders: Message<ReadersRequest, Reply> = newDescribeReaders();
 
-/** The leader and the ISR at the last look. Consumers move to other replicas when one of these brokers goes away. */
-const servers = new WeakMap<Replica, Pick<Replica["role"], "leader" | "isr">>();
-
-/** Makes the replica note its consumers' fetches from now on. */
-export function watchConsumers(replica: Replica, nowMs: number): ConsumerPositions {
-  const { role } = replica;
-  if (replica.consumers === null) {
-    // A restart forgets the consumers, and those that most need their records fetch rarely.
-    const completeFromMs = Math.max(nowMs + SETTLE_MS, replica.loadedMs + CONNECTED_MS);
-    replica.consumers = new ConsumerPositions(replica.logEndOffset === 0 ? nowMs : completeFromMs);
-    replica.changes.notify(); // wakes the fetch sessions in which the partition is idle
-  }
-  const { leader, isr } = servers.get(replica) ?? role;
-  if (leader !== role.leader || isr.some((id) => !role.isr.includes(id)))
-    replica.consumers.completeFromMs = nowMs + CONNECTED_MS;
-  servers.set(replica, role);
-  return replica.consumers;
-}
-
 /** @throws KafkaError rather than leave a reader out */
 export async function describeReaders(services: SpaceHost, request: ReadersRequest): Promise<BrokerReaders> {
   const { clock } = services;
@@ -75,9 +61,12 @@ export async function describeReaders(services: SpaceHost, request: ReadersReque
   const topicIds = new Set(request.topicIds);
   const steps = mapFew(await replicasWhere(services, ({ topicId }) => topicIds.has(topicId)), (replica) => {
     const nowMs = clock.ticksMs();
-    const consumers = watchConsumers(replica, nowMs);
-    const positions = nowMs < consumers.completeFromMs ? null : consumers.current(nowMs);
-    return { name: replica.name, isLeader: replica.isLeader, positions };
+    const consumers = replica.watchConsumers().current();
+    const positions = consumers.map(({ client, connectionId, offset, beganMs, fetchedMs }) => {
+      return { client, connectionId, offset, readingMs: nowMs - beganMs, quietMs: nowMs - fetchedMs };
+    });
+    const isComplete = nowMs >= replica.consumersKnownFromMs;
+    return { name: replica.name, isLeader: replica.isLeader, positions: isComplete ? positions : null };
   });
   return { groups, replicas: await inSlices(clock, WORK, steps) };
 }

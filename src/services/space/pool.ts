@@ -1,5 +1,6 @@
 /** The log directories that share a limit: one with its disk or its share of it, or all with a budget in bytes. */
 import type { LogDirectory } from "../../../storage/log-dir/log-dir.ts";
+import type { Replica } from "../../broker/partition/replica.ts";
 import type { BudgetSetting } from "../../common/config/disk-budget.ts";
 
 /** Space is tight once the logs have this share of what they may have. */
@@ -25,6 +26,9 @@ export interface SpacePool {
 }
 
 export const isTight = ({ logBytes, limitBytes }: SpacePool): boolean => logBytes >= limitBytes * TIGHT_SHARE;
+
+export const isIn = ({ directories }: SpacePool, { name, log }: Replica): boolean =>
+  directories.some(({ logs }) => logs.get(name) === log);
 
 /** A budget never depends on free space, so another program's files cannot make it delete records. */
 export function poolsOf(measured: readonly MeasuredDirectory[], budget: BudgetSetting | null): SpacePool[] {

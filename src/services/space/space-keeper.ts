@@ -18,7 +18,8 @@ import type { SpaceHost } from "./host.ts";
 import type { VisibleGroups } from "./older-brokers.ts";
 import { GrowthWatch } from "./outlook.ts";
 import { PacedJob } from "./paced-job.ts";
-import { isTight, type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
+import { pauseLeaders } from "./pause-producers.ts";
+import { isIn, isTight, type MeasuredDirectory, poolsOf, type SpacePool, TIGHT_SHARE } from "./pool.ts";
 import { SpacePressure, splitBytesMin } from "./pressure.ts";
 import { firstRetained, forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
 import { type TopicReaders, UnreadWatch } from "./unread.ts";
@@ -131,6 +132,11 @@ export class SpaceKeeper {
     // At once after a deletion, because a running consumer soon commits an offset beyond the gap.
     const isCurrent = this.#logStartMoves === this.#checkedMoves && this.#unreadFailure === null;
     void unread.runIfDue(isCurrent ? REPORT_INTERVAL_MS : TICK_MS / 2);
+    for (const pool of this.#pools.filter(({ logBytes, budgetBytes }) => logBytes >= (budgetBytes ?? Infinity))) {
+      const limit = this.#budgets.get(pool.paths.join()) as DiskBudget;
+      const full = (await this.#replicasIn(pool)).filter(({ topic }) => limit.rejectsProducers(topic));
+      pauseLeaders(this.#services, this.#peers, full);
+    }
   }
 
   get #isAboutToFill(): boolean {
@@ -175,13 +181,14 @@ export class SpaceKeeper {
         paths.join(),
         () => new DiskBudget((topic) => isStateTopic(image(), topic)),
       );
-      budget.measured(budgetBytes, logBytes);
+      budget.limitBytes = budgetBytes;
+      budget.usedBytes = logBytes;
       for (const { reserve } of directories) reserve.budget = budget;
     }
   }
 
-  #replicasIn({ directories }: SpacePool): Promise<Replica[]> {
-    return replicasWhere(this.#services, ({ name, log }) => directories.some(({ logs }) => logs.get(name) === log));
+  #replicasIn(pool: SpacePool): Promise<Replica[]> {
+    return replicasWhere(this.#services, (replica) => isIn(pool, replica));
   }
 
   async #applyBudgets(): Promise<void> {
@@ -194,9 +201,9 @@ export class SpaceKeeper {
 
   async #applyBudget(pool: SpacePool, budgetBytes: number): Promise<BlockedBudget | null> {
     const services = this.#services;
-    const replicas = await this.#replicasIn(pool);
-    await prepareForBudget(services, replicas, budgetBytes);
+    await prepareForBudget(services, pool, budgetBytes);
     if (pool.logBytes < budgetBytes * TIGHT_SHARE) return null;
+    const replicas = await this.#replicasIn(pool);
     const deletedBytes = (): number => replicas.reduce((sum, { log }) => sum + log.local.deletedBytes, 0);
     const deletedBefore = deletedBytes();
     const bytesAbove = (share: number): number =>

@@ -51,13 +51,23 @@ export function blockedText({ blocked }: SpaceOutlook): string {
   if (blocked === null) return "";
   if (blocked.failure !== null)
     return `The budget deletes nothing, because the topics' readers are not known: ${blocked.failure}`;
+  const { holders, fetchers = [], unknownBytes = 0 } = blocked;
   const held = [
-    ...blocked.holders.map(({ group, bytes }) => `Group ${group} has not read ${bytesText(bytes)} of them.`),
-    ...(blocked.fetchers ?? []).map(
-      ({ client, bytes }) => `Client ${client} is still fetching ${bytesText(bytes)} of them.`,
+    ...holders.map(({ group, bytes, state }) =>
+      state === "uncommitted"
+        ? `Group ${group} has members, but has not committed ${bytesText(bytes)} of them.`
+        : `Group ${group} has not read ${bytesText(bytes)} of them.`,
     ),
+    ...fetchers.map(({ client, bytes }) => `Client ${client} has not fetched ${bytesText(bytes)} of them.`),
   ];
-  return held.join(" ") || "The budget finds no more records that it may delete.";
+  if (unknownBytes > 0)
+    held.push(
+      `The budget keeps ${bytesText(unknownBytes)} until their readers are known, which takes a minute after a restart, a leader change or a shrunk ISR.`,
+    );
+  return (
+    held.join(" ") ||
+    "The budget finds no more records that it may delete: those of a topic with odradek.disk.budget.min.age.ms and a group, from that age on."
+  );
 }
 
 export function deletedText({ group, topic, deleted }: UnreadRecords): string {

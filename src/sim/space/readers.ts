@@ -1,10 +1,8 @@
 /** The readers of the budget's model. Each knows the first offset of topic "t" that it still needs. */
 import { KafkaError } from "../../../protocol/errors.ts";
-import { ConsumerGroupHeartbeat } from "../../../protocol/generated/consumer-group-heartbeat.ts";
-import { alterOffsets, askCoordinator } from "../../client/admin/groups.ts";
+import { alterOffsets } from "../../client/admin/groups.ts";
 import { alterShareGroupOffsets } from "../../client/admin/share-groups.ts";
 import type { Client } from "../../client/client.ts";
-import { check } from "../../client/errors.ts";
 import { sendFetch } from "../../client/requests/fetch.ts";
 import type { Site } from "../mirror/site.ts";
 import { Writer } from "../mirror/writer.ts";
@@ -12,9 +10,8 @@ import { Writer } from "../mirror/writer.ts";
 /**
  * - "application" reads, writes to another topic, and commits. "queue" is a share group's start offset.
  * - "assigned" has no group, as a backup. "follower" is the same, and fetches from a follower.
- * - "console" is a member of a group, and never commits.
  */
-export const READER_KINDS = ["application", "queue", "assigned", "follower", "console"] as const;
+export const READER_KINDS = ["application", "queue", "assigned", "follower"] as const;
 export type ReaderKind = (typeof READER_KINDS)[number];
 
 const INPUT = { topic: "t", partition: 0 };
@@ -28,7 +25,6 @@ export class BudgetReader {
   readonly #site: Site;
   readonly #client: Client;
   #writer: Writer | null = null;
-  #memberEpoch = 0;
 
   constructor(site: Site, kind: ReaderKind) {
     this.kind = kind;
@@ -39,7 +35,6 @@ export class BudgetReader {
   async start(): Promise<void> {
     if (this.#commits) await this.#commit();
     void this.#repeat(() => this.#poll());
-    if (this.kind === "console") void this.#repeat(() => this.#heartbeat());
   }
 
   get #commits(): boolean {
@@ -79,26 +74,5 @@ export class BudgetReader {
   async #commit(): Promise<void> {
     const alter = this.kind === "queue" ? alterShareGroupOffsets : alterOffsets;
     await alter(this.#client, this.kind, [{ ...INPUT, offset: this.neededFrom }]);
-  }
-
-  #heartbeat(): Promise<void> {
-    return askCoordinator(this.#client, this.kind, async (coordinator) => {
-      const memberEpoch = this.#memberEpoch;
-      this.#memberEpoch = 0;
-      const response = await this.#client.send(coordinator, ConsumerGroupHeartbeat, {
-        groupId: this.kind,
-        memberId: "S7lkWmYJQbS8F3X3Ho0dCw",
-        memberEpoch,
-        instanceId: null,
-        rackId: null,
-        rebalanceTimeoutMs: 60_000,
-        subscribedTopicNames: ["t"],
-        subscribedTopicRegex: null,
-        serverAssignor: null,
-        topicPartitions: memberEpoch === 0 ? [] : null,
-      });
-      check(response);
-      this.#memberEpoch = response.memberEpoch;
-    });
   }
 }

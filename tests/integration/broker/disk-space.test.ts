@@ -52,9 +52,13 @@ function commit(group, topic, offset) {
   return node.until(alter(client, group, [{ topic, partition: 0, offset }]));
 }
 
-async function findings(mayDescribe = () => true) {
+async function findingsOf(mayDescribe = () => true) {
   const space = await node.until(node.broker.services.space.describe());
-  const found = spaceRules({ nodes: [{ id: 1, report: { space } }], mayDescribe });
+  return spaceRules({ nodes: [{ id: 1, report: { space } }], mayDescribe, connection: "" });
+}
+
+async function findings(mayDescribe) {
+  const found = await findingsOf(mayDescribe);
   return found.map((each) => `${severityOf(each)} ${each.code}: ${each.message}`).join("\n");
 }
 
@@ -210,6 +214,52 @@ test("a stopped group is named before writes are rejected, and they go on when i
   expect(await findings()).not.toMatch(/risk|problem/);
 });
 
+test("a full budget rejects another topic's valid records only with a retriable error, until the group returns", async () => {
+  await withReader();
+  await createTopic(node, "other");
+  const end = await fill("t");
+  const errors = [];
+  for (let n = 0; n < 200; n++) errors.push((await produce(node, "other", { records: [record(node, 500)] })).error);
+  expect(new Set(errors)).toEqual(new Set(["NONE", "KAFKA_STORAGE_ERROR"]));
+  await commit("billing", "t", end);
+  await wait(2_000);
+  expect(await send("other")).toBe(true);
+});
+
+test("the finding has the command that deletes a stopped group", async () => {
+  await withReader();
+  await commit("-old job", "t", 0);
+  await commit("billing", "t", await fill("t"));
+  await wait(2_000);
+  expect((await findingsOf()).map(({ commands }) => commands)).toEqual([
+    ["odradek consumer-groups --delete --group='-old job'"],
+  ]);
+});
+
+test("many groups are named although each holds little", async () => {
+  node = await MemoryNode.start(BUDGET);
+  for (let n = 0; n < 20; n++) {
+    await createTopic(node, `t${n}`, { [AGE]: "0" });
+    await commit(`g${n}`, `t${n}`, 0);
+    await send(`t${n}`, 100_000);
+  }
+  await wait(2_000);
+  expect(await findings()).toMatch(/^problem budget-reached: .*Group g\d+ has not read 100/);
+});
+
+test("a topic's only group, which never commits, is named", async () => {
+  node = await MemoryNode.start(BUDGET);
+  await createTopic(node, "t", { [AGE]: "0" });
+  await createTopic(node, "first");
+  await commit("other", "first", 0); // creates the offsets topic
+  await join("console", "consumer");
+  await fill("t");
+  await wait(2_000);
+  const [{ message, fix }] = await findingsOf();
+  expect(message).toContain("Group console has members, but has not committed 2.0 MB");
+  expect(fix).toStartWith("Let the consumers of group console commit, or stop them.");
+});
+
 /** The group then waits for its assignment. */
 function join(groupId, protocolType, topics = ["t", "first"]) {
   const protocols = [{ name: "range", metadata: encodeSubscription(topics, [], -1, null) }];
@@ -305,8 +355,20 @@ test("a consumer without a group holds its records and is named, until it has go
   await fetch(node, "t", 0, 1);
   await commit("billing", "t", end);
   await wait(10_000);
-  expect(await findings()).toMatch(/Client test\/.* is still fetching 2.0 MB/);
+  expect(await findings()).toMatch(/Client test\/.* has not fetched 2.0 MB/);
   await wait(8_000);
+  expect(await send("t")).toBe(true);
+});
+
+test("after a restart, the budget waits a minute for the readers, and says so", async () => {
+  await withReader();
+  const end = await fill("t");
+  await node.stop();
+  node = await MemoryNode.start(BUDGET, node.disk);
+  await commit("billing", "t", end);
+  await wait(50_000);
+  expect(await findings()).toContain("keeps 2.0 MB until their readers are known");
+  await wait(12_000);
   expect(await send("t")).toBe(true);
 });
 

@@ -16,7 +16,6 @@ import {
   type TopicProduceResponse,
 } from "../../../../protocol/generated/produce.ts";
 import { RecordValidationError, validateProduceRecords } from "../../../../protocol/records/validate.ts";
-import { BudgetReached } from "../../../../storage/log-dir/disk-budget.ts";
 import { AUDIT_TOPIC } from "../../../common/audit/event.ts";
 import { errorOfWaitingWrite } from "../../lifecycle/health/pin-keeper.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
@@ -269,10 +268,6 @@ export class ProduceRun {
       traffic.appended(appended.lastOffset - appended.firstOffset + 1, records.length);
       this.succeed(replica, appended, result);
     } catch (cause) {
-      if (cause instanceof BudgetReached) {
-        const again = this.appendTo.bind(this, target, found, records, result);
-        if (cause.budget.lend(this.context.connectionId, records.length, topic, again)) return;
-      }
       traffic.rejected(errorNameOf(cause), records.length);
       // The missing batches may be at this leader's successor, and librdkafka treats a gap as fatal.
       const isInDoubt = errorNameOf(cause) === "OUT_OF_ORDER_SEQUENCE_NUMBER" && found?.followers?.mayBeReplaced;

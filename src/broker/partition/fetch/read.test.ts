@@ -339,6 +339,17 @@ test.each<[string, Partial<FetchTarget>, Partial<FetchLimits>, Partial<FetchedPa
   expect(state()).toBeNull();
 });
 
+test("a partition under the disk budget is idle for a consumer, whose position stays noted", async () => {
+  const lone = await LoneReplica.open({ isr: [1, 2] });
+  await lone.commit(2);
+  const consumers = lone.replica.watchConsumers();
+  const origin = { connectionId: "1", clientId: "a", clientHost: "::1", clientPort: 1, onClose: () => () => {} };
+  const target = targetOf({ fetchOffset: 2 });
+  const { data } = read(lone, [target], { origin });
+  expect(idleState(lone.replica, { target, data }, limitsOf({ origin }))?.consumer?.offset).toBe(2);
+  expect(consumers.current()).toHaveLength(1);
+});
+
 test("a high watermark is news to a follower only as far as its log reaches", () => {
   const news = (highWatermark: number, fetchOffset: number) =>
     hasNews(highWatermark, targetOf({ fetchOffset, highWatermark: 5 }));

@@ -114,8 +114,7 @@ export function readTargets(
       const replica = replicaOf(target);
       fetched = readTarget(replica, target, limits, maxBytes, pass.bytes === 0, pass, isFirst);
       if (replica.consumers && limits.origin && limits.origin.clientId !== LAG_MONITOR_CLIENT_ID) {
-        const isAtEnd = target.fetchOffset >= replica.lastStableOffset;
-        replica.consumers.note(limits.origin, target.fetchOffset, isAtEnd, clock.ticksMs());
+        replica.consumers.note(limits.origin, target.fetchOffset, replica, isFirst, fetched.preferredReadReplica >= 0);
       }
     } catch (cause) {
       fetched = failedPartition(target.partition, fetchErrorCodeOf(cause, limits.replicaId));
@@ -269,8 +268,11 @@ export function idleState(
   if (data.highWatermark > target.highWatermark || isRemote(replica, target.fetchOffset)) return null;
   // Any fetch of a follower may commit records, and a consumer's may have to wait for their fsync.
   if (replica.highWatermark < replica.logEndOffset) return null;
-  // The disk budget needs every fetch of a consumer, to know that it is still there.
-  if (limits.replicaId < 0) return replica.consumers ? null : { replica, follower: null };
+  if (limits.replicaId < 0) {
+    const consumer = limits.origin && replica.consumers?.of(limits.origin);
+    // The disk budget needs every fetch of a reader without a connection of its own, to know that it is still there.
+    return replica.consumers && consumer === undefined ? null : { replica, follower: null, consumer };
+  }
   // Each fetch of a follower outside the ISR may be the one that adds it.
   if (!replica.role.isr.includes(limits.replicaId)) return null;
   const follower = replica.followers?.progressOf(limits.replicaId);

@@ -7,6 +7,7 @@ import type { ChangeWatcher } from "../change-watchers.ts";
 import type { FollowerProgress } from "../leader/follower-progress.ts";
 import { PartitionMap } from "../partition-map.ts";
 import type { Replica } from "../replica.ts";
+import type { NotedConsumer } from "./consumer-positions.ts";
 import type { FetchTarget, PartitionRead, PartitionResponse } from "./sessions.ts";
 
 export type PartitionName = Pick<FetchTarget, "topic" | "topicId" | "partition">;
@@ -16,6 +17,8 @@ export interface Idle {
   readonly replica: Replica;
   /** Null for a consumer. */
   readonly follower: FollowerProgress | null;
+  /** A consumer's position, if the disk budget may delete records of the partition. */
+  readonly consumer?: NotedConsumer | undefined;
 }
 
 /** Returns null if the partition has to be read by the next fetch. */
@@ -176,6 +179,10 @@ export class SessionPartitions {
     this.idleCount--;
     idle.replica.changes.delete(entry);
     idle.follower?.wasCaughtUpAt(this.lastFetchMs);
+    if (idle.consumer !== undefined) {
+      idle.consumer.isIdle = false;
+      idle.consumer.fetchedMs = Math.max(idle.consumer.fetchedMs, this.lastFetchMs);
+    }
     this.list(entry);
     this.onWake?.(entry, idle.replica);
   }
@@ -201,6 +208,7 @@ export class SessionPartitions {
     entry.idle = idle;
     this.idleCount++;
     idle.replica.changes.add(entry);
+    if (idle.consumer !== undefined) idle.consumer.isIdle = true;
   }
 }
 

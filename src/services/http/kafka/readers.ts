@@ -49,7 +49,7 @@ export async function readingGroupsAt(
   const found: ReadingGroup[] = [];
   await forEachGroupAt(session, brokerId, offsetsPartitions, async (group, byTopic) => {
     const { members = [], isReassigning = false } = group.state === "Empty" ? {} : await membershipOf(session, group);
-    const facts = { group: group.id, isShare: group.type === "share", isStable: !isReassigning };
+    const facts = { group: group.id, isShare: group.type === "share", hasMembers: group.state !== "Empty" };
     for (const topic of topics) {
       const assigned = members.filter(({ assignment }) => assignment.some((each) => each.topic === topic));
       if (assigned.length === 0 && !isReassigning && !byTopic.has(topic)) continue;

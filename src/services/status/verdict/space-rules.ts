@@ -1,11 +1,12 @@
 /** Logs that are heading for their disk's size or their budget, and records that are deleted before they are read. */
 
+import { shellWord } from "../../../../base/shell-word.ts";
 import { counted } from "../../../../base/text.ts";
-import type { SpaceOutlook, UnreadRecords } from "../../../../protocol/own/messages/space-report.ts";
+import type { BlockedBudget, SpaceOutlook, UnreadRecords } from "../../../../protocol/own/messages/space-report.ts";
 import { deletedText, expiringText, needsWarning, outlookText, visibleOutlook } from "../../space/warnings.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
 import type { Finding } from "./finding.ts";
-import { sentence } from "./wording.ts";
+import { commandLine, sentence } from "./wording.ts";
 
 /** From this share of the limit on, the size at which the logs level off is worth a note. */
 const NOTED_SHARE = 0.5;
@@ -15,7 +16,9 @@ const GROUP_FINDINGS_MAX = 5;
 export function spaceRules(facts: StatusFacts): Finding[] {
   const reports = reportsIn(facts);
   const outlooks = reports.flatMap(({ broker, space }) =>
-    (space?.outlooks ?? []).flatMap((each) => outlookFinding(broker, visibleOutlook(each, facts.mayDescribe)) ?? []),
+    (space?.outlooks ?? []).flatMap(
+      (each) => outlookFinding(facts, broker, visibleOutlook(each, facts.mayDescribe)) ?? [],
+    ),
   );
   const unread = reports
     .flatMap(({ space }) => space?.unread ?? [])
@@ -32,7 +35,7 @@ export function spaceRules(facts: StatusFacts): Finding[] {
   return [...outlooks, ...unreadFindings(unread), ...unchecked];
 }
 
-function outlookFinding(node: number, outlook: SpaceOutlook): Finding | null {
+function outlookFinding(facts: StatusFacts, node: number, outlook: SpaceOutlook): Finding | null {
   const { logBytes, limitBytes, limitedBy, levelBytes, blocked } = outlook;
   const about = { nodes: [node], message: outlookText(node, outlook) };
   const isFull = logBytes >= limitBytes;
@@ -47,15 +50,35 @@ function outlookFinding(node: number, outlook: SpaceOutlook): Finding | null {
       ...about,
       fix: "Lower the retention of these topics, or add disk space.",
     };
-  const holder = blocked?.holders[0]?.group;
+  const { fix, commands } = budgetAdvice(facts, blocked);
+  const raise = commandLine(
+    facts,
+    "configs --alter --entity-type brokers --entity-default --add-config odradek.disk.budget=SIZE",
+  );
   return {
     code: isFull ? "budget-reached" : "budget-filling",
     ...about,
     effect: "At the budget, writes fail until space is freed. No unread record is deleted for it.",
-    fix:
-      holder === undefined
-        ? "Raise odradek.disk.budget, lower the retention of these topics, or let the budget delete their read records with odradek.disk.budget.min.age.ms."
-        : `Start or speed up the consumers of group ${holder}, or delete the group if it is no longer used. Or raise odradek.disk.budget.`,
+    fix: `${fix} Or raise the budget: ${raise}.`,
+    commands,
+  };
+}
+
+function budgetAdvice(facts: StatusFacts, blocked: BlockedBudget | null): Pick<Finding, "fix" | "commands"> {
+  const [holder, fetcher] = [blocked?.holders[0], blocked?.fetchers?.[0]];
+  if (fetcher !== undefined && fetcher.bytes > (holder?.bytes ?? 0))
+    return { fix: `Let client ${fetcher.client} read on, or stop it.` };
+  if (holder?.state === "stopped")
+    return {
+      fix: `Start the consumers of group ${holder.group}, or delete the group if it is no longer used.`,
+      commands: [commandLine(facts, `consumer-groups --delete --group=${shellWord(holder.group)}`)],
+    };
+  if (holder?.state === "uncommitted")
+    return { fix: `Let the consumers of group ${holder.group} commit, or stop them.` };
+  if (holder !== undefined) return { fix: `Speed up the consumers of group ${holder.group}.` };
+  if (blocked?.failure || blocked?.unknownBytes) return { fix: "Wait until the readers are known." };
+  return {
+    fix: "Lower the retention of these topics, or let the budget delete their read records with odradek.disk.budget.min.age.ms.",
   };
 }
 
