@@ -257,11 +257,13 @@ export class TableCheck {
       storedRow: StoredRow,
     ): string | null => {
       const field = row[at]?.name === name ? row[at] : row.find((each) => each.name === name);
+      if (field !== undefined && storedRow.isNull(field)) return null;
       const [value, stored] = [field?.value ?? null, field && storedRow.behind(field)];
-      const direct = stored && copied?.columnTypes[at] ? copied.expectedOfStored?.(at, stored) : null;
+      const direct = stored && copied?.columnTypes[at] ? copied.expectedOfStored(at, stored) : null;
       const isLost = storedRow.losses.has(name);
       // The spelling of a double would round the stored digits as the conversion has.
-      if (direct && !(isLost && schema?.type === "float64")) return direct;
+      const item = schema?.type === "array" ? schema.valueSchema : schema;
+      if (typeof direct === "string" && !(isLost && item?.type === "float64")) return direct;
       if (stored && isLost) return `${stored.text} (which a record cannot hold)`;
       if (value === null) return null;
       if (!copied?.columnTypes[at]) return plainText(schema, value);
@@ -291,7 +293,9 @@ export class TableCheck {
             ),
           );
           for (const [name, reason] of stored.losses) {
-            const isCompared = row.fields.some((field) => field.name === name && stored.behind(field) !== null);
+            const isCompared = row.fields.some(
+              (field) => field.name === name && (stored.behind(field) !== null || stored.isNull(field)),
+            );
             if (!ignoredColumns.has(name) && lossy.get(name)?.isCompared !== false)
               lossy.set(name, { name, reason, isCompared });
           }

@@ -23,7 +23,8 @@ import { decodeCopyRow } from "../connectors/postgres-source/snapshot.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
 import { givingWayInMysql, givingWayInPostgres } from "./giving-way.ts";
 import type { CopiedTable, Copy } from "./sides.ts";
-import { printsAlike, spellingOf } from "./value-texts.ts";
+import type { StoredValue } from "./stored-values.ts";
+import { printsAlike, type Spelling, spellingOf } from "./value-texts.ts";
 
 const LIMITS = { batchSize: 2_000, queueSize: 8_000, queueBytes: 16 << 20 };
 
@@ -32,8 +33,13 @@ interface ColumnReading {
   readonly type: string;
   readonly expression: string;
   expected(value: Value): string;
+  expectedOfStored(stored: StoredValue): string | null;
   actual(text: string): string;
 }
+
+type ArrayParser = (text: string) => string[];
+
+const TEXT_ARRAY_OID: number = 1009;
 
 type Texts = readonly (string | null | undefined)[];
 
@@ -62,6 +68,12 @@ function comparedChangeOf(destination: Destination, options: SinkOptions): Chang
   return changeOf(destination, { ...options, keyMode: "none" });
 }
 
+/** The source's text, for a column that prints its values in the same way. */
+const ifPrintedAlike =
+  (column: string, actual: Spelling): ColumnReading["expectedOfStored"] =>
+  ({ text, type }) =>
+    printsAlike(type, column) ? actual(text) : null;
+
 function copiedTable(
   columns: readonly (ColumnReading | null)[],
   select: (list: string) => ReadAhead<Texts>,
@@ -70,10 +82,7 @@ function copiedTable(
   return {
     columnTypes: columns.map((column) => column?.type ?? null),
     expected: (field, value) => (columns[field] as ColumnReading).expected(value),
-    expectedOfStored(field, { text, type }) {
-      const column = columns[field] as ColumnReading;
-      return printsAlike(type, column.type) ? column.actual(text) : null;
-    },
+    expectedOfStored: (field, stored) => (columns[field] as ColumnReading).expectedOfStored(stored),
     async *rows() {
       const reader = select(columns.map((column) => column?.expression ?? "NULL").join(", "));
       for (let rows = await reader.next(1_000); rows !== null; rows = await reader.next(1_000)) {
@@ -114,10 +123,16 @@ async function openPostgres(
       destroy(client);
       return null;
     }
+    // The driver's parser, because the source's own is a part of what is checked.
+    const parseArray: ArrayParser = (await import("pg")).default.types.getTypeParser(TEXT_ARRAY_OID);
     const columns = fields.map((field) => {
       const named = (wanted: string): (typeof rows)[number] | undefined => rows.find((row) => row.name === wanted);
       const row = named(field.name) ?? (options.keepsCase ? undefined : named(folded(field.name)));
-      return row ? postgresColumn(field.schema, quoteIdentifier(row.name), row.type, row.array === "t") : null;
+      if (row === undefined) return null;
+      const name = quoteIdentifier(row.name);
+      return row.array === "t"
+        ? postgresArrayColumn(field.schema, name, row.type, parseArray)
+        : postgresColumn(field.schema, name, row.type);
     });
     const select = (list: string): ReadAhead<Texts> =>
       new CopyReader(client, `COPY (SELECT ${list} FROM ${name}) TO STDOUT`, LIMITS, decodeCopyRow);
@@ -131,23 +146,34 @@ async function openPostgres(
   }
 }
 
-function postgresColumn(schema: Schema | null, quotedName: string, type: string, isArray: boolean): ColumnReading {
-  if (isArray) {
-    const item = postgresColumn(schema?.type === "array" ? schema.valueSchema : null, quotedName, type, false);
-    const spell = <Item>(value: Item | Item[] | null, leaf: (item: Item) => string): unknown =>
-      value === null ? null : Array.isArray(value) ? value.map((each) => spell(each, leaf)) : leaf(value);
-    return {
-      type: `${type}[]`,
-      expression: `to_json(${quotedName}::text[])`,
-      expected: (value) => JSON.stringify(spell(value, item.expected)),
-      actual: (text) => JSON.stringify(spell<string>(JSON.parse(text), item.actual)),
-    };
-  }
+function postgresArrayColumn(
+  schema: Schema | null,
+  quotedName: string,
+  type: string,
+  parseArray: ArrayParser,
+): ColumnReading {
+  const item = postgresColumn(schema?.type === "array" ? schema.valueSchema : null, quotedName, type);
+  const spell = <Item>(value: Item | Item[] | null, leaf: (item: Item) => string): unknown =>
+    value === null ? null : Array.isArray(value) ? value.map((each) => spell(each, leaf)) : leaf(value);
+  return {
+    type: `${type}[]`,
+    expression: `to_json(${quotedName}::text[])`,
+    expected: (value) => JSON.stringify(spell(value, item.expected)),
+    // An array type has the name of its elements' type, after an underscore. Bounds may precede the brace.
+    expectedOfStored: ({ text, type: stored }) =>
+      stored.startsWith("_") && text.startsWith("{") && printsAlike(stored.slice(1), type)
+        ? JSON.stringify(spell(parseArray(text), item.actual))
+        : null,
+    actual: (text) => JSON.stringify(spell<string>(JSON.parse(text), item.actual)),
+  };
+}
+
+function postgresColumn(schema: Schema | null, quotedName: string, type: string): ColumnReading {
   const name = type === "hstore" ? "json" : type;
   const actual = spellingOf(schema, name);
   const expression = { hstore: `to_json(${quotedName})`, money: `${quotedName}::numeric` }[type] ?? quotedName;
   const expected = (value: Value): string => actual(columnText(schema, value, { name, isArray: false }) as string);
-  return { type, expression, expected, actual };
+  return { type, expression, expected, expectedOfStored: ifPrintedAlike(type, actual), actual };
 }
 
 async function openMysql(
@@ -196,7 +222,9 @@ async function openMysql(
 function mysqlColumn(schema: Schema | null, quotedName: string, type: string): ColumnReading {
   if (/binary|blob|^geom|point$|linestring|polygon/.test(type)) {
     const expected = (value: Value): string => literalOf(schema, value, type);
-    return { type, expression: `HEX(${quotedName})`, expected, actual: (hex) => `X'${hex.toLowerCase()}'` };
+    const actual = (hex: string): string => `X'${hex.toLowerCase()}'`;
+    const expectedOfStored = ifPrintedAlike(type, (text) => actual(text.slice("\\x".length)));
+    return { type, expression: `HEX(${quotedName})`, expected, expectedOfStored, actual };
   }
   const actual = spellingOf(schema, type);
   // A FLOAT's own text has only six digits.
@@ -206,5 +234,10 @@ function mysqlColumn(schema: Schema | null, quotedName: string, type: string): C
   const isPlainText = (value: Value): value is string => typeof value === "string" && value.includes("\0");
   const expected = (value: Value): string =>
     actual(isPlainText(value) ? value : (columnText(schema, value, column) as string));
-  return { type, expression: expressions[type] ?? `CAST(${quotedName} AS CHAR)`, expected, actual };
+  const expression = expressions[type] ?? `CAST(${quotedName} AS CHAR)`;
+  // A BOOLEAN is a TINYINT here.
+  const alike = type === "tinyint" && schema?.type === "boolean" ? [type, "bool"] : [type];
+  const expectedOfStored = (stored: StoredValue): string | null =>
+    alike.some((each) => printsAlike(stored.type, each)) ? actual(stored.text) : null;
+  return { type, expression, expected, expectedOfStored, actual };
 }

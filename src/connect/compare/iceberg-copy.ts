@@ -8,6 +8,7 @@ import { settings } from "../connectors/iceberg-sink/settings.ts";
 import { fieldsOf } from "../connectors/sink-support/values.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
 import { bufferOf } from "../values/schemas.ts";
+import { cellOfStored } from "./iceberg-cells.ts";
 import type { Copy } from "./sides.ts";
 import { type Spelling, spellingOf } from "./value-texts.ts";
 
@@ -41,6 +42,10 @@ export function icebergCopy(raw: RawConfig): Copy {
       return {
         columnTypes: columns.map((column) => (column === undefined ? null : JSON.stringify(column.type))),
         expected: (field, value) => textAt(field, converters[field]?.(value) ?? null),
+        expectedOfStored(field, stored) {
+          const cell = cellOfStored((columns[field] as Column).type, stored);
+          return cell === null ? null : textAt(field, cell);
+        },
         async *rows() {
           for await (const rows of table.rows(present.length > 0 ? present : table.columns.slice(0, 1))) {
             yield rows.map((row) => positions.map((at, field) => (row[at] == null ? null : textAt(field, row[at]))));

@@ -1,6 +1,5 @@
 /** Reads a MySQL or MariaDB source's tables as its snapshot does. It needs no binlog, and blocks no writer. */
 import type { SourceTaskContext } from "../api/connector.ts";
-import type { SourceRecord } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
 import { topicOf } from "../connectors/change-capture/names.ts";
 import { qualifiedName, type TableName } from "../connectors/change-capture/table-filter.ts";
@@ -13,7 +12,7 @@ import { loadTable, readSnapshot } from "../connectors/mysql-source/snapshot.ts"
 import { OUTSIDE_TRANSACTION } from "../connectors/mysql-source/source-block.ts";
 import { givingWayInMysql } from "./giving-way.ts";
 import type { Source, SourceTable } from "./sides.ts";
-import { keepingRows } from "./stored-values.ts";
+import { keepingRows, sampleOf } from "./stored-values.ts";
 
 const POSITION = { ...OUTSIDE_TRANSACTION, offset: {}, file: "", pos: 0, timeMicros: 0, snapshot: "true" } as const;
 
@@ -35,18 +34,17 @@ export async function openMysqlSource(
   try {
     const withoutBinlog = { ...config, "snapshot.mode": "initial_only" };
     const plain = await openSession(connector, withoutBinlog, context, closing.signal, hasDebeziumTypes);
-    const session: typeof plain = { ...plain, tableEvents: (table) => keepingRows(plain.tableEvents(table), config) };
+    const session: typeof plain = {
+      ...plain,
+      tableEvents: (table) => keepingRows(plain.tableEvents(table), config, raw),
+    };
     const history = new SchemaHistory(session, null, null);
     const tableOf = (name: TableName): SourceTable => ({
       name: qualifiedName(name),
       topic: topicOf(name, config),
       async sample() {
-        const records: SourceRecord[] = [];
         const table = await loadTable(session, session.connection, history, name);
-        if (table === null) return records;
-        const nulls = table.columns.map(() => null);
-        session.tableEvents(table).read(records, nulls, POSITION);
-        return records;
+        return table === null ? [] : sampleOf(session.tableEvents(table), POSITION);
       },
       async *records() {
         const quoted = quoteTable(name.schema, name.name);

@@ -1,7 +1,6 @@
 /** Reads a PostgreSQL source's tables as its snapshot does. It needs no slot, and changes nothing. */
 
 import type { Client } from "pg";
-import type { SourceRecord } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
 import { topicOf } from "../connectors/change-capture/names.ts";
 import { qualifiedName } from "../connectors/change-capture/table-filter.ts";
@@ -19,7 +18,7 @@ import {
 import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
 import { givingWayInPostgres } from "./giving-way.ts";
 import type { Source, SourceTable } from "./sides.ts";
-import { keepingRows } from "./stored-values.ts";
+import { keepingRows, sampleOf } from "./stored-values.ts";
 
 const POSITION = { offset: {}, lsn: 0, lastCommitLsn: null, txId: null, timeMicros: 0, snapshot: "true" } as const;
 
@@ -34,18 +33,17 @@ export async function openPostgresSource(
   const options = { ...connectionOptions(config), signal: closing.signal };
   const database = new Database(options, config["database.query.timeout.ms"]);
   const plain = createEvents(config, raw, { database: config["database.dbname"], sourcePartition: {}, warn });
-  const events: typeof plain = { ...plain, table: (table, types) => keepingRows(plain.table(table, types), config) };
+  const events: typeof plain = {
+    ...plain,
+    table: (table, types) => keepingRows(plain.table(table, types), config, raw),
+  };
 
   const tableOf = (captured: CapturedTable): SourceTable => ({
     name: qualifiedName(captured),
     topic: topicOf(captured, config),
     async sample() {
-      const records: SourceRecord[] = [];
       const table = await loadTable(database.query, captured.oid);
-      if (table === null) return records;
-      const nulls = table.columns.map(() => null);
-      events.table(table, await loadTypes(database.query, table)).read(records, nulls, POSITION);
-      return records;
+      return table === null ? [] : sampleOf(events.table(table, await loadTypes(database.query, table)), POSITION);
     },
     async *records() {
       const client: Client = await database.open("sql");

@@ -48,9 +48,9 @@ export interface CopiedTable {
   /** The text that the column of this field should have for a value other than null. @throws DataError */
   expected(field: number, value: Value): string;
   /**
-   * The same from the source database's own text. Null if the column's type does not print values like the source's.
+   * The same from the source database's own text. Null if the column's type has no direct counterpart in the source's.
    */
-  expectedOfStored?(field: number, stored: StoredValue): string | null;
+  expectedOfStored(field: number, stored: StoredValue): string | null;
   /** A text or null for each field. */
   rows(): AsyncGenerator<readonly (readonly (string | null)[])[]>;
   close(): void;

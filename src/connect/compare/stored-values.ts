@@ -5,6 +5,8 @@
 import { DataError } from "../api/errors.ts";
 import type { SourceRecord } from "../api/records.ts";
 import type { Struct } from "../api/schema.ts";
+import type { RawConfig } from "../api/settings.ts";
+import { columnRules } from "../connectors/change-capture/column-rules.ts";
 import { nameFilter } from "../connectors/change-capture/patterns.ts";
 import type { RecordConfig } from "../connectors/change-capture/record-settings.ts";
 import { unsupportedType } from "../connectors/change-capture/row-format.ts";
@@ -19,7 +21,14 @@ export interface StoredValue {
   readonly type: string;
 }
 
-type Columns = ReadonlyMap<string, { readonly column: ColumnDescription; readonly at: number }>;
+interface StoredColumn {
+  readonly column: ColumnDescription;
+  readonly at: number;
+  /** A setting masks, hashes or truncates it, so the copy is not meant to have the stored value. */
+  readonly isMasked: boolean;
+}
+
+type Columns = ReadonlyMap<string, StoredColumn>;
 
 export class StoredRow {
   /** By field: why the record lacks the value, or a part of it. */
@@ -30,27 +39,43 @@ export class StoredRow {
 
   constructor(columns: Columns, row: Row, converted: Struct) {
     [this.#columns, this.#row, this.#converted] = [columns, row, converted];
-    for (const [name, { column, at }] of columns) {
-      const loss = lossOf(column, row[at] ?? null, converted[name] === null);
+    for (const [name, { column, at, isMasked }] of columns) {
+      const loss = lossOf(column, row[at] ?? null, converted[name] === null, isMasked);
       if (loss !== null) this.losses.set(name, loss);
     }
   }
 
-  /** Null for NULL, and for a field that a transform has added, renamed or changed. */
-  behind({ name, schema, value }: NamedValue): StoredValue | null {
-    const { column, at = -1 } = this.#columns.get(name) ?? {};
-    const [text, own] = [this.#row[at], column?.type?.schema];
-    if (column === undefined || typeof text !== "string" || value !== this.#converted[name]) return null;
-    return schema?.type === own?.type && schema?.name === own?.name ? { text, type: column.typeName } : null;
+  /** Null for NULL, and for a field that a mask or a transform has added, renamed or changed. */
+  behind(field: NamedValue): StoredValue | null {
+    const { column, at = -1 } = this.#columnOf(field) ?? {};
+    const text = this.#row[at];
+    return column !== undefined && typeof text === "string" ? { text, type: column.typeName } : null;
+  }
+
+  /** Whether the database has NULL for the field, whatever value the record has. */
+  isNull(field: NamedValue): boolean {
+    return this.#row[this.#columnOf(field)?.at ?? -1] === null;
+  }
+
+  #columnOf({ name, schema, value }: NamedValue): StoredColumn | null {
+    const stored = this.#columns.get(name);
+    if (stored === undefined || stored.isMasked || !Object.is(value, this.#converted[name])) return null;
+    const own = stored.column.type?.schema;
+    return schema?.type === own?.type && schema?.name === own?.name ? stored : null;
   }
 }
 
-function lossOf(column: ColumnDescription, text: string | null, becameNull: boolean): string | null {
+function lossOf(
+  column: ColumnDescription,
+  text: string | null,
+  isNullInRecord: boolean,
+  isMasked: boolean,
+): string | null {
   if (column.type === null) return unsupportedType(column);
-  if (text === null) return null;
+  if (text === null) return isNullInRecord || isMasked ? null : "A record has a value in place of NULL";
   try {
-    if (becameNull) column.type.parse(text);
-    return column.type.loss?.(text) ?? null;
+    if (isNullInRecord) column.type.parse(text);
+    return column.type.loss?.(text) ?? (isNullInRecord ? "A record has null in place of a value" : null);
   } catch (error) {
     if (error instanceof DataError) return error.message;
     throw error;
@@ -62,13 +87,24 @@ const storedRows = new WeakMap<SourceRecord, StoredRow>();
 export const storedRowOf = (record: SourceRecord): StoredRow => storedRows.get(record) as StoredRow;
 
 /** Makes `storedRowOf` work for the records of the table's `read`. */
-export function keepingRows<P extends Position>(events: TableEvents<P>, config: RecordConfig): TableEvents<P> {
+export function keepingRows<P extends Position>(
+  events: TableEvents<P>,
+  config: RecordConfig,
+  raw: RawConfig,
+): TableEvents<P> {
   const [{ description }, isIncluded, read] = [events, nameFilter(config, "column"), events.read.bind(events)];
+  const rules = columnRules(config, raw);
+  const isMasked = (column: ColumnDescription): boolean =>
+    (column.type?.schema.type === "string" || column.type?.schema.type === "bytes") &&
+    rules.find((rule) => rule.matches(description, column))?.change(column, () => {}).map !== undefined;
   const columns: Columns = new Map(
     description.columns
       .map(
         (column, at) =>
-          [adjustName(column.name, config["field.name.adjustment.mode"], "field"), { column, at }] as const,
+          [
+            adjustName(column.name, config["field.name.adjustment.mode"], "field"),
+            { column, at, isMasked: isMasked(column) },
+          ] as const,
       )
       .filter(([, { column }]) => isIncluded(`${qualifiedName(description)}.${column.name}`)),
   );
@@ -78,4 +114,14 @@ export function keepingRows<P extends Position>(events: TableEvents<P>, config: 
     storedRows.set(record, new StoredRow(columns, row, (record.value as Struct).after as Struct));
   };
   return events;
+}
+
+/** A snapshot's record of a row of empty values. */
+export function sampleOf<P extends Position>(events: TableEvents<P>, position: P): SourceRecord[] {
+  const deletes: SourceRecord[] = [];
+  events.empty(deletes, position);
+  return deletes.map((record) => {
+    const envelope = record.value as Struct;
+    return { ...record, value: { ...envelope, op: "r", before: null, after: envelope.before ?? null } };
+  });
 }

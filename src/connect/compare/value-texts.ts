@@ -37,6 +37,9 @@ const FAMILIES = [
   /^(date|timestamp|timestamptz|datetime)$/,
   /^time$/,
   /^interval$/,
+  /^bool$/,
+  /^(bytea|(var)?binary|(tiny|medium|long)?blob)$/,
+  /^(text|varchar)$/,
 ];
 
 /** Whether a spelling of the copy's column also takes the texts of the source's. */
