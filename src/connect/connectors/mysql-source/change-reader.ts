@@ -217,9 +217,8 @@ export class ChangeReader {
     if (transaction.hasBegun) return;
     transaction.hasBegun = true;
     const { events } = this.#session;
-    if (events.transactions === null) return;
-    const isNew = this.#offsets.advance();
-    events.begin(isNew ? this.#records : [], this.#position(0));
+    const isNew = this.#offsets.begin(events.transactions !== null);
+    if (events.transactions !== null) events.begin(isNew ? this.#records : [], this.#position(0));
   }
 
   #commit(): void {

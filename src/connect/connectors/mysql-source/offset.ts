@@ -34,9 +34,18 @@ export class PositionLostError extends Error {
   }
 }
 
+interface LastChange {
+  /** The position of its event in the offset's `file`. */
+  readonly pos: number;
+  /** Its index in that event. */
+  readonly row: number;
+  /** See `StreamOffsets.begin`. Releases up to 1.0.0-rc.1 did not store it. */
+  readonly countsBegin?: boolean;
+}
+
 export interface StoredPoint extends ResumePoint {
-  /** The last change that was read of the transaction: the position of its event in `file`, and its row's index. */
-  readonly partial: { readonly pos: number; readonly row: number } | null;
+  /** The last change that was read of the transaction. */
+  readonly partial: LastChange | null;
   /** The GTID of that transaction, which `gtids` does not have yet. */
   readonly partialGtid: string | null;
   readonly isSnapshotIncomplete: boolean;
@@ -49,12 +58,14 @@ export const EXACT_POSITIONS = { odradek_positions: "exact" } as const;
 export const beforeFirstChange = (pos: number): StoredPoint["partial"] => ({ pos, row: -1 });
 
 /** Releases up to 0.9 stored a negative position on MariaDB 11.4, which names no change. */
-function partialAt(start: number, pos: number, row: number): StoredPoint["partial"] {
-  return pos < 0 ? beforeFirstChange(start) : { pos, row };
+function partialOf(start: number, offset: SourceMap): StoredPoint["partial"] {
+  const { odradek_pos: pos, odradek_row: row, odradek_counts_begin: countsBegin } = offset;
+  if (typeof pos !== "number" || typeof row !== "number") return null;
+  return pos < 0 ? beforeFirstChange(start) : { pos, row, ...(typeof countsBegin === "boolean" && { countsBegin }) };
 }
 
 export function parseOffset(offset: SourceMap): StoredPoint {
-  const { file, pos, gtids, snapshot, odradek_server: server, odradek_pos: eventPos, odradek_row: row } = offset;
+  const { file, pos, gtids, snapshot, odradek_server: server } = offset;
   if (typeof file !== "string" || typeof pos !== "number" || pos !== pos >>> 0) {
     throw new Error("The offset must have a file, and a pos that is an unsigned 32-bit integer");
   }
@@ -67,7 +78,7 @@ export function parseOffset(offset: SourceMap): StoredPoint {
     fileCreated: typeof offset.odradek_file_created === "number" ? offset.odradek_file_created : null,
     definitions: typeof offset.odradek_tables === "string" ? offset.odradek_tables : null,
     hasDebeziumTypes: typeof server !== "string" || offset.odradek_types === "debezium",
-    partial: typeof eventPos === "number" && typeof row === "number" ? partialAt(pos, eventPos, row) : null,
+    partial: partialOf(pos, offset),
     partialGtid: typeof offset.odradek_gtid === "string" ? offset.odradek_gtid : null,
     isSnapshotIncomplete: isSnapshot && offset.snapshot_completed !== true,
   };
@@ -86,6 +97,7 @@ export function offsetAt(point: ResumePoint & Partial<Pick<StoredPoint, "partial
   if (hasDebeziumTypes) offset.odradek_types = "debezium";
   if (definitions !== null) offset.odradek_tables = definitions;
   if (point.partial) [offset.odradek_pos, offset.odradek_row] = [point.partial.pos, point.partial.row];
+  if (point.partial?.countsBegin !== undefined) offset.odradek_counts_begin = point.partial.countsBegin;
   return offset;
 }
 

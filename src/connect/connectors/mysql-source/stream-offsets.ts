@@ -33,6 +33,8 @@ export class StreamOffsets {
   #event: EventPlace = { file: "", pos: 0, end: 0 };
   /** The changes of that event so far. */
   #count = 0;
+  /** Whether the event's first number is that of a BEGIN record. Null if the transaction does not begin there. */
+  #countsBegin: boolean | null = null;
   #transaction: { readonly gtid: string | null; readonly start: SourceMap } | null = null;
   /** The last change that was read before the stream began, while the stream is in its transaction and not past it. */
   #skipsTo: StoredPoint["partial"] = null;
@@ -63,6 +65,7 @@ export class StreamOffsets {
     if (this.#event.pos === this.#skipsTo?.pos) this.#skipsTo = null;
     this.#event = event;
     this.#count = 0;
+    this.#countsBegin = null;
   }
 
   setDefinitions(definitions: string | null): void {
@@ -116,13 +119,28 @@ export class StreamOffsets {
     this.#transaction = { gtid, start: this.#gtids === null ? offset : { ...offset, odradek_gtid: gtid } };
   }
 
+  /**
+   * With `provide.transaction.metadata`, the BEGIN record counts as a change. An XA or a compressed transaction has all
+   * its changes in the event where it begins, so its rows have the numbers 1, 2, 3 with that setting, and 0, 1, 2
+   * without. An offset therefore says how it has counted. Returns whether a BEGIN record is due.
+   */
+  begin(hasRecord: boolean): boolean {
+    assert(this.#count === 0, "A transaction begins before its changes");
+    this.#countsBegin = hasRecord;
+    const last = this.#skipsTo;
+    if (last?.pos === this.#event.pos && last.row >= 0)
+      this.#skipsTo = { pos: last.pos, row: last.row + Number(hasRecord) - Number(last.countsBegin ?? hasRecord) };
+    return hasRecord && this.advance();
+  }
+
   /** Counts the next change of the event. False if it was read before the stream began. */
   advance(): boolean {
     assert(this.#transaction !== null, "A change is inside a transaction");
     const [{ start }, { pos }, row] = [this.#transaction, this.#event, this.#count++];
     this.previous = this.current;
     if (this.#skipsTo !== null && (pos !== this.#skipsTo.pos || row <= this.#skipsTo.row)) return false;
-    this.current = { ...start, odradek_pos: pos, odradek_row: row };
+    const change = { ...start, odradek_pos: pos, odradek_row: row };
+    this.current = this.#countsBegin === null ? change : { ...change, odradek_counts_begin: this.#countsBegin };
     return true;
   }
 

@@ -24,8 +24,16 @@ export interface StreamedTable {
 /** Null for a table that is not captured. The error is of one whose rows are skipped. */
 export type MappedTable = StreamedTable | UnknownDefinitionError | null;
 
-/** The binlog has no defaults, and no declared width of an integer or a float. */
+const FLOAT_BYTES = 4;
+
+/** The binlog has no defaults, and no declared width of an integer or a float. MariaDB logs a VECTOR as VARBINARY. */
 function completed(logged: ColumnType, defined: Column | undefined): Column {
+  if (
+    defined?.type === "vector" &&
+    logged.type === "varbinary" &&
+    logged.length === FLOAT_BYTES * (defined.length ?? 0)
+  )
+    return { ...logged, type: defined.type, length: defined.length };
   if (defined?.type !== logged.type || defined.isUnsigned !== logged.isUnsigned) return logged;
   const { length, scale, defaultText, declaredAs } = defined;
   if (logged.length !== null && (length !== logged.length || scale !== logged.scale)) return logged;

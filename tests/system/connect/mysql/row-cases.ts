@@ -49,6 +49,33 @@ export function rowTests(flavor: Flavor, server: () => Mysql, database): void {
     expect(await db.start({ "table.exclude.list": ".*[.]u" }, inside).through("c t 3")).toEqual(["c t 2", "c t 3"]);
   });
 
+  const ROWS = "INSERT INTO t VALUES (1, ''), (2, ''); INSERT INTO t VALUES (3, '')";
+  test.each([
+    ["an XA transaction", `XA START 'y'; ${ROWS}; XA END 'y'; XA PREPARE 'y'; XA COMMIT 'y'`],
+    ["a plain transaction", `BEGIN; ${ROWS}; COMMIT`],
+    ...(flavor === "mysql"
+      ? [["a compressed transaction", `SET binlog_transaction_compression = ON; BEGIN; ${ROWS}; COMMIT`]]
+      : []),
+  ])("no row is skipped or repeated if provide.transaction.metadata changes inside %s", async (_, transaction) => {
+    const db = await database("DO 0");
+    const offset = await stopped(db);
+    await db.query(`${transaction}; INSERT INTO t VALUES (4, '')`);
+    const isRow = ({ topic }) => topic.endsWith(".t");
+    const idsOf = (records) => records.filter(isRow).map(({ key }) => key.id);
+    const read = async (hasMetadata: boolean, from) => {
+      const source = db.start({ "provide.transaction.metadata": String(hasMetadata) }, from);
+      return source.pollUntil((records) => idsOf(records).includes(4)).finally(() => source.stop());
+    };
+    for (const hasMetadata of [true, false]) {
+      const records = await read(hasMetadata, offset);
+      const inside = records.slice(0, records.findIndex(({ key }) => key.id === 3) + 1);
+      for (const [at, { sourceOffset }] of inside.entries()) {
+        const from = { ...sourceOffset, odradek_readings: offset.odradek_readings };
+        expect(idsOf(await read(!hasMetadata, from))).toEqual(idsOf(records.slice(at + 1)));
+      }
+    }
+  });
+
   if (flavor !== "mariadb") return;
 
   test("COMPRESSED columns are decoded, or skipped if they are excluded", async () => {

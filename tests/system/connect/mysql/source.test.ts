@@ -15,8 +15,9 @@ import { withDifferences } from "./differences.ts";
 import { operationTests } from "./operation-cases.ts";
 import { openRecording } from "./recording.ts";
 import { rowTests } from "./row-cases.ts";
-import { COMMON_COLUMNS, SCENARIOS, typed } from "./scenarios.ts";
+import { SCENARIOS, typed } from "./scenarios.ts";
 import { sinkTests } from "./sink-cases.ts";
+import { typeTests } from "./type-cases.ts";
 import { upgradeTests } from "./upgrade-cases.ts";
 
 for (const flavor of ["mysql", "mariadb"] as const) {
@@ -123,27 +124,7 @@ for (const flavor of ["mysql", "mariadb"] as const) {
       });
     }
 
-    test("every type has the same schema and value in the stream as in the snapshot", async () => {
-      const own =
-        flavor === "mariadb"
-          ? {
-              uuid: ["uuid", "'123e4567-e89b-12d3-a456-426655440000'"],
-              ip: ["inet6", "'::1'"],
-              json: ["json", "'[1,  2]'"],
-            }
-          : {};
-      const columns = {
-        ...COMMON_COLUMNS,
-        ...own,
-        exact: ["float", "1.2345678"],
-        text: ["varchar(9) NOT NULL DEFAULT 'it''s'", "1", "2", "3", "4", "5"],
-      };
-      const rows = (await recordsOf("same", typed(columns))).filter(({ topic }) => topic.endsWith(".t"));
-      const values = rows.map(({ value }) => ({ ...value.after, id: 0 }));
-      expect(values.slice(5)).toEqual(values.slice(0, 5));
-      expect(rows[5].valueSchema).toEqual(rows[0].valueSchema);
-      expect(values[0]).toMatchObject({ exact: Math.fround(1.2345678), utiny: 255, latin: "é€", span2: -10_000 });
-    });
+    typeTests(flavor, () => server, database);
 
     test("the stream has the server's characters in every character set", async () => {
       const samples = {

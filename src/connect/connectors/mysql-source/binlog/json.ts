@@ -75,7 +75,10 @@ function containerText(cursor: Cursor, isObject: boolean, width: number, depth: 
 /** A value of a column type, as MySQL prints it. */
 function opaqueText(type: number, bytes: Buffer): string {
   if (type === 246) return decimalReader(bytes[0] as number, bytes[1] as number)(new Cursor(bytes, 2));
-  if (![7, 10, 11, 12].includes(type)) return `"base64:type${type}:${bytes.toString("base64")}"`;
+  if (![7, 10, 11, 12].includes(type)) {
+    // MySQL breaks base64 into lines of 76 characters.
+    return JSON.stringify(`base64:type${type}:${bytes.toString("base64").replace(/.{76}(?=.)/g, "$&\n")}`);
+  }
   const signed = bytes.readBigInt64LE(0);
   const value = signed < 0 ? -signed : signed;
   const [packed, micros] = [Number(value >> 24n), String(value & 0xffffffn).padStart(6, "0")];
