@@ -6,7 +6,7 @@ import type { Subprocess } from "bun";
 import type { Client } from "pg";
 import { type ConnectionOptions, connect, disconnect } from "../../src/connect/connectors/postgres/connection.ts";
 import { quoteIdentifier } from "../../src/connect/connectors/postgres/identifiers.ts";
-import { available, cache, temporary } from "./place.ts";
+import { available, cache, has, temporary } from "./place.ts";
 import { reservePort } from "./ports.ts";
 import { run } from "./process.ts";
 import { until } from "./wait.ts";
@@ -17,6 +17,17 @@ const DEBIAN = "/usr/lib/postgresql";
 /** PostgreSQL does not run as root. */
 const NOBODY = 65534;
 const isRoot = process.getuid?.() === 0;
+
+export const NEWEST_POSTGRES = "18.6";
+/** From conda-forge. Under root the server runs as another user, who may not be able to read `.cache/`. */
+export const NEWEST_POSTGRES_PREFIX = join(isRoot ? "/var/cache/odradek-tests" : cache, "postgresql-18");
+export const NEWEST_POSTGRES_BIN = join(NEWEST_POSTGRES_PREFIX, "bin");
+
+/** Where the setup cannot install the server, the tests are skipped even under CI. */
+export function hasNewestPostgres(): boolean {
+  const isInstalled = existsSync(join(NEWEST_POSTGRES_BIN, "postgres"));
+  return has("micromamba") ? available(`PostgreSQL ${NEWEST_POSTGRES}`, isInstalled) : isInstalled;
+}
 
 /** The folder of the server's programs: `POSTGRES_BIN`, Debian's newest, conda-forge's, or those on the PATH. */
 export function findPostgres(): string | null {
@@ -71,6 +82,8 @@ export interface PostgresOptions {
   readonly files?: Record<string, string>;
   /** It starts as a streaming standby of this server. */
   readonly primary?: Postgres;
+  /** The folder of the server's programs, by default that of `findPostgres`. */
+  readonly bin?: string | null;
 }
 
 function databaseOf(options: Database["options"]): Database {
@@ -96,8 +109,12 @@ function databaseOf(options: Database["options"]): Database {
   };
 }
 
-export async function startPostgres({ settings = {}, files = {}, primary }: PostgresOptions = {}): Promise<Postgres> {
-  const bin = findPostgres();
+export async function startPostgres({
+  settings = {},
+  files = {},
+  primary,
+  bin = findPostgres(),
+}: PostgresOptions = {}): Promise<Postgres> {
   if (bin === null) throw new Error("PostgreSQL is not installed: run npm run compat:setup");
   // The server's user may not be able to enter root's own TMPDIR.
   const { path, remove } = temporary("postgres", isRoot ? "/tmp" : undefined);

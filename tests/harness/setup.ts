@@ -21,7 +21,7 @@ import { MYSQL_PREFIX } from "./mysql.ts";
 import { NGINX } from "./nginx.ts";
 import { OPENSEARCH_PREFIX } from "./opensearch.ts";
 import { cache, folder, has, jars, root } from "./place.ts";
-import { findPostgres, PGBOUNCER, POSTGRES_PREFIX } from "./postgres.ts";
+import { findPostgres, NEWEST_POSTGRES, NEWEST_POSTGRES_PREFIX, PGBOUNCER, POSTGRES_PREFIX } from "./postgres.ts";
 import { HAPROXY, NGINX_STREAM_MODULE, NSS_WRAPPER } from "./proxies.ts";
 
 const artifacts = (release: string, ...names: string[]): string[] => [
@@ -310,6 +310,7 @@ async function fetchServer(prefix: string, program: string, ...packages: string[
 /** One after the other, because micromamba locks its cache. */
 async function fetchFromCondaForge(): Promise<boolean> {
   if (!(await fetchPostgres()) || (needsImages && !(await fetchNode(run)))) return false;
+  if (!(await fetchServer(NEWEST_POSTGRES_PREFIX, "postgres", `postgresql=${NEWEST_POSTGRES}`))) return false;
   if (!(await fetchServer(MYSQL_PREFIX, "mysqld", "mysql-server=9.6.0", "mysql-client=9.6.0"))) return false;
   if (!(await fetchServer(OPENSEARCH_PREFIX, "opensearch", "opensearch=3.5.0"))) return false;
   return (await fetchMinio()) && (await fetchPrograms(HELM)) && (!isLong || fetchPrograms(KUBERNETES));

@@ -15,6 +15,7 @@ interface ColumnField extends Field {
   /** Null if the value is the text. */
   readonly parse: ((text: string) => Value) | null;
   readonly loss: FieldType["loss"];
+  /** In a NOT NULL column, null only marks a value that was not sent, as in an old row that has only its key. */
   readonly ifNull: Value;
   readonly ifUnavailable: Value | undefined;
   readonly map: ((value: Value) => Value) | null;

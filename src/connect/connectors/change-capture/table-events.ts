@@ -58,7 +58,7 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   private nullValueSchema: Schema | null;
   /** The used columns that are NOT NULL. */
   private readonly required: readonly number[];
-  /** Takes over once the stream has shown that one of them is not. */
+  /** Takes over once a row has shown that one of them is not. */
   private successor: TableRecords<P> | null = null;
   private readonly source: (position: P) => Struct;
   /** A table that cannot be read again has no readings. */
@@ -103,7 +103,8 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
 
   read(out: SourceRecord[], row: Row, position: P): void {
     try {
-      out.push(this.record(this.keyOf(row), this.envelope("r", null, row, position), position.offset));
+      const table = this.fitting(null, row);
+      out.push(table.record(table.keyOf(row), table.envelope("r", null, row, position), position.offset));
     } catch (error) {
       throw this.withPlace(error, position);
     }
@@ -152,8 +153,9 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   }
 
   /**
-   * PostgreSQL does not log NOT NULL, so a description can be from after the change. A null that the database has sent
-   * makes its column nullable, and is never replaced.
+   * A null that the database has sent makes its column nullable, and is never replaced, whatever the catalog says.
+   * PostgreSQL does not log NOT NULL, so a description can be from after the change. And a column whose domain is NOT
+   * NULL can still get a null, from an outer join or an empty subquery.
    */
   private fitting(before: Row | null, after: Row | null): TableRecords<P> {
     if (this.successor !== null) return this.successor.fitting(before, after);

@@ -6,6 +6,7 @@ import type { BlindSpot } from "../change-capture/tables.ts";
 import { quoteLiteral } from "../postgres/identifiers.ts";
 import type { Query } from "./events/catalog.ts";
 import type { CapturedTable } from "./publication.ts";
+import { unpublishableTables } from "./replica-identities.ts";
 import type { Config } from "./settings.ts";
 
 const OPERATIONS = [
@@ -57,8 +58,13 @@ export async function findBlindSpots(
   // Since version 18, a publication can have stored generated columns.
   const generated = `SELECT attrelid, attname FROM pg_catalog.pg_attribute
     WHERE attgenerated NOT IN ('', '${options.pubgencols === "s" ? "s" : ""}') AND NOT attisdropped`;
+  const unpublishable = tables.every(({ isPublished }) => isPublished) ? [] : await unpublishableTables(query, name);
   return [
     unpublished(({ isLogged }) => !isLogged, "make it LOGGED"),
+    ...unpublishable.map((broken) => ({
+      ...unpublished(({ oid }) => oid === broken.oid || broken.ancestors.includes(oid), ""),
+      remedy: `If it did, UPDATE and DELETE on ${qualifiedName(broken)} would fail, because ${broken.reason}. ${broken.remedy}. Then add the table with ALTER PUBLICATION ${name} ADD TABLE`,
+    })),
     unpublished(({ isPartitioned }) => isPartitioned, "publish it with publish_via_partition_root"),
     unpublished(
       ({ isLogged, isPartitioned }) => isLogged && !isPartitioned,

@@ -25,7 +25,7 @@ import { newLabelTest } from "./events/description.ts";
 import { createEvents } from "./events/events.ts";
 import { formatLsn, type Lsn, parseLsn } from "./lsn.ts";
 import { MigrationWatch, SHAPES, walEnd } from "./migration-watch.ts";
-import { offsetAt, parseOffset } from "./offset.ts";
+import { hasFailoverSlot, offsetAt, parseOffset, withFailoverSlot } from "./offset.ts";
 import { capturedTables, preparePublication, publishedTables } from "./publication.ts";
 import { MissingPublicationError, ReplicationStream } from "./replication-stream.ts";
 import { checkWalLevel } from "./server-check.ts";
@@ -33,11 +33,16 @@ import { type Config, connectionOptions, tableFilterOf, takesSnapshot } from "./
 import { createSlot, dropSlot, readSlot, readWalEnd, type Slot, WAL_END_SQL } from "./slot.ts";
 import { beginSnapshot, readSnapshot } from "./snapshot.ts";
 import { Status } from "./status.ts";
-import { divergence, readTimeline, withTimeline } from "./timeline.ts";
+import { divergence, readTimeline, wasReadFromPrimary, withTimeline } from "./timeline.ts";
 
 const OBJECT_IN_USE = "55006";
 /** A catalog query can reach its time limit while it waits for a long ALTER TABLE. */
 const QUERY_CANCELED = "57014";
+/**
+ * What a standby responds to things that only a primary can do: to write, to decode before PostgreSQL 16, and to use
+ * or drop a synchronized slot.
+ */
+const NEEDS_PRIMARY = ["25006", "0A000", "55000"];
 const COMMIT_POLL_MS = 20;
 
 /** The server can no longer send the changes that follow the offset. */
@@ -67,6 +72,10 @@ export class Capture {
   private carried: SourceMap = {};
   /** Of the server that the capture is connected to. */
   private timeline: string | null = null;
+  /** The server was a standby when this attempt began. */
+  private isStandby = false;
+  private isSlotSynced = false;
+  private isFailoverSlot = false;
   private isSnapshotDue = false;
   private confirmedLsn: Lsn = 0;
   private stream: ReplicationStream | null = null;
@@ -92,12 +101,14 @@ export class Capture {
     const mode = this.config["snapshot.mode"];
     this.startAt(await this.context.offset(this.partition));
     this.isSnapshotDue ||= mode === "always";
+    this.isFailoverSlot = hasFailoverSlot(this.offset);
     if (mode !== "initial_only") this.status.watchSlot(this.database.query, this.config, this.signal);
     for (;;) {
       try {
         for await (const batch of mode === "initial_only" ? this.snapshotOnly() : this.snapshotAndStream()) {
           // The worker stores a batch's offset in place of its last record's.
-          const stamped = { records: batch.records, offset: withTimeline(batch.offset, this.timeline) };
+          const offset = withFailoverSlot(withTimeline(batch.offset, this.timeline), this.isFailoverSlot);
+          const stamped = { records: batch.records, offset };
           this.reconnects.delivered(stamped, this.offset);
           this.offset = stamped.offset;
           this.slotBusySince = null;
@@ -135,9 +146,28 @@ export class Capture {
     return this.config["snapshot.mode"] === "when_needed" || this.config["snapshot.mode"] === "always";
   }
 
+  /**
+   * In a failover, the connector can reach a standby just before its promotion. That standby may not have replayed
+   * all of its log yet, and cannot use the primary's slot, so it does not show that the position is lost.
+   */
+  private needsPromotion(error: Error): boolean {
+    if (!this.isStandby) return false;
+    if (error instanceof PositionLostError) return this.isSlotSynced || wasReadFromPrimary(this.offset);
+    return NEEDS_PRIMARY.includes(sqlState(error) ?? "");
+  }
+
   /** Throws unless the capture should start again. */
   private async recover(error: Error): Promise<void> {
     if (this.signal.aborted || this.context.signal.aborted) throw error;
+    const { "database.hostname": host, "database.port": port } = this.config;
+    if (this.needsPromotion(error)) {
+      const cause = error instanceof PositionLostError ? new Error(error.reason) : error;
+      await this.reconnects.wait(
+        `Waiting for the promotion of PostgreSQL at ${host}:${port}, which is a standby`,
+        cause,
+      );
+      return;
+    }
     if (error instanceof PositionLostError && this.recoversWithSnapshot && this.offset !== null) {
       this.context.log("warn", `${error.reason}; taking a new snapshot`);
       this.confirmedLsn = 0;
@@ -154,7 +184,6 @@ export class Capture {
     } else if (!isTransient(error) && !(error instanceof RetriableError) && sqlState(error) !== QUERY_CANCELED) {
       throw error;
     }
-    const { "database.hostname": host, "database.port": port } = this.config;
     // The wait for a slot that is in use has its own limit.
     await this.reconnects.wait(
       `Reconnecting to PostgreSQL at ${host}:${port}`,
@@ -219,7 +248,8 @@ export class Capture {
   private createSlot(replication: Client, isTemporary: boolean): ReturnType<typeof createSlot> {
     const name = isTemporary ? `odradek_snapshot_${randomBytes(8).toString("hex")}` : this.config["slot.name"];
     this.logInfo(`Creating replication slot ${name}; this waits for the open transactions to end`);
-    return createSlot(replication, name, isTemporary);
+    if (isTemporary) return createSlot(replication, name, "temporary");
+    return createSlot(replication, name, this.isFailoverSlot ? "failover" : "plain");
   }
 
   /** Returns the slot, or null if one must be created. Throws if the server cannot continue at the offset. */
@@ -228,7 +258,10 @@ export class Capture {
     const { query } = this.database;
     await checkWalLevel(query);
     this.timeline = await readTimeline(replication, query);
+    this.isStandby = this.timeline === null;
     const slot = await readSlot(query, name);
+    this.isSlotSynced = slot?.isSynced ?? false;
+    this.isFailoverSlot = slot?.isFailover ?? this.isFailoverSlot;
     if (slot !== null && (slot.plugin !== "pgoutput" || slot.database !== database)) {
       const kind = slot.plugin === null ? "a physical slot" : `for plugin ${slot.plugin} in database ${slot.database}`;
       throw new Error(`Replication slot ${name} is ${kind}, not for pgoutput in ${database}: set another slot.name`);

@@ -13,7 +13,13 @@ import { isTransient } from "../postgres/connection.ts";
 import { findBlindSpots } from "./blind-spots.ts";
 import type { Query, Relation, Table } from "./events/catalog.ts";
 import { type Lsn, parseLsn } from "./lsn.ts";
-import { loadMemberships, matchingTables, preparePublication, withOneLevel } from "./publication.ts";
+import {
+  loadMemberships,
+  matchingTables,
+  preparePublication,
+  rejectedStatementsWarning,
+  withOneLevel,
+} from "./publication.ts";
 import type { Config } from "./settings.ts";
 import { WAL_END_SQL } from "./slot.ts";
 import {
@@ -188,7 +194,7 @@ export class MigrationWatch {
   }
 
   async #poll(): Promise<void> {
-    const { query } = this.#parts;
+    const { query, config, warnings } = this.#parts;
     const startMs = performance.now();
     // A commit is visible a moment after it is logged, so the catalog is read once more after the log has stopped.
     const before = await walEnd(query);
@@ -197,6 +203,7 @@ export class MigrationWatch {
     if (this.#idlePolls < 2 || this.#idlePolls % IDLE_POLLS === 0) {
       const tables = await this.#published(await this.#load());
       this.#pending = { tables, lsn: await walEnd(query) };
+      warnings.warn("identities", await rejectedStatementsWarning(query, config["publication.name"]));
     }
     const nowMs = performance.now();
     this.#pollAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, (nowMs - startMs) * POLL_PAUSE_FACTOR));

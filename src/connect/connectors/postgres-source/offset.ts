@@ -68,3 +68,12 @@ export function offsetAt(lsn: Lsn, timeMicros: number): SourceMap {
 export function withSnapshot(offset: SourceMap, isComplete: boolean): SourceMap {
   return { ...offset, snapshot: "INITIAL", last_snapshot_record: isComplete, snapshot_completed: isComplete };
 }
+
+/** Whether the slot is a failover slot. An offset keeps that, so that a lost slot is created again as it was. */
+export const hasFailoverSlot = (offset: SourceMap | null): boolean => offset?.odradek_failover === true;
+
+export function withFailoverSlot(offset: SourceMap, isFailover: boolean): SourceMap {
+  if (hasFailoverSlot(offset) === isFailover) return offset;
+  const { odradek_failover: _, ...rest } = offset;
+  return isFailover ? { ...rest, odradek_failover: true } : rest;
+}

@@ -3,6 +3,7 @@
 import type { TableFilter, TableName } from "../change-capture/table-filter.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Query } from "./events/catalog.ts";
+import { canPublishGeneratedColumns, describeUnpublishable, unpublishableTables } from "./replica-identities.ts";
 import type { Config } from "./settings.ts";
 
 export interface CapturedTable extends TableName {
@@ -76,24 +77,89 @@ export async function publishedTables(query: Query, name: string): Promise<"all"
 export async function preparePublication(query: Query, config: Config, filter: TableFilter): Promise<void> {
   const mode = config["publication.autocreate.mode"];
   const name = quoteIdentifier(config["publication.name"]);
-  const options = config["publish.via.partition.root"] ? " WITH (publish_via_partition_root = true)" : "";
   const published = await publishedTables(query, config["publication.name"]);
-  if (mode !== "filtered") {
-    if (published !== null) return;
+  if (published === null) {
     if (mode === "disabled") throw new Error(`Publication ${name} does not exist, and its creation is disabled`);
-    await query(`CREATE PUBLICATION ${name}${mode === "all_tables" ? " FOR ALL TABLES" : ""}${options}`);
-    return;
+    await checkNewPublication(query, config, filter);
+    const options = [
+      ...(config["publish.via.partition.root"] ? ["publish_via_partition_root = true"] : []),
+      ...((await canPublishGeneratedColumns(query)) ? ["publish_generated_columns = stored"] : []),
+    ];
+    const withOptions = options.length > 0 ? ` WITH (${options.join(", ")})` : "";
+    await query(`CREATE PUBLICATION ${name}${mode === "all_tables" ? " FOR ALL TABLES" : ""}${withOptions}`);
   }
+  if (mode !== "filtered") return;
   if (published === "all") {
     throw new Error(`Publication ${name} is for all tables, so publication.autocreate.mode=filtered cannot update it`);
   }
+  await updatePublication(query, config, await tablesToPublish(query, config, filter), new Set(published));
+}
+
+async function tablesToPublish(query: Query, config: Config, filter: TableFilter): Promise<CapturedTable[]> {
   const tables = (await matchingTables(query, config, filter)).filter((table) => table.isLogged);
-  if (tables.length === 0) throw new Error(`No table matches the include and exclude lists of publication ${name}`);
-  const current = new Set(published);
-  if (current.size === tables.length && tables.every((table) => current.has(table.oid))) return;
-  const list = tables.map((table) => `ONLY ${quoteTable(table.schema, table.name)}`).join(", ");
-  if (published === null) await query(`CREATE PUBLICATION ${name} FOR TABLE ${list}${options}`);
-  else await query(`ALTER PUBLICATION ${name} SET TABLE ${list}`);
+  if (tables.length > 0) return tables;
+  const name = quoteIdentifier(config["publication.name"]);
+  throw new Error(`No table matches the include and exclude lists of publication ${name}`);
+}
+
+/** Throws if the publication that the connector would create would make the application's statements fail. */
+export async function checkNewPublication(query: Query, config: Config, filter: TableFilter): Promise<void> {
+  const { "publication.autocreate.mode": mode, "publication.name": name } = config;
+  if (mode === "no_tables") return;
+  let broken = await unpublishableTables(query, name);
+  if (mode === "filtered") {
+    const wanted = new Set((await tablesToPublish(query, config, filter)).map(({ oid }) => oid));
+    broken = broken.filter(({ oid, ancestors }) => [oid, ...ancestors].some((each) => wanted.has(each)));
+  }
+  if (broken.length === 0) return;
+  const leaveOut = mode === "filtered" ? "capture" : "set publication.autocreate.mode=filtered, and capture";
+  throw new Error(
+    `Publication ${quoteIdentifier(name)} is not created, because PostgreSQL would then reject UPDATE and DELETE on ` +
+      `${describeUnpublishable(broken)}. Or ${leaveOut} only other tables. ` +
+      "If such a table only gets inserts, you can also create the publication yourself",
+  );
+}
+
+/**
+ * A table that cannot be published is left out, with its whole partition tree, and is then listed as incomplete.
+ *
+ * Each table has a transaction of its own. One that locked several tables could deadlock with a migration, and
+ * PostgreSQL might abort the migration. SET TABLE would also drop the column lists that some identities need.
+ */
+async function updatePublication(
+  query: Query,
+  config: Config,
+  tables: readonly CapturedTable[],
+  published: ReadonlySet<number>,
+): Promise<void> {
+  const alter = `ALTER PUBLICATION ${quoteIdentifier(config["publication.name"])}`;
+  const wanted = new Set(tables.map(({ oid }) => oid));
+  const missing = tables.filter(({ oid }) => !published.has(oid));
+  const broken = missing.length > 0 ? await unpublishableTables(query, config["publication.name"]) : [];
+  const blocked = new Set(broken.flatMap(({ oid, ancestors }) => [oid, ...ancestors]).filter((oid) => wanted.has(oid)));
+  // Tables are added first, so that partitions that take the place of their parent are published all the time.
+  for (const { oid, ancestors, schema, name } of missing) {
+    if ([oid, ...ancestors].some((each) => blocked.has(each))) continue;
+    await query(`${alter} ADD TABLE ONLY ${quoteTable(schema, name)}`);
+  }
+  const unwanted = [...published].filter((oid) => !wanted.has(oid));
+  if (unwanted.length === 0) return;
+  for (const [name] of await query(`SELECT oid::regclass FROM pg_catalog.pg_class WHERE oid IN (${unwanted})`))
+    await query(`${alter} DROP TABLE ONLY ${name}`);
+}
+
+/** Names the tables on which PostgreSQL rejects UPDATE and DELETE because of the publication, or returns null. */
+export async function rejectedStatementsWarning(query: Query, publication: string): Promise<string | null> {
+  const tables = await unpublishableTables(query, publication);
+  if (tables.length === 0) return null;
+  const memberships = await loadMemberships(
+    query,
+    publication,
+    tables.map(({ oid }) => oid),
+  );
+  const published = tables.filter(({ oid }) => memberships.has(oid));
+  if (published.length === 0) return null;
+  return `Because of publication ${publication}, PostgreSQL rejects UPDATE and DELETE on ${describeUnpublishable(published)}`;
 }
 
 /**

@@ -6,7 +6,7 @@ import { tryConnection } from "../postgres/connection.ts";
 import { findBlindSpots } from "./blind-spots.ts";
 import { queryOn } from "./database.ts";
 import type { Query } from "./events/catalog.ts";
-import { capturedTables, publishedTables } from "./publication.ts";
+import { capturedTables, checkNewPublication, publishedTables, rejectedStatementsWarning } from "./publication.ts";
 import { type Config, connectionOptions, tableFilterOf, takesSnapshot } from "./settings.ts";
 
 export async function checkWalLevel(query: Query): Promise<void> {
@@ -27,6 +27,8 @@ export async function checkServer(config: Config, warn?: (message: string) => vo
         ({ isPublished }) => isPublished,
       );
       for (const warning of blindSpotWarnings(await findBlindSpots(query, config, tables))) warn(warning);
+      const rejected = await rejectedStatementsWarning(query, config["publication.name"]);
+      if (rejected !== null) warn(rejected);
     }
     if (takesSnapshot(config)) await checkTables(query, config);
   });
@@ -37,8 +39,9 @@ export async function checkServer(config: Config, warn?: (message: string) => vo
 async function checkPublication(query: Query, config: Config): Promise<void> {
   const name = config["publication.name"];
   if (config["publication.autocreate.mode"] === "disabled" || (await publishedTables(query, name)) !== null) return;
-  if ((await query("SELECT has_database_privilege(current_database(), 'CREATE')"))[0]?.[0] === "t") return;
-  throw new Error(`publication ${name} does not exist, and user ${config["database.user"]} may not create it`);
+  if ((await query("SELECT has_database_privilege(current_database(), 'CREATE')"))[0]?.[0] !== "t")
+    throw new Error(`publication ${name} does not exist, and user ${config["database.user"]} may not create it`);
+  await checkNewPublication(query, config, tableFilterOf(config));
 }
 
 async function checkTables(query: Query, config: Config): Promise<void> {

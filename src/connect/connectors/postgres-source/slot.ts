@@ -11,6 +11,10 @@ export interface Slot {
   readonly confirmedLsn: Lsn | null;
   /** The server has removed WAL or catalog rows that the slot needs. */
   readonly isInvalid: boolean;
+  /** Standbys synchronize it, so that it survives a failover. */
+  readonly isFailover: boolean;
+  /** It was synchronized from a primary. It cannot be used before its server is promoted. */
+  readonly isSynced: boolean;
   /** The WAL that the server keeps for the slot. */
   readonly retainedBytes: number;
   /** The WAL after the confirmed position. */
@@ -25,7 +29,7 @@ export const WAL_END_SQL = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_repla
 const slotSql = (name: string): string => `
   SELECT s.plugin, s.database, s.confirmed_flush_lsn,
     j->>'wal_status' = 'lost' OR j->>'conflicting' = 'true' OR j->>'invalidation_reason' IS NOT NULL,
-    wal_end - s.restart_lsn, wal_end - s.confirmed_flush_lsn, j->>'safe_wal_size'
+    wal_end - s.restart_lsn, wal_end - s.confirmed_flush_lsn, j->>'safe_wal_size', j->>'failover', j->>'synced'
   FROM pg_catalog.pg_replication_slots s, to_jsonb(s) j,
     (SELECT ${WAL_END_SQL} AS wal_end) w
   WHERE s.slot_name = ${quoteLiteral(name)}`;
@@ -33,12 +37,14 @@ const slotSql = (name: string): string => `
 export async function readSlot(query: Query, name: string): Promise<Slot | null> {
   const [row] = await query(slotSql(name));
   if (row === undefined) return null;
-  const [plugin = null, database = null, confirmed, invalid, retained, lag, safe] = row;
+  const [plugin = null, database = null, confirmed, invalid, retained, lag, safe, failover, synced] = row;
   return {
     plugin,
     database,
     confirmedLsn: confirmed ? parseLsn(confirmed) : null,
     isInvalid: invalid === "t",
+    isFailover: failover === "true",
+    isSynced: synced === "true",
     retainedBytes: Number(retained),
     lagBytes: Number(lag),
     safeBytes: safe ? Number(safe) : null,
@@ -52,11 +58,20 @@ export interface CreatedSlot {
   readonly snapshotName: string;
 }
 
-/** Waits for the transactions that are writing to end. A temporary slot is dropped with its connection. */
-export async function createSlot(replication: Client, name: string, isTemporary: boolean): Promise<CreatedSlot> {
-  const { rows } = await replication.query(
-    `CREATE_REPLICATION_SLOT ${quoteIdentifier(name)}${isTemporary ? " TEMPORARY" : ""} LOGICAL pgoutput EXPORT_SNAPSHOT`,
-  );
+/** A temporary slot is dropped with its connection. A failover slot needs PostgreSQL 17. */
+const SLOT_CLAUSES = {
+  plain: "LOGICAL pgoutput EXPORT_SNAPSHOT",
+  temporary: "TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT",
+  failover: "LOGICAL pgoutput (SNAPSHOT 'export', FAILOVER true)",
+} as const;
+
+/** Waits for the transactions that are writing to end. */
+export async function createSlot(
+  replication: Client,
+  name: string,
+  kind: keyof typeof SLOT_CLAUSES,
+): Promise<CreatedSlot> {
+  const { rows } = await replication.query(`CREATE_REPLICATION_SLOT ${quoteIdentifier(name)} ${SLOT_CLAUSES[kind]}`);
   return { lsn: parseLsn(rows[0].consistent_point), snapshotName: rows[0].snapshot_name };
 }
 

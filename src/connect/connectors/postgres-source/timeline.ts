@@ -15,6 +15,8 @@ export async function readTimeline(replication: Client, query: Query): Promise<s
   return `${systemid}/${timeline}`;
 }
 
+export const wasReadFromPrimary = (offset: SourceMap | null): boolean => typeof offset?.odradek_timeline === "string";
+
 export function withTimeline(offset: SourceMap, timeline: string | null): SourceMap {
   if ((offset.odradek_timeline ?? null) === timeline) return offset;
   const { odradek_timeline: _, ...rest } = offset;

@@ -45,6 +45,8 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source writes Debezium's records
 
   test.each(Object.entries(SCENARIOS))("%s", async (name, scenario) => {
     const { database, settings } = await prepare(server, name, scenario);
+    // It inserts into a table without a replica identity, which only Debezium publishes by itself.
+    if (name === "special") await database.query("CREATE PUBLICATION dbz_publication FOR ALL TABLES");
     const aliases = {
       transforms: settings.transforms?.split(",") ?? [],
       predicates: settings.predicates?.split(",") ?? [],

@@ -129,7 +129,8 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
   test("a table with a deferrable key gets a warning", async () => {
     const { source } = await capture(
       "deferred",
-      "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE); CREATE TABLE u (id int PRIMARY KEY)",
+      `CREATE TABLE t (id int PRIMARY KEY DEFERRABLE); ALTER TABLE t REPLICA IDENTITY FULL;
+      CREATE TABLE u (id int PRIMARY KEY)`,
     );
     expect(source.logs.filter((line) => line.includes("deferrable"))).toEqual([expect.stringContaining("public.t:")]);
     expect(source.warning).toContain("public.t (it has a deferrable key");

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { hasPostgres, startPostgres } from "../../../harness/postgres.ts";
+import { hasNewestPostgres, hasPostgres, NEWEST_POSTGRES_BIN, startPostgres } from "../../../harness/postgres.ts";
 import { until } from "../../../harness/wait.ts";
 import { RunningSource } from "./source-task.ts";
 
@@ -38,3 +38,67 @@ test.skipIf(!hasPostgres())("a promoted standby is followed only if it has all t
     await server.dispose();
   }
 });
+
+async function waitsForPromotion(source: RunningSource): Promise<void> {
+  expect(await source.pollUntil(() => source.warning?.startsWith("Waiting for the promotion") === true)).toEqual([]);
+  expect(source.isStalled).toBe(true);
+}
+
+test.skipIf(!hasPostgres())("a new source waits until a standby is promoted", async () => {
+  const primary = await startPostgres();
+  await primary.query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)");
+  const standby = await startPostgres({ primary }).finally(() => primary.dispose());
+  const source = new RunningSource(standby);
+  try {
+    await waitsForPromotion(source);
+    await standby.query("SELECT pg_promote()");
+    expect(await source.through("r t 1")).toEqual(["r t 1"]);
+  } finally {
+    await source.stop();
+    await standby.dispose();
+  }
+});
+
+test.skipIf(!hasNewestPostgres()).each(["initial", "when_needed"])(
+  "with %s, a source waits for the standby that has its slot, and continues there without a snapshot",
+  async (mode) => {
+    await using cleanup = new AsyncDisposableStack();
+    const bin = NEWEST_POSTGRES_BIN;
+    const primary = cleanup.adopt(await startPostgres({ bin }), (server) => server.dispose());
+    await primary.query("CREATE TABLE t (id int PRIMARY KEY); CREATE PUBLICATION dbz_publication FOR TABLE t");
+    await primary.query("SELECT pg_create_physical_replication_slot('standby', true)");
+    const primary_conninfo = `host=127.0.0.1 port=${primary.port} user=postgres password=${primary.options.password} dbname=postgres`;
+    const settings = { primary_conninfo, primary_slot_name: "standby", hot_standby_feedback: "on" };
+    const standby = cleanup.adopt(await startPostgres({ bin, primary, settings }), (server) => server.dispose());
+    const start = (server, offset = null) =>
+      cleanup.adopt(new RunningSource(server, { "snapshot.mode": mode }, offset), (source) => source.stop());
+    await primary.query("SELECT pg_create_logical_replication_slot('postgres', 'pgoutput', failover => true)");
+    const first = start(primary);
+    await first.streaming();
+    await primary.query("INSERT INTO t VALUES (1)");
+    await first.through("c t 1");
+    const early = start(standby, first.offset);
+    await waitsForPromotion(early);
+    expect(early.warning).toEndWith("Replication slot postgres no longer exists");
+    await early.stop();
+
+    // A slot is synchronized only once it has passed the standby's own position.
+    await until(async () => {
+      await primary.query("SELECT pg_log_standby_snapshot()");
+      await first.poll();
+      first.commit();
+      await standby.query("SELECT pg_sync_replication_slots()").catch(() => {});
+      return (await standby.query("SELECT FROM pg_replication_slots WHERE synced AND NOT temporary")).length > 0;
+    });
+    await first.stop();
+    await primary.query("INSERT INTO t VALUES (2)");
+    await until(async () => (await standby.query("SELECT FROM t")).length === 2);
+    const second = start(standby, first.offset);
+    await waitsForPromotion(second);
+    expect(second.warning).toContain("cannot use replication slot");
+    await primary.kill();
+    await standby.query("SELECT pg_promote()");
+    await standby.query("INSERT INTO t VALUES (3)");
+    expect(await second.through("c t 3")).toEqual(["c t 2", "c t 3"]);
+  },
+);

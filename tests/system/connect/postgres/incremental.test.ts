@@ -24,7 +24,8 @@ describe.skipIf(!hasPostgres())("an incremental snapshot of PostgreSQL", () => {
     const db = await server.createDatabase(`d${count++}`);
     await db.query(`CREATE TABLE signals (id varchar(42) PRIMARY KEY, type varchar(32) NOT NULL, data varchar(2048));
       CREATE TABLE t (id int PRIMARY KEY, n int, large text); ALTER TABLE t ALTER large SET STORAGE EXTERNAL;
-      INSERT INTO t SELECT g, 0, repeat('x', 9000) FROM generate_series(1, 7) g; CREATE TABLE keyless (a int)`);
+      INSERT INTO t SELECT g, 0, repeat('x', 9000) FROM generate_series(1, 7) g;
+      CREATE TABLE keyless (a int); ALTER TABLE keyless REPLICA IDENTITY FULL`);
     const resume = (offset) => running[running.push(new RunningSource(db, SETTINGS, offset)) - 1];
     const source = resume(null);
     await source.streaming();

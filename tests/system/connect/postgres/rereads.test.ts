@@ -69,7 +69,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     const { db, source, resume } = await start(
       tables
         .map((name) => ROWS.replaceAll(" t ", ` ${name} `))
-        .concat("CREATE TABLE toasted (v text)")
+        .concat("CREATE TABLE toasted (v text); ALTER TABLE toasted REPLICA IDENTITY FULL")
         .join(";"),
     );
     await db.query("ALTER TABLE calm ADD n int, ALTER v SET DEFAULT 1, ALTER v SET NOT NULL; CREATE INDEX ON calm (v)");
@@ -150,7 +150,8 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
   test("the status names a generated column and a table without a key, but no dropped table", async () => {
     const { db, source } = await start(
       `${ROWS}; CREATE TABLE keyless (a int); CREATE TABLE gone (id int PRIMARY KEY);
-      ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * v) STORED`,
+      ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * v) STORED;
+      ALTER TABLE keyless REPLICA IDENTITY FULL; CREATE PUBLICATION dbz_publication FOR ALL TABLES`,
       AUTO,
     );
     await db.query("ALTER TABLE keyless RENAME a TO b; DROP TABLE gone");

@@ -7,6 +7,7 @@ import { parseLsn } from "../../../../src/connect/connectors/postgres-source/lsn
 import { parseOffset } from "../../../../src/connect/connectors/postgres-source/offset.ts";
 import { type Database, hasPostgres, type Postgres, startPostgres } from "../../../harness/postgres.ts";
 import { until } from "../../../harness/wait.ts";
+import { publicationTests } from "./publication-cases.ts";
 import { RunningSource, summary } from "./source-task.ts";
 
 const field = (record: SourceRecord | undefined, name: string) => (record!.value as Struct)[name] as Struct;
@@ -49,6 +50,8 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
   });
   afterEach(() => Promise.all(running.splice(0).map((source) => source.stop())));
   afterAll(() => server?.dispose());
+
+  publicationTests({ database, start }, false);
 
   test("validation and the status name what the publication leaves out", async () => {
     const db = await database(`CREATE TABLE u (id int PRIMARY KEY, v text);

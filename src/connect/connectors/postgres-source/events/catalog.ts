@@ -111,9 +111,15 @@ export const KEY_INDEX_SQL = `
     AND (i.indisvalid OR i.indisprimary)
   ORDER BY i.indisprimary DESC, i.indisreplident DESC, i.indisclustered DESC, x.relname LIMIT 1`;
 
+/** Since PostgreSQL 18, `attnotnull` is also set by a NOT NULL that is NOT VALID, which the older rows may violate. */
+const IS_NOT_NULL_SQL = `
+  a.attnotnull AND NOT EXISTS (SELECT FROM pg_catalog.pg_constraint
+    WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated AND a.attnum = ANY (conkey))
+  OR t.typtype = 'd' AND t.typnotnull`;
+
 const tableSql = (oid: number): string => `
   SELECT n.nspname, c.relname, c.relreplident, a.attname, a.atttypid, a.atttypmod,
-    a.attnotnull OR (t.typtype = 'd' AND t.typnotnull), a.attgenerated <> '',
+    ${IS_NOT_NULL_SQL}, a.attgenerated <> '',
     pg_catalog.pg_get_expr(d.adbin, d.adrelid),
     (SELECT k.position FROM (${KEY_INDEX_SQL}) i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE k.attnum = a.attnum AND k.position <= i.indnkeyatts LIMIT 1),
