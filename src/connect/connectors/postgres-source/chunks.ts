@@ -9,10 +9,9 @@ import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
 import { type CapturedTable, capturedTables, preparePublication } from "./publication.ts";
 import { type Config, tableFilterOf } from "./settings.ts";
-import { fromClause } from "./snapshot.ts";
+import { fromClause, LOCK_NOT_AVAILABLE } from "./snapshot.ts";
 
 const READ_ONLY_TRANSACTION = "25006";
-const LOCK_NOT_AVAILABLE = "55P03";
 /** The stream waits meanwhile. */
 const READING_LOCK_MS = 1_000;
 

@@ -5,10 +5,11 @@ import { queueLimits } from "../change-capture/capture-settings.ts";
 import { SnapshotRows } from "../change-capture/snapshot-rows.ts";
 import { qualifiedName, type TableFilter } from "../change-capture/table-filter.ts";
 import type { Batch, SnapshotMark } from "../change-capture/tables.ts";
+import { sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import { CopyReader } from "./copy-reader.ts";
 import { queryOn } from "./database.ts";
-import { loadTable, loadTypes } from "./events/catalog.ts";
+import { loadTable, loadTypes, type Query } from "./events/catalog.ts";
 import type { ChangePosition, Events, Row } from "./events/changes.ts";
 import type { Lsn } from "./lsn.ts";
 import { withSnapshot } from "./offset.ts";
@@ -40,6 +41,33 @@ const REWRITTEN_SQL = `
   WHERE l.pid = pg_backend_pid() AND c.relkind = 'r' AND c.relnamespace <> 'pg_catalog'::regnamespace
     AND c.relfilenode <> pg_relation_filenode(c.oid)`;
 
+export const LOCK_NOT_AVAILABLE = "55P03";
+
+/**
+ * Waits for a table only while it holds no other. Otherwise it could deadlock with a migration that takes its locks in
+ * another order, and PostgreSQL might abort the migration. `timeoutMs` is 0 for no limit.
+ */
+async function lockTables(query: Query, tables: readonly CapturedTable[], timeoutMs: number): Promise<void> {
+  // Unlike LOCK TABLE, this needs no privilege on all columns.
+  const lock = (table: CapturedTable): Promise<unknown> => query(`SELECT ${fromClause(table)} LIMIT 0`);
+  const deadlineMs = performance.now() + (timeoutMs || Infinity);
+  await query("SAVEPOINT unlocked");
+  let busy: CapturedTable | undefined;
+  for (;;) {
+    if (busy !== undefined) await lock(busy);
+    await query("SET lock_timeout = 1");
+    try {
+      for (busy of tables) await lock(busy);
+      break;
+    } catch (error) {
+      if (sqlState(error) !== LOCK_NOT_AVAILABLE || performance.now() > deadlineMs) throw error;
+    }
+    // This releases the locks, and restores the full lock_timeout.
+    await query("ROLLBACK TO unlocked");
+  }
+  await query(`RELEASE unlocked; SET lock_timeout = ${timeoutMs}`);
+}
+
 /**
  * Starts the transaction, at an exported snapshot if one is named, and locks the tables against schema changes.
  * Returns the tables to read.
@@ -56,8 +84,7 @@ export async function beginSnapshot(
   // With row_security off, a policy that would hide rows raises an error.
   await query(`SET row_security = off; SET lock_timeout = ${config["snapshot.lock.timeout.ms"]}`);
   const tables = filter.forSnapshot(await capturedTables(query, config, filter));
-  // Unlike LOCK TABLE, this needs no privilege on all columns.
-  for (const table of tables) await query(`SELECT ${fromClause(table)} LIMIT 0`);
+  await lockTables(query, tables, config["snapshot.lock.timeout.ms"]);
   // A table that was rewritten between the snapshot and its lock would appear empty.
   const [rewritten] = await query(REWRITTEN_SQL);
   if (rewritten) throw new RetriableError(`Table ${rewritten[0]} was rewritten while the snapshot started`);

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import postgres from "../../../../src/connect/connectors/postgres-source/connector.ts";
 import type { Database } from "../../../harness/postgres.ts";
 import { until } from "../../../harness/wait.ts";
-import type { RunningSource } from "./source-task.ts";
+import { type RunningSource, summary } from "./source-task.ts";
 
 const FULL = "ALTER TABLE x REPLICA IDENTITY FULL";
 const INDEXED = `CREATE TABLE x (id int NOT NULL, n int); CREATE UNIQUE INDEX i ON x (id);
@@ -106,16 +106,20 @@ export function publicationTests({ database, start }: Sources, is18: boolean): v
     },
   );
 
-  test("a migration that locks tables in another order does not deadlock with the publication", async () => {
-    const db = await database(TABLES["a primary key"]);
+  test.each([
+    ["the publication", FILTERED],
+    ["the snapshot", { "snapshot.mode": "initial_only" }],
+  ])("a migration that locks tables in another order does not deadlock with %s", async (_, settings) => {
+    const db = await database(`${TABLES["a primary key"]}; INSERT INTO t VALUES (1); INSERT INTO x VALUES (2)`);
     const migration = await db.connect();
     await migration.query("BEGIN; SET deadlock_timeout = 1; LOCK x");
-    const source = start(db, FILTERED);
+    const source = start(db, { ...settings, "snapshot.lock.timeout.ms": "600000" });
     const started = source.streaming();
-    await until(async () => (await db.query("SELECT FROM pg_locks WHERE NOT granted")).length > 0);
+    // The source may try a lock for a moment before it waits for it.
+    const waiting = "wait_event_type = 'Lock' AND query_start < now() - interval '500 ms'";
+    await until(async () => (await db.query(`SELECT FROM pg_stat_activity WHERE ${waiting}`)).length > 0);
     await migration.query("LOCK t; COMMIT").finally(() => migration.end());
-    await started;
-    expect(source.warning).toBeNull();
+    expect([(await started).map(summary), source.warning]).toEqual([["r t 1", "r x 2"], null]);
   });
 
   test("the status warns while a later table makes statements fail, even if it is not captured", async () => {
