@@ -204,6 +204,7 @@ if (options.help) {
   console.log("npm run bench -- backup");
   console.log("npm run bench -- forwarding");
   console.log("npm run bench -- client [bun | COMMIT | quiet [NAME=MODULE ...]]");
+  console.log("npm run bench -- test-broker [confluent=PATH] [--rounds N] [--odradek-only]");
   console.log("npm run bench -- iceberg [keys] [--odradek-only]");
   console.log("npm run bench -- streams [windows | keys | state [MB]]");
   console.log("npm run bench -- connect [schemas | mysql] [--odradek-only]");
@@ -259,6 +260,11 @@ if (names[0] === "client" && names[1] === "quiet") {
 }
 if (names[0] === "client") {
   await (await import("./clients/main.ts")).runClientBench(names[1]);
+  process.exit(0);
+}
+if (names[0] === "test-broker") {
+  const { runTestBrokerBench } = await import("./test-broker/main.ts");
+  await runTestBrokerBench(names.slice(1), Number(options.rounds), !options["odradek-only"]);
   process.exit(0);
 }
 if (names[0] === "backup") {
