@@ -13,6 +13,7 @@ import { folder, root, temporary } from "../harness/place.ts";
 import { run } from "../harness/process.ts";
 import { blocks } from "../harness/shell.ts";
 import { checkWordCount } from "../system/package/support/streams.ts";
+import { checkManualExamples } from "../system/test-kit/manual.ts";
 
 /** Raise these before a release. */
 const NEWEST = { node: "26.15.1", npm: "12.2.3", pnpm: "12.31.0" };
@@ -92,6 +93,7 @@ describe.concurrent.skipIf(process.platform !== "linux")("with the newest Node, 
       const project = newProject("npm");
       await enter(project, npmInstall.split("\n")[1]);
       await expectWorkingInstall(project, "npx odradek start");
+      await checkManualExamples(project, env);
       await enter(place.path, "npm install -g --prefix global PATH/odradek-VERSION.tgz");
       expect(await enter(place.path, "global/bin/odradek --version")).toBe(`${version}\n`);
     },
