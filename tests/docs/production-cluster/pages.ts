@@ -9,6 +9,7 @@ export const REPLAYED = [
   "http",
   "rest-proxy",
   "schema-validation",
+  "client",
 ];
 
 /** A page with the beginnings of its replayed sections' titles, in the order in which operations.ts runs them. */
@@ -46,6 +47,7 @@ export const PARTLY_REPLAYED = {
   ldap: "A login, because the machines have no directory",
   status: "The procedures of single findings",
   notifications: "The ping",
+  configuration: "All but the dead-letter queues, because the rest is a reference",
 };
 
 /** By the reason. */
@@ -53,14 +55,14 @@ export const NOT_REPLAYED = {
   "It is written for a node without security; production-pipeline has its steps for this cluster": `
     tutorial streams connect/workers connect/postgres-tutorial connect/iceberg-tutorial`,
   "It shows programs for a node without security; Java, kafkajs and kcat run with the settings of users add": `
-    client other-languages`,
+    other-languages`,
   "It needs a second cluster, a browser or another server, which the machines lack": `
     mirroring failover console single-sign-on identity-providers tiered-storage reaching-the-cluster connect/`,
   "It sets up another kind of cluster": `
     clusters compose-services containers getting-started import-zookeeper kubernetes migration security
     testing-your-code tls zookeeper`,
   "It is a reference or an explanation": `
-    adr/ generated/ internals/ balancer-reference cli compatibility concepts configuration connect-and-streams
+    adr/ generated/ internals/ balancer-reference cli compatibility concepts connect-and-streams
     failure-reference from-kafkajs glossary limits packages performance platforms repair-reference schema-formats
     security-reference sizing stability streams-from-java what-survives-what`,
 };

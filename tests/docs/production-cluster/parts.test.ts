@@ -26,7 +26,17 @@ test("every page is replayed, or listed with a reason", () => {
   expect([...new Bun.Glob("**/*.md").scanSync(`${root}/docs`)].filter((page) => !isListed(page))).toEqual([]);
 });
 
-for (const part of ["pipeline", "machine-changes", "operations", "replaced-package", "recovery", "members", "http"]) {
+const parts = [
+  "pipeline",
+  "machine-changes",
+  "operations",
+  "replaced-package",
+  "recovery",
+  "members",
+  "http",
+  "client",
+];
+for (const part of parts) {
   test.skipIf(!canRun || (part === "pipeline" && !(hasPostgres() && hasReaders())))(
     `the part ${part} works as typed`,
     async () => {
