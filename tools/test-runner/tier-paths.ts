@@ -73,6 +73,8 @@ const long = [
   ...filesIn("tests/system/connect/histories/", "mariadb", "mysql"),
   ...filesIn("tests/system/status/", "cost", "notifications"),
   "tests/system/connect/mysql/restarts.test.ts",
+  "tests/system/http/model.test.ts",
+  "tests/system/registry/model.test.ts",
   ...filesIn("tests/system/", "hostile/hostile", "ingress/one-port", "share/share", "iceberg/rebuilds"),
   ...filesIn("tests/system/", "connect/snapshot-count", "deploy/apply/brokers", "console/demo"),
   ...filesIn("tests/system/connect/postgres/", "failover", "incremental", "migration", "verified"),
