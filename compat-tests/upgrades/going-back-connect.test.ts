@@ -14,17 +14,14 @@ setDefaultTimeout(300_000);
 const REJECTED = 1_000_000;
 
 /** This commit runs the connectors of 0.9. The JDBC sink's table rejects row 1, whose offset is committed as held. */
-async function withWaitingRow(stack: AsyncDisposableStack) {
+async function withRejectedRow(stack: AsyncDisposableStack) {
   const pipeline = await startPipeline(stack, RELEASE_0_9);
   const { server, db, reader, request } = pipeline;
   const committed = async (group = "connect-jdbc") => (await committedOffsets(reader, group))[0];
   const copied = async (id: number) => (await server.query(`SELECT n FROM shop_public_t WHERE id = ${id}`))[0].n;
-  const waitsTable = async () =>
-    (await server.query("SELECT tablename FROM pg_tables WHERE tablename LIKE 'odradek_waits_%'"))[0]?.tablename;
-  const waits = async () => ((await waitsTable()) ? server.query(`SELECT state FROM ${await waitsTable()}`) : []);
   const endOffset = async () => (await readPartition(reader, "shop.public.t")).end;
   const helpers = {
-    ...{ committed, copied, waitsTable, waits },
+    ...{ committed, copied },
     async changeTo(program: "released" | "current", settings = {}): Promise<void> {
       await pipeline.endWorker("SIGTERM");
       await pipeline.startWorker(program, settings);
@@ -41,9 +38,6 @@ async function withWaitingRow(stack: AsyncDisposableStack) {
     repair: () => server.query("ALTER TABLE shop_public_t DROP CONSTRAINT small"),
     untilCommitted: (group?: string) =>
       until(async () => (await committed(group))?.offset === (await endOffset()), 200),
-    /** The waiting row's checkpoint covers all records so far. */
-    untilCheckpoint: () =>
-      until(async () => JSON.parse((await waits())[0]?.state ?? "{}").end === (await endOffset()), 200),
     async untilComplete(): Promise<void> {
       await pipeline.untilBothAreEqual();
       await until(pipeline.tasks, { holds: (tasks) => tasks.every(({ tables }) => !tables), intervalMs: 100 });
@@ -60,13 +54,11 @@ async function withWaitingRow(stack: AsyncDisposableStack) {
 }
 
 describe.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_9))("after going back to 0.9", () => {
-  test("configs and offsets continue, and a waiting row is written if its table takes it by then", async () => {
+  test("configs and offsets continue, and a rejected row is written if its table takes it by then", async () => {
     await using stack = new AsyncDisposableStack();
-    const pipeline = await withWaitingRow(stack);
+    const pipeline = await withRejectedRow(stack);
     await pipeline.configure("jdbc", { "batch.size": "7" });
     await pipeline.change(10);
-    await pipeline.update(2, -2);
-    await pipeline.untilCheckpoint();
     await pipeline.endWorker("SIGTERM");
     expect(await pipeline.committed()).toMatchObject({ metadata: expect.stringContaining("odradek_held") });
     await pipeline.repair();
@@ -78,18 +70,15 @@ describe.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_9))("after going back to 
     expect((await pipeline.request("GET", "/connectors/jdbc/config")).body).toMatchObject({ "batch.size": "7" });
     await pipeline.update(1, -1);
 
-    // The checkpoint still names the older change of row 1.
-    expect(await pipeline.waits()).toHaveLength(1);
     await pipeline.changeTo("current");
     await pipeline.change(30);
     await pipeline.untilComplete();
-    expect(await pipeline.waits()).toEqual([]);
     expect(await pipeline.snapshotRows()).toHaveLength(100);
   });
 
   longOnly(test)("a row that is still rejected is reported until a snapshot has brought it", async () => {
     await using stack = new AsyncDisposableStack();
-    const pipeline = await withWaitingRow(stack);
+    const pipeline = await withRejectedRow(stack);
     const untilIncomplete = () =>
       until(pipeline.tasks, {
         holds: (tasks) => tasks.some(({ tables }) => tables?.[0].state === "incomplete"),
@@ -110,41 +99,10 @@ describe.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_9))("after going back to 
   });
 
   longOnly(test)(
-    "a row that a killed worker took back to an old value is repaired without the checkpoint",
-    async () => {
-      await using stack = new AsyncDisposableStack();
-      const pipeline = await withWaitingRow(stack);
-      await pipeline.configure("jdbc", { "batch.size": "1" });
-      await pipeline.update(2, -2);
-      await pipeline.update(3, -3);
-      await pipeline.update(2, -4);
-      await pipeline.untilCheckpoint();
-      await pipeline.endWorker("SIGTERM");
-      await pipeline.repair();
-
-      // Release 0.9 writes all records after the waiting one again. The lock stops it between the two changes of row 2.
-      const lock = await pipeline.server.connect();
-      await lock.query("BEGIN; SELECT FROM shop_public_t WHERE id = 3 FOR UPDATE");
-      await pipeline.startWorker("released");
-      await until(async () => (await pipeline.copied(2)) === "-2", 100);
-      await pipeline.endWorker("SIGKILL");
-      await lock.end();
-      expect(await pipeline.committed()).toMatchObject({ metadata: expect.stringContaining("odradek_held") });
-
-      // The operator's step. The checkpoint would say that both changes are written, and row 2 would stay at -2.
-      await pipeline.server.query(`DROP TABLE ${await pipeline.waitsTable()}`);
-      await pipeline.startWorker("current");
-      await pipeline.update(4, -4);
-      expect(await pipeline.copied(2)).toBe("-4");
-      await pipeline.untilComplete();
-    },
-  );
-
-  longOnly(test)(
     "a sink whose group has the prefix of a client file continues if its config names the group",
     async () => {
       await using stack = new AsyncDisposableStack();
-      const pipeline = await withWaitingRow(stack);
+      const pipeline = await withRejectedRow(stack);
       const prefixed = { "odradek.name.prefix": "shop." };
       await pipeline.repair();
       await pipeline.changeTo("current", prefixed);
@@ -168,7 +126,7 @@ describe.skipIf(!hasPostgres() || !hasCommit(RELEASE_0_9))("after going back to 
     "an update of a table without a key, at which the Iceberg sink has paused, is dropped with a warning",
     async () => {
       await using stack = new AsyncDisposableStack();
-      const { db, connectors, request, committed, changeTo } = await withWaitingRow(stack);
+      const { db, connectors, request, committed, changeTo } = await withRejectedRow(stack);
       await db.query("CREATE TABLE log (n int); ALTER TABLE log REPLICA IDENTITY FULL");
       await db.query("INSERT INTO log VALUES (1); UPDATE log SET n = 2; INSERT INTO log VALUES (3)");
       const config = { ...connectors.iceberg, topics: "shop.public.log", "iceberg.tables": "db.log" };

@@ -40,6 +40,8 @@ export const ownContents: readonly OwnContent[] = [
     purpose: "The kind and the encodings of a deployed Streams store." },
   { name: "odradek_held", kind: "offset metadata", since: "1.0", ...opaque,
     purpose: "A sink task has committed the offset of a record that it cannot write yet. A reset removes the mark." },
+  { name: "odradek_pause", kind: "offset metadata", since: "1.0", ...opaque,
+    purpose: "Why a sink task has paused the partition, and which of its records have waited behind that pause." },
   { name: "odradek_positions", kind: "Connect's state", since: "1.0", ...opaque,
     purpose: "In a source offset: its writer has derived the positions that MariaDB 11.4 leaves out." },
   { name: "odradek_readings", kind: "Connect's state", since: "0.6", ...opaque,

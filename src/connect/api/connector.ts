@@ -1,4 +1,5 @@
 /** The interface of connectors. The worker calls one method of a task at a time, unless a method says otherwise. */
+import type { PauseControl, PausingTask } from "./pauses.ts";
 import type { RecordPosition, SinkRecord, SourceMap, SourceRecord, TopicPartition } from "./records.ts";
 import type { ConfigOf, Configurable, RawConfig, Settings } from "./settings.ts";
 import type { DeliveryFault, TableState } from "./table-state.ts";
@@ -75,11 +76,15 @@ export interface SinkTaskContext extends TaskContext {
    * partition without one. @throws RetriableError @internal
    */
   committedOffsets?(topic: string, count: number): Promise<readonly (number | null)[]>;
+  /** The partition's records at these offsets, converted and transformed. @throws RetriableError @internal */
+  recordsAt?(partition: TopicPartition, offsets: readonly number[]): Promise<readonly SinkRecord[]>;
   /**
-   * The committed offset, if a task has committed it as one of its `heldPositions`. Null after a reset of the offsets,
-   * even to the same value. @throws RetriableError @internal
+   * Aborted some time after `signal`. A write that is under way can then end, and the next task need not repeat it.
+   * @internal
    */
-  heldOffset?(partition: TopicPartition): Promise<number | null>;
+  readonly writeSignal?: AbortSignal;
+  /** For a task that has `pausing`. @internal */
+  readonly pauses?: PauseControl;
   /** Names a table that is a copy of a captured one, so that the status says whether it was compared. @internal */
   noteCopy?(table: string): void;
   /** Skips a record and writes it to the dead-letter topic, if there is one. Throws unless `errors.tolerance=all`. */
@@ -88,14 +93,14 @@ export interface SinkTaskContext extends TaskContext {
   requestCommit(): void;
   /** Makes the worker close and open the task's partitions soon, and so deliver the uncommitted records again. */
   rewind(): void;
-  /** As `rewind`, but for these partitions alone, and after a commit of what `flush` allows. @internal */
-  redeliver?(partitions: readonly TopicPartition[]): void;
 }
 
 /** Gets the records of its assigned partitions, and writes them to another system. */
 export interface SinkTask {
   /** It gets the tombstone that ends the snapshot of a dropped table, whose key is invented. @internal */
   readonly followsSnapshots?: boolean;
+  /** A record that its target rejects pauses the record's partition. @internal */
+  readonly pausing?: PausingTask;
   /** The next records of these partitions do not follow on from their earlier ones. @internal */
   missedRecords?(partitions: readonly TopicPartition[], cause: string): void;
   /** A converter or a transform has failed on this change event, and the worker has skipped it. @internal */

@@ -1,8 +1,11 @@
 /** The JDBC sink under migrations, for each of its dialects. The records are those of a change capture source. */
 import { afterEach, expect, test } from "bun:test";
+import { parsePauseMark } from "../../../protocol/own/pause-mark.ts";
 import { LogicalType } from "../../../src/connect/api/schema.ts";
+import { digest } from "../../../src/connect/connectors/jdbc-sink/copy-states.ts";
 import sink from "../../../src/connect/connectors/jdbc-sink/debezium-jdbc.ts";
 import { firstRecordHeader, readingHeader } from "../../../src/connect/connectors/sink-support/readings.ts";
+import { startPausing } from "../../../src/connect/connectors/sink-support/testing/pausing.ts";
 import { sinkContext, structOf, typed } from "../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { parseSettings } from "../../../src/connect/settings/parse-settings.ts";
 import { until } from "../../harness/wait.ts";
@@ -58,18 +61,22 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     const progress = { offset: 0, other: 1 };
     // A topic has committed offsets once the task has asked for a commit after its first record.
     const [delivered, committed] = [new Set(), new Set()];
-    const run = async (more = {}, ownContext = {}) => {
+    const run = async (more = {}, marks = new Map()) => {
       const { context, seen } = sinkContext({ ...raw, ...more });
       const writtenTo = (topic) => task.heldPositions().find((each) => each.topic === topic)?.offset ?? progress.offset;
-      const task = await sink.start(parseSettings(sink.settings, context.rawConfig), {
+      const base = {
         ...context,
         offsetRanges: async () => [progress.offset, 1].map((end) => ({ start: 0, end })),
         committedOffsets: async (topic) => (committed.has(topic) ? [writtenTo(topic), progress.other] : [null, null]),
         requestCommit() {
           for (const topic of delivered) committed.add(topic);
         },
-        ...ownContext,
-      });
+      };
+      const task = await startPausing(
+        base,
+        (own) => sink.start(parseSettings(sink.settings, own.rawConfig), own),
+        marks,
+      );
       tasks.push(task);
       const origin = (topic) => {
         delivered.add(topic);
@@ -216,7 +223,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     await put(change("log", null, { v: [INT, 1] }), { topic: "log", key: null, value: null }, change("t", id(1), {}));
     expect([await rows("t"), seen.warning]).toEqual([
       ["1"],
-      expect.stringContaining("from offset 0 of log-0. The record has no key"),
+      expect.stringContaining("offset 0 of log-0, and all later records of that partition wait. The record has no key"),
     ]);
   });
 
@@ -365,7 +372,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect([await rows("t"), next.seen.tables]).toEqual([["1 z", "4 new"], []]);
   });
 
-  test("rows wait until their table is repaired or their parent has arrived, and no offset passes them", async () => {
+  test("a partition pauses until its table is repaired or a parent has arrived, and no offset passes it", async () => {
     const { db, put, rows, seen, task } = await start(`CREATE TABLE keyless (id int, v text);
       CREATE TABLE narrow (id int PRIMARY KEY, v varchar(5)); CREATE TABLE parent (id int PRIMARY KEY);
       CREATE TABLE child (id int PRIMARY KEY, v text, FOREIGN KEY (id) REFERENCES parent (id))`);
@@ -379,7 +386,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       ...tables.flatMap((table) => ids.map((n) => change(table, id(n), { v: [TEXT, n === 4 ? "too long" : ""] }))),
     );
     expect(await state()).toEqual([
-      [0, 10, 10],
+      [0, 4, 4],
       [10, 25, 36],
     ]);
     expect(seen.tables.map(({ table }) => table)).toEqual(tables);
@@ -390,38 +397,115 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect([...(await state()), seen.dropped]).toEqual([[11, 11, 11], [99, 99, 99], []]);
   });
 
-  test("the next task writes only the waiting records again, unless the offsets or the topic are new", async () => {
-    const { db, put, rows, run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
-    const records = ["long", "a"].map((text, offset) => ({
+  test("a record that is no change event pauses its partition too, also with inserts", async () => {
+    const { db, put, rows, seen } = await start("CREATE TABLE t (id int, v varchar(3))", {
+      "insert.mode": "insert",
+      "primary.key.mode": "none",
+      "delete.enabled": "false",
+    });
+    await put(...["a", "long", "b"].map((v, id) => ({ topic: "t", key: 1, value: { id, v } })));
+    expect([await rows("t"), seen.warning]).toEqual([["0 a"], expect.stringContaining("paused at offset 1 of t-0")]);
+    await db.sql(`ALTER TABLE t ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
+    await put();
+    expect([await rows("t"), seen.warning]).toEqual([["0 a", "1 long", "2 b"], null]);
+  });
+
+  test.each(["CASCADE", "SET NULL"])(
+    "a late delete lists the tables that it changes by ON DELETE %s, also for the next task",
+    async (action) => {
+      const { db, put, seen, run } = await start(`CREATE TABLE parent (id int PRIMARY KEY, v varchar(3));
+      CREATE TABLE child (id int PRIMARY KEY, p int, FOREIGN KEY (p) REFERENCES parent (id) ON DELETE ${action});
+      CREATE TABLE other (id int PRIMARY KEY, p int, FOREIGN KEY (p) REFERENCES parent (id) ON DELETE ${action});
+      CREATE TABLE grandchild (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES child (id) ON DELETE CASCADE)`);
+      const parent = (n, text = "") => change("parent", id(n), { v: [TEXT, text] });
+      const child = (table, n) => change(table, id(n), { p: [INT, n] });
+      await put(parent(1), parent(2), child("other", 2));
+      // A delete that is not late cascades as the user has asked.
+      await put(change("parent", id(2), null));
+      await put(parent(3, "long"), change("parent", id(1), null), parent(1), child("child", 1));
+      await db.sql(`ALTER TABLE parent ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
+      await put();
+      const next = await run();
+      await next.put();
+      for (const { tables } of [seen, next.seen])
+        expect(tables.map(({ table }) => table).sort()).toEqual(["child", "grandchild"]);
+      expect(seen.warning).toMatch(/a foreign key has cascaded a delete of "parent".*odradek reread .*child/);
+      await next.put(change("child", id(1), { p: [INT, 1] }, "last 5"));
+      await until(() => next.put().then(() => next.seen.tables.length === 1));
+      expect(next.seen.tables).toMatchObject([{ table: "grandchild" }]);
+    },
+  );
+
+  test("a delete that a trigger rejects for a value pauses its partition, and is not dropped", async () => {
+    const { db, put, rows, seen } = await start("CREATE TABLE t (id int PRIMARY KEY)");
+    if (db.isPostgres) {
+      await db.sql("CREATE FUNCTION fails() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM 1 / 0; END'");
+      await db.sql("CREATE TRIGGER fails BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION fails()");
+    } else await db.sql("CREATE TRIGGER fails BEFORE DELETE ON t FOR EACH ROW SIGNAL SQLSTATE '22012'");
+    await put(change("t", id(1), {}));
+    await put(change("t", id(1), null));
+    expect([await rows("t"), seen.warning]).toEqual([["1"], expect.stringContaining("paused at offset 1")]);
+    await db.sql(`DROP TRIGGER fails${db.isPostgres ? " ON t" : ""}`);
+    await put();
+    expect([await rows("t"), seen.warning]).toEqual([[], null]);
+  });
+
+  test("a topic that is created again while its partition is paused leaves the copy incomplete", async () => {
+    const { run } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
+    await (await run({ "test.topic.id": "old" })).put(change("t", id(1), { v: [TEXT, "long"] }));
+    for (const _ of [1, 2]) {
+      const next = await run({ "test.topic.id": "new" });
+      await next.put();
+      expect(next.seen.warning).toContain("created again while it was paused");
+    }
+  });
+
+  test("a task finishes the waiting rows of 1.0.0-rc.1 alone, unless the offsets or the topic are new", async () => {
+    const waits = `odradek_waits_${digest("sink")}`;
+    const { db, rows, run, progress } = await start(`CREATE TABLE t (id int PRIMARY KEY, v varchar(3));
+      CREATE TABLE ${waits} (partition_id char(16) PRIMARY KEY, state text NOT NULL);
+      INSERT INTO t VALUES (1, 'own'), (3, 'own')`);
+    const records = ["a", "b", "long", "c", "d"].map((text, offset) => ({
       ...change("t", id(offset), { v: [TEXT, text] }),
       origin: { topic: "t", partition: 0, offset },
     }));
-    const restart = async (committed, delivered, settings = {}) => {
-      const next = await run(settings, { heldOffset: async () => committed });
-      await next.task.open([{ topic: "t", partition: 0 }]);
-      await next.put(...delivered);
+    const at = (offset) => ({ topic: "t", partition: 0, offset });
+    const store = () =>
+      db.sql(`INSERT INTO ${waits} VALUES ('${digest("t-0")}', '{"topicId":null,"ranges":[[0,1],[2,3]],"end":4}')`);
+    const marks = new Map([["t-0", { ...at(0), mark: parsePauseMark("odradek_held=1") }]]);
+    const restart = async (settings = {}) => {
+      const next = await run(settings, marks);
+      await next.task.open([at(0)]);
+      await next.put(...records.slice(marks.get("t-0")?.offset));
+      await next.task.flush([at(records.length)]);
       return [await rows("t"), next.seen.warning];
     };
-    await put(...records);
-    await db.sql("UPDATE t SET v = 'own'");
-    for (const _ of [1, 2]) expect(await restart(0, records)).toEqual([["1 own"], expect.stringContaining("1 of its")]);
-    expect(await restart(null, records)).toEqual([["1 a"], expect.stringContaining("1 of its")]);
-    for (const _ of [1, 2]) expect((await restart(null, [], { "test.topic.id": "new" }))[1]).toContain("created again");
+    progress.offset = records.length;
+    await store();
+    for (const _ of [1, 2])
+      expect(await restart()).toEqual([["0 a", "1 own", "3 own"], expect.stringContaining("paused at offset 2")]);
     await db.sql(`ALTER TABLE t ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
-    expect(await restart(0, records)).toEqual([["0 long", "1 a"], null]);
+    expect(await restart()).toEqual([["0 a", "1 own", "2 long", "3 own", "4 d"], null]);
+    marks.clear();
+    expect([await restart(), await rows(waits)]).toEqual([[["0 a", "1 b", "2 long", "3 c", "4 d"], null], []]);
+    await store();
+    expect((await restart({ "test.topic.id": "new" }))[1]).toContain("created again");
   });
 
-  test("a waiting row delays the end of its snapshot, until its next change replaces it", async () => {
+  test("a rejected row delays the end of its snapshot, until its next change replaces it", async () => {
     const { put, rows, seen } = await start("CREATE TABLE t (id int PRIMARY KEY, v varchar(3))");
     const row = (n, text, mark?) => change("t", id(n), { v: [TEXT, text] }, mark);
     await put(row(1, "a"), row(2, "b"), row(1, "long", "open 5"), row(3, "c", "last 5"));
-    expect([await rows("t"), seen.warning]).toEqual([["1 a", "2 b", "3 c"], expect.stringContaining("1 of its rows")]);
+    expect([await rows("t"), seen.warning]).toEqual([
+      ["1 a", "2 b"],
+      expect.stringMatching(/The whole table waits.*update or delete that row/),
+    ]);
     await put(row(1, "z", "done 5"));
     await until(() => put().then(() => seen.tables.length === 0));
     expect(await rows("t")).toEqual(["1 z", "3 c"]);
   });
 
-  test("rows without a key stop waiting at a snapshot with one, also if the sink ignores deletes", async () => {
+  test("a snapshot with a key replaces the rows without one, also if the sink ignores deletes", async () => {
     const { put, rows, seen, task } = await start("", { "delete.enabled": "false" });
     await put(change("t", null, id(1)), change("t", id(1), {}, "last 5"));
     await until(() => put().then(() => seen.tables.length === 0));

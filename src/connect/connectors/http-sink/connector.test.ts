@@ -244,3 +244,62 @@ test.each([
   const raw = { "http.api.url": "http://127.0.0.1/", [name]: value };
   await expect(validated(connector, raw)).rejects.toBeInstanceOf(ConfigError);
 });
+
+test("a rejected record pauses its partition until the server takes it, and the others go on", async () => {
+  let isRepaired = false;
+  const taken = [];
+  const { url } = serve(({ body }) =>
+    body.includes("bad") && !isRepaired ? status(422, {}, "no") : taken.push(body) && status(200),
+  );
+  await using broker = await startBroker({ topics: [{ name: "t", partitions: 2 }] });
+  const seed = (partition, ...list) =>
+    broker.seed(
+      "t",
+      list.map((value) => ({ partition, value })),
+    );
+  await seed(0, "a", "bad", "b");
+  const worker = await startTestWorker({
+    brokers: broker.brokers,
+    properties: { "value.converter": "StringConverter" },
+  });
+  try {
+    const config = { "connector.class": connector.className, topics: "t", "http.api.url": url, "batch.max.size": "9" };
+    const sink = await worker.run("paused", { ...config, "errors.retry.delay.max.ms": "100" });
+    await sink.until(() => sink.progress().warning);
+    await seed(0, "c");
+    await seed(1, "other");
+    await sink.until(() => taken.includes("other") && sink.progress().lag === 3);
+    expect([taken, sink.progress().warning]).toEqual([
+      ["a", "other"],
+      expect.stringMatching(/offset 1 of t-0.*422: no/),
+    ]);
+    isRepaired = true;
+    await sink.until(() => sink.progress().lag === 0);
+    expect([taken.join(), sink.progress().warning]).toEqual(["a,other,bad,b,c", null]);
+  } finally {
+    await worker.close();
+  }
+}, 200_000);
+
+test("a task that stops in the middle of its records ends its request, and the next sends only the others", async () => {
+  const stopping = Promise.withResolvers();
+  const { url, bodies } = serve(({ body }) => (body === "b" ? stopping.promise : status(200)));
+  await using broker = await startBroker({ topics: [{ name: "t" }] });
+  await broker.seed("t", ["a", "b", "c"]);
+  const worker = await startTestWorker({
+    brokers: broker.brokers,
+    properties: { "value.converter": "StringConverter" },
+  });
+  try {
+    const config = { "connector.class": connector.className, topics: "t", "http.api.url": url };
+    const first = await worker.run("stopped", config);
+    await first.until(() => bodies().includes("b"));
+    const stopped = first.stop();
+    stopping.resolve(status(200));
+    await stopped;
+    await (await worker.run("stopped", config)).until(() => bodies().includes("c"));
+    expect(bodies()).toEqual(["a", "b", "c"]);
+  } finally {
+    await worker.close();
+  }
+}, 200_000);

@@ -33,7 +33,7 @@ export const settings = {
     type: "string",
     default: "fail",
     oneOf: ["fail", "log", "ignore"],
-    doc: "With fail, errors.tolerance decides about a rejected record. The others drop whatever cannot be sent.",
+    doc: "With fail, a rejected record pauses its partition, or errors.tolerance=all skips it. The others drop whatever cannot be sent.",
   },
   "max.retries": { type: "int", default: 10, min: 0, doc: "Retries of one request." },
   "retry.backoff.ms": { type: "int", default: 3000, min: 0, doc: "The pause before the first retry. It doubles." },

@@ -1,7 +1,9 @@
 /** The task of the HTTP sink: one request at a time, and what follows when one fails. */
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
+import type { PauseControl, PausingTask } from "../../api/pauses.ts";
 import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import { isTolerant, pausesOf } from "../sink-support/rejections.ts";
 import { Endpoint, HttpError } from "./endpoint.ts";
 import { type Part, Requests } from "./requests.ts";
 import { Retries } from "./retries.ts";
@@ -12,6 +14,12 @@ import { hasPlaceholder } from "./template.ts";
 const ENDPOINT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 415, 421, 426, 429];
 
 export class HttpSinkTask implements SinkTask {
+  /** A request is an event of its own, so no later record replaces it. */
+  readonly pausing: PausingTask = {
+    retry: (record) => this.retry(record),
+    isDone: (record) => this.current?.batches.every((batch) => batch.every((part) => part.record !== record)) === true,
+  };
+  private readonly pauses: PauseControl;
   private readonly config: HttpConfig;
   private readonly context: SinkTaskContext;
   private readonly requests: Requests;
@@ -23,8 +31,9 @@ export class HttpSinkTask implements SinkTask {
   constructor(config: HttpConfig, ca: string | null, context: SinkTaskContext) {
     this.config = config;
     this.context = context;
+    this.pauses = pausesOf(context);
     this.requests = new Requests(config);
-    this.endpoint = new Endpoint(config, this.requests.headers, ca, context.signal);
+    this.endpoint = new Endpoint(config, this.requests.headers, ca, context.writeSignal ?? context.signal);
     this.retries = new Retries(config);
   }
 
@@ -36,7 +45,9 @@ export class HttpSinkTask implements SinkTask {
     }
     const { batches } = this.current!;
     for (let batch = batches.at(-1); batch !== undefined; batch = batches.at(-1)) {
-      const halves = await this.send(batch);
+      if (this.context.signal.aborted) throw new RetriableError("The task is stopping");
+      const unpaused = batch.filter(({ record }) => !this.pauses.isPaused(record.origin));
+      const halves = unpaused.length === 0 ? [] : await this.send(unpaused);
       batches.splice(-1, 1, ...halves.reverse());
       this.retries.reset();
     }
@@ -80,15 +91,8 @@ export class HttpSinkTask implements SinkTask {
 
   /** Returns the halves of a batch that has a bad record, to be sent in its place. */
   private async send(batch: Part[]): Promise<Part[][]> {
-    const { url, headers } = batch[0]!;
-    const body = this.requests.bodyOf(batch);
     try {
-      await this.endpoint.send({
-        method: body === null ? "DELETE" : this.config["request.method"],
-        url,
-        headers,
-        body,
-      });
+      await this.request(batch);
     } catch (error) {
       if (!(error instanceof HttpError)) throw error;
       const retryAfterMs = this.context.signal.aborted ? 0 : this.retries.next(error);
@@ -101,9 +105,32 @@ export class HttpSinkTask implements SinkTask {
       // An outage must not move a whole topic to the dead-letter topic. A lasting 500 may be a record's doing.
       const isOutage = !isBadRecord && (error.status !== 500 || error.isOfToken);
       if (isOutage && this.config["behavior.on.error"] === "fail") throw error;
-      for (const { record } of batch) await this.giveUp(record, new DataError(error.message));
+      const pauses = this.config["behavior.on.error"] === "fail" && !isTolerant(this.context.rawConfig);
+      for (const { record } of batch) {
+        if (!pauses) await this.giveUp(record, new DataError(error.message));
+        else if (!this.pauses.isPaused(record.origin)) this.pause(record, error);
+      }
     }
     return [];
+  }
+
+  /** One request. The worker spaces them out, so the task's other partitions do not wait for a series of retries. */
+  private async retry(record: SinkRecord): Promise<void> {
+    try {
+      await this.request([this.requests.partOf(record)]);
+    } catch (error) {
+      if (!(error instanceof HttpError)) throw error;
+      this.pause(record, error);
+    }
+  }
+
+  private pause(record: SinkRecord, { message }: HttpError): void {
+    this.pauses.pause(record, { cause: message, remedy: "make the server accept it, and the sink goes on by itself" });
+  }
+
+  private request(batch: readonly Part[]): Promise<void> {
+    const [{ url, headers }, body] = [batch[0] as Part, this.requests.bodyOf(batch)];
+    return this.endpoint.send({ method: body === null ? "DELETE" : this.config["request.method"], url, headers, body });
   }
 
   private isOfRecords({ status, isOfToken }: HttpError): boolean {

@@ -2,22 +2,7 @@
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord, TopicPartition } from "../../api/records.ts";
-import type { TableState } from "../../api/table-state.ts";
 import type { EndOffsets } from "./table/key-log-files.ts";
-
-export interface Pause {
-  /** Of the record that does not fit. No offset past it is committed. */
-  readonly offset: number;
-  /** The tables that the record is for. */
-  readonly tables: readonly string[];
-  /** A reading with a greater id replaces those tables. Infinity if they cannot be rebuilt. */
-  readonly readingId: number;
-  /** By table that may have rejected the record: its definition at that time. Null if it did not exist. */
-  readonly definitions: ReadonlyMap<string, string | null>;
-  readonly state: TableState;
-  /** The record's key as text. Null if no later record can take its place. */
-  readonly key: string | null;
-}
 
 export interface Assigned extends TopicPartition {
   readonly name: string;
@@ -33,8 +18,6 @@ export interface Assigned extends TopicPartition {
   held: SinkRecord[];
   /** Since when the first of those waits, and where the topic's partitions ended then. */
   wait: { readonly offset: number; readonly sinceMs: number; readonly ends: EndOffsets } | null;
-  /** Not null while the partition's records are skipped, because one of them does not fit. See `Pauses`. */
-  pause: Pause | null;
   /** An offset past a deletion. The group may commit it once the topic has been read up to `ends`. See `RouteOrder`. */
   deferred: { readonly offset: number; readonly ends: EndOffsets } | null;
   /** Whether a deletion has come after the deferred offset, or after `resumeAt` if there is none. */
@@ -66,7 +49,6 @@ export class Assignment {
       next: 0,
       held: [],
       wait: null,
-      pause: null,
       deferred: null,
       hasNewDeletions: false,
     };

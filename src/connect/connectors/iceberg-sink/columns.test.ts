@@ -77,8 +77,9 @@ test("a new field cannot take the name of a partition field, nor a value break a
 });
 
 test("two partition fields cannot have one name in a manifest", async () => {
-  const { write } = await lakeWith(partitionedBy("a-b, a_x2Db")).start();
-  await expect(write(json('{"a-b":1,"a_x2Db":1}'))).rejects.toThrow("Two partition fields would have the name");
+  const { write, seen } = await lakeWith(partitionedBy("a-b, a_x2Db")).start();
+  expect(await write(json('{"a-b":1,"a_x2Db":1}'))).toMatchObject([{ offset: 0 }]);
+  expect(seen.warning).toContain("Two partition fields would have the name");
 });
 
 test("a field with the name of one of Spark's metadata columns gets another", async () => {

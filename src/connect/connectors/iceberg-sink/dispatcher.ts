@@ -1,11 +1,13 @@
 /** Gives each record to the writers of its tables. With a route field and upserts, it also tells the other tables. */
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { DataError } from "../../api/errors.ts";
+import type { PauseControl } from "../../api/pauses.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { type ReadingMark, readingEnds, readingOf, rereadCommand } from "../sink-support/readings.ts";
+import { isTolerant, pausesOf } from "../sink-support/rejections.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
 import { ListingRefused, type OpenTables } from "./open-tables.ts";
-import { Pauses } from "./pauses.ts";
+import { rejectionOf } from "./rejections.ts";
 import type { RouteOrder } from "./route-order.ts";
 import type { Routing } from "./routing.ts";
 import { type Change, changeOf, DELETION, isChangeEvent } from "./rows/changes.ts";
@@ -13,6 +15,7 @@ import { type Shape, shapeOfSchema, shapeOfValue, widenedBy } from "./rows/shape
 import type { IcebergConfig } from "./settings.ts";
 import { isReadUpTo } from "./table/key-log.ts";
 import { CHECKS_ROUTES, CREATED_BY } from "./table/properties.ts";
+import { TableGone } from "./table/table.ts";
 import type { TableWriter } from "./writer/table-writer.ts";
 import { AwaitsOldRow } from "./writer/unavailable.ts";
 
@@ -26,7 +29,7 @@ export class Dispatcher {
   #routeWarning: string | null = null;
   /** The topics whose change events have come without a schema. */
   readonly #schemalessTopics = new Set<string>();
-  readonly pauses: Pauses;
+  readonly #pauses: PauseControl;
   readonly #config: IcebergConfig;
   readonly #context: SinkTaskContext;
   readonly #routing: Routing;
@@ -56,7 +59,7 @@ export class Dispatcher {
     this.#tables = tables;
     this.#routeOrder = routeOrder;
     this.#upserts = config["iceberg.tables.upsert-mode-enabled"];
-    this.pauses = new Pauses(context, assignment, tables, this.#upserts, config["unavailable.value.placeholder"]);
+    this.#pauses = pausesOf(context);
   }
 
   /** For the task's status. */
@@ -65,7 +68,7 @@ export class Dispatcher {
     return [this.#routeWarning ?? [], topic === undefined ? [] : lacksSchemas(topic)].flat();
   }
 
-  /** `errors.tolerance` has skipped a change event for these tables. The next `put` stores that. */
+  /** These tables have missed a change event, as when `errors.tolerance` has skipped it. The next `put` stores that. */
   skipped(tables: readonly string[], topic: string, mark: ReadingMark | null): void {
     for (const name of this.#upserts ? tables : [])
       if ((mark?.id ?? 0) >= (this.#skipped.get(name)?.id ?? 0)) this.#skipped.set(name, mark ?? { id: 0, topic });
@@ -93,12 +96,31 @@ export class Dispatcher {
     return records.length > 0 || hasReleased;
   }
 
+  /**
+   * Before a paused record is retried: the user may have altered its tables, and another task may have begun to rebuild
+   * them. False if one of them was dropped. The record then stays paused, which does not stop the other tables.
+   */
+  async refreshTablesOf(record: SinkRecord): Promise<boolean> {
+    const names = this.#unroutedTablesOf(record);
+    try {
+      for (const name of names.length > 0 ? names : this.#tables.writers.map(({ table }) => table.name))
+        await (await this.#tables.claimed(name))?.table.refresh();
+      return true;
+    } catch (failure) {
+      if (!(failure instanceof TableGone || failure instanceof DataError)) throw failure;
+      this.#pauses.pause(record, rejectionOf(record, failure, names, this.#tables, this.#upserts));
+      return false;
+    }
+  }
+
   async #release(assigned: Assigned): Promise<boolean> {
     const { held, next } = assigned;
+    if (held.length === 0) return false;
     try {
       await this.#write(held);
     } finally {
-      if (assigned.next > next) assigned.held = held.filter(({ origin }) => origin.offset >= assigned.next);
+      if (this.#pauses.isPaused((held.at(-1) as SinkRecord).origin)) assigned.held = [];
+      else if (assigned.next > next) assigned.held = held.filter(({ origin }) => origin.offset >= assigned.next);
     }
     return assigned.next > next;
   }
@@ -111,15 +133,15 @@ export class Dispatcher {
       const { offset } = record.origin;
       const assigned = this.#assignment.of(record.origin);
       if (offset < assigned.start) throw new Error(wentBack(assigned, offset));
-      if (offset < assigned.next) continue;
+      if (offset < assigned.next || this.#pauses.isPaused(record.origin)) continue;
       const { held } = assigned;
       if (held.length > 0 && held !== records) {
         if (offset > (held.at(-1) as SinkRecord).origin.offset) held.push(record);
         continue;
       }
       const mark = readingOf(record);
-      if (mark?.phase === "dropped") await this.#abandon(assigned, record, mark);
-      if (this.pauses.skips(assigned, record, mark) || mark?.phase === "dropped") {
+      if (mark?.phase === "dropped") {
+        await this.#abandon(assigned, record, mark);
         assigned.next = offset + 1;
         continue;
       }
@@ -146,14 +168,20 @@ export class Dispatcher {
           continue;
         }
         if (!(error instanceof DataError)) throw error;
-        if (!this.pauses.pause(record, mark, this.#unroutedTablesOf(record), names, error)) {
-          await this.#context.reject(record, error);
-          if (mark !== null || isChangeEvent(record))
-            this.skipped(this.#unroutedTablesOf(record), assigned.topic, mark);
-        }
+        await this.#rejected(record, mark, error);
+        if (this.#pauses.isPaused(record.origin)) continue;
       }
       assigned.next = offset + 1;
     }
+  }
+
+  async #rejected(record: SinkRecord, mark: ReadingMark | null, error: DataError): Promise<void> {
+    const names = this.#unroutedTablesOf(record);
+    if (isTolerant(this.#context.rawConfig)) {
+      await this.#context.reject(record, error);
+      if (mark !== null || isChangeEvent(record)) this.skipped(names, record.origin.topic, mark);
+    } else if (names.length === 0 || !names.every((name) => this.#tables.get(name)?.rebuilder.isOutdated(record, mark)))
+      this.#pauses.pause(record, rejectionOf(record, error, names, this.#tables, this.#upserts));
   }
 
   /** The table is created if need be, because the reading's records in other partitions may still be to come. */

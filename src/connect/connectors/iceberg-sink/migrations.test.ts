@@ -124,26 +124,26 @@ test.each([
     "plain rows without a key",
     [{ value: { v: 1 } }],
     0,
-    /db.t .it is paused at offset 0.*Give the source table a primary key/,
+    /db.t is paused at offset 0.*give the source table a primary key/,
   ],
   [
     "a key with one more column",
     [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["id", "v"])("c", { id: 1, v: 5 })],
     2,
-    /db.t .it is paused at offset 2 of t-0.*has the key id, v, but the table's key is id.*run: odradek reread t$/,
+    /db.t is paused at offset 2 of t-0.*has the key id, v, but the table's key is id.*run: odradek reread t$/,
   ],
   ["another key", [...OLD_EVENTS, eventsOf({ id: INT, v: INT }, ["v"])("c", { id: 1, v: 5 })], 2, /has the key v, but/],
   [
     "another type",
     [...OLD_EVENTS, eventsOf({ id: INT, v: typed("bytes") })("c", { id: 3, v: Uint8Array.of(1) }), OLD_EVENTS[0]],
     2,
-    /db.t .it is paused.*\(field v\).*run: odradek reread t$/,
+    /db.t is paused.*\(field v\).*run: odradek reread t$/,
   ],
   [
     "a tombstone with one more key column, without its delete event,",
     [...OLD_EVENTS, { key: { id: 1, v: 5 }, keySchema: structOf({ id: INT, v: INT }, "t.Key"), value: null }],
     2,
-    /db.t .it is paused at offset 2 of t-0.*key has the field v.*run: odradek reread t$/,
+    /db.t is paused at offset 2 of t-0.*key has the field v.*run: odradek reread t$/,
   ],
   ["a truncate event", [...OLD_EVENTS, before("t", { id: 0 })], 2, /truncate.*run: odradek reread t$/],
 ])("%s pauses its own table, and not another", async (_, records, offset, warning) => {
@@ -216,12 +216,15 @@ test("a table that the user created keeps its rows and columns, until the user a
     /db.t .it may have rows.*has not created it.*odradek.copy-of to t, and run: odradek reread shop.t$/,
   );
   const asText = eventsOf({ id: INT, v: STRING })("u", { id: 1, v: "01" }, ["done", 5]);
-  await expect(write([asText])).rejects.toThrow("does not fit the column's type long (field v)");
+  await write([asText]);
+  expect(seen.warning).toMatch(
+    /paused at offset 3.*does not fit the column's type long .field v.*odradek.copy-of to t/,
+  );
 
+  // The snapshot arrives before a retry has noticed the property.
   await setProperties(lake, { "odradek.copy-of": "t" });
-  const restarted = await lake.start();
-  await restarted.write([after("r", { code: "a", w: "01" }, ["last", 6])]);
-  expect([await lake.rows(), restarted.seen.warning]).toEqual([[{ code: "a", w: "01" }], null]);
+  await write([after("r", { code: "a", w: "01" }, ["last", 6])]);
+  expect([await lake.rows(), seen.warning]).toEqual([[{ code: "a", w: "01" }], null]);
 });
 
 test.each([
@@ -400,7 +403,9 @@ test("repairing the rows that do not fit ends a pause", async () => {
 test("a change event that errors.tolerance skips leaves its table incomplete, also for the next task", async () => {
   const lake = lakeWith({ ...BY_TOPIC, ...TOLERANT });
   const events = [...OLD_EVENTS, after("c", { code: "a", w: "x" })];
-  const skipped = [{ table: "db.t", state: "incomplete", reason: "errors.tolerance has skipped records" }];
+  const skipped = [
+    { table: "db.t", state: "incomplete", reason: expect.stringContaining("errors.tolerance has skipped records") },
+  ];
   expect((await writeTwoTopics(lake, events, [])).seen.tables).toMatchObject(skipped);
   const { task, seen } = await lake.createTask();
   const origin = { topic: "t", partition: 0, offset: 3 };

@@ -2,12 +2,15 @@
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
+import type { PausingTask } from "../../api/pauses.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import { Placeholder } from "../postgres/placeholder.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
 import { type Assigned, Assignment } from "./assignment.ts";
 import type { Catalog } from "./catalog/catalog.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { OpenTables } from "./open-tables.ts";
+import { scopeOf } from "./rejections.ts";
 import { RouteOrder } from "./route-order.ts";
 import { type Routing, routingOf } from "./routing.ts";
 import type { IcebergConfig } from "./settings.ts";
@@ -25,14 +28,15 @@ export const FENCED_PAUSE_MS = 30_000;
 /** At most this often, a flush looks at the tables that it has no records for. */
 export const CHECK_INTERVAL_MS = 30_000;
 
-/** At most this often, a task without records looks whether a rebuilt table is complete, or a pause can end. */
+/** At most this often, a task without records looks whether a rebuilt table is complete. */
 const POLL_INTERVAL_MS = 2_000;
 const WARNINGS_MAX = 10;
 
-const heldOffsetOf = ({ pause, held }: Assigned): number | undefined => pause?.offset ?? held[0]?.origin.offset;
+const heldOffsetOf = ({ held }: Assigned): number | undefined => held[0]?.origin.offset;
 
 export class IcebergSinkTask implements SinkTask {
   readonly followsSnapshots = true;
+  readonly pausing: PausingTask;
   readonly #config: IcebergConfig;
   readonly #context: SinkTaskContext;
   readonly #routing: Routing;
@@ -63,12 +67,22 @@ export class IcebergSinkTask implements SinkTask {
     this.#routing = routingOf(config, context.rawConfig);
     this.#assignment = new Assignment(context);
     this.#tables = new OpenTables(config, context, catalog, this.#routing, this.#assignment);
-    const ordersRoutes =
-      this.#routing.routeChange !== null &&
-      config["iceberg.tables.upsert-mode-enabled"] &&
-      config["odradek.iceberg.key-order"].toLowerCase() === "timestamp";
+    const upserts = config["iceberg.tables.upsert-mode-enabled"];
+    const ordersKeys = upserts && config["odradek.iceberg.key-order"].toLowerCase() === "timestamp";
+    const ordersRoutes = ordersKeys && this.#routing.routeChange !== null;
     this.#routeOrder = ordersRoutes ? new RouteOrder(this.#assignment, this.#tables) : null;
     this.#dispatcher = new Dispatcher(config, context, this.#routing, this.#assignment, this.#tables, this.#routeOrder);
+    const placeholder = new Placeholder(config["unavailable.value.placeholder"]);
+    this.pausing = {
+      retry: (record) => this.#attempt(() => this.#unlessStale(() => this.#retry(record), undefined)),
+      scopeOf: (record) => (upserts ? scopeOf(record, placeholder) : null),
+      spoiled: ({ topic }, kind) => {
+        if (kind === "reordered" && (ordersKeys || !upserts)) return true;
+        const names = this.#routing.tablesOfTopic(topic) ?? this.#tablesWithRowsOf(topic);
+        this.#dispatcher.skipped(names, topic, null);
+        return upserts && names.length > 0;
+      },
+    };
   }
 
   open(partitions: readonly TopicPartition[]): Promise<RecordPosition[]> {
@@ -191,20 +205,23 @@ export class IcebergSinkTask implements SinkTask {
     for (const each of this.#assignment.partitions) each.start = Math.max(each.start, each.next);
     if (this.#isWaiting) this.#pollAtMs = Math.min(this.#pollAtMs, nowMs + POLL_INTERVAL_MS);
     if (nowMs >= Math.min(this.#commitAtMs, this.#hasBatch ? Infinity : this.#pollAtMs)) this.#context.requestCommit();
-    // A pause is reported at once, and not only at the next commit.
-    if (this.#dispatcher.pauses.states.length > 0) this.#reportWarnings();
+  }
+
+  async #retry(record: SinkRecord): Promise<void> {
+    if (this.#rewindAtMs !== null || (await this.#dispatcher.refreshTablesOf(record))) await this.#put([record]);
+  }
+
+  #tablesWithRowsOf(topic: string): string[] {
+    return this.#tables.writers.flatMap((writer) => (writer.hasRowsOf(topic) === false ? [] : writer.table.name));
   }
 
   get #hasBatch(): boolean {
     return this.#tables.writers.some(({ batch }) => batch !== null);
   }
 
-  /** Whether the task waits for something that another task or the user will commit. */
+  /** Whether the task waits for something that another task will commit. */
   get #isWaiting(): boolean {
-    return (
-      this.#tables.writers.some(({ rebuilder }) => rebuilder.awaitsPartitions) ||
-      this.#assignment.partitions.some(({ pause }) => pause !== null)
-    );
+    return this.#tables.writers.some(({ rebuilder }) => rebuilder.awaitsPartitions);
   }
 
   /** @throws StaleBatch if a partition begins too late for a table that was rolled back */
@@ -234,7 +251,6 @@ export class IcebergSinkTask implements SinkTask {
     const isDue = performance.now() >= this.#commitAtMs || this.#context.signal.aborted;
     if (this.#rewindAtMs !== null || (this.#hasBatch && !isDue)) return [];
     this.#pollAtMs = Infinity;
-    await this.#dispatcher.pauses.endObsolete();
     const taken = positions.map((each) => ({
       ...each,
       offset: heldOffsetOf(this.#assignment.of(each)) ?? each.offset,
@@ -254,7 +270,6 @@ export class IcebergSinkTask implements SinkTask {
       if (assigned.deferred === null) this.#firstOffsets.delete(assigned.name);
       else this.#setFirstOffset(assigned, each.offset);
     }
-    if (this.#dispatcher.pauses.takeRetry()) this.#discard(0);
     return safe;
   }
 
@@ -317,8 +332,7 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   #reportWarnings(): void {
-    const found = [...this.#tables.writers.flatMap(({ state }) => state ?? []), ...this.#dispatcher.pauses.states];
-    const states = [...new Map(found.map((state) => [state.table, state])).values()];
+    const states = this.#tables.writers.flatMap(({ state }) => state ?? []);
     this.#context.setTables?.(states);
     const all = [incompleteWarning(states) ?? [], this.#tables.warnings, this.#dispatcher.warnings].flat();
     const more = all.length > WARNINGS_MAX ? [`There are ${all.length - WARNINGS_MAX} more warnings.`] : [];

@@ -148,7 +148,12 @@ test("a record that does not fit is rejected with the reason, and changes nothin
   ]);
 });
 
-test("without tolerance such a record stops the task", async () => {
-  const { write } = await lakeWith().start();
-  await expect(write(values({ id: 1 }, { id: "one" }))).rejects.toThrow("does not fit the column's type long");
+test("without tolerance such a record pauses its partition", async () => {
+  const lake = lakeWith();
+  const { write, seen } = await lake.start();
+  expect(await write(values({ id: 1 }, { id: "one" }, { id: 3 }))).toMatchObject([{ offset: 1 }]);
+  expect([await lake.rows(), seen.warning]).toEqual([
+    [{ id: 1n }],
+    expect.stringMatching(/paused at offset 1.*does not fit the column's type long/),
+  ]);
 });

@@ -18,6 +18,7 @@ import {
   isSuperseded,
   newCopy,
   newsIn,
+  type PausedRecord,
   standingFault,
   stepCopy,
   type TablePresence,
@@ -31,12 +32,13 @@ import {
   type ReadingMark,
   readingEnds,
 } from "../sink-support/readings.ts";
+import { isTolerant } from "../sink-support/rejections.ts";
 import { rereadRemedy } from "../sink-support/table-states.ts";
 import { type Change, type Destination, destinationOf, Misfit, shapeOf, shown } from "./changes.ts";
 import { CopyStates, keyDigest, type StoredCopy, tableStateOf } from "./copy-states.ts";
 import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
 import { differ, firstFeedOf, isOnlyFeed, topicOfFeed } from "./feeds.ts";
-import { type SinkOptions, skipsMisfits } from "./options.ts";
+import type { SinkOptions } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
 import type { Tables } from "./tables.ts";
 import type { TopicGap } from "./topic-gaps.ts";
@@ -44,6 +46,9 @@ import type { TopicGap } from "./topic-gaps.ts";
 const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
 
+const GRANT_STEP = "Grant the sink's user CREATE, restart the task";
+/** Stands in the remedy for a table of which the task has had no record. */
+const UNKNOWN_TOPICS: CopyTopics = { topic: "", sourceTopic: "TOPIC" };
 const UNTRACKED = "The sink's user may not create its table of states, so a snapshot removes no rows";
 
 /** An event, or what finds it from the present state while no other task can change that. Null for none. */
@@ -72,6 +77,8 @@ export class Copies {
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
   /** The copies whose tables this task has seen. */
   readonly #seen = new BoundedCache<true>(CACHED_COPIES_MAX);
+  /** The same copies, by the quoted names of their tables. */
+  readonly #owners = new BoundedCache<CopyTopics & { readonly copy: string }>(CACHED_COPIES_MAX);
   /** By copy: why its snapshot could not be published, and when to try again. */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
   /**
@@ -107,10 +114,40 @@ export class Copies {
     this.#obstacles.clear();
   }
 
-  /** Whether a later snapshot has the record's row, if that still exists. It need not be one that removes rows. */
+  /**
+   * Whether the source has taken a snapshot since the record, which has the record's row if that still exists. Unlike
+   * `isSuperseded`, this also holds for a sink that ignores deletes, whose snapshots remove no rows.
+   */
   isReadAgain({ table, record, mark }: Destination): boolean {
     const state = this.#cache.get(table);
     return isSuperseded(state && !state.isShared ? { ...state, supersedes: true } : null, record, mark);
+  }
+
+  isShared({ table }: Destination): boolean {
+    return this.#cache.get(table)?.isShared === true;
+  }
+
+  /** Lets a later task notice that the topic of a paused record was deleted and created again. */
+  async notePause(destination: Destination): Promise<void> {
+    const { topic, partition, offset } = destination.record.origin;
+    const topicId = this.#context.topicId(topic);
+    if (topicId === null || this.#cache.get(destination.table)?.pausedAt || this.#unstored.has(destination.table))
+      return;
+    if (this.checkName(destination) === null)
+      await this.#apply(destination, { type: "paused", at: { topic, partition, offset, topicId } });
+  }
+
+  /** Notes that a late delete in the table of `cause` is about to change rows of this table. */
+  async cascaded(child: TargetName, cause: Destination): Promise<void> {
+    const { copy, ...topics } = await this.#ownerOf(child, cause);
+    const { topic, partition } = cause.record.origin;
+    const text = `a foreign key has cascaded a delete of ${shown(cause.table)} into it, which was late because ${topic}-${partition} had paused`;
+    if (standingFault(this.#cache.get(copy) ?? null) === null)
+      this.#context.log("warn", `${shown(copy)} is incomplete: ${text}`);
+    const event: EventSource = async (now) => (standingFault(now) ? null : { type: "skipped", text });
+    if ((await this.#applyTo(copy, topics, event)) !== null) return;
+    const remedy = rereadRemedy(topics.sourceTopic, GRANT_STEP);
+    this.#unstored.set(copy, { table: copy, topic: topics.sourceTopic, state: "incomplete", reason: text, remedy });
   }
 
   /** Null if the database takes the table's name. */
@@ -121,7 +158,7 @@ export class Copies {
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       const step = "Change table.name.format, or rename the topic with a RegexRouter";
-      if (!skipsMisfits(this.#context.rawConfig)) return new Misfit(`${error.message}. ${step}`);
+      if (!isTolerant(this.#context.rawConfig)) return new Misfit(`${error.message}. ${step}`);
       this.#noteUnstored(destination, `its records are skipped. ${printable(error.message, [])}`, step);
       return new Misfit(error.message);
     }
@@ -161,9 +198,10 @@ export class Copies {
   }
 
   /** Call it when the table for a change has been found or created. */
-  async foundTable(change: Change, state: StoredCopy | null): Promise<void> {
+  async foundTable(change: Change, state: StoredCopy | null, table: Table): Promise<void> {
     if (change.isCaptured && !this.#seen.get(change.table)) {
       this.#seen.set(change.table, true);
+      this.#owners.set(table.quotedName, { ...topicsOf(change), copy: change.table });
       this.#context.noteCopy?.(change.table);
     }
     if (state?.awaitsTable) await this.#apply(change, { type: "tableCreated" });
@@ -311,6 +349,7 @@ export class Copies {
   /** Publishes the snapshots that all tasks have written. Returns the copies that are not complete. */
   async upkeep(): Promise<TableState[]> {
     const states = await this.#states.readAll();
+    for (const [copy, state] of states) if (state.pausedAt) states.set(copy, await this.#followPause(copy, state));
     for (const [copy, state] of states) {
       if (state.end === null || !awaitsTasks(state)) continue;
       // The task that publishes sees the progress of the others only in their committed offsets.
@@ -343,14 +382,39 @@ export class Copies {
     });
   }
 
-  #noteUnstored(
-    { table, mark, record }: Destination,
-    reason: string,
-    step = "Grant the sink's user CREATE, restart the task",
-  ): void {
+  #noteUnstored({ table, mark, record }: Destination, reason: string, step = GRANT_STEP): void {
     const topic = mark?.topic ?? record.origin.topic;
     this.hasChanged ||= !this.#unstored.get(table);
     this.#unstored.set(table, { table, topic, state: "incomplete", reason, remedy: rereadRemedy(topic, step) });
+  }
+
+  /** Forgets the paused record once it is committed. If its topic was created again before that, it is lost. */
+  async #followPause(copy: string, state: StoredCopy): Promise<StoredCopy> {
+    const { topic, partition, offset, topicId } = state.pausedAt as PausedRecord;
+    if ((this.#context.topicId(topic) ?? topicId) !== topicId) {
+      const text = `in ${topic}-${partition}, the topic was created again while it was paused`;
+      const ends = await readingEnds(this.#context, topic);
+      await this.#transition(copy, state, { type: "gap", text, atMs: Date.now(), ends, precedesState: false });
+    } else {
+      const committed = await this.#context.committedOffsets?.(topic, partition + 1);
+      // Only a task that reads the topic knows whether these offsets are of the same one.
+      if (this.#context.topicId(topic) === null || (committed?.[partition] ?? 0) <= offset) return state;
+    }
+    return (await this.#transition(copy, state, { type: "paused", at: undefined })) ?? state;
+  }
+
+  /** The copy that has this table. Another task may write it, so as a last resort it is named like its parent. */
+  async #ownerOf(table: TargetName, parent: Destination): Promise<CopyTopics & { readonly copy: string }> {
+    const known = this.#owners.get(this.#target.quote(table));
+    if (known !== undefined) return known;
+    const isBeside = table.schema === (await this.#tables.find(this.#tables.nameOf(parent.table)))?.schema;
+    for (const [copy, { topic, sourceTopic }] of await this.#states.readAll()) {
+      const { schema, name } = this.#tables.nameOf(copy);
+      if (name === table.name && (schema === null ? isBeside : schema === table.schema))
+        return { copy, topic, sourceTopic };
+    }
+    const copy = isBeside ? parent.table.replace(/[^.]*$/, () => table.name) : `${table.schema}.${table.name}`;
+    return { ...UNKNOWN_TOPICS, copy };
   }
 
   async #hasDrained(topic: string | undefined): Promise<boolean> {
@@ -473,8 +537,11 @@ export class Copies {
   }
 
   /** Null if the copy has no state afterwards, as when that cannot be stored. */
-  async #apply(destination: Destination, event: EventSource): Promise<StoredCopy | null> {
-    const copy = destination.table;
+  #apply(destination: Destination, event: EventSource): Promise<StoredCopy | null> {
+    return this.#applyTo(destination.table, topicsOf(destination), event);
+  }
+
+  async #applyTo(copy: string, topics: CopyTopics, event: EventSource): Promise<StoredCopy | null> {
     try {
       await this.#states.prepare(copy);
     } catch (error) {
@@ -484,7 +551,7 @@ export class Copies {
       this.#tables.clear();
       return null;
     }
-    return this.#transition(copy, { ...newCopy(topicsOf(destination)), revision: 0 }, event);
+    return this.#transition(copy, { ...newCopy(topics), revision: 0 }, event);
   }
 
   /** Applies an event to the copy's present state, or `initial` if it has none, while no other task does so. */

@@ -48,6 +48,7 @@ const storedSchema = v.object({
   gapMs: v.optional(v.number()),
   formerTopic: v.optional(v.string()),
   awaitsTable: v.optional(v.boolean()),
+  pausedAt: v.optional(v.object({ topic: v.string(), partition: v.number(), offset: v.number(), topicId: v.string() })),
   revision: v.number(),
 });
 

@@ -26,6 +26,8 @@ export interface Column {
   /** The type in the terms of `fit.ts`. */
   readonly kind: string;
   readonly isGenerated: boolean;
+  /** PostgreSQL's `GENERATED ALWAYS AS IDENTITY`: an insert can set it, but an update cannot. */
+  readonly isFixed?: boolean;
   readonly isOwn: boolean;
 }
 
@@ -35,6 +37,13 @@ export interface Table extends TargetName {
   /** The columns of each unique index. Null for a view or a foreign table, which shows none. */
   readonly uniqueKeys: readonly (readonly string[])[] | null;
   readonly comment: string;
+}
+
+/** A foreign key with `ON DELETE CASCADE`, `SET NULL` or `SET DEFAULT`. */
+export interface CascadingKey {
+  readonly child: TargetName;
+  /** The condition under which the child's row `c` refers to the parent's row `t`. */
+  readonly match: string;
 }
 
 /** One connection. The methods that change a definition run inside `exclusively`. */
@@ -79,6 +88,10 @@ export interface Target {
   format(schema: Schema | null, value: Value, type: ColumnType): string | null;
   /** Returns the rows that an upsert had to insert without their unchanged values. */
   write(group: Group): Promise<readonly Row[]>;
+  /** Whether the table has a row `t` with one of the group's keys that meets the condition. Call it in a transaction. */
+  hasRow(group: Group, condition: string): Promise<boolean>;
+  /** Those that refer to this table. */
+  cascadingKeys(parent: TargetName): Promise<CascadingKey[]>;
   close(): Promise<void>;
 }
 
@@ -99,7 +112,7 @@ export interface Failure {
 
 export interface Dialect {
   readonly name: string;
-  open(options: SinkOptions, context: SinkTaskContext): Promise<Target>;
+  open(options: SinkOptions, context: Pick<SinkTaskContext, "signal">): Promise<Target>;
   /** For `validate`. @throws RetriableError */
   check(options: SinkOptions): Promise<void>;
   failureOf(error: unknown): Failure;

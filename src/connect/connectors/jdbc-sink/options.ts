@@ -39,10 +39,6 @@ export interface SinkOptions extends Server {
 export const followsKeys = ({ insertMode, keyMode }: SinkOptions): boolean =>
   insertMode === "upsert" && keyMode === "record_key";
 
-/** With `errors.tolerance=all`, a change event that its table cannot take is skipped. Otherwise it waits. */
-export const skipsMisfits = (raw: Readonly<Record<string, string | undefined>>): boolean =>
-  raw["errors.tolerance"]?.trim().toLowerCase() === "all";
-
 export const commonSettings = {
   "connection.url": {
     type: "password",

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { parseSettings } from "../../settings/parse-settings.ts";
+import { startPausing } from "../sink-support/testing/pausing.ts";
 import { sinkContext } from "../sink-support/testing/sink.ts";
 import * as confluent from "./confluent-jdbc.ts";
 import * as debezium from "./debezium-jdbc.ts";
@@ -61,10 +62,10 @@ test.each([
 
 test.each(["connection.ds.pool.size", "connection.rewriteBatchedStatements"])(
   "%s is ignored with a warning",
-  (name) => {
+  async (name) => {
     const raw = { ...base, [name]: "5" };
     const { context, seen } = sinkContext(raw);
-    confluent.default.start(parseSettings(confluent.default.settings, raw), context);
+    await startPausing(context, (own) => confluent.default.start(parseSettings(confluent.default.settings, raw), own));
     expect(seen.logs).toEqual([`Ignoring settings that have no effect here: ${name}`]);
   },
 );

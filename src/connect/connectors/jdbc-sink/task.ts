@@ -1,22 +1,22 @@
 /** The task of the JDBC sink: batches, the search for a bad record, and retries. */
 
-import { partitionName } from "../../../client/topic-partitions.ts";
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
+import type { PauseControl, PausingTask } from "../../api/pauses.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
-import type { TableState } from "../../api/table-state.ts";
 import { hasCaptureHeader } from "../../values/reading-header.ts";
+import { Placeholder } from "../postgres/placeholder.ts";
 import { readingOf } from "../sink-support/readings.ts";
+import { isTolerant, pausesOf } from "../sink-support/rejections.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
 import type { Dialect } from "./dialect.ts";
+import { FormerWaits } from "./former-waits.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
-import { followsKeys, type SinkOptions, skipsMisfits } from "./options.ts";
+import { followsKeys, type SinkOptions } from "./options.ts";
 import { postgresDialect } from "./postgres/dialect.ts";
-import { RowRetries, rowEffects } from "./retries.ts";
+import { scopeOf } from "./rejections.ts";
 import { TopicGaps } from "./topic-gaps.ts";
-import { WaitCheckpoints } from "./wait-checkpoints.ts";
-import { WaitingRows } from "./waiting-rows.ts";
 import { type SkippedRecord, Writer } from "./writer.ts";
 
 export const dialectOf = ({ isMysql }: SinkOptions): Dialect => (isMysql ? mysqlDialect : postgresDialect);
@@ -45,6 +45,7 @@ function* batchesOf(records: readonly SinkRecord[], size: number): Generator<Sin
 
 export class JdbcSinkTask implements SinkTask {
   readonly followsSnapshots = true;
+  readonly pausing: PausingTask;
   private readonly options: SinkOptions;
   private readonly context: SinkTaskContext;
   private writer: Writer | null = null;
@@ -54,13 +55,9 @@ export class JdbcSinkTask implements SinkTask {
   readonly #topicIds = new Map<string, string | null>();
   readonly #gaps = new TopicGaps();
   readonly #dialect: Dialect;
-  readonly #waiting: WaitingRows;
-  readonly #checkpoints: WaitCheckpoints;
-  readonly #rowRetries: RowRetries;
-  /** The copies that were not complete at the last upkeep, apart from their waiting rows. */
-  #storedTables: readonly TableState[] = [];
-  /** The size of the waiting rows that the status shows. */
-  #shownBytes = 0;
+  readonly #signal: AbortSignal;
+  readonly #pauses: PauseControl;
+  readonly #formerWaits: FormerWaits;
   #upkeepMs = -Infinity;
   /** About the copies. */
   #warning: string | null = null;
@@ -69,50 +66,33 @@ export class JdbcSinkTask implements SinkTask {
     this.options = options;
     this.context = context;
     this.#dialect = dialectOf(options);
-    this.#waiting = new WaitingRows(rowEffects(options));
-    this.#checkpoints = new WaitCheckpoints(context, this.#dialect);
-    this.#rowRetries = new RowRetries(this.#waiting);
+    this.#signal = context.writeSignal ?? context.signal;
+    this.#pauses = pausesOf(context);
+    this.#formerWaits = new FormerWaits(context);
+    const placeholder = new Placeholder(options.placeholder);
+    this.pausing = {
+      retry: (record) => this.#attempt((writer) => this.#retry(writer, record)),
+      isDone: (record) => this.done.has(record),
+      scopeOf: (record) => scopeOf(record, options, placeholder),
+      spoiled: (partition, _, cause) => {
+        this.missedRecords([partition], cause);
+        return followsKeys(options);
+      },
+    };
   }
 
   async open(partitions: readonly TopicPartition[]): Promise<undefined> {
-    if (followsKeys(this.options)) for (const partition of partitions) this.#checkpoints.open(partition);
+    if (followsKeys(this.options)) for (const partition of partitions) this.#formerWaits.open(partition);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    if (records.length === 0 && this.#waiting.isEmpty) return this.#upkeep();
+    if (records.length === 0) return this.#upkeep();
     if (this.options.keyMode === "kafka") this.#checkTopics(records);
-    const { batchSize, maxRetries, retryBackoffMs } = this.options;
-    try {
-      const writer = await this.#opened();
-      const pending = records.filter((record) => !this.done.has(record) && !this.#checkpoints.isWritten(record));
+    await this.#attempt(async (writer) => {
+      const pending = records.filter((record) => !this.done.has(record) && !this.#formerWaits.isWritten(record));
       await this.#storeGaps(writer, records);
-      for (const batch of batchesOf(pending, batchSize)) await this.write(writer, batch);
-      this.#waiting.reached(records);
-      await this.#rowRetries.runIfDue(async (turn) => {
-        // The user may have repaired a table.
-        writer.clear();
-        for (const batch of batchesOf(turn, batchSize)) await this.write(writer, batch);
-      });
-      await this.#checkpoints.save(writer.target, records, this.#waiting.offsets, this.#gaps.all);
-    } catch (error) {
-      await this.stop();
-      const isRetriable = error instanceof RetriableError || this.#dialect.failureOf(error).isRetriable;
-      if (!isRetriable || this.retries++ === maxRetries) throw error;
-      const message = `Cannot write to ${this.#dialect.name}: ${(error as Error).message}`;
-      this.context.setWarning(message);
-      throw new RetriableError(message, { cause: error, retryAfterMs: retryBackoffMs });
-    }
-    if (this.retries > 0) this.context.setWarning(this.#warning);
-    this.retries = 0;
-    this.done.clear();
-    const replays = this.#waiting.takeReplays(performance.now());
-    if (replays.length > 0) (this.context.redeliver ?? this.context.rewind)(replays);
-    await this.#upkeep();
-    if (this.#waiting.keptBytes !== this.#shownBytes) this.#showTables();
-  }
-
-  heldPositions(): readonly RecordPosition[] {
-    return this.#waiting.positions;
+      for (const batch of batchesOf(pending, this.options.batchSize)) await this.write(writer, batch);
+    });
   }
 
   missedRecords(partitions: readonly TopicPartition[], cause: string): void {
@@ -126,17 +106,14 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async flush(positions: readonly RecordPosition[]): Promise<readonly RecordPosition[]> {
-    const held = new Map(this.#waiting.positions.map((each) => [partitionName(each), each]));
-    return positions
-      .filter((each) => !this.#gaps.has(each) && !this.#checkpoints.blocksCommit(each))
-      .map((each) => held.get(partitionName(each)) ?? each);
+    if (this.#gaps.all.length > 0) await this.#upkeep();
+    return positions.filter((each) => !this.#gaps.has(each));
   }
 
   close(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) {
       this.#gaps.delete(partition);
-      this.#waiting.close(partition);
-      this.#checkpoints.close(partition);
+      this.#formerWaits.close(partition);
     }
   }
 
@@ -146,10 +123,44 @@ export class JdbcSinkTask implements SinkTask {
     await writer?.close();
   }
 
+  /** @throws RetriableError if the database cannot be reached */
+  async #attempt(work: (writer: Writer) => Promise<void>): Promise<void> {
+    const { maxRetries, retryBackoffMs } = this.options;
+    try {
+      const writer = await this.#opened();
+      await work(writer);
+      await writer.notePauses();
+    } catch (error) {
+      await this.stop();
+      const isRetriable = error instanceof RetriableError || this.#dialect.failureOf(error).isRetriable;
+      if (!isRetriable || this.retries++ === maxRetries) throw error;
+      const message = `Cannot write to ${this.#dialect.name}: ${(error as Error).message}`;
+      this.context.setWarning(message);
+      throw new RetriableError(message, { cause: error, retryAfterMs: retryBackoffMs });
+    }
+    if (this.retries > 0) this.context.setWarning(this.#warning);
+    this.retries = 0;
+    this.done.clear();
+    await this.#upkeep();
+  }
+
+  async #retry(writer: Writer, record: SinkRecord): Promise<void> {
+    // The user may have repaired the table.
+    writer.clear();
+    await this.#storeGaps(writer, [record]);
+    await this.write(writer, [record], true);
+  }
+
   async #opened(): Promise<Writer> {
     const { options, context } = this;
-    this.writer ??= new Writer(await this.#dialect.open(options, context), this.#dialect, options, context);
-    await this.#checkpoints.load(this.writer.target, (partition) =>
+    this.writer ??= new Writer(
+      await this.#dialect.open(options, { signal: this.#signal }),
+      this.#dialect,
+      options,
+      context,
+      this.#signal,
+    );
+    await this.#formerWaits.load(this.writer.target, (partition) =>
       this.missedRecords([partition], "the topic was created again while rows were waiting"),
     );
     return this.writer;
@@ -177,24 +188,16 @@ export class JdbcSinkTask implements SinkTask {
     try {
       const writer = await this.#opened();
       await this.#storeGaps(writer, []);
-      this.#storedTables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
-      this.#showTables();
+      const tables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
+      const warning = incompleteWarning(tables);
+      this.context.setTables?.(tables);
+      if (warning !== this.#warning) this.context.setWarning(warning);
+      this.#warning = warning;
     } catch (error) {
       this.context.log("debug", `Cannot check the state of the copies: ${(error as Error).message}`);
       await this.stop();
     }
     this.#upkeepMs = performance.now();
-  }
-
-  #showTables(): void {
-    const waiting = this.#waiting.states;
-    const names = new Set(waiting.map(({ table }) => table));
-    const tables = [...waiting, ...this.#storedTables.filter(({ table }) => !names.has(table))];
-    const warning = incompleteWarning(tables);
-    this.context.setTables?.(tables);
-    if (warning !== this.#warning) this.context.setWarning(warning);
-    if (this.#shownBytes === 0 && waiting.length > 0) this.context.log("warn", warning as string);
-    [this.#warning, this.#shownBytes] = [warning, this.#waiting.keptBytes];
   }
 
   /** The offsets of a topic that is created again are the keys of rows that its predecessor wrote. */
@@ -208,44 +211,44 @@ export class JdbcSinkTask implements SinkTask {
     }
   }
 
-  /** Halves a batch that fails, until the bad records stand alone. The others are written in their order. */
-  private async write(writer: Writer, records: readonly SinkRecord[], isRepeated = false): Promise<void> {
+  /**
+   * Halves a batch that fails, until a bad record stands alone. The others are written in their order, except those
+   * that it has paused. `isFresh`: the writer has just forgotten the tables' definitions.
+   */
+  private async write(writer: Writer, all: readonly SinkRecord[], isFresh = false): Promise<void> {
+    const records = all.filter(({ origin }) => !this.#pauses.isPaused(origin));
+    if (records.length === 0) return;
     let misfits: readonly SkippedRecord[] = [];
     try {
       misfits = await writer.write(records);
     } catch (error) {
       const failure = this.#dialect.failureOf(error);
       const isBadRecord = error instanceof DataError || failure.isBadRecord;
-      if (!isBadRecord && (isRepeated || !failure.isStaleTable)) throw error;
+      if (!isBadRecord && (isFresh || !failure.isStaleTable)) throw error;
       if (isBadRecord && records.length > 1) {
         const half = records.length >> 1;
         await this.write(writer, records.slice(0, half));
         return this.write(writer, records.slice(half));
       }
-      if (!isRepeated) {
+      if (!isFresh) {
         // A column's type may have been changed to take this very record.
         writer.clear();
         return this.write(writer, records, true);
       }
-      const reason = printable((error as Error).message, []);
-      const message = `${this.#dialect.name} rejected the record (${failure.code}): ${reason}`;
-      const [record, rejection] = [records[0]!, error instanceof DataError ? error : new DataError(message)];
-      const verdict = await writer.judge(record, rejection, failure);
-      if (verdict === "misfit") misfits = [{ record, error: rejection }];
-      else if (verdict === "bad") {
-        await this.context.reject(record, rejection);
-        if (hasCaptureHeader(record)) this.skippedChange(record.origin);
-      }
+      await this.#rejected(writer, records[0] as SinkRecord, error as Error);
     }
-    const problems = new Map<SinkRecord, string>();
-    for (const { record, error } of misfits) {
-      if (skipsMisfits(this.context.rawConfig)) await this.context.reject(record, error);
-      else if (!writer.isReadAgain(record)) problems.set(record, printable(error.message, []));
-    }
-    const nowMs = performance.now();
-    for (const record of records) {
-      this.#waiting.settle(record, problems.get(record) ?? null, nowMs);
-      this.done.add(record);
-    }
+    for (const { record, error } of misfits) await this.context.reject(record, error);
+    for (const record of records) this.done.add(record);
+  }
+
+  async #rejected(writer: Writer, record: SinkRecord, error: Error): Promise<void> {
+    const { code, isBadRow, isBadValue } = this.#dialect.failureOf(error);
+    const message = `${this.#dialect.name} rejected the record (${code}): ${printable(error.message, [])}`;
+    const rejection = error instanceof DataError ? error : new DataError(message);
+    if (isBadRow && isBadValue && (await writer.deletesNothing(record))) return;
+    if (!isTolerant(this.context.rawConfig)) return writer.pause(record, rejection);
+    const isListed = isBadRow && (await writer.noteRejected(record, rejection));
+    await this.context.reject(record, rejection);
+    if (!isListed && hasCaptureHeader(record)) this.skippedChange(record.origin);
   }
 }

@@ -1,20 +1,24 @@
 /** Writes records over one connection, each call in one transaction. */
 
 import type { SinkTaskContext } from "../../api/connector.ts";
-import { DataError } from "../../api/errors.ts";
+import { RetriableError } from "../../api/errors.ts";
+import type { PauseControl } from "../../api/pauses.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
 import { isSuperseded } from "../sink-support/copy-machine.ts";
 import { readingOf } from "../sink-support/readings.ts";
+import { isTolerant, pausesOf, unlessBad } from "../sink-support/rejections.ts";
+import { cascadedTables, withDescendants } from "./cascades.ts";
 import { BadValue, type Change, changeOf, type Destination, destinationOf, Misfit } from "./changes.ts";
 import { Copies } from "./copies.ts";
 import { keyDigest, type StoredCopy } from "./copy-states.ts";
-import type { Dialect, Table, Target } from "./dialect.ts";
-import { followsKeys, type SinkOptions, skipsMisfits } from "./options.ts";
-import { groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
+import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
+import { followsKeys, type SinkOptions } from "./options.ts";
+import { rejectionOf } from "./rejections.ts";
+import { type Group, groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
 import { Tables } from "./tables.ts";
 
-/** A change event that its table cannot take. It waits or is skipped, and the other records go on. */
+/** A change event that its table cannot take, and that `errors.tolerance=all` skips. */
 export interface SkippedRecord {
   readonly record: SinkRecord;
   readonly error: Misfit;
@@ -27,6 +31,8 @@ interface Plan {
   readonly repairs: Map<string, Destination>;
   /** The captured rows that lack an unchanged value, which only the copy can have. */
   readonly partial: Map<Row, Destination>;
+  /** The deletes that have waited behind a pause. */
+  readonly late: Map<Row, Destination>;
   /** The state of each copy, on which the plan relies. */
   readonly states: Map<string, StoredCopy | null>;
 }
@@ -44,22 +50,39 @@ class UnsentValues extends Error {
   }
 }
 
+/** Rolls back a transaction before a late delete cascades, because the states of those tables must say so first. */
+class LateCascade extends Error {
+  readonly tables: readonly TargetName[];
+  readonly parent: Destination;
+
+  constructor(tables: readonly TargetName[], parent: Destination) {
+    super();
+    this.tables = tables;
+    this.parent = parent;
+  }
+}
+
 export class Writer {
   /** Null unless the sink upserts by the record's key. */
   readonly copies: Copies | null;
   readonly #target: Target;
   readonly #tables: Tables;
   readonly #options: SinkOptions;
-  readonly #skipsMisfits: boolean;
+  readonly #dialect: Dialect;
+  readonly #pauses: PauseControl;
+  readonly #isTolerant: boolean;
+  readonly #newPauses: Destination[] = [];
   readonly #signal: AbortSignal;
   readonly #placeholder: Placeholder;
   readonly #warn: (message: string) => void;
 
-  constructor(target: Target, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
+  constructor(target: Target, dialect: Dialect, options: SinkOptions, context: SinkTaskContext, signal: AbortSignal) {
     this.#target = target;
     this.#options = options;
-    this.#skipsMisfits = skipsMisfits(context.rawConfig);
-    this.#signal = context.signal;
+    this.#dialect = dialect;
+    this.#pauses = pausesOf(context);
+    this.#isTolerant = isTolerant(context.rawConfig);
+    this.#signal = signal;
     this.#warn = (message) => context.log("warn", message);
     this.#tables = new Tables(target, dialect, options, this.#warn);
     this.#placeholder = new Placeholder(options.placeholder);
@@ -70,7 +93,7 @@ export class Writer {
     return this.#target;
   }
 
-  /** All of the records but those that it returns, or none. */
+  /** Writes none of the records, or all that it neither returns nor pauses at. */
   async write(all: readonly SinkRecord[]): Promise<readonly SkippedRecord[]> {
     const records: SinkRecord[] = [];
     for (const record of all) {
@@ -79,14 +102,14 @@ export class Writer {
       else records.push(record);
     }
     this.copies?.beginBatch();
-    const noted = new Set<SinkRecord>();
+    const [noted, cascaded] = [new Set<SinkRecord>(), new Set<string>()];
     for (;;) {
       try {
         const { version } = this.#tables;
         const plan = await this.#plan(records);
         // Otherwise planning has changed a table or a state, which the earlier rows do not reflect.
         if (this.#tables.version === version) {
-          const skipped = await this.#execute(plan, noted);
+          const skipped = await this.#execute(plan, noted, cascaded);
           for (const destination of plan.repairs.values()) await this.copies?.repaired(destination);
           return skipped;
         }
@@ -94,35 +117,55 @@ export class Writer {
         if (error instanceof UnsentValues) {
           await this.copies?.reject(error.rows, error.message);
           for (const { record } of error.rows) noted.add(record);
+        } else if (error instanceof LateCascade) {
+          for (const table of await withDescendants(this.#target, error.tables)) {
+            await this.copies?.cascaded(table, error.parent);
+            cascaded.add(this.#target.quote(table));
+          }
         } else if (!(error instanceof OutdatedPlan)) throw error;
         this.clear();
       }
-      this.#signal.throwIfAborted();
+      if (this.#signal.aborted) throw new RetriableError("The task is stopping");
     }
   }
 
   /**
-   * What a record is that could not be written alone. A `misfit` is as those that `write` returns. A `needless` one
-   * deletes a row whose key the table cannot hold. Any other is `bad`, and `errors.tolerance` applies to it.
+   * Whether a record that has failed with a bad value deletes a row that the table does not have, as when the table
+   * cannot hold its key. The same error can come from a trigger, and the delete then still has work to do.
    */
-  async judge(
-    record: SinkRecord,
-    error: Error,
-    { isBadRow, isBadValue }: ReturnType<Dialect["failureOf"]>,
-  ): Promise<"misfit" | "needless" | "bad"> {
+  async deletesNothing(record: SinkRecord): Promise<boolean> {
     const change = this.#validChange(record);
-    if (this.copies === null || !change?.isCaptured) return "bad";
-    if (change.kind === "delete" && isBadRow && isBadValue) {
-      await this.copies.repaired(change);
-      return "needless";
-    }
-    return !this.#skipsMisfits || (isBadRow && (await this.copies.reject([change], error.message))) ? "misfit" : "bad";
+    if (this.copies === null || !change?.isCaptured || change.kind !== "delete") return false;
+    const [row] = (await this.#plan([record])).rows;
+    const target = this.#target;
+    const exists = await target
+      .transaction(async () => row !== undefined && (await target.hasRow([row], "TRUE")))
+      .catch((error: unknown) => {
+        if (this.#dialect.failureOf(error).isBadValue) return false;
+        throw error;
+      });
+    if (!exists) await this.copies.repaired(change);
+    return !exists;
   }
 
-  /** Whether a misfit need not wait, because the source has read its table again since. */
-  isReadAgain(record: SinkRecord): boolean {
-    const destination = destinationOf(record, this.#options);
-    return destination !== null && this.copies?.isReadAgain(destination) === true;
+  /** For a row that `errors.tolerance=all` skips. True if its copy now lists it, until its next change is written. */
+  async noteRejected(record: SinkRecord, error: Error): Promise<boolean> {
+    const change = this.#validChange(record);
+    return change?.isCaptured === true && (await this.copies?.reject([change], error.message)) === true;
+  }
+
+  /** Pauses the partition of a record that its table rejects, unless the source has read that table again since. */
+  pause(record: SinkRecord, error: Error): void {
+    const [copies, destination] = [this.copies, unlessBad(() => destinationOf(record, this.#options))];
+    const isCopy = copies !== null && destination?.isCaptured === true;
+    if (this.#pauses.isPaused(record.origin) || (isCopy && copies.isReadAgain(destination))) return;
+    this.#pauses.pause(record, rejectionOf(destination, error, isCopy, isCopy && copies.isShared(destination)));
+    if (isCopy && this.#pauses.isPaused(record.origin)) this.#newPauses.push(destination);
+  }
+
+  /** Stores the pauses since the last call in the states of their copies. */
+  async notePauses(): Promise<void> {
+    for (const destination of this.#newPauses.splice(0)) await this.copies?.notePause(destination);
   }
 
   /** Forgets what it knows of the database. */
@@ -136,24 +179,31 @@ export class Writer {
   }
 
   #validChange(record: SinkRecord): Change | null {
-    try {
+    return unlessBad(() => {
       const destination = destinationOf(record, this.#options);
       return destination && changeOf(destination, this.#options);
-    } catch (error) {
-      if (error instanceof DataError) return null;
-      throw error;
-    }
+    });
   }
 
   async #plan(records: readonly SinkRecord[]): Promise<Plan> {
     const [tables, copies] = [this.#tables, this.copies];
-    const plan: Plan = { rows: [], skipped: [], repairs: new Map(), partial: new Map(), states: new Map() };
+    const plan: Plan = {
+      rows: [],
+      skipped: [],
+      repairs: new Map(),
+      partial: new Map(),
+      late: new Map(),
+      states: new Map(),
+    };
+    const reject = (record: SinkRecord, error: Misfit): void =>
+      this.#isTolerant ? void plan.skipped.push({ record, error }) : this.pause(record, error);
     for (const record of records) {
+      if (this.#pauses.isPaused(record.origin)) continue;
       const destination = destinationOf(record, this.#options);
       if (destination === null) continue;
       const invalidName = destination.isCaptured ? copies?.checkName(destination) : null;
       if (invalidName) {
-        plan.skipped.push({ record, error: invalidName });
+        reject(record, invalidName);
         continue;
       }
       const state = copies && (await copies.track(destination));
@@ -174,9 +224,11 @@ export class Writer {
           await copies?.checkTable(change, state);
           table = await tables.prepare(route.table, change, check);
         }
-        if (table !== null) await copies?.foundTable(change, state);
+        if (table !== null) await copies?.foundTable(change, state, table);
         const row = table && this.#rowOf(change, table);
         if (row !== null) plan.rows.push(row);
+        if (row !== null && row.kind !== "write" && copies !== null && this.#pauses.isLate(record.origin))
+          plan.late.set(row, destination);
         // During a snapshot, the source has yet to read such a row, and will then send all its values.
         if (row?.unchanged.length && copies !== null && change.isCaptured && change.mark?.phase !== "open")
           plan.partial.set(row, destination);
@@ -195,8 +247,8 @@ export class Writer {
         const misfit =
           error instanceof BadValue || change === null ? error : await copies.replaceIfEmpty(change, state, error);
         if (misfit === null) continue;
-        plan.skipped.push({ record, error: misfit });
-        if (!this.#skipsMisfits) continue;
+        reject(record, misfit);
+        if (!this.#isTolerant) continue;
         if (!(error instanceof BadValue)) await copies.skipped(destination, state, misfit);
         else if (!(await copies.reject([destination], error.message))) throw error;
       }
@@ -213,10 +265,20 @@ export class Writer {
     if ((await this.copies?.areCurrent(states, isBefore)) === false) throw new OutdatedPlan();
   }
 
+  /** @throws LateCascade if the group's late deletes would change a table that is not among `cascaded` */
+  async #checkCascades(group: Group, late: Plan["late"], cascaded: ReadonlySet<string>): Promise<void> {
+    // A later delete of the same key may have taken a late one's place in the group, so they all count.
+    const parent = group[0].kind === "write" ? undefined : [...late].find(([row]) => row.table === group[0].table)?.[1];
+    if (parent === undefined) return;
+    const tables = await cascadedTables(this.#target, this.#dialect, group, cascaded);
+    if (tables.length > 0) throw new LateCascade(tables, parent);
+  }
+
   /** @throws OutdatedPlan, and writes nothing, if a table or a state has changed */
   async #execute(
-    { rows, states, skipped, partial, repairs }: Plan,
+    { rows, states, skipped, partial, late, repairs }: Plan,
     noted: ReadonlySet<SinkRecord>,
+    cascaded: ReadonlySet<string>,
   ): Promise<readonly SkippedRecord[]> {
     const target = this.#target;
     if (rows.length === 0 && (this.copies === null || states.size === 0)) return skipped;
@@ -224,7 +286,10 @@ export class Writer {
     await target.transaction(async () => {
       await this.#check(states, true);
       const unsent: Row[] = [];
-      for (const group of groupsOf(rows, reduces)) unsent.push(...(await target.write(group)));
+      for (const group of groupsOf(rows, reduces)) {
+        if (late.size > 0) await this.#checkCascades(group, late, cascaded);
+        unsent.push(...(await target.write(group)));
+      }
       for (const own of Map.groupBy(unsent, ({ table }) => table).values()) {
         const [message, lacking] = [unsentValueWarning(own[0] as Row), own.flatMap((row) => partial.get(row) ?? [])];
         if (lacking.some(({ record }) => !noted.has(record))) throw new UnsentValues(message, lacking);

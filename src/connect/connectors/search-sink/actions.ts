@@ -1,5 +1,6 @@
 /** Turns a record into one action of a bulk request. */
 import { DataError } from "../../api/errors.ts";
+import type { RecordScope } from "../../api/pauses.ts";
 import type { SinkRecord } from "../../api/records.ts";
 import type { Schema, Value } from "../../api/schema.ts";
 import { toJsonText } from "../../values/json-writer.ts";
@@ -94,6 +95,21 @@ export class Actions {
       lines,
       sizeBytes: Buffer.byteLength(lines),
     };
+  }
+
+  /** An upsert changes only the fields that it has, and a data stream never replaces a document. */
+  scopeOf({ record, operation, index, id }: Action): RecordScope | null {
+    if (id === undefined || operation === "create") return null;
+    const document = `${index} ${id}`;
+    if (operation !== "update") return { within: [document], overwrites: document, snapshotId: 0 };
+    const fields = fieldsOf(record.valueSchema ?? null, record.value) ?? [];
+    const part = document + JSON.stringify(fields.map(({ name }) => name));
+    // The server merges an object with the one that it has, so a later one may leave some of its members.
+    const isWhole = fields.every(
+      ({ schema, value }) =>
+        !this.#placeholder.matches(value) && (schema?.type === "struct" || fieldsOf(schema, value) === null),
+    );
+    return { within: [document, part], overwrites: isWhole ? part : null, snapshotId: 0 };
   }
 
   #indexOf(topic: string): string {

@@ -1,29 +1,23 @@
 /**
- * Tells a record that is delivered again from one that is lost, when the index has a higher version than its offset.
- * If it is delivered again, the record with that version as its offset follows in its partition, with the same id.
- * It serves the settings that allow such a loss. Otherwise `HeldRecords` keeps the record.
+ * Tells a record that is delivered again from one that conflicts with another partition, when the index has a higher
+ * version than its offset. Say offset 7 meets version 40. If offset 40 of the same partition has the same id, the sink
+ * has written that later record before a crash, and 7 is needless. Otherwise the version comes from elsewhere, and
+ * nothing says which of the two is newer.
  */
-import type { TaskContext } from "../../api/connector.ts";
-import type { TopicPartition } from "../../api/records.ts";
+import { partitionName } from "../../../client/topic-partitions.ts";
+import type { SinkTaskContext } from "../../api/connector.ts";
+import type { Rejection } from "../../api/pauses.ts";
+import type { SinkRecord } from "../../api/records.ts";
 import type { Action } from "./actions.ts";
 
-interface Conflict {
-  readonly partition: string;
-  /** The document's. */
-  readonly version: number;
-  readonly message: string;
-  readonly records: number;
-}
+export const documentOf = ({ index, id }: Action): string => `${index} ${id}`;
 
-export const CONFLICTS_MAX = 100_000;
-/** After so many calls of `put` without records, the partitions have been read to their ends. */
-const IDLE_PUTS = 3;
-
-const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
-export const keyOf = ({ record, index, id }: Action): string => `${nameOf(record.origin)} ${index} ${id}`;
-
-export const describeConflict = ({ record, index }: Action): string =>
-  `Index ${index} has a higher version of the document than offset ${record.origin.offset} of ${nameOf(record.origin)}, as when its id has moved to another partition, or it was changed by hand`;
+/** To send the record again could bring back a deleted document, once the server has forgotten its version. */
+export const conflictOf = ({ record: { origin }, index }: Action): Rejection => ({
+  cause: `Index ${index} has a higher version of the document than offset ${origin.offset} of ${partitionName(origin)}, as when its id has moved to another partition, or it was changed by hand`,
+  remedy: `delete the document, wait for index.gc_deletes, and set the connector's offset to ${origin.offset} again`,
+  isConflict: true,
+});
 
 /** Null if the server's reason does not name it. */
 export function currentVersionIn(reason: string | undefined): number | null {
@@ -31,54 +25,22 @@ export function currentVersionIn(reason: string | undefined): number | null {
   return version === undefined ? null : Number(version);
 }
 
-export class Conflicts {
-  readonly #context: TaskContext;
-  readonly #open = new Map<string, Conflict>();
-  /** The last offset of each partition. */
-  readonly #reached = new Map<string, number>();
-  #idlePuts = 0;
-
-  constructor(context: TaskContext) {
-    this.#context = context;
-  }
-
-  /** Call it for each action that the server has answered, in their order. */
-  answered(action: Action): void {
-    const { origin } = action.record;
-    if (this.#open.size === 0) return;
-    this.#reached.set(nameOf(origin), origin.offset);
-    if (this.#open.get(keyOf(action))?.version === origin.offset) this.#open.delete(keyOf(action));
-  }
-
-  /** `version` is null if it is unknown. */
-  outdated(action: Action, version: number | null): void {
-    const partition = nameOf(action.record.origin);
-    const message = describeConflict(action);
-    const records = (this.#open.get(keyOf(action))?.records ?? 0) + 1;
-    if (version === null || this.#open.size >= CONFLICTS_MAX) this.#context.reportDropped(message);
-    else this.#open.set(keyOf(action), { partition, version, message, records });
-  }
-
-  /** Call it after each `put`. Reports the records that are now known to be lost. */
-  settle(hadRecords: boolean): void {
-    this.#idlePuts = hadRecords ? 0 : this.#idlePuts + 1;
-    for (const [key, { partition, version, message, records }] of this.#open) {
-      if (this.#idlePuts < IDLE_PUTS && (this.#reached.get(partition) ?? -1) < version) continue;
-      this.#open.delete(key);
-      this.#context.reportDropped(message, records);
+/** `versions` has the document's version for each action. Returns those that are delivered again. @throws RetriableError */
+export async function redelivered(
+  versions: ReadonlyMap<Action, number>,
+  context: SinkTaskContext,
+  actionOf: (record: SinkRecord) => Action | null,
+): Promise<Set<Action>> {
+  const found = new Set<Action>();
+  for (const own of Map.groupBy(versions, ([{ record }]) => partitionName(record.origin)).values()) {
+    const [[first]] = own as [[Action, number]];
+    const offsets = own.map(([, version]) => version);
+    const records = (await context.recordsAt?.(first.record.origin, offsets)) ?? [];
+    const byOffset = new Map(records.map((record) => [record.origin.offset, actionOf(record)]));
+    for (const [action, version] of own) {
+      const later = byOffset.get(version);
+      if (later && documentOf(later) === documentOf(action)) found.add(action);
     }
-    if (this.#open.size === 0) this.#reached.clear();
   }
-
-  /** For the status, while a partition has not yet reached the versions. */
-  get warning(): string | null {
-    const [first] = this.#open.values();
-    return first === undefined ? null : `${first.message}, unless the record is only being delivered again`;
-  }
-
-  forget(partitions: readonly TopicPartition[]): void {
-    const names = new Set(partitions.map(nameOf));
-    for (const [key, { partition }] of this.#open) if (names.has(partition)) this.#open.delete(key);
-    for (const name of names) this.#reached.delete(name);
-  }
+  return found;
 }

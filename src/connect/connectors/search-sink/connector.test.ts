@@ -1,10 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
-import { skippableClock } from "../iceberg-sink/testing/clock.ts";
-import { recordsOf, sinkContext, startSink, structOf, typed, validated } from "../sink-support/testing/sink.ts";
+import { recordsOf, startSink, structOf, typed, validated } from "../sink-support/testing/sink.ts";
 import { elasticsearch, opensearch } from "./connector.ts";
-import { HELD_BYTES_MAX, HeldRecords, RETRY_INTERVAL_MS } from "./held-records.ts";
-
-const skip = skippableClock();
 
 // tests/system/connect/opensearch runs the sink on a real server. This one fails on demand.
 let server: Bun.Server<undefined> | undefined;
@@ -135,12 +131,12 @@ function versioned(versions) {
 }
 
 test.each([{}, { "behavior.on.version.conflict": "ignore" }])(
-  "records that are delivered again are not reported as dropped: %j",
+  "records that are delivered again are neither dropped nor a pause: %j",
   async (settings) => {
-    const { deliver, seen } = await start(settings, versioned(new Map()));
+    const { deliver, seen, bulks } = await start(settings, versioned(new Map()));
     const records = keyed("a", "b", "a", "a");
-    for (const batch of [records, records.slice(0, 2), records.slice(2), [], [], []]) await deliver(batch);
-    expect([seen.dropped, seen.warning]).toEqual([[], null]);
+    for (const batch of [records, records.slice(0, 1)]) await deliver(batch);
+    expect([seen.dropped, seen.warning, seen.commitRequests, bulks.length]).toEqual([[], null, 0, 2]);
   },
 );
 
@@ -152,13 +148,12 @@ test("the record after a delete by hand, which took its version, is stored", asy
 });
 
 test.each([
-  ["passes the document's version", [keyed("a", "b", "c").slice(1)]],
-  ["ends before it", [[], [], []]],
-])("with ignore, a record whose id has moved is dropped when its partition %s", async (_, later) => {
-  const { deliver, seen } = await start({ "behavior.on.version.conflict": "ignore" }, versioned(new Map([["a", 2]])));
-  await deliver(keyed("a"));
-  expect([seen.dropped, seen.warning]).toEqual([[], expect.stringContaining("moved to another partition")]);
-  for (const batch of later) await deliver(batch);
+  ["has another id at that offset", 2],
+  ["ends before it", 9],
+])("with ignore, a record whose id has moved is dropped if its partition %s", async (_, version) => {
+  const settings = { "behavior.on.version.conflict": "ignore" };
+  const { deliver, seen } = await start(settings, versioned(new Map([["a", version]])));
+  await deliver(keyed("a", "b", "c"));
   expect([seen.dropped, seen.warning]).toEqual([[expect.stringContaining("than offset 0 of t-0")], null]);
 });
 
@@ -174,23 +169,32 @@ test.each([
 
 const at = (offset) => [{ topic: "t", partition: 0, offset }];
 
-test("a record whose document has a higher version is held, also through a 429, until that is deleted", async () => {
+const sent = (bulks) => bulks.map((actions) => actions.map(({ _id }) => _id).join(""));
+
+test("a conflict pauses its partition, and is not sent again, also by the next task", async () => {
   const versions = new Map([["b", 9]]);
-  const { task, deliver, seen } = await start({}, (action, request) =>
-    request === 3 ? failure(429, "rejected") : versioned(versions)(action),
-  );
-  for (const batch of [keyed("a", "b", "c"), [], [], []]) {
-    await deliver(batch);
-    expect([seen.dropped, task.heldPositions(), await task.flush(at(3))]).toEqual([[], at(1), at(1)]);
-    skip(RETRY_INTERVAL_MS);
-  }
-  expect([versions.get("c"), seen.warning]).toEqual([2, expect.stringMatching(/offset 1 of t-0.*delete the document/)]);
+  const { bulks } = await start({}, versioned(versions));
+  const [marks, records] = [new Map(), keyed("a", "b", "c")];
+  const run = async (from, settings = {}) => {
+    const sink = await startSink(
+      elasticsearch,
+      { "connection.url": server.url.href, "batch.size": "1", ...settings },
+      marks,
+    );
+    await sink.task.open(at(0));
+    for (const batch of [records.slice(from), [], []]) await sink.deliver(batch);
+    return [await sink.task.flush(at(3)), sink.seen.warning, sink.seen.dropped];
+  };
+  const paused = [at(1), expect.stringMatching(/paused at offset 1 of t-0.*higher version.*delete the document/), []];
+  expect(await run(0)).toEqual(paused);
+  // The other partition has deleted the document, and the server has forgotten its version.
   versions.delete("b");
-  await deliver([]);
-  expect([versions.get("b"), seen.warning, await task.flush(at(3))]).toEqual([1, null, at(3)]);
+  expect(await run(1)).toEqual(paused);
+  expect(await run(1, { "behavior.on.version.conflict": "ignore" })).toEqual([at(3), null, [expect.any(String)]]);
+  expect([sent(bulks), versions.has("b")]).toEqual([["a", "b", "c"], false]);
 });
 
-test("a later record of its document replaces a held one", async () => {
+test("a later record of its document replaces a conflict", async () => {
   const { task, deliver } = await start({}, versioned(new Map([["a", 2]])));
   const records = keyed("a", "a", "b", "a");
   await deliver(records.slice(0, 3));
@@ -199,21 +203,29 @@ test("a later record of its document replaces a held one", async () => {
   expect(task.heldPositions()).toEqual([]);
 });
 
-test("held records beyond the memory limit are read again", () => {
-  const requested = [];
-  const held = new HeldRecords({ ...sinkContext({}).context, redeliver: (all) => requested.push(...all) });
-  const actions = keyed("a", "b", "c").map((record) => ({
-    record,
-    index: "t",
-    id: record.key,
-    sizeBytes: HELD_BYTES_MAX,
-  }));
-  for (const action of actions) held.hold(action);
-  skip(RETRY_INTERVAL_MS);
-  expect([held.takeRetries(), requested]).toEqual([[actions[0].record], []]);
-  held.release(actions[0]);
-  skip(RETRY_INTERVAL_MS);
-  expect([held.takeRetries(), requested, [...held.positions.values()]]).toEqual([[], at(1), at(1)]);
-  held.forget(requested);
-  expect(held.positions.size).toBe(0);
-});
+test.each([
+  ["insert", ["a", "b", "c"], ["abc", "b", "d"]],
+  // The second upsert of b lacks a field of the first, and must stay the later one.
+  ["upsert", ["b", "b", "c"], ["bbc", "b", "bd"]],
+])(
+  "with %s, a rejected document pauses its partition, and its request's others are not sent twice",
+  async (method, keys, expected) => {
+    let isRepaired = false;
+    const { task, deliver, seen, bulks } = await start({ "write.method": method }, ({ body }) =>
+      (body.doc ?? body).bad && !isRepaired ? failure(400, "mapper_parsing_exception") : { status: 200 },
+    );
+    const records = keyed(...keys, "d");
+    const bad = records.find(({ key }) => key === "b");
+    bad.value = { bad: true };
+    await deliver(records.slice(0, 3));
+    await deliver(records.slice(3));
+    expect([await task.flush(at(4)), seen.warning]).toEqual([
+      [bad.origin],
+      expect.stringContaining("mapper_parsing_exception"),
+    ]);
+    expect(new Set(sent(bulks.splice(1)))).toEqual(new Set(["b"]));
+    isRepaired = true;
+    await deliver([]);
+    expect([sent(bulks), await task.flush(at(4)), seen.warning]).toEqual([expected, at(4), null]);
+  },
+);

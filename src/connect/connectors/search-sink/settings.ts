@@ -62,13 +62,13 @@ export const SETTINGS = {
     type: "string",
     default: "fail",
     oneOf: ["fail", "report", "warn", "ignore"],
-    doc: "With warn and ignore, a document that the server rejects does not fail the task.",
+    doc: "With warn and ignore, a document that the server rejects is dropped, and does not pause its partition.",
   },
   "behavior.on.version.conflict": {
     type: "string",
     default: "ignore",
     oneOf: ["fail", "report", "warn", "ignore"],
-    doc: "With fail and report, a record that is not newer than its document is a bad record. Unless it is set, such a record is retried.",
+    doc: "With fail and report, a record that is not newer than its document is a bad record. Unless it is set, a conflict with another partition pauses the record's partition.",
   },
   "drop.invalid.message": {
     type: "boolean",

@@ -3,11 +3,12 @@ import { exponentialBackoffMs } from "../../../../base/backoff.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
-import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { PauseControl, PausingTask } from "../../api/pauses.ts";
+import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import { isTolerant, pausesOf, unlessBad } from "../sink-support/rejections.ts";
 import { type Action, Actions, replacingEqual } from "./actions.ts";
 import { Cluster, isBusy, type ServerError } from "./cluster.ts";
-import { Conflicts, currentVersionIn } from "./conflicts.ts";
-import { HeldRecords } from "./held-records.ts";
+import { conflictOf, currentVersionIn, documentOf, redelivered } from "./conflicts.ts";
 import { Indexes } from "./indexes.ts";
 import { type Config, SETTINGS } from "./settings.ts";
 
@@ -22,6 +23,15 @@ interface Item {
 }
 
 export class SearchSinkTask implements SinkTask {
+  readonly pausing: PausingTask = {
+    retry: (record) => this.#write([record]).finally(() => this.#done.clear()),
+    isDone: (record) => this.#done.has(record),
+    scopeOf: (record) => {
+      const action = this.#validAction(record);
+      return action && this.#actions.scopeOf(action);
+    },
+  };
+  readonly #pauses: PauseControl;
   readonly #config: Config;
   readonly #context: SinkTaskContext;
   readonly #cluster: Cluster;
@@ -30,9 +40,14 @@ export class SearchSinkTask implements SinkTask {
   /** The records of a failed `put` that were written or rejected, which its repetition skips. */
   readonly #done = new Set<SinkRecord>();
   #retries = 0;
-  readonly #conflicts: Conflicts;
-  readonly #held: HeldRecords;
+  /**
+   * By partition name: the offsets that a bulk request has stored after a record that it rejected. The server cannot
+   * be told to stop there. They are left out when the partition goes on.
+   */
+  readonly #storedAhead = new Map<string, Set<number>>();
   readonly #isTolerant: boolean;
+  /** Unless it is `fail` or `report`, a record that is delivered again is no bad record. */
+  readonly #isLenient: boolean;
   /** Whether the user has allowed the loss of a record whose document has a higher version. */
   readonly #dropsConflicts: boolean;
   #conflictCount = 0;
@@ -40,19 +55,19 @@ export class SearchSinkTask implements SinkTask {
   constructor(config: Config, context: SinkTaskContext) {
     this.#config = config;
     this.#context = context;
-    this.#cluster = new Cluster(config, context.signal);
+    this.#cluster = new Cluster(config, context.writeSignal ?? context.signal);
     this.#actions = new Actions(config);
-    this.#conflicts = new Conflicts(context);
-    this.#held = new HeldRecords(context);
-    this.#isTolerant = context.rawConfig["errors.tolerance"]?.trim().toLowerCase() === "all";
-    this.#dropsConflicts = this.#isTolerant || Boolean(context.rawConfig["behavior.on.version.conflict"]?.trim());
+    this.#pauses = pausesOf(context);
+    this.#isTolerant = isTolerant(context.rawConfig);
+    this.#isLenient = ["ignore", "warn"].includes(config["behavior.on.version.conflict"]);
+    const isChosen = Boolean(context.rawConfig["behavior.on.version.conflict"]?.trim());
+    this.#dropsConflicts = this.#isTolerant || (isChosen && this.#isLenient);
     this.#indexes = new Indexes(this.#cluster, context);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     const doneBefore = this.#done.size;
     try {
-      await this.#write(this.#held.takeRetries());
       await this.#write(records.filter((record) => !this.#done.has(record)));
     } catch (error) {
       if (!(error instanceof RetriableError)) throw error;
@@ -63,27 +78,13 @@ export class SearchSinkTask implements SinkTask {
       const retryAfterMs = exponentialBackoffMs(this.#config["retry.backoff.ms"], this.#retries++, BACKOFF_MS_MAX);
       throw new RetriableError(error.message, { retryAfterMs });
     }
-    this.#conflicts.settle(records.length > 0);
-    this.#context.setWarning(this.#held.warning ?? this.#conflicts.warning);
+    this.#context.setWarning(null);
     this.#retries = 0;
     this.#done.clear();
   }
 
-  heldPositions(): RecordPosition[] {
-    return [...this.#held.positions.values()];
-  }
-
-  async flush(positions: readonly RecordPosition[]): Promise<RecordPosition[]> {
-    const held = this.#held.positions;
-    return positions.map((each) => ({
-      ...each,
-      offset: Math.min(each.offset, held.get(partitionName(each))?.offset ?? Infinity),
-    }));
-  }
-
   close(partitions: readonly TopicPartition[]): void {
-    this.#conflicts.forget(partitions);
-    this.#held.forget(partitions);
+    for (const partition of partitions) this.#storedAhead.delete(partitionName(partition));
   }
 
   async #write(records: readonly SinkRecord[]): Promise<void> {
@@ -92,6 +93,14 @@ export class SearchSinkTask implements SinkTask {
     const batch: Action[] = [];
     let sizeBytes = 0;
     for (const record of records) {
+      if (this.#pauses.isPaused(record.origin)) continue;
+      if (
+        this.#storedAhead.size > 0 &&
+        this.#storedAhead.get(partitionName(record.origin))?.delete(record.origin.offset)
+      ) {
+        this.#done.add(record);
+        continue;
+      }
       const action = await this.#actionOf(record);
       if (action === null) continue;
       if (batch.length >= this.#config["batch.size"] || sizeBytes + action.sizeBytes > bytesMax) {
@@ -104,19 +113,29 @@ export class SearchSinkTask implements SinkTask {
     await this.#send(batch);
   }
 
-  async #actionOf(record: SinkRecord): Promise<Action | null> {
-    try {
-      const action = this.#actions.of(record);
-      if (action !== null) await this.#indexes.prepare(action);
-      return action;
-    } catch (error) {
-      if (!(error instanceof DataError)) throw error;
-      await this.#giveUp(record, error, this.#config["drop.invalid.message"] ? "warn" : "fail");
-      return null;
-    }
+  #validAction(record: SinkRecord): Action | null {
+    return unlessBad(() => this.#actions.of(record));
   }
 
-  async #send(batch: readonly Action[], isRepeated = false): Promise<void> {
+  /** Null if there is nothing to send. */
+  async #actionOf(record: SinkRecord): Promise<Action | null> {
+    let action: Action | null = null;
+    try {
+      action = this.#actions.of(record);
+      if (action === null) return null;
+      await this.#indexes.prepare(action);
+      if (!this.#pauses.isConflict(record.origin)) return action;
+      this.#conflict(action);
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      const behavior = this.#config["drop.invalid.message"] ? "warn" : "fail";
+      await (action === null ? this.#giveUp(record, error, behavior) : this.#rejected(record, error, behavior));
+    }
+    return null;
+  }
+
+  async #send(all: readonly Action[], isRepeated = false): Promise<void> {
+    const batch = all.filter(({ record }) => !this.#pauses.isPaused(record.origin));
     if (batch.length === 0) return;
     const { status, body } = await this.#cluster.request<{ items?: Record<string, Item>[] }>(
       "POST",
@@ -127,7 +146,7 @@ export class SearchSinkTask implements SinkTask {
       await this.#send(batch.slice(0, batch.length >> 1), isRepeated);
       return this.#send(batch.slice(batch.length >> 1), isRepeated);
     }
-    if (status === 413) return this.#rejected(batch[0] as Action, "status 413: it is too large");
+    if (status === 413) return this.#malformed(batch[0] as Action, "status 413: it is too large");
     const items = batch.map(({ operation }, at) => body.items?.[at]?.[operation]);
     if (status !== 200 || items.includes(undefined))
       throw new Error(`The bulk request failed: ${this.#cluster.describe(status, body.error)}`);
@@ -139,37 +158,55 @@ export class SearchSinkTask implements SinkTask {
     const repeated = new Set<string>();
     /** A record that is delivered again meets its own version. So does the next one after a delete by hand. */
     const equal: Action[] = [];
-    const isLenient = ["ignore", "warn"].includes(this.#config["behavior.on.version.conflict"]);
+    const needless = isRepeated ? null : await this.#redelivered(batch, items);
     let cause: string | null = null;
     for (const [at, action] of batch.entries()) {
-      const { status, error } = items[at] as Item;
-      if (action.id !== undefined && repeated.size > 0 && repeated.has(`${action.index} ${action.id}`)) continue;
-      if (!isRepeated) this.#conflicts.answered(action);
+      const [{ status, error }, { record }] = [items[at] as Item, action];
+      if (action.id !== undefined && repeated.size > 0 && repeated.has(documentOf(action))) continue;
       const isStored = error === undefined && (status < 300 || (status === 404 && action.operation === "delete"));
-      // A later record of the same request has replaced the document between the two attempts.
-      if (isStored || (isRepeated && status === 409)) {
-        this.#held.release(action);
-        this.#done.add(action.record);
-        continue;
+      const problem = isStored ? "" : this.#cluster.describe(status, error);
+      const isVersioned = status === 409 && this.#isLenient && action.isVersionedByOffset;
+      if (this.#pauses.isPaused(record.origin)) {
+        if (isStored)
+          this.#storedAhead
+            .getOrInsertComputed(partitionName(record.origin), () => new Set())
+            .add(record.origin.offset);
       }
-      const problem = this.#cluster.describe(status, error);
-      if (isBusy(status) || (status === 409 && this.#config["write.method"] === "upsert")) {
-        repeated.add(`${action.index} ${action.id}`);
+      // A later record of the same request has replaced the document between the two attempts.
+      else if (isStored || (isRepeated && status === 409)) this.#done.add(record);
+      else if (isBusy(status) || (status === 409 && this.#config["write.method"] === "upsert")) {
+        repeated.add(documentOf(action));
         cause ??= `Cannot write to ${action.index}: ${problem}`;
-      } else if (status === 409) {
-        const version = currentVersionIn(error?.reason);
-        const isOpen = isLenient && action.isVersionedByOffset;
-        if (isOpen && version !== action.record.origin.offset) {
-          if (this.#dropsConflicts) this.#conflicts.outdated(action, version);
-          else this.#held.hold(action);
-        }
-        if (isOpen && version === action.record.origin.offset) equal.push(replacingEqual(action));
-        else await this.#outdated(action, problem);
-      } else if (status === 400 && BAD_DOCUMENT.test(error?.type ?? "")) await this.#rejected(action, problem);
+      } else if (isVersioned && currentVersionIn(error?.reason) === record.origin.offset)
+        equal.push(replacingEqual(action));
+      else if (status === 409) {
+        await this.#outdated(action, problem);
+        if (isVersioned && !needless?.has(action)) this.#conflict(action);
+      } else if (status === 400 && BAD_DOCUMENT.test(error?.type ?? "")) await this.#malformed(action, problem);
       else throw new Error(`Cannot write to ${action.index}: ${problem}`);
+      // An upsert has no version, so the rejected one would undo a later one that is not sent again.
+      if (!isStored && action.operation === "update" && this.#pauses.isPaused(record.origin))
+        repeated.add(documentOf(action));
     }
     await this.#send(equal, true);
     if (cause !== null) throw new RetriableError(cause);
+  }
+
+  #redelivered(batch: readonly Action[], items: readonly Item[]): Promise<Set<Action>> {
+    const versions = new Map<Action, number>();
+    for (const [at, action] of batch.entries()) {
+      const { status, error } = items[at] as Item;
+      const version = status === 409 && action.isVersionedByOffset ? currentVersionIn(error?.reason) : null;
+      if (version !== null && version > action.record.origin.offset) versions.set(action, version);
+    }
+    return redelivered(versions, this.#context, (record) => this.#validAction(record));
+  }
+
+  #conflict(action: Action): void {
+    const conflict = conflictOf(action);
+    if (this.#dropsConflicts) this.#context.reportDropped(conflict.cause);
+    else this.#pauses.pause(action.record, conflict);
+    this.#done.add(action.record);
   }
 
   /** Expected for the records that are delivered again after a crash. */
@@ -182,14 +219,17 @@ export class SearchSinkTask implements SinkTask {
     this.#done.add(record);
   }
 
-  async #rejected(action: Action, problem: string): Promise<void> {
-    const { record, index } = action;
-    await this.#giveUp(
-      record,
-      new DataError(`Index ${index} rejected the document: ${problem}`),
-      this.#config["behavior.on.malformed.documents"],
-    );
-    this.#held.release(action);
+  #malformed({ record, index }: Action, problem: string): Promise<void> {
+    const error = new DataError(`Index ${index} rejected the document: ${problem}`);
+    return this.#rejected(record, error, this.#config["behavior.on.malformed.documents"]);
+  }
+
+  /** For a record that the server has rejected, unlike one that cannot become a request. */
+  async #rejected(record: SinkRecord, error: DataError, behavior: string): Promise<void> {
+    if (this.#isTolerant || behavior === "warn" || behavior === "ignore") return this.#giveUp(record, error, behavior);
+    const remedy = "repair the index, or write a later record with the same id, and the sink goes on by itself";
+    this.#pauses.pause(record, { cause: error.message, remedy });
+    this.#done.add(record);
   }
 
   async #giveUp(record: SinkRecord, error: DataError, behavior: string): Promise<void> {

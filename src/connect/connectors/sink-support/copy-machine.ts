@@ -70,6 +70,10 @@ export interface RejectedRows {
   readonly reason: string;
 }
 
+export interface PausedRecord extends RecordPosition {
+  readonly topicId: string;
+}
+
 /** The topic that the sink reads, and the one that the source gave the table. */
 export interface CopyTopics {
   readonly topic: string;
@@ -103,6 +107,8 @@ export interface CopyState extends CopyTopics {
   readonly formerTopic?: string | undefined;
   /** There has been no table since the latest snapshot began, so its absence is no loss. */
   readonly awaitsTable?: boolean | undefined;
+  /** A record at which a partition has paused. Unlike the committed offset, this outlasts a deletion of the topic. */
+  readonly pausedAt?: PausedRecord | undefined;
 }
 
 /**
@@ -128,6 +134,7 @@ export type CopyEvent = Readonly<
   | { type: "gap"; text: string; atMs: number; ends: readonly number[]; precedesState: boolean }
   | ({ type: "rejected" } & RejectedRows)
   | { type: "repaired"; key: string }
+  | { type: "paused"; at: PausedRecord | undefined }
 >;
 
 export interface CopyStep {
@@ -249,6 +256,8 @@ function transition(state: CopyState, event: CopyEvent): CopyStep {
       return { state: spoiled(state, faultOf("skipped", event.text)) };
     case "gap":
       return { state: withGap(state, event) };
+    case "paused":
+      return { state: { ...state, pausedAt: event.at } };
     case "rejected": {
       const keys = [...new Set([...(state.rejected?.keys ?? []), ...event.keys])];
       if (keys.length <= REJECTED_ROWS_MAX) return { state: { ...state, rejected: { keys, reason: event.reason } } };

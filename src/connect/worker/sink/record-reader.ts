@@ -2,6 +2,7 @@
 
 import type { RecordHeader } from "../../../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
+import { RetriableError } from "../../api/errors.ts";
 import type { Header, RecordPosition, SinkRecord } from "../../api/records.ts";
 import { hasCaptureHeader } from "../../values/reading-header.ts";
 import type { RecordErrors, Step } from "../record-errors.ts";
@@ -43,8 +44,11 @@ export class RecordReader {
     this.#deadLetters = deadLetters;
   }
 
-  /** The hot path: it awaits only a converter that returns a promise. */
-  async read(batch: readonly ConsumerRecord[]): Promise<SinkRecord[]> {
+  /**
+   * The hot path: it awaits only a converter that returns a promise. A bad record that `isEarly` is just left out,
+   * because it is read again when it is its turn.
+   */
+  async read(batch: readonly ConsumerRecord[], isEarly: (position: RecordPosition) => boolean): Promise<SinkRecord[]> {
     const { key: keyStep, value: valueStep, header: headerStep, transforms } = this.#steps;
     const records: SinkRecord[] = [];
     for (let i = 0; i < batch.length; i++) {
@@ -77,7 +81,7 @@ export class RecordReader {
         if (record !== null) records.push(record);
       } catch (error) {
         if (await this.#errors.retries(fetched, step, error)) i--;
-        else {
+        else if (error instanceof RetriableError || !isEarly(fetched)) {
           await this.#skip(fetched, fetched, step, error);
           if (hasCaptureHeader(fetched)) this.onSkippedChange({ topic, partition, offset });
         }

@@ -1,6 +1,7 @@
 /** A sink's member of its consumer group. It commits only what it is told to, and lets the task see rebalances. */
 import { messageOf } from "../../../../base/message-of.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
+import { formatPauseMark, parsePauseMark } from "../../../../protocol/own/pause-mark.ts";
 import { listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
 import type { Client } from "../../../client/client.ts";
 import { fetchCommitted } from "../../../client/consumer/committed-offsets.ts";
@@ -14,16 +15,14 @@ import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { RecordPosition, TopicPartition } from "../../api/records.ts";
-
-/** In the metadata of a held offset. It can follow a start mark, to whose readers it is one more pair. */
-const HELD_MARK = "odradek_held=1";
+import type { MarkedPosition, PausedConsumer } from "./pauses.ts";
 
 export interface SinkListener extends AssignmentListener {
   /** The partition's next records are no longer in its log. */
   outOfRange(partition: TopicPartition): void;
 }
 
-export class SinkConsumer {
+export class SinkConsumer implements PausedConsumer {
   readonly #client: Client;
   readonly #fetchSettings: FetchSettings;
   readonly #poller: Poller;
@@ -71,21 +70,33 @@ export class SinkConsumer {
   /** Also of the partitions that other members have. @throws RetriableError */
   async committedOffsets(topic: string, count: number): Promise<(number | null)[]> {
     const partitions = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
-    const committed = await this.#fetchCommitted(topic, partitions);
+    const committed = await this.#fetchCommitted(partitions);
     return partitions.map((each) => committed.get(partitionName(each))?.offset ?? null);
   }
 
-  /** @throws RetriableError */
-  async heldOffset(partition: TopicPartition): Promise<number | null> {
-    const committed = (await this.#fetchCommitted(partition.topic, [partition])).get(partitionName(partition));
-    return committed?.metadata?.endsWith(HELD_MARK) ? committed.offset : null;
+  async committedMarks(partitions: readonly TopicPartition[]): Promise<MarkedPosition[]> {
+    return [...(await this.#fetchCommitted(partitions)).values()].flatMap(({ topic, partition, offset, metadata }) => {
+      const mark = parsePauseMark(metadata ?? "");
+      return mark === null ? [] : { topic, partition, offset, mark };
+    });
   }
 
-  async #fetchCommitted(topic: string, partitions: TopicPartition[]): ReturnType<typeof fetchCommitted> {
+  async #fetchCommitted(partitions: readonly TopicPartition[]): ReturnType<typeof fetchCommitted> {
     try {
       return await fetchCommitted(this.#group.coordinator, this.#group.settings.groupId, partitions);
     } catch (cause) {
-      throw new RetriableError(`Cannot fetch the committed offsets of topic ${topic}: ${messageOf(cause)}`, { cause });
+      throw new RetriableError(`Cannot fetch the committed offsets: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  partitionCount(topic: string): number {
+    return this.#group.metadata.topics.get(topic)?.partitions.length ?? 0;
+  }
+
+  seek(position: RecordPosition, fetches: boolean): void {
+    for (const { feed } of this.#group.ownedOf([position])) {
+      feed.rewind(position.offset);
+      feed.isPaused = !fetches;
     }
   }
 
@@ -143,24 +154,21 @@ export class SinkConsumer {
     });
   }
 
-  /** Leaves out what has not changed and is not `held`, and topics that are deleted or created again. */
-  async commit(
-    positions: readonly RecordPosition[],
-    timeoutMs: number,
-    held: readonly RecordPosition[] = [],
-  ): Promise<void> {
+  /** Leaves out what has not changed and has no mark, and topics that are deleted or created again. */
+  async commit(positions: readonly (RecordPosition | MarkedPosition)[], timeoutMs: number): Promise<void> {
     const group = this.#group;
     for (const each of positions) group.owned.get(partitionName(each))?.resolve(each.offset);
     const owned = group.ownedOf(positions);
     await this.#client.retry(() => group.checkTopicIds(owned), { timeoutMs });
     const current = owned.filter(({ feed }) => feed.topicId === group.metadata.topics.get(feed.topic)?.topicId);
-    const heldOffsets = new Map(held.map((each) => [partitionName(each), each.offset]));
+    const marks = new Map(positions.map((each) => [partitionName(each), "mark" in each ? each.mark : undefined]));
     const due = () =>
       current.flatMap((progress) => {
         const { feed, resolved: offset, isLost } = progress;
-        if (isLost || heldOffsets.get(partitionName(feed)) !== offset) return group.commits.uncommitted([progress]);
+        const mark = marks.get(partitionName(feed));
+        if (isLost || mark === undefined) return group.commits.uncommitted([progress]);
         const position = group.commits.positionOf({ topic: feed.topic, partition: feed.partition, offset });
-        return { ...position, metadata: position.metadata ? `${position.metadata},${HELD_MARK}` : HELD_MARK };
+        return { ...position, metadata: [position.metadata || [], formatPauseMark(mark)].flat().join() };
       });
     await group.commits.commit(due, timeoutMs);
   }

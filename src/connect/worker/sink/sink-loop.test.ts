@@ -24,10 +24,11 @@ const scripted = defineSink({
       },
       async put(records) {
         await sink.put?.(records, context);
-        sink.records.push(...records);
+        sink.records.push(...records.filter(({ origin }) => !context.pauses.isPaused(origin)));
       },
       flush: async (positions) => sink.flush?.(positions),
       heldPositions: () => sink.held ?? [],
+      pausing: sink.pausing,
       close: (partitions) => void note("close", partitions),
       stop: () => void sink.calls.push("stop"),
     };
@@ -122,23 +123,23 @@ describe("delivery", () => {
     expect(sink.records.length).toBeLessThan(5_000);
   });
 
-  test("the lag counts from a held record, and redeliver repeats only its partition, from there", async () => {
+  test("the lag counts from a held record", async () => {
     const records = ["1", "2", "3", "4"].map((value, at) => ({ value, partition: at < 3 ? 0 : 1 }));
     const sink = await script("held", records, {}, 2);
     sink.held = [{ topic: "held", partition: 0, offset: 1 }];
-    sink.flush = () => sink.held;
-    sink.put = (_records, context) => {
-      sink.context = context;
-    };
     const connector = await run("held");
     await connector.until(() => sink.records.length === 4 && connector.progress().lag === 2);
-    sink.calls.length = 0;
-    sink.context.redeliver([...sink.held, { topic: "foreign", partition: 0 }]);
-    await connector.until(() => sink.records.length >= 6);
     sink.held = [];
     await connector.until(() => connector.progress().lag === 0);
-    expect(sink.values().slice(4)).toEqual([2, 3]);
-    expect(sink.calls).toEqual(["close 0 0", "open 0 0"]);
+  });
+
+  test("a task can look up records by their offsets", async () => {
+    const long = (n) => JSON.stringify(`${n}`.padEnd(40_000));
+    const sink = await script("looked-up", [], { put: (_, context) => Object.assign(sink, { context }) });
+    for (let n = 0; n < 6; n++) await broker.seed("looked-up", [long(n)]);
+    await (await run("looked-up")).until(() => sink.context);
+    const found = await sink.context.recordsAt({ topic: "looked-up", partition: 0 }, [5, 0, 99, 6, 1, 5]);
+    expect(found.map(({ origin, value }) => `${origin.offset} ${value.trim()}`)).toEqual(["0 0", "1 1", "5 5"]);
   });
 
   test("only what flush returns is committed, and open can say where to start", async () => {
@@ -308,16 +309,23 @@ describe("bad records", () => {
   });
 });
 
-test("an offset counts as held only if a task has committed it so, also without a change of its value", async () => {
-  const position = { topic: "marked", partition: 0, offset: 0 };
-  const sink = await script("marked", [{ value: "1" }], { flush: () => [position] });
-  sink.put = (_, context) => Object.assign(sink, { context });
-  const task = await run("marked");
-  await task.until(() => sink.records.length === 1);
-  sink.context.requestCommit();
-  await task.until(async () => (await offsets(task))[0] === 0);
-  expect(await sink.context.heldOffset(position)).toBeNull();
-  sink.held = [position];
-  sink.context.requestCommit();
-  await task.until(async () => (await sink.context.heldOffset(position)) === 0);
+test("a record that cannot be converted fails the task only at its turn, after the pause before it", async () => {
+  const sink = await script("behind", ["1"], { isRepaired: false, looked: [] });
+  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", remedy: "repair it" });
+  sink.put = (records, context) => {
+    sink.context = context;
+    if (records[0]?.value === 1) reject(records[0]);
+  };
+  sink.pausing = {
+    retry: async (record) => sink.isRepaired || reject(record),
+    scopeOf: ({ value }) => sink.looked.push(value) && { within: [], overwrites: null, snapshotId: 0 },
+  };
+  const connector = await run("behind", { "errors.retry.delay.max.ms": "100" });
+  await connector.until(() => connector.progress().warning);
+  await broker.seed("behind", ["{oops", "3"]);
+  await connector.until(() => sink.looked.includes(3));
+  expect([await offsets(connector), connector.progress().metrics["sink-record-read-total"]]).toEqual([[0], 1]);
+  sink.isRepaired = true;
+  expect((await connector.reaches("FAILED")).trace).toContain("failed on the record at offset 1 of behind-0");
+  expect(sink.records).toEqual([]);
 });

@@ -22,12 +22,16 @@ import { stepsOf } from "../steps.ts";
 import { Stopped, type TaskRun } from "../task-run.ts";
 import { DeadLetters } from "./dead-letters.ts";
 import { offsetRangesOf } from "./offset-ranges.ts";
+import { type MarkedPosition, Pauses } from "./pauses.ts";
+import { fetchRecordsAt } from "./record-lookup.ts";
 import { RecordReader } from "./record-reader.ts";
 import { SinkConsumer } from "./sink-consumer.ts";
 
 const IDLE_PUT_MS = 1_000;
 const COMMIT_INTERVAL_MS_MIN = 10;
 const LAG_INTERVAL_MS = 2_000;
+/** A row often waits only a moment for its parent, and an operator should soon see that a repair has worked. */
+const PAUSE_RETRY_MS = { first: 100, max: 10_000 };
 const READING = "Reading from Kafka";
 const UNCOMPARED_COPIES_MAX = 1_000;
 const UNCOMPARED = {
@@ -46,6 +50,7 @@ export class SinkLoop implements TaskLoop {
   readonly #compare: (context: SinkTaskContext) => void;
   #consumer!: SinkConsumer;
   #reader!: RecordReader;
+  #pauses!: Pauses;
   #deadLetters: DeadLetters | null = null;
   #task: SinkTask | null = null;
   /** Fetched, and not yet accepted by `put`. */
@@ -108,8 +113,9 @@ export class SinkLoop implements TaskLoop {
     if (run.isStopping) throw new Stopped();
     const isCompared = Boolean(plan.config[COMPARE_SOURCE]);
     const copies = new Map<string, TableComparison>();
-    const context: SinkTaskContext = {
+    const base: SinkTaskContext = {
       ...run.context(plan.raw),
+      writeSignal: this.#writeSignal(),
       noteCopy: (table) => {
         if (isCompared || copies.has(table) || copies.size >= UNCOMPARED_COPIES_MAX) return;
         run.setComparisons([...copies.set(table, { table, ...UNCOMPARED }).values()], [], null);
@@ -117,7 +123,8 @@ export class SinkLoop implements TaskLoop {
       topicId: (topic) => this.#consumer.topicIdOf(topic),
       offsetRanges: (topic) => offsetRangesOf(client, topic),
       committedOffsets: (topic, count) => this.#consumer.committedOffsets(topic, count),
-      heldOffset: (partition) => this.#consumer.heldOffset(partition),
+      recordsAt: async (partition, offsets) =>
+        this.#reader.read(await fetchRecordsAt(client, partition, offsets), () => true),
       reject: (record, error) =>
         this.#reader.reject(record, error).catch((failure: unknown) => {
           // Also if the task swallows the error, the record must not be committed.
@@ -135,16 +142,22 @@ export class SinkLoop implements TaskLoop {
           await this.#release(partitions, true);
           await this.#open(partitions);
         }),
-      redeliver: (wanted) =>
-        void this.#enqueue(async () => {
-          const names = new Set(wanted.map(partitionName));
-          const partitions = this.#consumer.partitions.filter((each) => names.has(partitionName(each)));
-          await this.#release(partitions, false);
-          await this.#open(partitions);
-        }),
     };
+    const { first, max } = PAUSE_RETRY_MS;
+    const retryMs = { first, max: Math.max(first, Math.min(max, plan.errors["errors.retry.delay.max.ms"])) };
+    this.#pauses = new Pauses(base, this.#consumer, retryMs);
+    const { setWarning, setTables } = this.#pauses.status;
+    const context: SinkTaskContext = { ...base, pauses: this.#pauses, setWarning, setTables };
     this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
     if (isCompared && run.id.task === 0) this.#compare(context);
+  }
+
+  /** The other half of the time is for the last commit. */
+  #writeSignal(): AbortSignal {
+    const [controller, delayMs] = [new AbortController(), this.#worker["task.shutdown.graceful.timeout.ms"] / 2];
+    const abort = (): void => controller.abort(new Stopped("The task is stopping."));
+    void this.#run.stopRequested().then(() => setTimeout(abort, Math.min(delayMs, 2 ** 31 - 1)).unref());
+    return controller.signal;
   }
 
   async #step(): Promise<void> {
@@ -157,12 +170,13 @@ export class SinkLoop implements TaskLoop {
     if (run.isStopping) return;
     run.report(isPaused ? "PAUSED" : "RUNNING");
     const retry = this.#retry;
-    const putAtMs = isPaused ? Infinity : (retry?.atMs ?? this.#lastPutMs + IDLE_PUT_MS);
+    const idleAtMs = Math.min(this.#lastPutMs + IDLE_PUT_MS, this.#pauses.retryAtMs);
+    const putAtMs = isPaused ? Infinity : (retry?.atMs ?? idleAtMs);
     const waitMs = Math.min(IDLE_PUT_MS, Math.min(this.#commitAtMs, putAtMs) - performance.now());
     const fetched = await this.#consumer.poll(waitMs, !isPaused && retry === null);
     if (fetched.length > 0) {
       this.#unprocessed = fetched;
-      const records = await this.#reader.read(fetched);
+      const records = await this.#reader.read(fetched, (position) => this.#pauses.isPaused(position));
       this.#errors.batchConverted();
       await this.#put(this.#task?.followsSnapshots ? records : records.filter((each) => !abandonsReading(each)));
     } else if (!run.isPaused && !run.isStopping && performance.now() >= putAtMs) {
@@ -173,10 +187,16 @@ export class SinkLoop implements TaskLoop {
   }
 
   async #put(records: readonly SinkRecord[]): Promise<void> {
+    const fetched = this.#unprocessed;
+    // Those behind a pause are counted when they are read again.
+    const readCount = fetched.filter((each) => !this.#pauses.isPaused(each)).length;
+    const sentCount = records.filter(({ origin }) => !this.#pauses.isPaused(origin)).length;
     try {
-      await this.#call("put()", (task) => task.put(records));
+      await this.#call("put()", (task) => this.#pauses.put(task, records, fetched));
     } catch (failure) {
       if (!(failure instanceof RetriableError)) throw failure;
+      this.#unprocessed = this.#pauses.unfinished(records, fetched);
+      this.#run.count("sink-record-read-total", fetched.length - this.#unprocessed.length);
       const attempts = (this.#retry?.attempts ?? 0) + 1;
       this.#retry = {
         records,
@@ -185,9 +205,9 @@ export class SinkLoop implements TaskLoop {
       };
       return;
     }
-    for (const topic of new Set(this.#unprocessed.map((record) => record.topic))) this.#run.topicUsed(topic);
-    this.#run.count("sink-record-read-total", this.#unprocessed.length);
-    this.#run.count("sink-record-send-total", records.length);
+    for (const topic of new Set(fetched.map((record) => record.topic))) this.#run.topicUsed(topic);
+    this.#run.count("sink-record-read-total", readCount);
+    this.#run.count("sink-record-send-total", sentCount);
     this.#unprocessed = [];
     this.#retry = null;
     this.#lastPutMs = performance.now();
@@ -206,9 +226,9 @@ export class SinkLoop implements TaskLoop {
     if (positions.length === 0 || this.#run.isPluginBroken) return;
     // A task that stores its own offsets does not see a rejected record again after its flush.
     await this.#deadLetters?.flush();
-    let flushed: readonly RecordPosition[] | undefined;
+    let flushed: readonly (RecordPosition | MarkedPosition)[];
     try {
-      flushed = await this.#call("flush()", (task) => task.flush?.(positions));
+      flushed = await this.#call("flush()", (task) => this.#pauses.flush(task, positions));
     } catch (failure) {
       if (!(failure instanceof RetriableError)) throw failure;
       this.#commitAtMs = performance.now() + this.#errors.retryDelayMs("flush()", failure, ++this.#failedFlushes);
@@ -217,18 +237,22 @@ export class SinkLoop implements TaskLoop {
     this.#failedFlushes = 0;
     await this.#deadLetters?.flush();
     if (this.#run.isPluginBroken) return;
-    const limits = new Map(positions.map((position) => [partitionName(position), position.offset]));
-    const safe = (flushed ?? positions).filter(
-      (each) => each.offset >= 0 && each.offset <= (limits.get(partitionName(each)) ?? -1),
-    );
     try {
-      await this.#consumer.commit(safe, this.#worker["offset.flush.timeout.ms"], this.#task?.heldPositions?.());
+      await this.#consumer.commit(flushed.map(this.#redacted), this.#worker["offset.flush.timeout.ms"]);
       this.#run.stalls.succeeded("commit");
     } catch (failure) {
       this.#run.retrying("commit", `Cannot commit offsets, so records may be delivered again: ${messageOf(failure)}`);
       this.#commitAtMs = Math.min(this.#commitAtMs, performance.now() + IDLE_PUT_MS);
     }
   }
+
+  /** The cause of a pause may quote a setting, and the brokers show it. */
+  readonly #redacted = (position: RecordPosition | MarkedPosition): RecordPosition | MarkedPosition => {
+    if (!("mark" in position) || position.mark.pause === null) return position;
+    const { mark } = position;
+    const pause = { ...position.mark.pause, cause: this.#run.redact(position.mark.pause.cause) };
+    return { ...position, mark: { ...mark, pause } };
+  };
 
   #scheduleCommit(): void {
     this.#commitAtMs = performance.now() + Math.max(this.#worker["offset.flush.interval.ms"], COMMIT_INTERVAL_MS_MIN);
@@ -239,7 +263,7 @@ export class SinkLoop implements TaskLoop {
     await this.#consumer.add(partitions, async () => {
       for (let attempts = 1; ; attempts++) {
         try {
-          return (await this.#call("open()", (task) => task.open?.(partitions))) ?? [];
+          return await this.#call("open()", (task) => this.#pauses.open(task, partitions));
         } catch (failure) {
           if (!(failure instanceof RetriableError)) throw failure;
           await this.#run.sleep(this.#errors.retryDelayMs("open()", failure, attempts));
@@ -273,6 +297,7 @@ export class SinkLoop implements TaskLoop {
     if (partitions.length === 0) return;
     if (!isLost) await this.#commit(partitions);
     this.#consumer.remove(partitions);
+    this.#pauses.close(partitions);
     const names = new Set(partitions.map(partitionName));
     this.#unprocessed = this.#unprocessed.filter((record) => !names.has(partitionName(record)));
     const retry = this.#retry;
@@ -300,7 +325,8 @@ export class SinkLoop implements TaskLoop {
   }
 
   #firstUnwritten(): RecordPosition[] {
-    const held = new Map(this.#task?.heldPositions?.().map((each) => [partitionName(each), each]));
+    const all = [...(this.#task?.heldPositions?.() ?? []), ...this.#pauses.positions];
+    const held = new Map(all.map((each) => [partitionName(each), each]));
     return this.#consumer.positions(this.#unprocessed).map((each) => held.get(partitionName(each)) ?? each);
   }
 

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SinkRecord } from "../../../api/records.ts";
+import { type PausingTestTask, startPausing } from "../../sink-support/testing/pausing.ts";
 import { sinkContext, validated } from "../../sink-support/testing/sink.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { openCatalog } from "../catalog/open.ts";
@@ -34,7 +35,8 @@ export class Lake {
   readonly log: SinkRecord[][] = [];
   /** By partition. */
   readonly groupOffsets: number[] = [];
-  readonly #tasks: IcebergSinkTask[] = [];
+  readonly #tasks: PausingTestTask[] = [];
+  readonly #marks = new Map();
 
   constructor(settings: Raw) {
     this.raw = {
@@ -77,7 +79,9 @@ export class Lake {
     context.offsetRanges = async () => Array.from(this.log, (records) => ({ start: 0, end: records?.length ?? 0 }));
     const committedOffsets = async () => Array.from(this.log, (_, partition) => this.groupOffsets[partition] ?? null);
     const config = (await validated(connector, this.raw)) as IcebergConfig;
-    const task = new IcebergSinkTask(config, Object.assign(context, { committedOffsets }), wrap(await this.catalog()));
+    const catalog = wrap(await this.catalog());
+    Object.assign(context, { committedOffsets });
+    const task = await startPausing(context, (own) => new IcebergSinkTask(config, own, catalog), this.#marks);
     this.#tasks.push(task);
     return { task, context, seen: Object.assign(seen, { places }) };
   }

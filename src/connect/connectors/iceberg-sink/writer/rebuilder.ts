@@ -112,7 +112,7 @@ export class Rebuilder {
         table,
         topic: skipped.topic,
         state: "incomplete",
-        reason: "errors.tolerance has skipped records",
+        reason: "errors.tolerance has skipped records, or a paused partition has lost records or their order",
         remedy,
       };
     }

@@ -52,6 +52,12 @@ export class MysqlStatements {
     }
   }
 
+  async hasRow(group: Group, condition: string): Promise<boolean> {
+    const keys = group[0].kind === "truncate" ? "TRUE" : group.map(keyMatch).join(" OR ");
+    const sql = `SELECT 1 FROM ${group[0].table.quotedName} t WHERE (${keys}) AND (${condition}) LIMIT 1`;
+    return (await this.#connection.query(sql)).length > 0;
+  }
+
   async #run(group: Group): Promise<readonly Row[]> {
     const [first] = group;
     const inserted: Row[] = [];

@@ -5,7 +5,7 @@ import type { Schema, Value } from "../../../api/schema.ts";
 import { type MysqlConnection, quoteName, quoteTable, quoteText } from "../../mysql/connection.ts";
 import type { NamedValue } from "../../sink-support/values.ts";
 import { shown } from "../changes.ts";
-import { type Column, OWN_COMMENT, type Table, type Target, type TargetName } from "../dialect.ts";
+import { type CascadingKey, type Column, OWN_COMMENT, type Table, type Target, type TargetName } from "../dialect.ts";
 import type { SinkOptions } from "../options.ts";
 import type { Group, Row } from "../rows.ts";
 import type { ColumnType } from "../types.ts";
@@ -194,6 +194,25 @@ export class MysqlTarget implements Target {
 
   write(group: Group): Promise<readonly Row[]> {
     return this.#statements.write(group);
+  }
+
+  hasRow(group: Group, condition: string): Promise<boolean> {
+    return this.#statements.hasRow(group, condition);
+  }
+
+  async cascadingKeys({ schema, name }: TargetName): Promise<CascadingKey[]> {
+    const rows =
+      (await this.query(`SELECT k.TABLE_SCHEMA, k.TABLE_NAME, k.CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_COLUMN_NAME
+      FROM information_schema.KEY_COLUMN_USAGE k JOIN information_schema.REFERENTIAL_CONSTRAINTS r
+        ON (r.CONSTRAINT_SCHEMA, r.TABLE_NAME, r.CONSTRAINT_NAME) = (k.TABLE_SCHEMA, k.TABLE_NAME, k.CONSTRAINT_NAME)
+      WHERE k.REFERENCED_TABLE_SCHEMA = ${quoteText(schema ?? this.#database)}
+        AND k.REFERENCED_TABLE_NAME = ${quoteText(name)}
+        AND r.DELETE_RULE IN ('CASCADE', 'SET NULL')`)) as [string, string, string, string, string][];
+    return Array.from(Map.groupBy(rows, (row) => row.slice(0, 3).join("\0")).values(), (columns) => {
+      const [schema, name] = columns[0] as (typeof rows)[number];
+      const pairs = columns.map(([, , , child, parent]) => `c.${quoteName(child)} = t.${quoteName(parent)}`);
+      return { child: { schema, name }, match: pairs.join(" AND ") };
+    });
   }
 
   async close(): Promise<void> {

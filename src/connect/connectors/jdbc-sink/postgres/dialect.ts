@@ -22,10 +22,12 @@ export const postgresDialect: Dialect = {
   check: checkServer,
   failureOf(error) {
     // Before version 16, hstore reports invalid text as an internal error.
-    const code = (error as { file?: string }).file === "hstore_io.c" ? "42601" : (sqlState(error) ?? "");
+    const { file, routine } = error as { file?: string; routine?: string };
+    const code = file === "hstore_io.c" ? "42601" : (sqlState(error) ?? "");
     return {
       code,
-      isBadRecord: BAD_RECORD_STATE.test(code),
+      // The second is a foreign key that keeps its parent table from being truncated.
+      isBadRecord: BAD_RECORD_STATE.test(code) || routine === "heap_truncate_check_FKs",
       isBadRow: /^(2[123]|44|54000|P0001|42601)/.test(code),
       isBadValue: code.startsWith("22"),
       isStaleTable: STALE_TABLE_STATE.test(code),

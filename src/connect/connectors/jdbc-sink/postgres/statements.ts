@@ -31,7 +31,8 @@ export function insertAbsentSql(row: Row): string {
 
 export function upsertSql(row: Row): string {
   const names = row.columns.map(({ quotedName }) => quotedName);
-  const assignments = names.slice(row.keyLength).map((name) => `${name} = EXCLUDED.${name}`);
+  const changed = row.columns.slice(row.keyLength).filter(({ isFixed }) => !isFixed);
+  const assignments = changed.map(({ quotedName }) => `${quotedName} = EXCLUDED.${quotedName}`);
   const action = assignments.length === 0 ? "NOTHING" : `UPDATE SET ${assignments.join(", ")}`;
   return `${insertSql(row)} ON CONFLICT (${names.slice(0, row.keyLength).join(", ")}) DO ${action}`;
 }
@@ -39,10 +40,24 @@ export function upsertSql(row: Row): string {
 /** Null if no column changes. */
 export function updateSql(row: Row): string | null {
   const assignments = row.columns.flatMap((column, at) =>
-    at < row.keyLength || row.unchanged.includes(column) ? [] : [`${column.quotedName} = u.c${at}::${column.cast}`],
+    at < row.keyLength || column.isFixed || row.unchanged.includes(column)
+      ? []
+      : [`${column.quotedName} = u.c${at}::${column.cast}`],
   );
   if (assignments.length === 0) return null;
   return `UPDATE ${row.table.quotedName} t SET ${assignments.join(", ")} FROM ${sourceOf(row)} WHERE ${keyMatch(row)}`;
+}
+
+export function findSql(row: Row, condition: string): string {
+  return `SELECT FROM ${row.table.quotedName} t, ${sourceOf(row)} WHERE ${keyMatch(row)} AND (${condition}) LIMIT 1`;
+}
+
+/** The condition under which the row `t` has another value in a column that no update can set. Null without one. */
+export function fixedValueDiffers({ columns, keyLength }: Row): string | null {
+  const tests = columns.flatMap(({ quotedName, cast, isFixed }, at) =>
+    at >= keyLength && isFixed ? `t.${quotedName} IS DISTINCT FROM u.c${at}::${cast}` : [],
+  );
+  return tests.length === 0 ? null : tests.join(" OR ");
 }
 
 export function deleteSql(row: Row): string {

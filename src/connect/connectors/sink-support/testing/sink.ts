@@ -5,6 +5,7 @@ import type { SinkRecord } from "../../../api/records.ts";
 import type { Schema } from "../../../api/schema.ts";
 import type { TableState } from "../../../api/table-state.ts";
 import { parseSettings } from "../../../settings/parse-settings.ts";
+import { startPausing } from "./pausing.ts";
 
 export function sinkContext(rawConfig: Record<string, string>) {
   const abort = new AbortController();
@@ -49,13 +50,17 @@ export async function validated(connector: SinkConnector, raw: Record<string, st
   return config;
 }
 
-export async function startSink(connector: SinkConnector, raw: Record<string, string>) {
+export async function startSink(connector: SinkConnector, raw: Record<string, string>, marks = new Map()) {
   const { context, seen, abort } = sinkContext(raw);
   // As in a worker, a task starts although its server cannot be reached.
   await validated(connector, raw).catch((error) => {
     if (!(error instanceof RetriableError)) throw error;
   });
-  const task = await connector.start(parseSettings(connector.settings, raw), context);
+  const task = await startPausing(
+    context,
+    (own) => connector.start(parseSettings(connector.settings, raw), own),
+    marks,
+  );
   /** Repeats `put` as the worker does, but at once. Returns the pauses that the task asked for. */
   const deliver = async (records: SinkRecord[]): Promise<number[]> => {
     for (const pauses: number[] = []; ; ) {

@@ -5,6 +5,7 @@ import { RetriableError } from "../../../../../src/connect/api/errors.ts";
 import type { ConnectRecord, SinkRecord, TopicPartition } from "../../../../../src/connect/api/records.ts";
 import type { SchemaAndValue } from "../../../../../src/connect/api/schema.ts";
 import type { TableState } from "../../../../../src/connect/api/table-state.ts";
+import { startPausing } from "../../../../../src/connect/connectors/sink-support/testing/pausing.ts";
 import { sinkContext } from "../../../../../src/connect/connectors/sink-support/testing/sink.ts";
 import { jsonConverter } from "../../../../../src/connect/converters/json.ts";
 import { parseSettings } from "../../../../../src/connect/settings/parse-settings.ts";
@@ -30,6 +31,7 @@ export class SinkGroup {
   readonly #partitionCount: number;
   readonly #topics = new Map<string, Partition[]>();
   readonly #members: (Member | null)[];
+  readonly #marks = new Map();
 
   constructor(connector: SinkConnector, settings: Record<string, string>, partitions: number, tasks: number) {
     this.#connector = connector;
@@ -125,12 +127,14 @@ export class SinkGroup {
     if (running) return running;
     const sink = sinkContext(this.#settings);
     const partitionsOf = (topic: string): Partition[] => this.#topics.get(topic) ?? [];
-    const task = await this.#connector.start(parseSettings(this.#connector.settings, this.#settings), {
+    const context = {
       ...sink.context,
       taskId: id,
       offsetRanges: async (topic) => partitionsOf(topic).map(({ records }) => ({ start: 0, end: records.length })),
       committedOffsets: async (topic) => partitionsOf(topic).map(({ committed }) => committed),
-    });
+    };
+    const config = parseSettings(this.#connector.settings, this.#settings);
+    const task = await startPausing(context, (own) => this.#connector.start(config, own), this.#marks);
     this.#members[id] = { task, sink };
     return { task, sink };
   }

@@ -1,0 +1,52 @@
+/** Describes a record that its table rejects, and which later records replace it, for the worker's pauses. */
+import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
+import type { RecordScope, Rejection } from "../../api/pauses.ts";
+import type { SinkRecord } from "../../api/records.ts";
+import type { Placeholder } from "../postgres/placeholder.ts";
+import { rereadCommand } from "../sink-support/readings.ts";
+import { causeAt, unlessBad } from "../sink-support/rejections.ts";
+import { plainText } from "../sink-support/values.ts";
+import { changeOf, type Destination, destinationOf } from "./changes.ts";
+import { followsKeys, type SinkOptions } from "./options.ts";
+
+/** `isShared`: several source tables feed the copy, so no snapshot is of all its rows. */
+export function rejectionOf(
+  destination: Destination | null,
+  error: Error,
+  isCopy: boolean,
+  isShared: boolean,
+): Rejection {
+  const cause = printable(error.message, []);
+  if (destination === null) return { cause, remedy: "change the connector's settings" };
+  const { table, record, mark } = destination;
+  const copy = { table, topic: mark?.topic ?? record.origin.topic };
+  if (!isCopy) return { cause, copy, remedy: "repair the table, and the sink goes on by itself" };
+  const command = rereadCommand(copy.topic);
+  let remedy = "repair the table, or update or delete that row in the source, and the sink goes on by itself";
+  if ((record.key ?? null) === null) remedy = `give the source table a primary key, and run: ${command}`;
+  // Another snapshot would have the same row.
+  else if (mark === null || mark.phase === "done") remedy += `. After a migration of the source, run: ${command}`;
+  return { cause: causeAt(mark, cause), remedy, copy, yieldsToSnapshot: !isShared };
+}
+
+export function scopeOf(record: SinkRecord, options: SinkOptions, placeholder: Placeholder): RecordScope | null {
+  // An insert adds a row each time, whatever its key is.
+  const destination = options.insertMode === "insert" ? null : unlessBad(() => destinationOf(record, options));
+  if (destination === null) return null;
+  const { table, mark, isCaptured } = destination;
+  const snapshotId = followsKeys(options) ? (mark?.id ?? 0) : 0;
+  const change = mark?.phase === "dropped" ? null : unlessBad(() => changeOf(destination, options));
+  if (change === null || change.key.length === 0)
+    return { within: [table], overwrites: change?.kind === "truncate" ? table : null, snapshotId };
+  // `primary.key.fields` may choose a part of the record's key.
+  const row = JSON.stringify([
+    table,
+    ...change.key.flatMap(({ name, schema, value }) => [name, plainText(schema, value)]),
+  ]);
+  if (change.kind === "delete") return { within: [table, row], overwrites: row, snapshotId };
+  // A change event that is upserted has the whole row. Any other record changes only the columns that it names.
+  const isRow = isCaptured && options.insertMode === "upsert";
+  const written = isRow ? row : row + JSON.stringify(change.fields.map(({ name }) => name));
+  const isWhole = !change.fields.some(({ value }) => placeholder.matches(value));
+  return { within: isRow ? [table, row] : [table, row, written], overwrites: isWhole ? written : null, snapshotId };
+}

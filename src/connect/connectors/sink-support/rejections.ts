@@ -1,0 +1,30 @@
+/** What the sinks share when their targets reject a record (ADR 97). */
+import type { SinkTaskContext } from "../../api/connector.ts";
+import { DataError } from "../../api/errors.ts";
+import type { PauseControl } from "../../api/pauses.ts";
+import type { RawConfig } from "../../api/settings.ts";
+import type { ReadingMark } from "./readings.ts";
+
+/** With `errors.tolerance=all`, a rejected record is skipped. Otherwise it pauses its partition. */
+export const isTolerant = (raw: RawConfig): boolean => raw["errors.tolerance"]?.trim().toLowerCase() === "all";
+
+export function pausesOf({ pauses }: SinkTaskContext): PauseControl {
+  if (pauses === undefined) throw new TypeError("This sink needs the context of an Odradek worker");
+  return pauses;
+}
+
+/** Null if a record is so bad that `read` throws a `DataError`. */
+export function unlessBad<T>(read: () => T | null): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof DataError) return null;
+    throw error;
+  }
+}
+
+/** A snapshot is published only when all its rows are written, so one of them also holds up the other partitions. */
+export const causeAt = (mark: ReadingMark | null, cause: string): string =>
+  mark?.phase === "open" || mark?.phase === "last"
+    ? `The whole table waits, because its snapshot cannot end without this record. ${cause}`
+    : cause;
