@@ -56,7 +56,7 @@ export interface ActiveGroup {
   readonly group: string;
   /** Of any member. */
   readonly clientId: string;
-  readonly offsets: { topic: string; partition: number; offset: number; committedMs: number }[];
+  readonly offsets: { topic: string; partition: number; offset: number; committedMs: number; metadata?: string }[];
 }
 
 export function* activeGroups(
@@ -71,8 +71,8 @@ export function* activeGroups(
     const offsets: ActiveGroup["offsets"] = [];
     for (const [topic, partitions] of state.offsets.get(group) ?? []) {
       yield* eachFew(has(topic) ? partitions : [], ([partition, committed]) => {
-        const { offset, committedMs } = committed;
-        if (offset >= 0 && !hides(topic, committed)) offsets.push({ topic, partition, offset, committedMs });
+        const { offset, committedMs, metadata } = committed;
+        if (offset >= 0 && !hides(topic, committed)) offsets.push({ topic, partition, offset, committedMs, metadata });
       });
     }
     found.push({ group, clientId: members[0].clientId, offsets });

@@ -11,6 +11,9 @@ const WORK = "finding stalled groups";
 const UNOBSERVED_MS = 3_600_000;
 const SINK_CLIENT_ID = /^connector-consumer-(.+)-\d+$/s;
 
+/** The sink connector whose task has this client id. */
+export const connectorOf = (clientId: string): string | undefined => SINK_CLIENT_ID.exec(clientId)?.[1];
+
 export type ReadPosition = TopicPartition & { readonly offset: number };
 
 export interface GroupSources {
@@ -134,5 +137,5 @@ function stallOf(watched: WatchedGroup, times: readonly (number | null)[], limit
   const sinceMs = waits.reduce((a, b) => Math.min(a, b), Infinity);
   if (sinceMs > limitMs) return null;
   const { topic, partition, offset } = offsets[waits.indexOf(sinceMs)] as GroupOffset;
-  return { group, topic, partition, offset, sinceMs, connector: SINK_CLIENT_ID.exec(clientId)?.[1] };
+  return { group, topic, partition, offset, sinceMs, connector: connectorOf(clientId) };
 }

@@ -17,6 +17,7 @@ import { fetchAt } from "../../search/batches.ts";
 import { ConnectStatuses } from "../applications/connect-statuses.ts";
 import { type CoordinatedPartition, findHangingTransactions } from "../applications/hanging-transactions.ts";
 import type { LedLog } from "../applications/led-log.ts";
+import { pausedPartitions } from "../applications/paused-sinks.ts";
 import { type ReadPosition, StalledGroups } from "../applications/stalled-groups.ts";
 import { WaitingRecords } from "../applications/waiting-records.ts";
 import type { Announcement } from "../notifications/announcements.ts";
@@ -56,6 +57,8 @@ export class ApplicationWatch {
   readonly #connect: ConnectStatuses;
   /** Of the check that is running. */
   #failure: string | null = null;
+  /** Of the check that is running. */
+  #active: ActiveGroup[] = [];
   #gap: { readonly firstMs: number; readonly lastMs: number } | null = null;
 
   /** `client` reads only this broker's own logs. */
@@ -96,11 +99,13 @@ export class ApplicationWatch {
       this.#groups.find(),
       this.#connect.read(statusLogs).catch(this.#noteFailure),
     ]);
+    const paused = await inSlices(clock, WORK, pausedPartitions(this.#active, this.#broker.clusterClock.nowMs()));
+    this.#active = [];
     const [reason, lastMs] = [this.#failure, clock.ticksMs()];
     const firstMs = this.#gap !== null && lastMs - this.#gap.lastMs < CONSECUTIVE_MS ? this.#gap.firstMs : lastMs;
     this.#gap = reason === null ? null : { firstMs, lastMs };
     const gap = reason === null ? undefined : { reason, lastedMs: lastMs - firstMs };
-    return { hanging, stalled, connectUnits, uncleanable, gap };
+    return { hanging, stalled, paused, connectUnits, uncleanable, gap };
   }
 
   /** @throws KafkaError rather than leave a transaction out */
@@ -220,7 +225,8 @@ export class ApplicationWatch {
         this.#noteFailure(failure);
       }
     }
-    return found.flat();
+    this.#active = found.flat();
+    return this.#active;
   }
 
   async #askLeaders(all: readonly ReadPosition[]): Promise<(number | null)[]> {

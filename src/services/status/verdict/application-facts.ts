@@ -15,6 +15,13 @@ export interface StalledGroup extends TopicPartition {
   readonly connector?: string | undefined;
 }
 
+/** A sink stands at a record that its target rejects. Any member of the group can have written the two texts. */
+export interface PausedPartition extends StalledGroup {
+  /** It may quote the record. */
+  readonly cause: string;
+  readonly remedy: string;
+}
+
 /** The last status of a connector or a task. It has no error text, which may quote a record or a password. */
 export interface ConnectUnit {
   /** The status topic. */
@@ -32,6 +39,8 @@ export interface ConnectUnit {
 export interface ApplicationReport {
   readonly hanging: readonly OpenTransactionFacts[];
   readonly stalled: readonly StalledGroup[];
+  /** Absent in the report of 1.0.0-rc.1. */
+  readonly paused?: readonly PausedPartition[];
   readonly connectUnits: readonly ConnectUnit[];
   /** Of all its replicas. */
   readonly uncleanable: readonly TopicPartition[];

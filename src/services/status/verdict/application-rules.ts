@@ -4,7 +4,13 @@ import { shellWord } from "../../../../base/shell-word.ts";
 import { counted, someOf } from "../../../../base/text.ts";
 import type { ClusterVerdict } from "../../../../protocol/own/messages/verdict.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
-import type { BackupSchedule, ConnectUnit, OpenTransactionFacts, StalledGroup } from "./application-facts.ts";
+import type {
+  BackupSchedule,
+  ConnectUnit,
+  OpenTransactionFacts,
+  PausedPartition,
+  StalledGroup,
+} from "./application-facts.ts";
 import { reportsIn, type StatusFacts } from "./facts.ts";
 import type { Finding } from "./finding.ts";
 import { nodesIn } from "./node-states.ts";
@@ -13,6 +19,7 @@ import { commandLine, nodesText, sentence } from "./wording.ts";
 /** Of each code. One more finding counts the rest. */
 const NAMED_MAX = 50;
 const NAME_LENGTH_MAX = 300;
+const MARK_TEXT_LENGTH_MAX = 500;
 /** As the alert OdradekConnectTaskStalled. */
 const TASK_STALL_MS = 300_000;
 /** A coordinator that loads, or a leader that moves, interrupts a check for a shorter time. */
@@ -39,7 +46,13 @@ export function applicationRules(facts: StatusFacts): Finding[] {
   const isVisible = ({ topic }: { readonly topic: string }): boolean => facts.mayDescribe("TOPIC", topic);
   const units = reports.flatMap(({ connectUnits }) => connectUnits);
   const connectors = Map.groupBy(units.filter(isVisible), ({ topic, connector }) => `${topic} ${connector}`);
-  const ofConnectors = [...connectors.values()].flatMap((same) => connectorFindings(same, facts.nowMs));
+  const paused = reports
+    .flatMap((report) => report.paused ?? [])
+    .filter((each) => isVisible(each) && facts.mayDescribe("GROUP", each.group));
+  // The pause is the cause of the stall.
+  const ofConnectors = [...connectors.values()]
+    .flatMap((same) => connectorFindings(same, facts.nowMs))
+    .filter(({ code, subject }) => code !== "connector-stalled" || !paused.some((each) => each.connector === subject));
   // A paused sink stays in its group. A standalone worker publishes no status, so its sink may be paused too.
   const running = new Set(
     units.flatMap((each) => (each.task === null && each.state === "RUNNING" ? each.connector : [])),
@@ -48,9 +61,11 @@ export function applicationRules(facts: StatusFacts): Finding[] {
   const stalled = reports
     .flatMap((report) => report.stalled)
     .filter((each) => isVisible(each) && facts.mayDescribe("GROUP", each.group))
-    .filter(({ connector }) => connector === undefined || running.has(connector));
+    .filter(({ connector }) => connector === undefined || running.has(connector))
+    .filter(({ group }) => !paused.some((each) => each.group === group));
   const findings = [
     ...hangingFindings(reports.flatMap(({ hanging }) => hanging).filter(isVisible), facts),
+    ...Array.from(Map.groupBy(paused, ({ group }) => group).values(), pausedFinding),
     ...ofConnectors,
     ...stalled.map((each) => stalledFinding(each, facts)),
     ...reports.flatMap(({ broker, uncleanable }) =>
@@ -130,6 +145,28 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
     });
   }
   return findings;
+}
+
+/** For the partitions of one group. The one that has waited longest is explained. */
+function pausedFinding(partitions: readonly PausedPartition[]): Finding {
+  const [first, ...others] = partitions.toSorted((a, b) => a.sinceMs - b.sinceMs) as [
+    PausedPartition,
+    ...PausedPartition[],
+  ];
+  const { group, connector, offset, sinceMs, cause, remedy } = first;
+  const sink = connector === undefined ? `The sink of group ${quoted(group)}` : `Connector ${quoted(connector)}`;
+  const more = others.length === 0 ? "" : `, and also in ${someOf(others.map(partitionName), 3)}`;
+  const publicMessage = `${sink} has paused at offset ${offset} of ${partitionName(first)}${more}.`;
+  // The commands of a fix are printed to be pasted, and this text comes from a client.
+  const plain = (text: string): string => sentence(text.slice(0, MARK_TEXT_LENGTH_MAX).replace(/[`\p{C}]/gu, " "));
+  return {
+    code: "sink-paused",
+    subject: connector ?? group,
+    message: `${publicMessage} ${plain(cause)}`,
+    publicMessage,
+    sinceMs,
+    fix: plain(remedy),
+  };
 }
 
 /** The end of the message, by which a new coordinator recognizes a stall that was sent. */

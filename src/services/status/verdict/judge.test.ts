@@ -218,6 +218,35 @@ test.each([
   expect([codesIn(verdict), verdict.survivesAnyNode]).toEqual([expected, true]);
 });
 
+test("a paused partition explains its sink's stall, and only the verdict has the cause", () => {
+  const unit = { topic: "s", connector: "sink", worker: "w", state: "RUNNING", incompleteTables: [] };
+  const place = { group: "g", connector: "sink", topic: "t", partition: 0, offset: 5, sinceMs: 1 };
+  const texts = { cause: "Value 'secret'\n`rm -rf`", remedy: "Repair it" };
+  const lists = [
+    {
+      connectUnits: [
+        { ...unit, task: null },
+        { ...unit, task: 0, stalledSinceMs: 1 },
+      ],
+    },
+    { stalled: [place] },
+    {
+      paused: [
+        { ...place, ...texts, partition: 1, sinceMs: 2 },
+        { ...place, ...texts },
+      ],
+    },
+  ];
+  const verdict = verdictOf([], lists.map(withApplications));
+  const publicMessage = 'Connector "sink" has paused at offset 5 of t-0, and also in t-1.';
+  expect(codesIn(verdict)).toEqual(["sink-paused"]);
+  expect(verdict.findings.find(({ code }) => code === "sink-paused")).toMatchObject({
+    message: `${publicMessage} Value 'secret'  rm -rf .`,
+    publicMessage,
+    fix: "Repair it.",
+  });
+});
+
 test("a silence ends, and covers neither another node nor an outage", () => {
   const verdictWith = (id, untilMs, topics = []) =>
     verdictOf(topics, [{}, {}, down], [1, 2, 3], { silences: [{ id, untilMs }] });
