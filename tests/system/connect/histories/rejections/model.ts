@@ -43,8 +43,8 @@ const WEIGHTS = [
   [3, "repair the table"],
   [2, "restart"],
   [2, "restart while writing"],
-  [1, "add a partition"],
-  [1, "compact"],
+  [2, "add a partition"],
+  [2, "compact"],
   [1, "expire"],
 ] as const;
 
@@ -125,8 +125,12 @@ class Run {
       await this.#allowBadRows(true);
       await this.#settle();
       await this.#allowBadRows(false);
-    } else if (kind === "add a partition") await this.#addPartition(table);
-    else if (kind === "restart while writing") {
+    } else if (kind === "add a partition") {
+      shop.write(table, id, { ...reference, bad: parent % 2 === 0 });
+      await this.#settle();
+      await this.#addPartition(table);
+      shop.write(table, id, reference);
+    } else if (kind === "restart while writing") {
       for (let each = 0; each < 5; each++) shop.write(table, each, { ...reference, bad: each === id });
       await this.#send();
       await this.#sink.stop();
