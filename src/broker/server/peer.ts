@@ -30,6 +30,7 @@ export class Peer {
   readonly #origin: Origin;
   readonly #number: number;
   #principal: string | null = null;
+  #id: string | null = null;
 
   constructor(link: Link, origin: Origin, number: number) {
     this.link = link;
@@ -46,10 +47,11 @@ export class Peer {
     return this.link.remote.port;
   }
 
-  /** In Kafka's connection id format. */
+  /** In Kafka's connection id format. Under a disk budget, a fetch reads it for each partition. */
   get id(): string {
     const { local, remote } = this.link;
-    return `${javaHostText(local.host)}:${local.port}-${this.clientHost}:${remote.port}-0-${this.#number}`;
+    this.#id ??= `${javaHostText(local.host)}:${local.port}-${this.clientHost}:${remote.port}-0-${this.#number}`;
+    return this.#id;
   }
 
   get listener(): string {
