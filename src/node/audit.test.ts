@@ -15,7 +15,8 @@ const notAdministrative = `
   StreamsGroupTopologyDescriptionUpdate
   Vote BeginQuorumEpoch EndQuorumEpoch AlterPartition Envelope FetchSnapshot BrokerRegistration BrokerHeartbeat
   AllocateProducerIds ControllerRegistration AssignReplicasToDirs UpdateRaftVoter InitializeShareGroupState WriteTrust
-  WriteShareGroupState DeleteShareGroupState WriteSchemas MirrorPeer AlterMirrorMetadata StatusPeer ReportBackup`
+  WriteShareGroupState DeleteShareGroupState WriteSchemas MirrorPeer AlterMirrorMetadata StatusPeer ReportBackup
+  PauseProducers`
   .trim()
   .split(/\s+/);
 
