@@ -1,8 +1,14 @@
 import { expect, test } from "bun:test";
 import { formatPauseMark, parsePauseMark } from "./pause-mark.ts";
 
-const pause = { sinceMs: 5, cause: 'a "b", é', remedy: "c=d", partitions: 3, isConflict: true };
-const mark = { isHeld: true, pause, lateEnd: 9, seenEnd: 8, seenCount: 2 };
+const pause = { sinceMs: 5, cause: 'a "b", é', remedy: "c=d", partitions: 3 };
+const sent = new Map([
+  [0, "conflict"],
+  [3, "stored"],
+  [4, "stored"],
+  [5, "conflict"],
+]);
+const mark = { isHeld: true, pause, lateEnd: 9, seenEnd: 8, seenCount: 2, sent };
 
 test.each([mark, { ...mark, isHeld: false, pause: null }])(
   "a mark is read back, also after a start mark: %j",
@@ -15,11 +21,21 @@ test.each([mark, { ...mark, isHeld: false, pause: null }])(
 
 test("long texts are cut, so that a broker takes the mark", () => {
   const long = { ...pause, cause: "\u0001".repeat(9_000), remedy: "😀".repeat(9_000) };
-  expect(formatPauseMark({ ...mark, pause: long }).length).toBeLessThan(2_500);
+  const scattered = new Map(Array.from({ length: 2_000 }, (_, n) => [13 * n, "stored"]));
+  const text = formatPauseMark({ ...mark, pause: long, sent: scattered });
+  expect(text.length).toBeLessThan(3_000);
+  expect([...parsePauseMark(text).sent]).toEqual([...scattered].slice(0, 60));
 });
 
 test("the mark of 1.0.0-rc.1 has no details", () => {
-  expect(parsePauseMark("odradek_held=1")).toEqual({ isHeld: true, pause: null, lateEnd: 0, seenEnd: 0, seenCount: 0 });
+  expect(parsePauseMark("odradek_held=1")).toEqual({
+    isHeld: true,
+    pause: null,
+    lateEnd: 0,
+    seenEnd: 0,
+    seenCount: 0,
+    sent: new Map(),
+  });
 });
 
 test.each(["null", "{", '{"pause":{"cause":1},"lateEnd":"9","seenCount":-1}'])(

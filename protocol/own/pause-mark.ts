@@ -15,9 +15,10 @@ export interface PauseCause {
   readonly remedy: string;
   /** How many partitions the topic had. */
   readonly partitions: number;
-  /** The record is not sent again, because it could overwrite a newer one of another partition. */
-  readonly isConflict: boolean;
 }
+
+/** What the target has made of a record that went there together with the rejected one. */
+export type SentOutcome = "stored" | "conflict";
 
 export interface PauseMark {
   /** The record at the committed offset was rejected. */
@@ -29,6 +30,8 @@ export interface PauseMark {
   /** The task has seen `seenCount` records from the committed offset up to `seenEnd`, which is exclusive. */
   readonly seenEnd: number;
   readonly seenCount: number;
+  /** By distance from the committed offset. A mark keeps the nearest ones that fit into it. */
+  readonly sent: ReadonlyMap<number, SentOutcome>;
 }
 
 /** A shorter pause is ordinary, as when a row arrives just before its parent. */
@@ -39,6 +42,10 @@ const DETAILS = /(?:^|,)odradek_pause=((?:[\da-f]{2})+)(?:,|$)/;
 /** For each of the two texts, so that a mark stays well below the default of `offset.metadata.max.bytes`. */
 const TEXT_BYTES_MAX = 500;
 
+const RUNS_LENGTH_MAX = 300;
+/** A bulk request has far fewer records. */
+const SENT_MAX = 100_000;
+
 const encoder = new TextEncoder();
 
 function shortened(text: string): string {
@@ -47,34 +54,66 @@ function shortened(text: string): string {
   return kept;
 }
 
-export function formatPauseMark({ isHeld, pause, ...offsets }: PauseMark): string {
+/** "1c2-40s" is one conflict, two offsets without an outcome, and 40 stored records. */
+function formatRuns(sent: PauseMark["sent"]): string {
+  const runs: [length: number, kind: string][] = [];
+  let next = 0;
+  for (const [distance, [kind = ""]] of [...sent].sort(([a], [b]) => a - b)) {
+    if (distance > next) runs.push([distance - next, "-"]);
+    const last = runs.at(-1);
+    if (last?.[1] === kind) last[0]++;
+    else runs.push([1, kind]);
+    next = distance + 1;
+  }
+  return runs.flat().join("").slice(0, RUNS_LENGTH_MAX);
+}
+
+function parseRuns(text: unknown): PauseMark["sent"] {
+  const sent = new Map<number, SentOutcome>();
+  let next = 0;
+  for (const [, digits, kind] of typeof text === "string" ? text.matchAll(/(\d{1,15})([cs-])/g) : []) {
+    const end = next + Number(digits);
+    for (; kind !== "-" && next < end && sent.size < SENT_MAX; next++)
+      sent.set(next, kind === "c" ? "conflict" : "stored");
+    next = end;
+  }
+  return sent;
+}
+
+export function formatPauseMark({ isHeld, pause, sent, ...offsets }: PauseMark): string {
   const stored = pause && { ...pause, cause: shortened(pause.cause), remedy: shortened(pause.remedy) };
-  const bytes = encoder.encode(JSON.stringify({ ...offsets, pause: stored }));
+  const bytes = encoder.encode(JSON.stringify({ ...offsets, pause: stored, sent: formatRuns(sent) }));
   const details = `odradek_pause=${Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
   return isHeld ? `${details},${HELD}` : details;
 }
 
 /** Null for other metadata. Any client can commit any text, so nothing in it is trusted to have its type. */
 export function parsePauseMark(metadata: string): PauseMark | null {
-  const [isHeld, hex] = [metadata.endsWith(HELD), DETAILS.exec(metadata)?.[1]];
-  if (!isHeld && hex === undefined) return null;
-  const { pause, lateEnd, seenEnd, seenCount } = fieldsOf(hex ?? "");
-  const { sinceMs, cause, remedy, partitions, isConflict } = Object(pause);
-  const hasCause = isHeld && typeof cause === "string" && typeof remedy === "string";
+  const isHeld = metadata.endsWith(HELD);
+  if (!isHeld && !DETAILS.test(metadata)) return null;
+  const { lateEnd, seenEnd, seenCount, sent } = fieldsOf(metadata);
   return {
     isHeld,
-    pause: hasCause
-      ? { sinceMs: countOf(sinceMs), cause, remedy, partitions: countOf(partitions), isConflict: isConflict === true }
-      : null,
+    pause: parsePauseCause(metadata),
     lateEnd: countOf(lateEnd),
     seenEnd: countOf(seenEnd),
     seenCount: countOf(seenCount),
+    sent: parseRuns(sent),
   };
+}
+
+/** Null unless the metadata is the mark of a paused partition. */
+export function parsePauseCause(metadata: string): PauseCause | null {
+  if (!metadata.endsWith(HELD)) return null;
+  const { sinceMs, cause, remedy, partitions } = Object(fieldsOf(metadata).pause);
+  if (typeof cause !== "string" || typeof remedy !== "string") return null;
+  return { sinceMs: countOf(sinceMs), cause, remedy, partitions: countOf(partitions) };
 }
 
 const countOf = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, value as number) : 0);
 
-function fieldsOf(hex: string): Readonly<Record<string, unknown>> {
+function fieldsOf(metadata: string): Readonly<Record<string, unknown>> {
+  const hex = DETAILS.exec(metadata)?.[1] ?? "";
   const bytes = Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
   try {
     return Object(JSON.parse(new TextDecoder().decode(bytes)));

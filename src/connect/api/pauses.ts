@@ -13,6 +13,11 @@ export interface Rejection {
   readonly copy?: { readonly table: string; readonly topic: string };
   /** A later snapshot of the record's table makes the record needless. */
   readonly yieldsToSnapshot?: boolean;
+  /**
+   * If only some later changes of the row end the cause, this tells which. The row of a record whose parent has not
+   * arrived yet must not be passed over for a change with the same parent: the rows in between may refer to it.
+   */
+  readonly isEndedBy?: ((later: SinkRecord) => boolean) | undefined;
   /** To send the record again could overwrite a newer record of another partition, so it is not retried. */
   readonly isConflict?: boolean;
 }
@@ -25,6 +30,8 @@ export interface RecordScope {
   /** From the widest part, which is what a snapshot covers, to the narrowest. */
   readonly within: readonly string[];
   readonly overwrites: string | null;
+  /** It deletes that part, which ends the cause of any rejection. */
+  readonly deletes?: boolean;
   /** Of the snapshot that the record belongs to or follows, or 0. */
   readonly snapshotId: number;
 }
@@ -40,8 +47,10 @@ export interface PauseControl {
   isPaused(origin: RecordPosition): boolean;
   /** Whether the record has waited behind a pause, so that newer records of other partitions may be written already. */
   isLate(origin: RecordPosition): boolean;
-  /** Whether an earlier task has paused at this record for a conflict. */
-  isConflict(origin: RecordPosition): boolean;
+  /** For a record behind a rejected one that the same request has taken to the target. Later tasks learn of it too. */
+  noteSent(origin: RecordPosition, outcome: "stored" | "conflict"): void;
+  /** What was noted for the record, or `conflict` if its partition has paused at it for one. */
+  sentOutcome(origin: RecordPosition): "stored" | "conflict" | undefined;
 }
 
 /** The task's side of the rule. @internal */

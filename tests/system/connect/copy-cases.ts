@@ -429,12 +429,45 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       await next.put();
       for (const { tables } of [seen, next.seen])
         expect(tables.map(({ table }) => table).sort()).toEqual(["child", "grandchild"]);
-      expect(seen.warning).toMatch(/a foreign key has cascaded a delete of "parent".*odradek reread .*child/);
+      expect(seen.warning).toMatch(/a foreign key has cascaded a change of "parent".*odradek reread .*child/);
       await next.put(change("child", id(1), { p: [INT, 1] }, "last 5"));
       await until(() => next.put().then(() => next.seen.tables.length === 1));
       expect(next.seen.tables).toMatchObject([{ table: "grandchild" }]);
     },
   );
+
+  test("a late update lists a table that it changes by ON UPDATE CASCADE, and no other", async () => {
+    const childOf = (name) => `CREATE TABLE ${name} (id int PRIMARY KEY, code int,
+      FOREIGN KEY (code) REFERENCES parent (code) ON UPDATE CASCADE)`;
+    const { db, put, seen } = await start(`CREATE TABLE parent (id int PRIMARY KEY, code int UNIQUE, v varchar(3));
+      ${childOf("child")}; ${childOf("other")}`);
+    const parent = (n, code, text = "") => change("parent", id(n), { code: [INT, code], v: [TEXT, text] });
+    await put(parent(1, 10), parent(2, 20), change("other", id(1), { code: [INT, 20] }));
+    await put(parent(3, 30, "long"), parent(1, 11), parent(4, 10), parent(2, 20, "new"));
+    await put(change("child", id(1), { code: [INT, 10] }));
+    await db.sql(`ALTER TABLE parent ${db.isPostgres ? "ALTER v TYPE" : "MODIFY v"} text`);
+    await put();
+    expect(seen.tables).toMatchObject([{ table: "child", state: "incomplete" }]);
+  });
+
+  test("a row that waits for its parent is passed over only for a change that has another parent", async () => {
+    const { put, rows, seen } = await start(`CREATE TABLE post (id int PRIMARY KEY);
+      CREATE TABLE note (id int PRIMARY KEY, post int, reply int, v text,
+        FOREIGN KEY (post) REFERENCES post (id), FOREIGN KEY (reply) REFERENCES note (id))`);
+    const note = (n, post, reply, text) =>
+      change("note", id(n), { post: [INT, post], reply: [INT, reply], v: [TEXT, text] });
+    await put(change("post", id(1), {}), note(1, 2, null, "a"), note(2, 1, 1, "b"), note(1, 2, null, "edited"));
+    await put(change("post", id(2), {}));
+    await put(note(3, 9, null, "of a deleted post"), note(3, 1, null, "moved"));
+    expect([await rows("note"), seen.warning]).toEqual([["1 2 null edited", "2 1 1 b", "3 1 null moved"], null]);
+  });
+
+  test("a gap in a topic without change events is a warning", async () => {
+    const { put, seen, task } = await start();
+    task.missedRecords([{ topic: "t", partition: 0 }], "records were deleted");
+    await put({ topic: "t", key: { id: 1 }, value: { v: 1 } });
+    expect([seen.warning, seen.tables]).toEqual(["Records were missed: in t-0, records were deleted", []]);
+  });
 
   test("a delete that a trigger rejects for a value pauses its partition, and is not dropped", async () => {
     const { db, put, rows, seen } = await start("CREATE TABLE t (id int PRIMARY KEY)");

@@ -303,3 +303,13 @@ test("a task that stops in the middle of its records ends its request, and the n
     await worker.close();
   }
 }, 200_000);
+
+test("a batch that keeps getting a 500 has one series of retries, and pauses at its bad record", async () => {
+  const settings = { "errors.tolerance": "none", "batch.max.size": "8", "max.retries": "2" };
+  const sink = await start(({ body }) => status(body.includes("x") ? 500 : 200), settings);
+  expect(await sink.deliver(values(..."abcdexgh"))).toHaveLength(2);
+  expect([sink.bodies().filter((body) => !body.includes("x")), sink.seen.warning]).toEqual([
+    ["a,b,c,d", "e"],
+    expect.stringContaining("paused at offset 5"),
+  ]);
+});

@@ -25,6 +25,8 @@ export class HttpSinkTask implements SinkTask {
   private readonly requests: Requests;
   private readonly endpoint: Endpoint;
   private readonly retries: Retries;
+  /** Of a batch that still got a 500 after its retries. Its halves are sent once each, to find the bad record. */
+  private readonly suspects = new WeakSet<Part>();
   /** The `put` in progress and its unsent batches, last first. The repetition of a failed `put` goes on with them. */
   private current: { readonly records: readonly SinkRecord[]; readonly batches: Part[][] } | null = null;
 
@@ -95,20 +97,23 @@ export class HttpSinkTask implements SinkTask {
       await this.request(batch);
     } catch (error) {
       if (!(error instanceof HttpError)) throw error;
-      const retryAfterMs = this.context.signal.aborted ? 0 : this.retries.next(error);
+      const isSuspect = error.status === 500 && this.suspects.has(batch[0] as Part);
+      const retryAfterMs = this.context.signal.aborted ? 0 : isSuspect ? null : this.retries.next(error);
       if (retryAfterMs !== null) {
         this.context.setWarning(error.message);
         throw new RetriableError(error.message, { retryAfterMs });
       }
       const isBadRecord = this.isOfRecords(error);
-      if (isBadRecord && batch.length > 1) return [batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1)];
       // An outage must not move a whole topic to the dead-letter topic. A lasting 500 may be a record's doing.
       const isOutage = !isBadRecord && (error.status !== 500 || error.isOfToken);
       if (isOutage && this.config["behavior.on.error"] === "fail") throw error;
       const pauses = this.config["behavior.on.error"] === "fail" && !isTolerant(this.context.rawConfig);
+      if (pauses && !isBadRecord) for (const part of batch) this.suspects.add(part);
+      if ((isBadRecord || pauses) && batch.length > 1)
+        return [batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1)];
       for (const { record } of batch) {
         if (!pauses) await this.giveUp(record, new DataError(error.message));
-        else if (!this.pauses.isPaused(record.origin)) this.pause(record, error);
+        else this.pause(record, error);
       }
     }
     return [];

@@ -52,6 +52,7 @@ export class IcebergSinkTask implements SinkTask {
   readonly #firstOffsets = new Map<string, { readonly offset: number; readonly topicId: string | null }>();
   /** The tables whose first commit has been logged. */
   readonly #announced = new Set<TableWriter>();
+  readonly #retried = new WeakSet<SinkRecord>();
   /** When the oldest record without a commit must have one. */
   #commitAtMs = Infinity;
   #checkAtMs = 0;
@@ -208,6 +209,9 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   async #retry(record: SinkRecord): Promise<void> {
+    // The brokers learn of a pause from the committed offset, which must not wait for the commit interval.
+    if (!this.#retried.has(record)) this.#commitAtMs = 0;
+    this.#retried.add(record);
     if (this.#rewindAtMs !== null || (await this.#dispatcher.refreshTablesOf(record))) await this.#put([record]);
   }
 

@@ -137,11 +137,11 @@ export class Copies {
       await this.#apply(destination, { type: "paused", at: { topic, partition, offset, topicId } });
   }
 
-  /** Notes that a late delete in the table of `cause` is about to change rows of this table. */
+  /** Notes that a late change in the table of `cause` is about to change rows of this table. */
   async cascaded(child: TargetName, cause: Destination): Promise<void> {
     const { copy, ...topics } = await this.#ownerOf(child, cause);
     const { topic, partition } = cause.record.origin;
-    const text = `a foreign key has cascaded a delete of ${shown(cause.table)} into it, which was late because ${topic}-${partition} had paused`;
+    const text = `a foreign key has cascaded a change of ${shown(cause.table)} into it, which was late because ${topic}-${partition} had paused`;
     if (standingFault(this.#cache.get(copy) ?? null) === null)
       this.#context.log("warn", `${shown(copy)} is incomplete: ${text}`);
     const event: EventSource = async (now) => (standingFault(now) ? null : { type: "skipped", text });

@@ -100,6 +100,8 @@ export function tableStateOf(table: string, state: CopyState, blocked: string | 
   });
   if (blocked !== undefined)
     return incomplete(`its new version cannot be published yet: ${blocked}`, "Remove the cause. The sink keeps trying");
+  if (fault?.code === "routed")
+    return incomplete(fault.text, rereadRemedy(topic, "If no other topic feeds the table, give it that comment"));
   if (fault !== null)
     return incomplete(
       fault.text,

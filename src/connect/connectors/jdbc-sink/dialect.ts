@@ -39,11 +39,14 @@ export interface Table extends TargetName {
   readonly comment: string;
 }
 
-/** A foreign key with `ON DELETE CASCADE`, `SET NULL` or `SET DEFAULT`. */
+/** A foreign key with the action `CASCADE`, `SET NULL` or `SET DEFAULT`. */
 export interface CascadingKey {
   readonly child: TargetName;
   /** The condition under which the child's row `c` refers to the parent's row `t`. */
   readonly match: string;
+  readonly followsDeletes: boolean;
+  /** The parent's columns whose updates change the child. */
+  readonly followedColumns: readonly string[];
 }
 
 /** One connection. The methods that change a definition run inside `exclusively`. */
@@ -88,8 +91,11 @@ export interface Target {
   format(schema: Schema | null, value: Value, type: ColumnType): string | null;
   /** Returns the rows that an upsert had to insert without their unchanged values. */
   write(group: Group): Promise<readonly Row[]>;
-  /** Whether the table has a row `t` with one of the group's keys that meets the condition. Call it in a transaction. */
-  hasRow(group: Group, condition: string): Promise<boolean>;
+  /**
+   * Whether the table has a row `t` with one of the group's keys that meets the condition. With `changed`, the group
+   * must also have another value for one of those columns. Call it in a transaction.
+   */
+  hasRow(group: Group, condition: string, changed?: readonly Column[]): Promise<boolean>;
   /** Those that refer to this table. */
   cascadingKeys(parent: TargetName): Promise<CascadingKey[]>;
   close(): Promise<void>;
@@ -102,6 +108,8 @@ export interface Failure {
   readonly isBadRow: boolean;
   /** A value is not one of its column's type. */
   readonly isBadValue: boolean;
+  /** Of the foreign key or the unique index that the record violates, if the server names them. */
+  readonly keyColumns: readonly string[];
   readonly isStaleTable: boolean;
   readonly isRetriable: boolean;
   /** The user lacks a privilege. */

@@ -1,4 +1,5 @@
 /** Describes a record that its table rejects, and which later records replace it, for the worker's pauses. */
+import { sameItems } from "../../../../base/arrays.ts";
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
 import type { RecordScope, Rejection } from "../../api/pauses.ts";
 import type { SinkRecord } from "../../api/records.ts";
@@ -6,7 +7,7 @@ import type { Placeholder } from "../postgres/placeholder.ts";
 import { rereadCommand } from "../sink-support/readings.ts";
 import { causeAt, unlessBad } from "../sink-support/rejections.ts";
 import { plainText } from "../sink-support/values.ts";
-import { changeOf, type Destination, destinationOf } from "./changes.ts";
+import { type Change, changeOf, type Destination, destinationOf } from "./changes.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
 
 /** `isShared`: several source tables feed the copy, so no snapshot is of all its rows. */
@@ -29,6 +30,31 @@ export function rejectionOf(
   return { cause: causeAt(mark, cause), remedy, copy, yieldsToSnapshot: !isShared };
 }
 
+export const validChangeOf = (record: SinkRecord, options: SinkOptions): Change | null =>
+  unlessBad(() => {
+    const destination = destinationOf(record, options);
+    return destination && changeOf(destination, options);
+  });
+
+/** Tells whether a later record has other values in these columns. Undefined unless this record has them all. */
+export function changesColumns(
+  record: SinkRecord,
+  columns: readonly string[],
+  options: SinkOptions,
+): Rejection["isEndedBy"] {
+  const valuesOf = (each: SinkRecord): (string | null | undefined)[] => {
+    const change = validChangeOf(each, options);
+    const fields = change?.kind === "write" ? [...change.key, ...change.fields] : [];
+    return columns.map((column) => {
+      const field = fields.find(({ name }) => name.toLowerCase() === column.toLowerCase());
+      return field && (field.value === null ? null : plainText(field.schema, field.value));
+    });
+  };
+  const values = valuesOf(record);
+  if (columns.length === 0 || values.includes(undefined)) return undefined;
+  return (later) => !sameItems(valuesOf(later), values);
+}
+
 export function scopeOf(record: SinkRecord, options: SinkOptions, placeholder: Placeholder): RecordScope | null {
   // An insert adds a row each time, whatever its key is.
   const destination = options.insertMode === "insert" ? null : unlessBad(() => destinationOf(record, options));
@@ -37,13 +63,13 @@ export function scopeOf(record: SinkRecord, options: SinkOptions, placeholder: P
   const snapshotId = followsKeys(options) ? (mark?.id ?? 0) : 0;
   const change = mark?.phase === "dropped" ? null : unlessBad(() => changeOf(destination, options));
   if (change === null || change.key.length === 0)
-    return { within: [table], overwrites: change?.kind === "truncate" ? table : null, snapshotId };
+    return { within: [table], overwrites: change?.kind === "truncate" ? table : null, deletes: true, snapshotId };
   // `primary.key.fields` may choose a part of the record's key.
   const row = JSON.stringify([
     table,
     ...change.key.flatMap(({ name, schema, value }) => [name, plainText(schema, value)]),
   ]);
-  if (change.kind === "delete") return { within: [table, row], overwrites: row, snapshotId };
+  if (change.kind === "delete") return { within: [table, row], overwrites: row, deletes: true, snapshotId };
   // A change event that is upserted has the whole row. Any other record changes only the columns that it names.
   const isRow = isCaptured && options.insertMode === "upsert";
   const written = isRow ? row : row + JSON.stringify(change.fields.map(({ name }) => name));

@@ -8,8 +8,9 @@ import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/recor
 import { hasCaptureHeader } from "../../values/reading-header.ts";
 import { Placeholder } from "../postgres/placeholder.ts";
 import { readingOf } from "../sink-support/readings.ts";
-import { isTolerant, pausesOf } from "../sink-support/rejections.ts";
+import { isTolerant, pausesOf, unlessBad } from "../sink-support/rejections.ts";
 import { incompleteWarning } from "../sink-support/table-states.ts";
+import { destinationOf } from "./changes.ts";
 import type { Dialect } from "./dialect.ts";
 import { FormerWaits } from "./former-waits.ts";
 import { mysqlDialect } from "./mysql/dialect.ts";
@@ -59,6 +60,8 @@ export class JdbcSinkTask implements SinkTask {
   readonly #pauses: PauseControl;
   readonly #formerWaits: FormerWaits;
   #upkeepMs = -Infinity;
+  /** The last gap in a topic whose table is no copy, and so has no state. It is shown for as long as the task runs. */
+  #plainGap: string | null = null;
   /** About the copies. */
   #warning: string | null = null;
 
@@ -177,6 +180,10 @@ export class JdbcSinkTask implements SinkTask {
         throw error;
       });
       if (isStored) this.#gaps.delete(gap);
+      if (isStored && record && unlessBad(() => destinationOf(record, this.options))?.isCaptured === false) {
+        this.#plainGap = `Records were missed: ${gap.reason}`;
+        this.#upkeepMs = -Infinity;
+      }
     }
   }
 
@@ -189,7 +196,7 @@ export class JdbcSinkTask implements SinkTask {
       const writer = await this.#opened();
       await this.#storeGaps(writer, []);
       const tables = [...((await writer.copies?.upkeep()) ?? []), ...this.#gaps.states];
-      const warning = incompleteWarning(tables);
+      const warning = [this.#plainGap ?? [], incompleteWarning(tables) ?? []].flat().join(". ") || null;
       this.context.setTables?.(tables);
       if (warning !== this.#warning) this.context.setWarning(warning);
       this.#warning = warning;
@@ -242,11 +249,11 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async #rejected(writer: Writer, record: SinkRecord, error: Error): Promise<void> {
-    const { code, isBadRow, isBadValue } = this.#dialect.failureOf(error);
+    const { code, isBadRow, isBadValue, keyColumns } = this.#dialect.failureOf(error);
     const message = `${this.#dialect.name} rejected the record (${code}): ${printable(error.message, [])}`;
     const rejection = error instanceof DataError ? error : new DataError(message);
     if (isBadRow && isBadValue && (await writer.deletesNothing(record))) return;
-    if (!isTolerant(this.context.rawConfig)) return writer.pause(record, rejection);
+    if (!isTolerant(this.context.rawConfig)) return writer.pause(record, rejection, keyColumns);
     const isListed = isBadRow && (await writer.noteRejected(record, rejection));
     await this.context.reject(record, rejection);
     if (!isListed && hasCaptureHeader(record)) this.skippedChange(record.origin);

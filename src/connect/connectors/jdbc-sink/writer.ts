@@ -8,14 +8,14 @@ import { Placeholder } from "../postgres/placeholder.ts";
 import { isSuperseded } from "../sink-support/copy-machine.ts";
 import { readingOf } from "../sink-support/readings.ts";
 import { isTolerant, pausesOf, unlessBad } from "../sink-support/rejections.ts";
-import { cascadedTables, withDescendants } from "./cascades.ts";
+import { Cascades } from "./cascades.ts";
 import { BadValue, type Change, changeOf, type Destination, destinationOf, Misfit } from "./changes.ts";
 import { Copies } from "./copies.ts";
 import { keyDigest, type StoredCopy } from "./copy-states.ts";
 import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
-import { rejectionOf } from "./rejections.ts";
-import { type Group, groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
+import { changesColumns, rejectionOf, validChangeOf } from "./rejections.ts";
+import { groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
 import { Tables } from "./tables.ts";
 
 /** A change event that its table cannot take, and that `errors.tolerance=all` skips. */
@@ -31,8 +31,8 @@ interface Plan {
   readonly repairs: Map<string, Destination>;
   /** The captured rows that lack an unchanged value, which only the copy can have. */
   readonly partial: Map<Row, Destination>;
-  /** The deletes that have waited behind a pause. */
-  readonly late: Map<Row, Destination>;
+  /** The tables with a row that has waited behind a pause, and one such record of each. */
+  readonly late: Map<Table, Destination>;
   /** The state of each copy, on which the plan relies. */
   readonly states: Map<string, StoredCopy | null>;
 }
@@ -50,7 +50,7 @@ class UnsentValues extends Error {
   }
 }
 
-/** Rolls back a transaction before a late delete cascades, because the states of those tables must say so first. */
+/** Rolls back a transaction before a late change cascades, because the states of those tables must say so first. */
 class LateCascade extends Error {
   readonly tables: readonly TargetName[];
   readonly parent: Destination;
@@ -70,6 +70,7 @@ export class Writer {
   readonly #options: SinkOptions;
   readonly #dialect: Dialect;
   readonly #pauses: PauseControl;
+  readonly #cascades: Cascades;
   readonly #isTolerant: boolean;
   readonly #newPauses: Destination[] = [];
   readonly #signal: AbortSignal;
@@ -81,6 +82,7 @@ export class Writer {
     this.#options = options;
     this.#dialect = dialect;
     this.#pauses = pausesOf(context);
+    this.#cascades = new Cascades(target, dialect);
     this.#isTolerant = isTolerant(context.rawConfig);
     this.#signal = signal;
     this.#warn = (message) => context.log("warn", message);
@@ -118,7 +120,7 @@ export class Writer {
           await this.copies?.reject(error.rows, error.message);
           for (const { record } of error.rows) noted.add(record);
         } else if (error instanceof LateCascade) {
-          for (const table of await withDescendants(this.#target, error.tables)) {
+          for (const table of await this.#cascades.withDescendants(error.tables)) {
             await this.copies?.cascaded(table, error.parent);
             cascaded.add(this.#target.quote(table));
           }
@@ -134,7 +136,7 @@ export class Writer {
    * cannot hold its key. The same error can come from a trigger, and the delete then still has work to do.
    */
   async deletesNothing(record: SinkRecord): Promise<boolean> {
-    const change = this.#validChange(record);
+    const change = validChangeOf(record, this.#options);
     if (this.copies === null || !change?.isCaptured || change.kind !== "delete") return false;
     const [row] = (await this.#plan([record])).rows;
     const target = this.#target;
@@ -150,16 +152,17 @@ export class Writer {
 
   /** For a row that `errors.tolerance=all` skips. True if its copy now lists it, until its next change is written. */
   async noteRejected(record: SinkRecord, error: Error): Promise<boolean> {
-    const change = this.#validChange(record);
+    const change = validChangeOf(record, this.#options);
     return change?.isCaptured === true && (await this.copies?.reject([change], error.message)) === true;
   }
 
   /** Pauses the partition of a record that its table rejects, unless the source has read that table again since. */
-  pause(record: SinkRecord, error: Error): void {
+  pause(record: SinkRecord, error: Error, keyColumns: readonly string[] = []): void {
     const [copies, destination] = [this.copies, unlessBad(() => destinationOf(record, this.#options))];
     const isCopy = copies !== null && destination?.isCaptured === true;
     if (this.#pauses.isPaused(record.origin) || (isCopy && copies.isReadAgain(destination))) return;
-    this.#pauses.pause(record, rejectionOf(destination, error, isCopy, isCopy && copies.isShared(destination)));
+    const rejection = rejectionOf(destination, error, isCopy, isCopy && copies.isShared(destination));
+    this.#pauses.pause(record, { ...rejection, isEndedBy: changesColumns(record, keyColumns, this.#options) });
     if (isCopy && this.#pauses.isPaused(record.origin)) this.#newPauses.push(destination);
   }
 
@@ -176,13 +179,6 @@ export class Writer {
 
   close(): Promise<void> {
     return this.#target.close();
-  }
-
-  #validChange(record: SinkRecord): Change | null {
-    return unlessBad(() => {
-      const destination = destinationOf(record, this.#options);
-      return destination && changeOf(destination, this.#options);
-    });
   }
 
   async #plan(records: readonly SinkRecord[]): Promise<Plan> {
@@ -227,8 +223,8 @@ export class Writer {
         if (table !== null) await copies?.foundTable(change, state, table);
         const row = table && this.#rowOf(change, table);
         if (row !== null) plan.rows.push(row);
-        if (row !== null && row.kind !== "write" && copies !== null && this.#pauses.isLate(record.origin))
-          plan.late.set(row, destination);
+        if (row !== null && copies !== null && this.#pauses.isLate(record.origin))
+          plan.late.set(row.table, destination);
         // During a snapshot, the source has yet to read such a row, and will then send all its values.
         if (row?.unchanged.length && copies !== null && change.isCaptured && change.mark?.phase !== "open")
           plan.partial.set(row, destination);
@@ -265,15 +261,6 @@ export class Writer {
     if ((await this.copies?.areCurrent(states, isBefore)) === false) throw new OutdatedPlan();
   }
 
-  /** @throws LateCascade if the group's late deletes would change a table that is not among `cascaded` */
-  async #checkCascades(group: Group, late: Plan["late"], cascaded: ReadonlySet<string>): Promise<void> {
-    // A later delete of the same key may have taken a late one's place in the group, so they all count.
-    const parent = group[0].kind === "write" ? undefined : [...late].find(([row]) => row.table === group[0].table)?.[1];
-    if (parent === undefined) return;
-    const tables = await cascadedTables(this.#target, this.#dialect, group, cascaded);
-    if (tables.length > 0) throw new LateCascade(tables, parent);
-  }
-
   /** @throws OutdatedPlan, and writes nothing, if a table or a state has changed */
   async #execute(
     { rows, states, skipped, partial, late, repairs }: Plan,
@@ -287,7 +274,9 @@ export class Writer {
       await this.#check(states, true);
       const unsent: Row[] = [];
       for (const group of groupsOf(rows, reduces)) {
-        if (late.size > 0) await this.#checkCascades(group, late, cascaded);
+        const parent = late.get(group[0].table);
+        const children = parent === undefined ? [] : await this.#cascades.changedBy(group, cascaded);
+        if (parent !== undefined && children.length > 0) throw new LateCascade(children, parent);
         unsent.push(...(await target.write(group)));
       }
       for (const own of Map.groupBy(unsent, ({ table }) => table).values()) {

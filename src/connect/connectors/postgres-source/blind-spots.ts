@@ -63,7 +63,7 @@ export async function findBlindSpots(
     unpublished(({ isLogged }) => !isLogged, "make it LOGGED"),
     ...unpublishable.map((broken) => ({
       ...unpublished(({ oid }) => oid === broken.oid || broken.ancestors.includes(oid), ""),
-      remedy: `If it did, UPDATE and DELETE on ${qualifiedName(broken)} would fail, because ${broken.reason}. ${broken.remedy}. Then add the table with ALTER PUBLICATION ${name} ADD TABLE`,
+      remedy: `If ${qualifiedName(broken)} were published, UPDATE and DELETE on it would fail, because ${broken.reason}. ${broken.remedy}. Then add the table with ALTER PUBLICATION ${name} ADD TABLE`,
     })),
     unpublished(({ isPartitioned }) => isPartitioned, "publish it with publish_via_partition_root"),
     unpublished(
@@ -79,13 +79,15 @@ export async function findBlindSpots(
     {
       tables: await tablesOf(`SELECT prrelid FROM ${members} AND j->>'prqual' IS NOT NULL`),
       reason: `publication ${name} has a row filter: a snapshot has all rows, but the changes of the others get no records`,
-      remedy: "Remove the filter",
+      remedy:
+        "Remove the filter. If it has a column outside the replica identity, it also makes UPDATE and DELETE fail",
     },
     {
       tables: await tablesOf(`SELECT prrelid, attname FROM pg_catalog.pg_attribute, ${members} AND attrelid = prrelid
         AND attnum > 0 AND NOT attisdropped AND attnum::text <> ALL (regexp_split_to_array(j->>'prattrs', '[^0-9]+'))`),
       reason: `publication ${name} has a column list: a snapshot has all columns, but changes have only those of the list`,
-      remedy: "Remove the list, or add the other columns to column.exclude.list",
+      remedy:
+        "A list that lacks a column of the replica identity also makes UPDATE and DELETE fail. Remove the list, or add the other columns to column.exclude.list",
     },
     {
       tables: config["message.key.columns"] ? [] : await tablesOf(OTHER_IDENTITY_SQL),

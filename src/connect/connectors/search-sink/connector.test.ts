@@ -190,7 +190,11 @@ test("a conflict pauses its partition, and is not sent again, also by the next t
   // The other partition has deleted the document, and the server has forgotten its version.
   versions.delete("b");
   expect(await run(1)).toEqual(paused);
-  expect(await run(1, { "behavior.on.version.conflict": "ignore" })).toEqual([at(3), null, [expect.any(String)]]);
+  expect(await run(1, { "behavior.on.version.conflict": "ignore" })).toEqual([
+    at(3),
+    expect.stringContaining("waited behind a conflict"),
+    [expect.any(String)],
+  ]);
   expect([sent(bulks), versions.has("b")]).toEqual([["a", "b", "c"], false]);
 });
 
@@ -229,3 +233,42 @@ test.each([
     expect([sent(bulks), await task.flush(at(4)), seen.warning]).toEqual([expected, at(4), null]);
   },
 );
+
+test("the next task knows what the rejected request has stored, and which of its records conflict", async () => {
+  const versions = new Map([["y", 99]]);
+  let isRepaired = false;
+  const { bulks } = await start({}, (action) =>
+    action.body?.bad && !isRepaired ? failure(400, "mapper_parsing_exception") : versioned(versions)(action),
+  );
+  const marks = new Map();
+  const values = [
+    ["a", { bad: true }],
+    ["b", { bad: true }],
+    ["b", null],
+    ["c", {}],
+    ["y", {}],
+  ];
+  const records = recordsOf(
+    "t",
+    values.map(([key, value]) => ({ key, value })),
+  );
+  const run = async () => {
+    const sink = await startSink(
+      elasticsearch,
+      { "connection.url": server.url.href, "behavior.on.null.values": "delete" },
+      marks,
+    );
+    await sink.task.open(at(0));
+    bulks.length = 0;
+    await sink.deliver(records);
+    return sink.task.flush(at(5));
+  };
+  expect(await run()).toEqual(at(0));
+  // The server forgets the versions of the deleted documents.
+  for (const id of ["b", "y"]) versions.delete(id);
+  isRepaired = true;
+  expect([await run(), bulks.flat().map(({ operation, _id }) => `${operation} ${_id}`)]).toEqual([
+    at(4),
+    ["index a", "index b", "delete b"],
+  ]);
+});

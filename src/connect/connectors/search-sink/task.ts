@@ -1,10 +1,9 @@
 /** The task of the search sink: one bulk request at a time, and what follows from the result of each action. */
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
-import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { DataError, RetriableError } from "../../api/errors.ts";
 import type { PauseControl, PausingTask } from "../../api/pauses.ts";
-import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { SinkRecord } from "../../api/records.ts";
 import { isTolerant, pausesOf, unlessBad } from "../sink-support/rejections.ts";
 import { type Action, Actions, replacingEqual } from "./actions.ts";
 import { Cluster, isBusy, type ServerError } from "./cluster.ts";
@@ -40,11 +39,6 @@ export class SearchSinkTask implements SinkTask {
   /** The records of a failed `put` that were written or rejected, which its repetition skips. */
   readonly #done = new Set<SinkRecord>();
   #retries = 0;
-  /**
-   * By partition name: the offsets that a bulk request has stored after a record that it rejected. The server cannot
-   * be told to stop there. They are left out when the partition goes on.
-   */
-  readonly #storedAhead = new Map<string, Set<number>>();
   readonly #isTolerant: boolean;
   /** Unless it is `fail` or `report`, a record that is delivered again is no bad record. */
   readonly #isLenient: boolean;
@@ -83,10 +77,6 @@ export class SearchSinkTask implements SinkTask {
     this.#done.clear();
   }
 
-  close(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#storedAhead.delete(partitionName(partition));
-  }
-
   async #write(records: readonly SinkRecord[]): Promise<void> {
     const bytesMax =
       this.#config["bulk.size.bytes"] > 0 ? this.#config["bulk.size.bytes"] : SETTINGS["bulk.size.bytes"].default;
@@ -94,10 +84,7 @@ export class SearchSinkTask implements SinkTask {
     let sizeBytes = 0;
     for (const record of records) {
       if (this.#pauses.isPaused(record.origin)) continue;
-      if (
-        this.#storedAhead.size > 0 &&
-        this.#storedAhead.get(partitionName(record.origin))?.delete(record.origin.offset)
-      ) {
+      if (this.#pauses.sentOutcome(record.origin) === "stored") {
         this.#done.add(record);
         continue;
       }
@@ -124,7 +111,7 @@ export class SearchSinkTask implements SinkTask {
       action = this.#actions.of(record);
       if (action === null) return null;
       await this.#indexes.prepare(action);
-      if (!this.#pauses.isConflict(record.origin)) return action;
+      if (this.#pauses.sentOutcome(record.origin) !== "conflict") return action;
       this.#conflict(action);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
@@ -166,26 +153,25 @@ export class SearchSinkTask implements SinkTask {
       const isStored = error === undefined && (status < 300 || (status === 404 && action.operation === "delete"));
       const problem = isStored ? "" : this.#cluster.describe(status, error);
       const isVersioned = status === 409 && this.#isLenient && action.isVersionedByOffset;
+      const isEqual = isVersioned && currentVersionIn(error?.reason) === record.origin.offset;
       if (this.#pauses.isPaused(record.origin)) {
-        if (isStored)
-          this.#storedAhead
-            .getOrInsertComputed(partitionName(record.origin), () => new Set())
-            .add(record.origin.offset);
+        // The server cannot be told to stop at a rejected document. The worker delivers these records again.
+        const isConflict = isVersioned && !isEqual && !needless?.has(action);
+        if (isStored || isConflict) this.#pauses.noteSent(record.origin, isStored ? "stored" : "conflict");
       }
       // A later record of the same request has replaced the document between the two attempts.
       else if (isStored || (isRepeated && status === 409)) this.#done.add(record);
       else if (isBusy(status) || (status === 409 && this.#config["write.method"] === "upsert")) {
         repeated.add(documentOf(action));
         cause ??= `Cannot write to ${action.index}: ${problem}`;
-      } else if (isVersioned && currentVersionIn(error?.reason) === record.origin.offset)
-        equal.push(replacingEqual(action));
+      } else if (isEqual) equal.push(replacingEqual(action));
       else if (status === 409) {
         await this.#outdated(action, problem);
         if (isVersioned && !needless?.has(action)) this.#conflict(action);
       } else if (status === 400 && BAD_DOCUMENT.test(error?.type ?? "")) await this.#malformed(action, problem);
       else throw new Error(`Cannot write to ${action.index}: ${problem}`);
-      // An upsert has no version, so the rejected one would undo a later one that is not sent again.
-      if (!isStored && action.operation === "update" && this.#pauses.isPaused(record.origin))
+      // When it is written after the pause, it would undo a later action for its document that is not sent again.
+      if (!isStored && this.#pauses.isPaused(record.origin) && this.#pauses.sentOutcome(record.origin) !== "conflict")
         repeated.add(documentOf(action));
     }
     await this.#send(equal, true);

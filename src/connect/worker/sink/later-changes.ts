@@ -1,21 +1,27 @@
 /** Decides whether a later record of a partition replaces a rejected one. No I/O. */
-import type { RecordScope } from "../../api/pauses.ts";
+import type { RecordScope, Rejection } from "../../api/pauses.ts";
+import type { SinkRecord } from "../../api/records.ts";
 
 /** What is known of a rejected record. */
 export interface Rejected {
   readonly offset: number;
   readonly scope: RecordScope | null;
-  readonly yieldsToSnapshot: boolean;
+  readonly rejection: Pick<Rejection, "yieldsToSnapshot" | "isEndedBy">;
 }
 
-/** For all partitions of a task. With longer names, or more of them, a rejected record needs a search of its own. */
+/** How many rows `LaterChanges` remembers for all partitions of a task, and how long the name of each may be. */
 const NAMES_MAX = 10_000;
 const NAME_LENGTH_MAX = 300;
 
-export function replaces(later: RecordScope, { scope, yieldsToSnapshot }: Rejected): boolean {
+/** `record` is the later record, unless only its scope was remembered. */
+export function replaces(later: RecordScope, record: SinkRecord | null, { scope, rejection }: Rejected): boolean {
   if (scope === null) return false;
-  if (later.overwrites !== null && scope.within.includes(later.overwrites)) return true;
-  return yieldsToSnapshot && later.within[0] === scope.within[0] && later.snapshotId > scope.snapshotId;
+  if (rejection.yieldsToSnapshot && later.within[0] === scope.within[0] && later.snapshotId > scope.snapshotId)
+    return true;
+  if (later.overwrites === null || !scope.within.includes(later.overwrites)) return false;
+  return (
+    later.deletes === true || rejection.isEndedBy === undefined || (record !== null && rejection.isEndedBy(record))
+  );
 }
 
 /**
@@ -43,7 +49,7 @@ export class LaterChanges {
     if (parts === undefined || scope === null) return false;
     return [snapshotOf(scope), ...scope.within].some((name) => {
       const later = parts.get(name);
-      return later !== undefined && later.offset > rejected.offset && replaces(later.scope, rejected);
+      return later !== undefined && later.offset > rejected.offset && replaces(later.scope, null, rejected);
     });
   }
 

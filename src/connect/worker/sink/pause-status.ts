@@ -15,7 +15,7 @@ export interface ShownPause {
 const EXPLAINED_MAX = 5;
 
 export const remedyOf = ({ remedy }: Rejection): string =>
-  `To skip the record, set errors.tolerance=all. To keep it: ${remedy}`;
+  `errors.tolerance=all would skip this record and all later bad ones. To keep it: ${remedy}`;
 
 function reasonOf({ record: { origin }, rejection }: ShownPause): string {
   const place = `offset ${origin.offset} of ${partitionName(origin)}`;

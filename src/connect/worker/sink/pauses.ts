@@ -10,7 +10,7 @@
  */
 import { assert } from "../../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
-import type { PauseCause, PauseMark } from "../../../../protocol/own/pause-mark.ts";
+import type { PauseCause, PauseMark, SentOutcome } from "../../../../protocol/own/pause-mark.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
@@ -47,9 +47,10 @@ interface Pause extends Rejected {
    * - `new`: the `put` that rejected the record has not returned, so the consumer has not been moved.
    * - `waiting`: the consumer looks for a replacement.
    * - `retried`: the task has the record once more.
-   * - `replaced`: the record is passed over at the next turn.
    */
-  phase: "new" | "waiting" | "retried" | "replaced";
+  phase: "new" | "waiting" | "retried";
+  /** The record is passed over if the next retry fails too. */
+  isReplaced: boolean;
   attempts: number;
   retryAtMs: number;
 }
@@ -66,6 +67,8 @@ interface Backlog extends TopicPartition {
   lateEnd: number;
   seenEnd: number;
   seenCount: number;
+  /** By offset. */
+  readonly sent: Map<number, SentOutcome>;
   /** A record was passed over, so more may follow, and `LaterChanges` is worth its memory. */
   remembers: boolean;
 }
@@ -78,6 +81,8 @@ export class Pauses implements PauseControl {
   /** By partition name. */
   readonly #backlogs = new Map<string, Backlog>();
   readonly #later = new LaterChanges();
+  /** The names of the partitions that were paused when they were closed. */
+  readonly #closedPaused = new Set<string>();
   #task: PausingTask | undefined;
 
   constructor(context: SinkTaskContext, consumer: PausedConsumer, retryMs: RetryWaitsMs) {
@@ -102,19 +107,30 @@ export class Pauses implements PauseControl {
     assert(this.#task !== undefined, "only a task that can retry pauses a partition");
     assert(!this.isPaused(record.origin), "a task leaves out the records of a paused partition");
     const scope = this.#task.scopeOf?.(record) ?? null;
-    const rejected: Rejected = { offset, scope, yieldsToSnapshot: rejection.yieldsToSnapshot === true };
+    const rejected: Rejected = { offset, scope, rejection };
     const backlog = this.#backlogOf(record.origin);
     const { pause: earlier, inherited } = backlog;
     if (earlier?.phase === "retried") {
       assert(earlier.offset === offset, "a retry is of the paused record alone");
-      // The search so far has passed the snapshots by, so it begins again if they count from now on.
-      const phase = rejected.yieldsToSnapshot && !earlier.yieldsToSnapshot ? "new" : "waiting";
-      backlog.pause = { ...earlier, ...rejected, rejection, phase };
+      // The search left out records that could not end the former rejection. It begins again if some now can.
+      const { yieldsToSnapshot, isEndedBy, cause } = earlier.rejection;
+      const isWider = (rejection.yieldsToSnapshot && !yieldsToSnapshot) || (isEndedBy && rejection.cause !== cause);
+      backlog.pause = { ...earlier, ...rejected, rejection, phase: isWider ? "new" : "waiting" };
       if (rejection.cause !== earlier.rejection.cause) this.#context.requestCommit();
     } else if (!this.#later.hasReplacement(name, rejected)) {
       assert((earlier?.phase ?? "new") === "new", "the task gets no records of a partition that waits");
       const sinceMs = (inherited?.offset === offset && inherited.mark.pause?.sinceMs) || Date.now();
-      backlog.pause = { ...rejected, record, rejection, sinceMs, phase: "new", attempts: 0, retryAtMs: Infinity };
+      backlog.pause = {
+        ...rejected,
+        record,
+        rejection,
+        sinceMs,
+        phase: "new",
+        isReplaced: false,
+        attempts: 0,
+        retryAtMs: Infinity,
+      };
+      if (rejection.isConflict) backlog.sent.set(offset, "conflict");
     }
   }
 
@@ -128,9 +144,13 @@ export class Pauses implements PauseControl {
     return origin.offset < (this.#find(origin)?.lateEnd ?? 0);
   }
 
-  isConflict(origin: RecordPosition): boolean {
-    const inherited = this.#find(origin)?.inherited;
-    return inherited?.offset === origin.offset && inherited.mark.pause?.isConflict === true;
+  noteSent(origin: RecordPosition, outcome: SentOutcome): void {
+    assert(this.isPaused(origin), "only a record behind a pause is delivered again");
+    this.#backlogOf(origin).sent.set(origin.offset, outcome);
+  }
+
+  sentOutcome(origin: RecordPosition): SentOutcome | undefined {
+    return this.#find(origin)?.sent.get(origin.offset);
   }
 
   /** @throws RetriableError */
@@ -142,6 +162,7 @@ export class Pauses implements PauseControl {
       const [backlog, { offset, mark }] = [this.#backlogOf(position), position];
       const start = starts.find((each) => partitionName(each) === partitionName(position))?.offset ?? offset;
       backlog.lateEnd = mark.lateEnd;
+      for (const [distance, outcome] of mark.sent) backlog.sent.set(offset + distance, outcome);
       // A task that stores its own offsets may start elsewhere, and then reads other records than those counted.
       if (start === offset) {
         backlog.seenEnd = Math.max(mark.seenEnd, offset + Number(mark.isHeld));
@@ -208,8 +229,17 @@ export class Pauses implements PauseControl {
 
   close(partitions: readonly TopicPartition[]): void {
     if (this.#backlogs.size === 0) return;
-    for (const partition of partitions) this.#forget(partition);
+    for (const partition of partitions) {
+      if (this.#find(partition)?.pause) this.#closedPaused.add(partitionName(partition));
+      this.#forget(partition);
+    }
     this.status.setPauses(this.#pauses);
+  }
+
+  /** Call it after `open`. The marks of a topic that was deleted have gone with its offsets. */
+  opened(partition: TopicPartition, isRecreated: boolean): void {
+    if (this.#closedPaused.delete(partitionName(partition)) && isRecreated)
+      this.#spoil(partition, "missed", "the topic was created again while it was paused");
   }
 
   get #pauses(): Pause[] {
@@ -230,7 +260,7 @@ export class Pauses implements PauseControl {
   #backlogOf({ topic, partition }: TopicPartition): Backlog {
     return this.#backlogs.getOrInsertComputed(partitionName({ topic, partition }), () => ({
       ...{ topic, partition, pause: null, inherited: null, partitions: this.#consumer.partitionCount(topic) },
-      ...{ logStart: 0, lateEnd: 0, seenEnd: 0, seenCount: 0, remembers: false },
+      ...{ logStart: 0, lateEnd: 0, seenEnd: 0, seenCount: 0, sent: new Map(), remembers: false },
     }));
   }
 
@@ -248,8 +278,8 @@ export class Pauses implements PauseControl {
     const scope = this.#task?.scopeOf?.(record) ?? null;
     if (scope === null) return true;
     if (backlog.remembers) this.#later.note(partitionName(backlog), record.origin.offset, scope);
-    if (!replaces(scope, pause)) return true;
-    pause.phase = "replaced";
+    if (!replaces(scope, record, pause)) return true;
+    pause.isReplaced = true;
     // The replacements of the next rejected records tend to follow, so the search goes on until the retry is due.
     if (!backlog.remembers) pause.retryAtMs = 0;
     return true;
@@ -275,7 +305,15 @@ export class Pauses implements PauseControl {
     if (offset > (backlog.inherited?.offset ?? Infinity)) backlog.inherited = null;
     if (offset < backlog.seenEnd || backlog.pause !== null) return;
     if (backlog.seenCount > 0) this.#spoil(backlog, "missed", "records were deleted or compacted while it was paused");
+    // Its keys are in another partition too, and the target may since have forgotten what that one has written.
+    if (backlog.sent.values().some((outcome) => outcome === "conflict"))
+      this.#spoil(
+        backlog,
+        "reordered",
+        "records have waited behind a conflict, and may have undone another partition's deletes",
+      );
     backlog.seenCount = 0;
+    backlog.sent.clear();
     if (offset >= backlog.lateEnd) this.#forget(backlog);
   }
 
@@ -293,7 +331,7 @@ export class Pauses implements PauseControl {
     pause.retryAtMs = performance.now() + delayMs;
     try {
       await this.#checkTopic(backlog);
-      if (pause.phase === "waiting" && !pause.rejection.isConflict) {
+      if (!pause.rejection.isConflict) {
         pause.phase = "retried";
         await this.#task?.retry(pause.record);
       }
@@ -305,15 +343,16 @@ export class Pauses implements PauseControl {
         `Cannot retry the paused record of ${partitionName(backlog)}: ${failure.message}`,
       );
     }
-    if (backlog.pause?.phase === "waiting" || backlog.pause?.phase === "new") {
-      if (pause.attempts === 1) this.#context.log("warn", describePause(backlog.pause));
+    const isTaken = backlog.pause?.phase === "retried";
+    if (!isTaken && !pause.isReplaced) {
+      if (pause.attempts === 1) this.#context.log("warn", describePause(pause));
       return;
     }
     const { topic, partition } = backlog;
-    const outcome = pause.phase === "replaced" ? "a later record replaces" : "the target has taken";
+    const outcome = isTaken ? "the target has taken" : "a later record replaces";
     if (pause.attempts > 1)
       this.#context.log("info", `${partitionName(backlog)} goes on: ${outcome} offset ${pause.offset}`);
-    backlog.remembers ||= pause.phase === "replaced";
+    backlog.remembers ||= !isTaken;
     [backlog.pause, backlog.inherited] = [null, null];
     backlog.seenCount--;
     this.#consumer.seek({ topic, partition, offset: Math.max(pause.offset + 1, backlog.logStart) }, true);
@@ -337,7 +376,7 @@ export class Pauses implements PauseControl {
     [backlog.logStart, backlog.seenEnd, backlog.seenCount] = [range.start, 0, 0];
   }
 
-  #spoil({ topic, partition }: Backlog, kind: "missed" | "reordered", cause: string): void {
+  #spoil({ topic, partition }: TopicPartition, kind: "missed" | "reordered", cause: string): void {
     const message = `In ${partitionName({ topic, partition })}, ${cause}`;
     this.#context.log("warn", message);
     if (!this.#task?.spoiled?.({ topic, partition }, kind, cause)) this.status.setSpoiled(message);
@@ -357,9 +396,9 @@ function markOf(backlog: Backlog, offset: number, isReached: boolean): PauseMark
       partitions,
       cause: rejection.cause,
       remedy: remedyOf(rejection),
-      isConflict: !!rejection.isConflict,
     };
   }
   const isHeld = cause !== null || inherited?.offset === offset;
-  return { isHeld, pause: cause && { ...cause, partitions }, lateEnd, seenEnd, seenCount };
+  const sent = new Map([...backlog.sent].flatMap(([at, outcome]) => (at < offset ? [] : [[at - offset, outcome]])));
+  return { isHeld, pause: cause && { ...cause, partitions }, lateEnd, seenEnd, seenCount, sent };
 }

@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { committedOffsets } from "../../../client/admin/groups.ts";
+import { deleteTopics } from "../../../client/admin/topics.ts";
 import { ClientProperties } from "../../../client/properties.ts";
 import { connect } from "../../../streams/runtime/connection.ts";
 import { startBroker } from "../../../test-broker/kit/index.ts";
@@ -328,4 +329,21 @@ test("a record that cannot be converted fails the task only at its turn, after t
   sink.isRepaired = true;
   expect((await connector.reaches("FAILED")).trace).toContain("failed on the record at offset 1 of behind-0");
   expect(sink.records).toEqual([]);
+});
+
+test("a topic that is created again while its partition is paused leaves a warning", async () => {
+  const sink = await script("replaced", ["1"]);
+  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", remedy: "repair it" });
+  sink.put = (records, context) => {
+    sink.context = context;
+    if (records[0]?.value === 1) reject(records[0]);
+  };
+  sink.pausing = { retry: async (record) => reject(record) };
+  const connector = await run("replaced", { "consumer.override.metadata.max.age.ms": "200" });
+  await connector.until(() => connector.progress().warning);
+  const client = await connect(new ClientProperties([["bootstrap.servers", broker.brokers.join()]]), () => {});
+  await deleteTopics(client, ["replaced"]).finally(() => client.close());
+  await broker.seed("replaced", ["2"]);
+  await connector.until(() => sink.values().includes(2));
+  expect(connector.progress().warning).toContain("the topic was created again while it was paused");
 });

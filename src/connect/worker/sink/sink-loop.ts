@@ -275,7 +275,9 @@ export class SinkLoop implements TaskLoop {
     for (const partition of partitions) {
       const [name, topicId] = [partitionName(partition), this.#consumer.topicIdOf(partition.topic)];
       if (topicId === null) continue;
-      if ((this.#openedTopicIds.get(name) ?? topicId) !== topicId) recreated.push(partition);
+      const isRecreated = (this.#openedTopicIds.get(name) ?? topicId) !== topicId;
+      if (isRecreated) recreated.push(partition);
+      this.#pauses.opened(partition, isRecreated);
       this.#openedTopicIds.set(name, topicId);
     }
     if (recreated.length > 0) await this.#missed(recreated, "the topic was created again, so records may be missing");

@@ -262,6 +262,18 @@ describe.skipIf(!hasPostgres())("the PostgreSQL sink", () => {
     ]);
   });
 
+  test.each(["SELECT 1 INTO STRICT NEW.id WHERE false", "ASSERT false", "RAISE 'no' USING ERRCODE = 'U0001'"])(
+    "a trigger that fails with %s pauses its partition",
+    async (statement) => {
+      await server.query(`DROP TABLE IF EXISTS guarded; CREATE TABLE guarded (id int PRIMARY KEY);
+        CREATE OR REPLACE FUNCTION guard() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN ${statement}; END$$;
+        CREATE TRIGGER guard BEFORE INSERT ON guarded FOR EACH ROW EXECUTE FUNCTION guard()`);
+      const sink = await start({ "errors.tolerance": "none" });
+      await sink.put("guarded", [row(1, {})]);
+      expect(sink.seen.warning).toContain("paused at offset 0 of guarded-0");
+    },
+  );
+
   test("a truncation that a foreign key rejects pauses its partition", async () => {
     await server.query(
       "CREATE TABLE referred (id int PRIMARY KEY); CREATE TABLE referring (id int REFERENCES referred)",

@@ -23,6 +23,7 @@ const STALE_TABLE = new Set([1050, 1054, 1060, 1146]);
 /** A primary that became a replica. */
 const READ_ONLY = new Set([1290, 1836]);
 
+const NO_PARENT = 1452;
 const FOREIGN_KEY = new Set([1832, 1833, 3780]);
 
 export function optionsOf({ connection }: SinkOptions): MysqlOptions {
@@ -55,11 +56,13 @@ export const mysqlDialect: Dialect = {
     const number = errorNumber(error) ?? 0;
     const isBadRecord =
       BAD_RECORD.has(number) || BAD_RECORD_STATE.test((error as { sqlState?: string }).sqlState ?? "");
+    const [, names] = (number === NO_PARENT && /FOREIGN KEY \(`(.+?)`\)/.exec((error as Error).message)) || [];
     return {
       code: String(number),
       isBadRecord,
       isBadRow: isBadRecord && !BAD_DEFINITION.has(number),
       isBadValue: (error as { sqlState?: string }).sqlState?.startsWith("22") === true,
+      keyColumns: names?.split("`, `") ?? [],
       isStaleTable: STALE_TABLE.has(number),
       isRetriable: isTransient(error) || READ_ONLY.has(number),
       isDenied: number === 1142 || number === 1044,

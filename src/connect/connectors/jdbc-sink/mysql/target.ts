@@ -196,22 +196,24 @@ export class MysqlTarget implements Target {
     return this.#statements.write(group);
   }
 
-  hasRow(group: Group, condition: string): Promise<boolean> {
-    return this.#statements.hasRow(group, condition);
+  hasRow(group: Group, condition: string, changed?: readonly Column[]): Promise<boolean> {
+    return this.#statements.hasRow(group, condition, changed);
   }
 
   async cascadingKeys({ schema, name }: TargetName): Promise<CascadingKey[]> {
-    const rows =
-      (await this.query(`SELECT k.TABLE_SCHEMA, k.TABLE_NAME, k.CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_COLUMN_NAME
+    const sql = `SELECT k.TABLE_SCHEMA, k.TABLE_NAME, k.CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_COLUMN_NAME,
+        r.DELETE_RULE IN ('CASCADE', 'SET NULL'), r.UPDATE_RULE IN ('CASCADE', 'SET NULL')
       FROM information_schema.KEY_COLUMN_USAGE k JOIN information_schema.REFERENTIAL_CONSTRAINTS r
         ON (r.CONSTRAINT_SCHEMA, r.TABLE_NAME, r.CONSTRAINT_NAME) = (k.TABLE_SCHEMA, k.TABLE_NAME, k.CONSTRAINT_NAME)
       WHERE k.REFERENCED_TABLE_SCHEMA = ${quoteText(schema ?? this.#database)}
-        AND k.REFERENCED_TABLE_NAME = ${quoteText(name)}
-        AND r.DELETE_RULE IN ('CASCADE', 'SET NULL')`)) as [string, string, string, string, string][];
-    return Array.from(Map.groupBy(rows, (row) => row.slice(0, 3).join("\0")).values(), (columns) => {
-      const [schema, name] = columns[0] as (typeof rows)[number];
+        AND k.REFERENCED_TABLE_NAME = ${quoteText(name)}`;
+    const rows = (await this.query(sql)) as [string, string, string, string, string, string, string][];
+    return [...Map.groupBy(rows, (row) => row.slice(0, 3).join("\0")).values()].flatMap((columns) => {
+      const [schema, name, , , , deletes, updates] = columns[0] as (typeof rows)[number];
+      if (deletes !== "1" && updates !== "1") return [];
       const pairs = columns.map(([, , , child, parent]) => `c.${quoteName(child)} = t.${quoteName(parent)}`);
-      return { child: { schema, name }, match: pairs.join(" AND ") };
+      const followedColumns = updates === "1" ? columns.map(([, , , , parent]) => parent) : [];
+      return { child: { schema, name }, match: pairs.join(" AND "), followsDeletes: deletes === "1", followedColumns };
     });
   }
 

@@ -1,4 +1,5 @@
 /** Writes the SQL for a group of rows. Each column's values are one parameter, an array of text. */
+import type { Column } from "../dialect.ts";
 import type { Group, Row } from "../rows.ts";
 
 export function parametersOf(group: Group): (string | null)[][] {
@@ -48,16 +49,12 @@ export function updateSql(row: Row): string | null {
   return `UPDATE ${row.table.quotedName} t SET ${assignments.join(", ")} FROM ${sourceOf(row)} WHERE ${keyMatch(row)}`;
 }
 
-export function findSql(row: Row, condition: string): string {
-  return `SELECT FROM ${row.table.quotedName} t, ${sourceOf(row)} WHERE ${keyMatch(row)} AND (${condition}) LIMIT 1`;
-}
-
-/** The condition under which the row `t` has another value in a column that no update can set. Null without one. */
-export function fixedValueDiffers({ columns, keyLength }: Row): string | null {
-  const tests = columns.flatMap(({ quotedName, cast, isFixed }, at) =>
-    at >= keyLength && isFixed ? `t.${quotedName} IS DISTINCT FROM u.c${at}::${cast}` : [],
+export function findSql(row: Row, condition: string, changed?: readonly Column[]): string {
+  const differences = changed?.map(
+    (column) => `t.${column.quotedName} IS DISTINCT FROM u.c${row.columns.indexOf(column)}::${column.cast}`,
   );
-  return tests.length === 0 ? null : tests.join(" OR ");
+  const conditions = [keyMatch(row), condition, differences?.join(" OR ") ?? "TRUE"].map((each) => `(${each})`);
+  return `SELECT FROM ${row.table.quotedName} t, ${sourceOf(row)} WHERE ${conditions.join(" AND ")} LIMIT 1`;
 }
 
 export function deleteSql(row: Row): string {

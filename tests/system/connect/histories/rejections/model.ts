@@ -316,8 +316,11 @@ class Run {
         (await has(`child WHERE parent = ${id}`)),
     };
     const cause = Object.keys(causes).find((each) => causes[each]);
-    const isNeeded =
-      !this.#shop.isReplaced(event, (later) => !this.#removed.has(later)) && !this.#shop.isOutdated(event);
+    // A row waits for its parent unless it no longer needs that one.
+    const endsCause = (later) =>
+      cause !== "no parent" || later.row?.parent !== row.parent || later.snapshot > event.snapshot;
+    const isReplaced = this.#shop.isReplaced(event, (later) => !this.#removed.has(later) && endsCause(later));
+    const isNeeded = !isReplaced && !this.#shop.isOutdated(event);
     ok(
       cause && isNeeded && !this.#removed.has(event),
       `A partition does not go on: ${JSON.stringify(event)} ${this.#warnings()}`,

@@ -71,13 +71,13 @@ export class Shop {
     return this.#unsent.splice(0);
   }
 
-  /** Whether a later event of its partition, for which `exists` holds, makes this one needless. */
-  isReplaced(event: ShopEvent, exists = (_: ShopEvent) => true): boolean {
+  /** Whether a later event of its partition, for which `counts` holds, makes this one needless. */
+  isReplaced(event: ShopEvent, counts = (_: ShopEvent) => true): boolean {
     const replaces = (later: ShopEvent) =>
       later.snapshot > event.snapshot || (event.hasKey && later.id === event.id && !later.isPartial);
     return this.logs[event.table][event.partition]
       .slice(event.offset + 1)
-      .filter(exists)
+      .filter(counts)
       .some(replaces);
   }
 
