@@ -15,13 +15,11 @@ export interface ReadingGroup {
   /** The share coordinator has the offsets of such a group. */
   readonly isShare: boolean;
   readonly offsets: readonly (readonly [partition: number, offset: number])[];
-  /** The client id and host of each subscribed member, as "id/host". */
-  readonly clients: readonly string[];
   readonly hasMembers: boolean;
 }
 
 interface GroupSubscription {
-  readonly members: readonly { readonly clientId: string; readonly clientHost: string }[];
+  readonly members: readonly { readonly clientId: string }[];
   /** True for every topic if the subscription is not known. */
   has(topic: string): boolean;
 }
@@ -36,15 +34,13 @@ export function* readingGroups(
   yield* eachFew(state.offsets.keys(), (group) => statesById.set(group, "Empty"));
   yield* eachFew(listedGroups([state]), ({ groupId, groupState }) => statesById.set(groupId, groupState));
   for (const [group, groupState] of statesById) {
-    const { members, has } = subscriptionOf(state, group);
-    const clients = members.map(({ clientId, clientHost }) => clientId + clientHost);
+    const { has } = subscriptionOf(state, group);
     const facts = { group, isShare: state.shareGroups.has(group), hasMembers: groupState !== "Empty" };
     yield* eachFew(topics, (topic) => {
       const offsets = [...(state.offsets.get(group)?.get(topic) ?? [])]
         .filter(([, committed]) => committed.offset >= 0 && !hides(topic, committed))
         .map(([partition, { offset }]) => [partition, offset] as const);
-      if (offsets.length > 0 || has(topic))
-        found.push({ ...facts, topic, offsets, clients: has(topic) ? clients : [] });
+      if (offsets.length > 0 || has(topic)) found.push({ ...facts, topic, offsets });
     });
     yield;
   }

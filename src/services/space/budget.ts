@@ -12,7 +12,7 @@ import type { ReaderCensus } from "./census.ts";
 import { deleteReadRecords, type ReadLogPrefix } from "./delete-read.ts";
 import type { SpaceHost } from "./host.ts";
 import { isIn, type SpacePool } from "./pool.ts";
-import { areConsumersKnown, readOffsetOf, slowestConsumer } from "./read-offsets.ts";
+import { positionsIn, readOffsetOf } from "./read-offsets.ts";
 import { forEachReplica, localBytesFrom, replicasWhere } from "./replicas.ts";
 
 /** Under a budget, a log has about this many segments, so that its oldest records can go without a copy of the rest. */
@@ -96,10 +96,9 @@ export async function deleteRead(
       if (!group.hasMembers) states.set(group.group, "stopped");
       else if (!group.offsets.has(partition) && log.sizeBytes > 0) states.set(group.group, "uncommitted");
     }
-    const answers = census.replicas.get(name) ?? [];
-    const isKnown = areConsumersKnown(answers);
-    const slowest = isKnown ? slowestConsumer(answers, groups, census.tookMs) : undefined;
-    if (!isKnown) unknownBytes += log.sizeBytes - localBytesFrom(log, counted);
+    const positions = positionsIn(census.replicas.get(name) ?? []);
+    if (positions === null) unknownBytes += log.sizeBytes - localBytesFrom(log, counted);
+    const slowest = positions?.[0];
     if (slowest !== undefined && slowest.offset < counted) {
       counted = slowest.offset;
       byClient.add(slowest.client, localBytesFrom(log, counted));
@@ -107,10 +106,8 @@ export async function deleteRead(
     byTopic.add(topic, localBytesFrom(log, counted));
     assert(counted >= 0 && counted <= log.highWatermark, "the budget deletes only committed records");
     const readOffset = (): number =>
-      (replica.consumers?.current() ?? [])
-        .filter(({ fetchedMs }) => fetchedMs >= census.beganMs)
-        .reduce((least, { offset }) => Math.min(least, offset), counted);
-    if (isKnown) prefixes.push({ log, readOffset, minAgeMs });
+      replica.consumers?.current().reduce((least, { offset }) => Math.min(least, offset), counted) ?? 0;
+    if (positions !== null) prefixes.push({ log, readOffset, minAgeMs });
   });
   await deleteReadRecords(services, prefixes, wantedBytes, splitEffort);
   // Readers that are only a little behind are not the cause, however many they are.

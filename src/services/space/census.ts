@@ -19,24 +19,16 @@ import {
 import type { SpaceHost } from "./host.ts";
 import { groupsOfOlderBroker, type VisibleGroups } from "./older-brokers.ts";
 
-export interface CountedGroup extends Pick<ReadingGroup, "group" | "clients" | "hasMembers"> {
+export interface CountedGroup extends Pick<ReadingGroup, "group" | "hasMembers"> {
   /** By partition. */
   readonly offsets: ReadonlyMap<number, number>;
-}
-
-export interface CountedReplica extends ReplicaReaders {
-  /** By client: its connections that fetch any partition of the topic at this replica's broker. */
-  readonly connections: ReadonlyMap<string, ReadonlySet<string | null>>;
 }
 
 export interface ReaderCensus {
   /** By topic. */
   readonly groups: ReadonlyMap<string, readonly CountedGroup[]>;
   /** By partition name. */
-  readonly replicas: ReadonlyMap<string, readonly CountedReplica[]>;
-  readonly beganMs: number;
-  /** The brokers have measured their times at different moments within this. */
-  readonly tookMs: number;
+  readonly replicas: ReadonlyMap<string, readonly ReplicaReaders[]>;
 }
 
 /** @throws unless every active broker and every partition of `__consumer_offsets` is covered */
@@ -47,7 +39,6 @@ export async function takeCensus(
   topicIds: readonly string[],
 ): Promise<ReaderCensus> {
   const { clock, image, nodeId } = services;
-  const beganMs = clock.ticksMs();
   const asked = new Map(unfencedBrokerIds(image()).map((id): [number, number[]] => [id, []]));
   for (const [partition, { leader }] of image().topicsByName.get(CONSUMER_OFFSETS)?.partitions.entries() ?? []) {
     const led = asked.get(leader);
@@ -70,23 +61,16 @@ export async function takeCensus(
     }
   };
   const groups = new NameMap<CountedGroup[]>();
-  const replicas = new NameMap<CountedReplica[]>();
+  const replicas = new NameMap<ReplicaReaders[]>();
   function* merge(answers: readonly BrokerReaders[]): Steps {
     for (const answer of answers) {
       yield* eachFew(answer.groups, (each) =>
         groups.getOrInsertComputed(each.topic, () => []).push({ ...each, offsets: new Map(each.offsets) }),
       );
-      const byTopic = new NameMap<NameMap<Set<string | null>>>();
-      yield* eachFew(answer.replicas, (each) => {
-        const connections = byTopic.getOrInsertComputed(each.name.replace(/-\d+$/, ""), () => new NameMap());
-        for (const { client, connectionId } of each.positions ?? [])
-          connections.getOrInsertComputed(client, () => new Set()).add(connectionId);
-        replicas.getOrInsertComputed(each.name, () => []).push({ ...each, connections });
-      });
+      yield* eachFew(answer.replicas, (each) => replicas.getOrInsertComputed(each.name, () => []).push(each));
     }
   }
   const answers = await Promise.all(Array.from(asked, ask));
-  const tookMs = clock.ticksMs() - beganMs;
   await inSlices(clock, "disk budget", merge(answers));
-  return { groups, replicas, beganMs, tookMs };
+  return { groups, replicas };
 }

@@ -24,13 +24,7 @@ export interface ReadersRequest {
 export interface ConsumerPosition {
   /** "id/host" */
   readonly client: string;
-  /** Null for fetches that cannot be told from other readers', such as those over HTTP. */
-  readonly connectionId: string | null;
   readonly offset: number;
-  /** Since it began to read the partition, or came back to it. */
-  readonly readingMs: number;
-  /** Since its last fetch. */
-  readonly quietMs: number;
 }
 
 export interface ReplicaReaders {
@@ -60,15 +54,13 @@ export async function describeReaders(services: SpaceHost, request: ReadersReque
   const groups = await withShareOffsets(services, found.flat());
   const topicIds = new Set(request.topicIds);
   const steps = mapFew(await replicasWhere(services, ({ topicId }) => topicIds.has(topicId)), (replica) => {
-    const nowMs = clock.ticksMs();
     const consumers = replica.watchConsumers().current();
-    const positions = consumers.map(({ client, connectionId, offset, beganMs, fetchedMs }) => {
-      return { client, connectionId, offset, readingMs: nowMs - beganMs, quietMs: nowMs - fetchedMs };
-    });
-    const isComplete = nowMs >= replica.consumersKnownFromMs;
+    const positions = consumers.map(({ client, offset }) => ({ client, offset }));
+    const isComplete = clock.ticksMs() >= replica.consumersKnownFromMs;
     return { name: replica.name, isLeader: replica.isLeader, positions: isComplete ? positions : null };
   });
-  return { groups, replicas: await inSlices(clock, WORK, steps) };
+  // 1.0.0-rc.1 needs the list `clients`. While it is empty, a group without offsets holds all records there too.
+  return { groups: groups.map((each) => ({ ...each, clients: [] })), replicas: await inSlices(clock, WORK, steps) };
 }
 
 export function topicNamesOf({ image }: SpaceHost, topicIds: readonly string[]): string[] {

@@ -88,10 +88,10 @@ export class Site {
     return `10.${{ A: 1, B: 2, C: 4 }[this.name]}.0.${id}`;
   }
 
-  newClient(hostId: number): SocketClient {
+  newClient(hostId: number, sameAs?: { readonly host: string; readonly clientId: string }): SocketClient {
     const { network, name } = this;
     const { world } = network;
-    const host = this.hostOf(hostId);
+    const host = sameAs?.host ?? this.hostOf(hostId);
     const life = new Life(`client of ${name}`);
     const clock = new SimClock(world, life, new WallClock(world), world.dice(`clock ${host}`));
     const disk = new ProcessDisk(new SimDisk(world, host, DISK), life, () => {});
@@ -99,6 +99,7 @@ export class Site {
     const properties = new ClientProperties([
       ...Object.entries(this.asSource.properties),
       ["request.timeout.ms", "5000"],
+      ...(sameAs === undefined ? [] : [["client.id", sameAs.clientId] as [string, string]]),
     ]);
     const security = { protocol: "PLAINTEXT", tls: undefined, login: undefined } as const;
     return new Client({ ports, properties }, (client) => new SocketTransport(client, ports, security));

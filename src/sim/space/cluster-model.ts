@@ -7,9 +7,13 @@
  * D3: while writes wait, the status names a reader that they wait for, and a command. It names no other.
  * D4: without a fault, no ISR shrinks, and the logs stay near the budget.
  * D5: writes go on once no reader holds records back.
+ *
+ * A consumer that has left a partition, but is still connected, cannot be told from a slow one. So for five minutes
+ * after a rebalance or a leader change, D3 accepts that the status names a client, and D5 waits.
  */
 import { type Model, type RunContext, stepsOf } from "../../../base/testing/model.ts";
 import { ElectLeaders } from "../../../protocol/generated/elect-leaders.ts";
+import { POLL_INTERVAL_MS } from "../../broker/partition/fetch/consumer-positions.ts";
 import { askAny } from "../../client/admin/cluster.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
 import { alterOffsets } from "../../client/admin/groups.ts";
@@ -27,6 +31,7 @@ import {
   type GroupPlan,
   type Needs,
   PARTITIONS,
+  SlowReader,
 } from "./cluster-workload.ts";
 
 const BUDGET_BYTES = 2_000_000;
@@ -35,9 +40,9 @@ const BUSY = ["clicks", "views"];
 const TOPICS = [BACKLOG, ...BUSY];
 /** The margin of 4 %, and what the producers send while a follower's request for a pause is under way. */
 const LOG_BYTES_MAX = 1.15 * BUDGET_BYTES;
-/** The longest time for which the budget waits by itself: a minute after a failover, and a little more. */
+/** The minute for which the budget waits after a failover, and a little more. */
 const RESUME_MS = 75_000;
-/** A member that has left the group counts as a reader for 15 s. */
+/** A reader counts for 15 s after it has disconnected. */
 const SETTLE_MS = 20_000;
 
 export interface ClusterBudgetSetup extends Pick<GroupPlan, "protocol" | "sharesClientId"> {
@@ -48,7 +53,7 @@ export interface ClusterBudgetSetup extends Pick<GroupPlan, "protocol" | "shares
 }
 
 export type ClusterBudgetStep =
-  | { readonly kind: "wait"; readonly ms: number }
+  | { readonly kind: "wait" | "readSlowly"; readonly ms: number }
   | { readonly kind: "join" | "leave" | "stopGroups" | "toggleConsole" | "toggleAssigned" | "release" }
   | { readonly kind: "elect"; readonly topic: string }
   | { readonly kind: "restart" | "cut"; readonly node: number; readonly ms: number };
@@ -62,11 +67,14 @@ class ClusterBudgetRun {
   readonly #analytics: BudgetGroup;
   readonly #console: BudgetGroup;
   readonly #assigned = new AssignedReader();
+  readonly #slow = new SlowReader();
   /** From a fault until all ISRs are full again. */
   #isRecovering = false;
   #isFaulty = false;
   /** When a reader or a leader last changed, other than by a member's joining. */
   #changedMs = 0;
+  /** When a connected consumer may last have left a partition or a replica. */
+  #movedMs = -Infinity;
 
   constructor(cluster: ClientCluster, setup: ClusterBudgetSetup, count: RunContext["count"]) {
     this.#cluster = cluster;
@@ -121,14 +129,19 @@ class ClusterBudgetRun {
       case "wait":
         await world.sleep(step.ms);
         return this.#checkStatus();
+      case "readSlowly":
+        await this.#slow.run(this.#cluster, this.#billing, BACKLOG, step.ms);
+        break;
       case "release":
         return this.#release();
       case "join":
         if (this.#billing.members.length === 0) this.#changedMs = world.nowMs;
         if (this.#billing.members.length < 4) await this.#billing.join();
+        if (this.#billing.members.length > 1) this.#movedMs = world.nowMs;
         return;
       case "leave":
         await this.#billing.leave();
+        if (this.#billing.members.length > 1) this.#movedMs = world.nowMs;
         break;
       case "stopGroups":
         await Promise.all([this.#billing.stop(), this.#analytics.stop()]);
@@ -141,6 +154,7 @@ class ClusterBudgetRun {
         break;
       case "elect":
         await this.#elect(step.topic);
+        this.#movedMs = world.nowMs;
         break;
       default: {
         const node = site.nodes[step.node] as SimNode;
@@ -150,9 +164,15 @@ class ClusterBudgetRun {
         await this.#cluster.restart();
         await world.sleep(10_000); // the ISRs may shrink only now
         this.#isFaulty = false;
+        this.#movedMs = world.nowMs;
       }
     }
     this.#changedMs = world.nowMs;
+  }
+
+  /** Until then, the position that a consumer has left behind may count. */
+  get #movedUntilMs(): number {
+    return this.#movedMs + POLL_INTERVAL_MS + SETTLE_MS;
   }
 
   async #elect(topic: string): Promise<void> {
@@ -173,7 +193,7 @@ class ClusterBudgetRun {
     await this.#console.stop();
     this.#assigned.isStalled = false;
     for (const group of [this.#billing, this.#analytics]) if (group.members.length === 0) await group.join();
-    await world.sleep(RESUME_MS);
+    await world.sleep(Math.max(RESUME_MS, this.#movedUntilMs - world.nowMs));
     const producer = this.#producers.get(BACKLOG) as BudgetProducer;
     const wantedBytes = producer.writtenBytes + BUDGET_BYTES / 2;
     await world.sleep(25_000);
@@ -196,10 +216,12 @@ class ClusterBudgetRun {
       ...(this.#console.members.length > 0 ? [this.#console] : []),
       ...(this.#assigned.isStalled ? [this.#assigned] : []),
     ];
+    const hasMoved = world.nowMs < this.#movedUntilMs;
     for (const { code, message, fix } of this.#findings()) {
-      if (/Client (billing|analytics)\//.test(message)) world.fail("D3 a member counts only by its group", message);
+      if (!hasMoved && /Client (billing|analytics)\//.test(message))
+        world.fail("D3 a member that reads on is named only by its group", message);
       if (code !== "budget-reached") continue;
-      const isNamed = holding.some(({ name }) => message.includes(name));
+      const isNamed = holding.some(({ name }) => message.includes(name)) || (hasMoved && message.includes("Client "));
       const isFailover = message.includes("readers are known") && world.nowMs - this.#changedMs < RESUME_MS;
       if (!(isNamed || isFailover) || !fix?.includes("odradek "))
         world.fail("D3 the status says why writes wait", `${message} ${fix}`);
@@ -209,7 +231,7 @@ class ClusterBudgetRun {
 
   async #watch(): Promise<void> {
     const { site, world } = this.#cluster;
-    const readers = [this.#billing, this.#analytics, this.#console, this.#assigned];
+    const readers = [this.#billing, this.#analytics, this.#console, this.#assigned, this.#slow];
     for (; ; await world.sleep(100)) {
       const replicas = TOPICS.flatMap((topic) => PARTITIONS.flatMap((partition) => site.replicas(topic, partition)));
       for (const { name, log } of replicas) {
@@ -247,6 +269,7 @@ export const clusterBudgetModel: Model<ClusterBudgetSetup, ClusterBudgetStep> = 
     steps: stepsOf<ClusterBudgetStep>(dice, 14, [
       [8, () => ({ kind: "wait", ms: dice.between(1_000, 45_000) })],
       [4, () => ({ kind: "join" })],
+      [2, () => ({ kind: "readSlowly", ms: dice.between(1_000, 60_000) })],
       [6, () => ({ kind: dice.pick(["leave", "stopGroups", "toggleConsole", "toggleAssigned", "release"]) })],
       [2, () => ({ kind: "elect", topic: dice.pick([BACKLOG, ...TOPICS]) })],
       [1, () => ({ kind: dice.pick(["restart", "cut"]), node: dice.below(3), ms: dice.below(15_000) })],

@@ -67,6 +67,11 @@ export class BudgetGroup implements Needs {
     this.#plan = plan;
   }
 
+  /** Of the member that has joined last, as a broker sees it. */
+  get identity(): { host: string; clientId: string } | undefined {
+    return this.#client === null ? undefined : { host: this.#client.host, clientId: this.#plan.groupId };
+  }
+
   async join(): Promise<void> {
     const { groupId, topics, protocol, sharesClientId, isConsole = false } = this.#plan;
     if (this.#client === null || !sharesClientId) this.#client = this.#cluster.process({ clientId: groupId });
@@ -120,5 +125,26 @@ export class AssignedReader implements Needs {
         this.needs.set(name, result.records.nextOffset);
       }
     }
+  }
+}
+
+/** A consumer with `assign()` that has a member's client id and host, as with librdkafka's defaults. */
+export class SlowReader implements Needs {
+  readonly name = "Client billing/";
+  readonly needs = new Map<string, number>();
+
+  /** It fetches once at the end of a partition, processes records for `ms`, and disconnects. */
+  async run({ site, world }: ClientCluster, group: BudgetGroup, topic: string, ms: number): Promise<void> {
+    const leader = site.leader(topic, 0);
+    if (leader === undefined) return;
+    const client = site.newClient(121, group.identity);
+    const position = { topic, partition: 0, offset: leader.highWatermark };
+    const result = (
+      await sendFetch(client, leader.role.leader, [position], { maxBytes: 100_000 }).catch(() => [])
+    )[0]?.[1];
+    if (result !== undefined && !(result instanceof KafkaError)) this.needs.set(leader.name, position.offset);
+    await world.sleep(ms);
+    this.needs.clear();
+    client.close();
   }
 }

@@ -7,6 +7,7 @@
 import { assert } from "../../../base/assert.ts";
 import { type History, type Model, type RunContext, stepsOf } from "../../../base/testing/model.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import { POLL_INTERVAL_MS } from "../../broker/partition/fetch/consumer-positions.ts";
 import { createAcls } from "../../client/admin/acls.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
 import { sendProduce } from "../../client/requests/produce.ts";
@@ -70,7 +71,10 @@ class BudgetRun {
     const endOffset = Math.max(0, ...this.#written.keys());
     await sites.until("the readers catch up", () => this.#readers.every(({ neededFrom }) => neededFrom >= endOffset));
     const wantedCount = this.#written.size + BUDGET_RECORDS;
-    await sites.until("writes go on", () => this.#written.size > wantedCount);
+    // After a cut or a restart, a reader may go on at another replica and keep its old connection. The budget cannot
+    // tell that from a reader that is still processing its last records, and waits for it.
+    const extraMs = steps.some(({ kind }) => kind === "cut" || kind === "restart") ? POLL_INTERVAL_MS : 0;
+    await sites.until("writes go on", () => this.#written.size > wantedCount, extraMs);
     this.#checkRecords();
     if (sites.a.lines.some((line) => line.includes("Split a segment"))) this.#count("split");
   }

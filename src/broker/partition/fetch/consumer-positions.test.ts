@@ -3,8 +3,6 @@ import { ChangeWatchers } from "../change-watchers.ts";
 import { ConsumerPositions } from "./consumer-positions.ts";
 import { SessionPartitions } from "./session-partitions.ts";
 
-const REPLICA = { leaderEpoch: 0, highWatermark: 100 };
-
 function watched() {
   const clock = { nowMs: 0, ticksMs: () => clock.nowMs };
   const positions = new ConsumerPositions(clock);
@@ -15,13 +13,12 @@ function watched() {
 }
 
 test.each([
-  ["that is connected", {}, false, null, 300_000],
-  ["that disconnects after a minute", {}, false, 60_000, 75_000],
-  ["that is sent to another replica", {}, true, null, 15_000],
-  ["that uses HTTP", { clientPort: undefined }, false, null, 15_000],
-])("how long a consumer %s counts", (_, facts, isRedirected, closedMs, countsMs) => {
+  ["that is connected", {}, null, 300_000],
+  ["that disconnects after a minute", {}, 60_000, 75_000],
+  ["that uses HTTP", { clientPort: undefined }, null, 15_000],
+])("how long a consumer %s counts", (_, facts, closedMs, countsMs) => {
   const { clock, positions, origin, countsAt } = watched();
-  positions.note({ ...origin, ...facts }, 7, REPLICA, true, isRedirected);
+  positions.note({ ...origin, ...facts }, 7);
   clock.nowMs = closedMs ?? 0;
   if (closedMs !== null) origin.close();
   expect([countsMs, countsMs + 1].map(countsAt)).toEqual([true, false]);
@@ -29,10 +26,10 @@ test.each([
 
 test("a partition that is idle in a session counts from the session's last fetch", () => {
   const { positions, origin, countsAt } = watched();
-  positions.note(origin, 100, REPLICA, true, false);
+  positions.note(origin, 100);
   const replica = { changes: new ChangeWatchers() };
   const session = new SessionPartitions([], 0);
-  const reads = { target: { topic: "t", topicId: "id", partition: 0 }, data: REPLICA };
+  const reads = { target: { topic: "t", topicId: "id", partition: 0 }, data: { highWatermark: 100 } };
   session.addSent(reads, () => ({ replica, follower: null, consumer: positions.of(origin) }));
   session.lastFetchMs = 900_000;
   expect(countsAt(1_000_000)).toBe(true);
@@ -40,17 +37,9 @@ test("a partition that is idle in a session counts from the session's last fetch
   expect([1_200_000, 1_200_001].map(countsAt)).toEqual([true, false]);
 });
 
-test.each([
-  ["reads on", 100, REPLICA, false, 0],
-  ["skips records", 101, REPLICA, false, 20],
-  ["fetches in a new leader epoch", 50, { ...REPLICA, leaderEpoch: 1 }, false, 20],
-  ["fetches after another has begun", 50, REPLICA, true, 20],
-])("when a consumer has begun that %s", (_, offset, replica, hasOther, beganMs) => {
-  const { clock, positions, origin } = watched();
-  positions.note(origin, 7, REPLICA, true, false);
-  clock.nowMs = 10;
-  if (hasOther) positions.note({ ...origin, connectionId: "2" }, 7, REPLICA, true, false);
-  clock.nowMs = 20;
-  positions.note(origin, offset, replica, true, false);
-  expect(positions.of(origin).beganMs).toBe(beganMs);
+test("a connection counts by its last offset, and the readers over HTTP by their lowest", () => {
+  const { positions, origin } = watched();
+  const http = { ...origin, connectionId: "2", clientPort: undefined };
+  for (const offset of [8, 7, 9]) for (const each of [origin, http]) positions.note(each, offset);
+  expect(positions.current().map(({ offset }) => offset)).toEqual([9, 7]);
 });

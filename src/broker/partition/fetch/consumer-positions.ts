@@ -1,6 +1,9 @@
 /**
  * Where consumers fetch in one replica, so that the disk budget deletes nothing ahead of them. A position is noted when
  * a fetch reads the partition. While the partition is idle in a fetch session, its position costs nothing.
+ *
+ * A consumer that has left the partition, as after a rebalance, looks like one that is still processing its last
+ * records: both stay connected and do not fetch. A fetch names no group, and client ids may be shared, so both count.
  */
 import type { Clock } from "../../../../base/ports.ts";
 
@@ -23,48 +26,34 @@ export interface FetchOrigin {
 export interface NotedConsumer {
   /** "id/host" */
   readonly client: string;
-  /** Null for fetches that cannot be told from other readers'. Those of one second share their lowest offset. */
-  readonly connectionId: string | null;
   offset: number;
-  /** When it began to read the partition, or came back to it. */
-  beganMs: number;
-  /** When its last fetch arrived. */
   fetchedMs: number;
-  /** Of the replica, at the last read. */
-  leaderEpoch: number;
-  highWatermark: number;
   /** The partition is idle in its fetch session, which updates `fetchedMs` when that ends. */
   isIdle: boolean;
+  /** Infinity while it is connected. */
   closedMs: number;
   forget?: () => void;
 }
 
-type ReplicaState = Pick<NotedConsumer, "leaderEpoch" | "highWatermark">;
-
 export class ConsumerPositions {
   private readonly clock: Pick<Clock, "ticksMs">;
+  /** By connection id. The fetches over HTTP are noted by the second in which they arrive. */
   private readonly noted = new Map<string | number, NotedConsumer>();
-  private lastBeganMs = -Infinity;
   private expiredMs = -Infinity;
 
   constructor(clock: Pick<Clock, "ticksMs">) {
     this.clock = clock;
   }
 
-  /** `isFirst` is false when a fetch reads again after its wait. A redirected consumer goes on at another replica. */
-  note(origin: FetchOrigin, offset: number, replica: ReplicaState, isFirst: boolean, isRedirected: boolean): void {
+  note(origin: FetchOrigin, offset: number): void {
     const nowMs = this.clock.ticksMs();
-    const noted = (isRedirected ? undefined : this.of(origin)) ?? this.add(origin, isRedirected, nowMs);
-    if (noted.connectionId === null) noted.closedMs = nowMs;
-    // A consumer has come back to the partition if the leader has changed, if it skips records, or if another one has
-    // begun since its last fetch.
-    else if (replica.leaderEpoch !== noted.leaderEpoch || offset > noted.highWatermark)
-      noted.beganMs = this.lastBeganMs = nowMs;
-    else if (isFirst && this.lastBeganMs > noted.fetchedMs) noted.beganMs = nowMs;
-    if (isFirst) noted.fetchedMs = nowMs;
-    noted.offset = noted.connectionId === null ? Math.min(noted.offset, offset) : offset;
-    noted.leaderEpoch = replica.leaderEpoch;
-    noted.highWatermark = replica.highWatermark;
+    const noted = this.of(origin);
+    if (noted === undefined) {
+      this.add(origin, offset, nowMs);
+      return;
+    }
+    noted.offset = offset;
+    noted.fetchedMs = nowMs;
   }
 
   of({ connectionId }: FetchOrigin): NotedConsumer | undefined {
@@ -83,27 +72,22 @@ export class ConsumerPositions {
     return [...this.noted.values()];
   }
 
-  private add(origin: FetchOrigin, isRedirected: boolean, nowMs: number): NotedConsumer {
+  private add(origin: FetchOrigin, offset: number, nowMs: number): void {
     if (nowMs - this.expiredMs > RECONNECT_MS) this.current();
+    const client = `${origin.clientId ?? ""}/${origin.clientHost}`;
+    const noted: NotedConsumer = { client, offset, fetchedMs: nowMs, isIdle: false, closedMs: Infinity };
     // The readers of an HTTP gateway cannot be told apart, in this process or on its connection from another broker.
-    const isShared = isRedirected || origin.clientPort === undefined || /^broker-\d+-http$/.test(origin.clientId ?? "");
-    return this.noted.getOrInsertComputed(isShared ? Math.floor(nowMs / 1_000) : origin.connectionId, () => {
-      const noted: NotedConsumer = {
-        client: `${origin.clientId ?? ""}/${origin.clientHost}`,
-        connectionId: isShared ? null : origin.connectionId,
-        offset: Infinity,
-        beganMs: nowMs,
-        fetchedMs: nowMs,
-        leaderEpoch: -1,
-        highWatermark: -1,
-        isIdle: false,
-        closedMs: Infinity,
-      };
-      const closed = (): void => {
-        noted.closedMs = this.clock.ticksMs();
-      };
-      if (!isShared) noted.forget = origin.onClose(closed);
-      return noted;
+    // So the lowest offset of each second counts as a reader that has just disconnected.
+    if (origin.clientPort === undefined || /^broker-\d+-http$/.test(origin.clientId ?? "")) {
+      const second = Math.floor(nowMs / 1_000);
+      const lowest = this.noted.getOrInsert(second, noted);
+      lowest.offset = Math.min(lowest.offset, offset);
+      lowest.closedMs = nowMs;
+      return;
+    }
+    noted.forget = origin.onClose(() => {
+      noted.closedMs = this.clock.ticksMs();
     });
+    this.noted.set(origin.connectionId, noted);
   }
 }

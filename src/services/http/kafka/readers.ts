@@ -51,10 +51,9 @@ export async function readingGroupsAt(
     const { members = [], isReassigning = false } = group.state === "Empty" ? {} : await membershipOf(session, group);
     const facts = { group: group.id, isShare: group.type === "share", hasMembers: group.state !== "Empty" };
     for (const topic of topics) {
-      const assigned = members.filter(({ assignment }) => assignment.some((each) => each.topic === topic));
-      if (assigned.length === 0 && !isReassigning && !byTopic.has(topic)) continue;
-      const clients = assigned.map(({ clientId, host }) => `${clientId}/${host}`);
-      found.push({ ...facts, topic, clients, offsets: known(byTopic.get(topic) ?? []) });
+      const isAssigned = members.some(({ assignment }) => assignment.some((each) => each.topic === topic));
+      if (!isAssigned && !isReassigning && !byTopic.has(topic)) continue;
+      found.push({ ...facts, topic, offsets: known(byTopic.get(topic) ?? []) });
     }
   });
   return found;

@@ -67,7 +67,9 @@ function outlookFinding(facts: StatusFacts, node: number, outlook: SpaceOutlook)
 function budgetAdvice(facts: StatusFacts, blocked: BlockedBudget | null): Pick<Finding, "fix" | "commands"> {
   const [holder, fetcher] = [blocked?.holders[0], blocked?.fetchers?.[0]];
   if (fetcher !== undefined && fetcher.bytes > (holder?.bytes ?? 0))
-    return { fix: `Let client ${fetcher.client} read on, or stop it.` };
+    return {
+      fix: `Let client ${fetcher.client} read on, or stop it. If it has left these partitions, as after a rebalance or a leader change, wait: it counts for five minutes after its last fetch of them.`,
+    };
   if (holder?.state === "stopped")
     return {
       fix: `Start the consumers of group ${holder.group}, or delete the group if it is no longer used.`,
