@@ -182,7 +182,7 @@ function createCoordinators(
     publisher,
   });
   const producerIds = createProducerIds(foundation, lifecycle);
-  const autoTopics = new AutoTopicCreation(config, metadata.channel, peerPorts.logger);
+  const autoTopics = new AutoTopicCreation(config, metadata.channel, peerPorts.logger, peerPorts.clock);
   const transactions = createTransactions({ ...partsOf("transactions"), services: { image, producerIds } });
   const verifier = transactionVerifier({
     ...partsOf("transactions"),

@@ -9,7 +9,7 @@ import { clusterImage, directoryOf, type TestBroker } from "../metadata/testing/
 import { metadata } from "./03-metadata.ts";
 import type { Services } from "./handler/services.ts";
 import { DataPlane } from "./testing/data-plane.ts";
-import type { CreationResult } from "./topics/auto-topic-creation.ts";
+import type { Creation } from "./topics/auto-topic-creation.ts";
 
 const ALPHA = "AlphaAlphaAlphaAlphaAA";
 
@@ -24,7 +24,7 @@ async function plane(
 ) {
   const made = await DataPlane.open(overrides);
   const autoCreated: string[] = [];
-  const creations = new Map<string, Promise<CreationResult>>();
+  const creations = new Map<string, Creation>();
   const autoTopics = {
     create: (names: readonly string[]) => autoCreated.push(...names),
     creationOf: (name: string) => creations.get(name),
@@ -130,9 +130,9 @@ test("a missing topic is created if broker and client allow it, and the client m
 
 test("in versions 4 to 12, a topic that is still coming gets LEADER_NOT_AVAILABLE, and a rejected one is unknown", async () => {
   const { getMetadata, creations, made } = await plane();
-  creations.set("slow", new Promise(() => {}));
-  creations.set("created-elsewhere", Promise.resolve({ failed: [] }));
-  creations.set("rejected", Promise.resolve({ failed: ["rejected"] }));
+  creations.set("slow", { result: new Promise(() => {}), waitedMs: () => 0 });
+  creations.set("created-elsewhere", { result: Promise.resolve({ failed: [] }), waitedMs: () => 0 });
+  creations.set("rejected", { result: Promise.resolve({ failed: ["rejected"] }), waitedMs: () => 0 });
   const errorsIn = async (version: number) => {
     const response = getMetadata({ topics: named(...creations.keys()) }, version);
     await made.settle();
@@ -143,6 +143,21 @@ test("in versions 4 to 12, a topic that is still coming gets LEADER_NOT_AVAILABL
   const [coming, unknown] = ["LEADER_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"] as const;
   for (const version of [4, 12]) expect(await errorsIn(version)).toEqual([coming, coming, unknown]);
   for (const version of [3, 13]) expect(await errorsIn(version)).toEqual([unknown, unknown, unknown]);
+});
+
+test.each([600, 1_000, 60_000])("a creation that began %d ms ago gets only the rest of its second", async (ms) => {
+  const { getMetadata, creations, made } = await plane();
+  creations.set("slow", { result: new Promise(() => {}), waitedMs: () => ms });
+  const errors: string[] = [];
+  const response = Promise.resolve(getMetadata({ topics: named("slow") }, 12));
+  void response.then(({ topics }) => errors.push(errorName(topics[0]!.errorCode)));
+  await made.settle();
+  if (ms < 1_000) {
+    expect(errors).toEqual([]);
+    made.clock.advance(1_000 - ms);
+    await made.settle();
+  }
+  expect(errors).toEqual(["LEADER_NOT_AVAILABLE"]);
 });
 
 test.each([

@@ -41,7 +41,10 @@ const AUTHORIZED_OPERATIONS_SINCE = 8;
 const CLUSTER_OPERATIONS_UNTIL = 10;
 const AWAITS_CREATION_SINCE = 4;
 const AWAITS_CREATION_UNTIL = 12;
-/** Later responses on the connection wait too, so the wait must stay far below a client's timeouts. */
+/**
+ * Later responses on the connection wait too, so the wait must stay far below a client's timeouts. It counts from the
+ * start of the creation. Otherwise each retry during a controller outage would delay the writes to other topics again.
+ */
 const CREATION_WAIT_MS = 1_000;
 
 export const metadata = api({
@@ -100,7 +103,9 @@ function* allTopics(services: Services, request: MetadataRequest, context: Reque
  * LEADER_NOT_AVAILABLE, as every new topic did from a broker with ZooKeeper. Clients of that time, such as kafkajs,
  * retry that error, but fail on the UNKNOWN_TOPIC_OR_PARTITION with which Kafka 4 responds.
  *
- * Version 13 came with Kafka 4, so its clients expect that error. Apache's own tests also require it of version 1.
+ * Only versions 4 to 12 wait. Version 13 came with Kafka 4, so its clients retry UNKNOWN_TOPIC_OR_PARTITION. Versions
+ * 0 to 3 keep Kafka 4's response because Apache's own tests, which this broker must pass, send a request of version 1
+ * for a new topic and expect UNKNOWN_TOPIC_OR_PARTITION.
  */
 function afterCreation(
   services: Services,
@@ -116,13 +121,17 @@ function afterCreation(
   if (awaited.length === 0) return first;
   const respond = async (): Promise<MetadataResponse> => {
     const coming = new NameSet(awaited);
-    const creations = Array.from(new Set(awaited.map((name) => autoTopics.creationOf(name))), async (creation) => {
-      for (const name of (await creation)?.failed ?? []) coming.delete(name);
+    const creations = new Set(awaited.flatMap((name) => autoTopics.creationOf(name) ?? []));
+    const waits = Array.from(creations, async ({ result, waitedMs }) => {
+      const leftMs = CREATION_WAIT_MS - waitedMs();
+      if (leftMs <= 0) return;
+      const timeout = Promise.withResolvers<void>();
+      const cancel = clock.after(leftMs, timeout.resolve);
+      const outcome = await Promise.race([result, timeout.promise]);
+      cancel();
+      for (const name of outcome?.failed ?? []) coming.delete(name);
     });
-    const timeout = Promise.withResolvers<void>();
-    const cancel = clock.after(CREATION_WAIT_MS, timeout.resolve);
-    await Promise.race([Promise.all(creations), timeout.promise]);
-    cancel();
+    await Promise.all(waits);
     const again = { ...request, allowAutoTopicCreation: false };
     const steps = namedTopics(services, services.image(), again, request.topics ?? [], context);
     const response = await inSlices(clock, Metadata.name, steps);

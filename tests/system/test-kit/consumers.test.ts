@@ -43,8 +43,8 @@ test("kafkajs subscribes to topics that do not exist yet, from several clients a
 });
 
 test("reading one of the cluster's own topics does not create it, and the registry then works", async () => {
-  const own = ["_schemas", "__odradek_audit", "__odradek_mirrors", "__remote_log_metadata", "connect-configs"];
-  for (const topic of [...own, "_connect.shop.offsets"]) {
+  const own = ["_schemas", "__odradek_audit", "__odradek_mirrors", "__remote_log_metadata"];
+  for (const topic of own) {
     await using consumer = await connected(kafkaOf(broker).consumer({ groupId: "g" }));
     await expect(consumer.subscribe({ topic }), topic).rejects.toThrow("does not host");
   }

@@ -10,6 +10,8 @@ test("the controller has request.timeout.ms to create a topic automatically", ()
   const requests: unknown[] = [];
   const send = (_: unknown, request: unknown) => new Promise(() => requests.push(request));
   const logger = {} as Logger;
-  new AutoTopicCreation(new LiveConfig(given, logger), { send } as unknown as ControllerChannel, logger).create(["t"]);
+  new AutoTopicCreation(new LiveConfig(given, logger), { send } as unknown as ControllerChannel, logger, {
+    ticksMs: () => 0,
+  }).create(["t"]);
   expect(requests).toMatchObject([{ timeoutMs: 1234 }]);
 });

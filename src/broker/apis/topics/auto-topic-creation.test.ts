@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
+import { code } from "../../../../protocol/errors.ts";
 import type { CreateTopicsRequest, CreateTopicsResponse } from "../../../../protocol/generated/create-topics.ts";
 import { LiveConfig } from "../../config/live.ts";
 import { parseStatic } from "../../config/static.ts";
@@ -35,8 +36,16 @@ function creation(overrides: [string, string][] = []) {
     },
   } as unknown as ControllerChannel;
   const logger = new MemoryLogger();
-  const topics = new AutoTopicCreation(config, controller, logger);
-  return { topics, sent, logger, respond: (code: number) => respond(code), fail: (error: unknown) => fail(error) };
+  const time = { ms: 0 };
+  const topics = new AutoTopicCreation(config, controller, logger, { ticksMs: () => time.ms });
+  return {
+    topics,
+    time,
+    sent,
+    logger,
+    respond: (code: number) => respond(code),
+    fail: (error: unknown) => fail(error),
+  };
 }
 
 test("the offsets topic has the configured partitions, replicas and segment size, and is compacted", () => {
@@ -95,4 +104,33 @@ test("the topics of one client request are created in one request", () => {
   topics.create(["a"]);
   topics.create(["a", "b", "c"]);
   expect(sent.map((request) => request.topics.map(({ name }) => name))).toEqual([["a"], ["b", "c"]]);
+});
+
+test("the wait for the controller continues over the attempts of an outage, and starts again after it", async () => {
+  const { topics, time, respond, fail } = creation();
+  const waitedAfter = async (end: () => void): Promise<number | undefined> => {
+    time.ms += 30_000;
+    end();
+    await topics.creationOf("t")?.result;
+    topics.create(["t"]);
+    return topics.creationOf("t")?.waitedMs();
+  };
+  topics.create(["t"]);
+  expect(await waitedAfter(() => fail(new Error("no controller")))).toBe(30_000);
+  expect(await waitedAfter(() => respond(code("REQUEST_TIMED_OUT")))).toBe(60_000);
+  expect(await waitedAfter(() => respond(code("NONE")))).toBe(0);
+});
+
+test("Connect's names are reserved only where its workers are configured", () => {
+  const names = ["connect-status", "connect-offsets", "_connect.order-status"];
+  const plain = creation();
+  plain.topics.create([...names, "_schemas"]);
+  expect(plain.sent[0]?.topics).toMatchObject(names.map((name) => ({ name, configs: [] })));
+  const { topics, sent, logger } = creation([["odradek.connect.urls", "http://localhost:8083"]]);
+  topics.create(names);
+  topics.create(names);
+  expect(sent).toEqual([]);
+  expect(logger.lines.map((line) => line.split(" ")[2])).toEqual(names);
+  topics.create(Array.from({ length: 500 }, (_, n) => `_connect.${n}.status`));
+  expect(logger.lines).toHaveLength(100);
 });

@@ -2,12 +2,12 @@
  * Automatic topic creation: the coordinators' topics on first use, and other topics through Metadata if
  * auto.create.topics.enable is set.
  */
-import { NameMap } from "../../../../base/name-map.ts";
-import type { Logger } from "../../../../base/ports.ts";
+import { NameMap, NameSet } from "../../../../base/name-map.ts";
+import type { Clock, Logger } from "../../../../base/ports.ts";
 import { code, errorName } from "../../../../protocol/errors.ts";
 import { type CreatableTopic, CreateTopics } from "../../../../protocol/generated/create-topics.ts";
 import type { LiveConfig } from "../../config/live.ts";
-import { ownerOf, type TopicOwner } from "../../config/own-topics.ts";
+import { ownerOf } from "../../config/own-topics.ts";
 import { type ControllerChannel, type ControllerContext, ownContext } from "../../metadata/controller/channel.ts";
 
 const createTopicsVersion = 7;
@@ -15,23 +15,39 @@ const createTopicsVersion = 7;
 const asDefault = -1;
 /** The most failures of one request that are logged by name. */
 const LOGGED_FAILURES_MAX = 10;
+/** The most reserved names that are logged. Clients choose the names, so the set needs a bound. */
+const LOGGED_RESERVED_MAX = 100;
+
+const isUndecided = (errorCode: number): boolean =>
+  errorCode === code("REQUEST_TIMED_OUT") || errorCode === code("NOT_CONTROLLER");
 
 export interface CreationResult {
   /** The topics of the request that do not exist. One that another broker has just created is not among them. */
   readonly failed: readonly string[];
 }
 
+export interface Creation {
+  /** Never rejects. */
+  readonly result: Promise<CreationResult>;
+  /** How long this broker has waited for the controller, including earlier attempts that got no decision. */
+  readonly waitedMs: () => number;
+}
+
 export class AutoTopicCreation {
   private readonly config: LiveConfig;
   private readonly controller: ControllerChannel;
   private readonly logger: Logger;
-  private readonly inFlight = new NameMap<Promise<CreationResult>>();
-  private readonly loggedOwners = new Set<TopicOwner>();
+  private readonly clock: Pick<Clock, "ticksMs">;
+  private readonly inFlight = new NameMap<Creation>();
+  private readonly loggedReserved = new NameSet();
+  /** When the first request after the controller's last decision was sent. It stays set throughout an outage. */
+  private waitingSinceMs: number | null = null;
 
-  constructor(config: LiveConfig, controller: ControllerChannel, logger: Logger) {
+  constructor(config: LiveConfig, controller: ControllerChannel, logger: Logger, clock: Pick<Clock, "ticksMs">) {
     this.config = config;
     this.controller = controller;
     this.logger = logger;
+    this.clock = clock;
   }
 
   /**
@@ -49,9 +65,12 @@ export class AutoTopicCreation {
       timeoutMs: this.config.get("request.timeout.ms"),
       validateOnly: false,
     };
-    const creation = this.controller.send(CreateTopics, request, { ...context, apiVersion: createTopicsVersion }).then(
+    this.waitingSinceMs ??= this.clock.ticksMs();
+    const sinceMs = this.waitingSinceMs;
+    const result = this.controller.send(CreateTopics, request, { ...context, apiVersion: createTopicsVersion }).then(
       ({ topics }) => {
         done();
+        if (topics.some(({ errorCode }) => !isUndecided(errorCode))) this.waitingSinceMs = null;
         const failed = topics.filter(({ errorCode }) => errorCode !== 0);
         for (const { name, errorCode, errorMessage } of failed.slice(0, LOGGED_FAILURES_MAX)) {
           this.logger.warn(
@@ -70,23 +89,26 @@ export class AutoTopicCreation {
         return { failed: names };
       },
     );
+    const creation = { result, waitedMs: () => this.clock.ticksMs() - sinceMs };
     for (const name of names) this.inFlight.set(name, creation);
   }
 
-  /** The request that is creating the topic, if one is in flight. It never rejects. */
-  creationOf(name: string): Promise<CreationResult> | undefined {
+  /** The request that is creating the topic, if one is in flight. */
+  creationOf(name: string): Creation | undefined {
     return this.inFlight.get(name);
   }
 
   /**
    * A service creates its own topic, such as `_schemas`, with the settings that keep its state. With the defaults of an
-   * ordinary topic, retention would delete that state.
+   * ordinary topic, retention would delete that state. Applications use names such as `connect-status` too, so
+   * Connect's names are reserved only if this broker is configured with Connect workers.
    */
   private isLeftToOwner(name: string): boolean {
     const owner = ownerOf(name, new Map());
     if (owner === null) return false;
-    if (!this.loggedOwners.has(owner)) {
-      this.loggedOwners.add(owner);
+    if (owner === "connect" && this.config.get("odradek.connect.urls").length === 0) return false;
+    if (!this.loggedReserved.has(name) && this.loggedReserved.size < LOGGED_RESERVED_MAX) {
+      this.loggedReserved.add(name);
       this.logger.warn(
         `Topic ${name} is not created automatically: the service that keeps its state there creates it. To use the name for something else, create the topic yourself`,
       );
