@@ -39,8 +39,8 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "Producer state expires `producer.id.expiration.ms` after the last write. Apache goes by record timestamps, so it can forget a backfilling producer and accept duplicates.",
   ],
   Responses: [
-    "A Metadata request of versions 4 to 12 that creates a topic automatically waits for it, and gets LEADER_NOT_AVAILABLE if that takes over a second. So the first use of a topic works in kafkajs, as it did with ZooKeeper. Apache responds with UNKNOWN_TOPIC_OR_PARTITION at once, as Odradek does to the other versions.",
-    "`_schemas`, `__remote_log_metadata`, Connect's topics and Odradek's own are never created automatically, because the default settings would delete their state.",
+    "A Metadata request of versions 4 to 12 that creates a topic automatically waits for it, and gets LEADER_NOT_AVAILABLE once the creation has taken a second. During a controller outage, later requests get that error at once. So the first use of a topic works in kafkajs, as it did with ZooKeeper. Apache responds with UNKNOWN_TOPIC_OR_PARTITION at once, as Odradek does to the other versions.",
+    "`_schemas`, `__remote_log_metadata`, `__odradek_audit` and `__odradek_mirrors` are never created automatically, because the default settings would delete their state. If `odradek.connect.urls` is set, neither are `connect-configs`, `connect-offsets`, `connect-status`, and names that begin with `_connect.` and end in `configs`, `offsets` or `status`. The broker logs the first 100 such names. To use `_schemas` or one of Connect's names for your own records, create the topic yourself with `--config odradek.owner=none`.",
     "Lists have Apache's order, except a few that it derives from hash tables or its source code, such as DescribeConfigs entries, ListGroups and group members (`compat-tests/apache/oracle/masks.ts`).",
     "Invalid input on which Apache hangs, closes the connection or fails over gets a response, and an error message over 32 KiB is shortened. A few values that Apache accepts are rejected, such as the quota address `127.9` (`otherwise` in `compat-tests/apache/oracle/invalid/`).",
   ],
@@ -114,6 +114,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "`request_percentage` counts time on the event loop and on validation threads; 100 is one core. Waiting is free.",
     "A client is measured only from its first request under a quota.",
     "A batch that is larger than ten seconds of `consumer_byte_rate` is sent, and the client then waits until the quota has covered it. Apache never sends it.",
+    "A fetch is limited to what is left of the quota, and a batch that does not fit [beside other consumers](quotas.md#consumers-that-share-a-quota) is sent after a wait. Apache limits a fetch to ten seconds of the quota, and withholds it for as long as the others leave less than that.",
     "IP quotas need an address; host names are not resolved.",
     "Controller connections have no creation rate limit.",
   ],

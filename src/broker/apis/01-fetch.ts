@@ -47,7 +47,7 @@ export const fetch = api<FetchRequest, SentFetch>({
     for (const { topic, topicId } of request.topics) checkTopicId(services.image(), topic, topicId);
     const response = await send(request);
     const partitions = response.responses.flatMap((topic) => topic.partitions);
-    const bytesOf = (): number => partitions.reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
-    return (context.usage?.mayFetch(bytesOf) ?? true) ? response : { ...response, responses: [] };
+    const bytes = partitions.reduce((sum, { records }) => sum + (records?.length ?? 0), 0);
+    return (context.usage?.mayFetch(() => bytes, bytes) ?? true) ? response : { ...response, responses: [] };
   },
 });

@@ -173,7 +173,8 @@ class FetchRun {
     const { context, session, fetching } = this;
     const response = responseOf(0);
     const { usage } = context;
-    const isWithinQuota = usage == null || usage.mayFetch(() => sizeOf(results, context.apiVersion));
+    const isWithinQuota =
+      usage == null || usage.mayFetch(() => sizeOf(results, context.apiVersion), recordBytesOf(results));
     if (session.isOutdated()) response.errorCode = code("INVALID_SHARE_SESSION_EPOCH");
     if (!isWithinQuota || response.errorCode !== 0) {
       fetching?.giveBack();
@@ -238,6 +239,9 @@ function addAcknowledged(response: ShareFetchResponse, acknowledged: readonly Ac
     data.acknowledgeErrorMessage = message;
   }
 }
+
+const recordBytesOf = (results: readonly PartitionResult[]): number =>
+  results.reduce((sum, { data }) => sum + data.records.length, 0);
 
 /** The size that Kafka charges to the quota: the body plus four bytes. */
 function sizeOf(results: readonly PartitionResult[], version: number): number {

@@ -65,7 +65,7 @@ describe("fetched bytes", () => {
     let sent = 0;
     for (let [elapsedMs, turn] = [0, 0]; elapsedMs < 1_000_000; ) {
       const bytes = inTurn[turn % inTurn.length]!;
-      const waitMs = held.fetched(client("a"), () => bytes, 0);
+      const waitMs = held.fetched(client("a"), () => bytes, 0, bytes > held.fetchBytesMax(client("a")) ? bytes : 0);
       if (waitMs === 0) [sent, turn] = [sent + bytes, turn + 1];
       expect(sent).toBeLessThanOrEqual(11_000 + Math.max(...inTurn) + elapsedMs);
       clock.advance(waitMs);
@@ -78,12 +78,75 @@ describe("fetched bytes", () => {
     let current = quotas;
     const clock = new FakeClock();
     const held = new ClientQuotas({ clock, quotas: () => current, windows });
-    expect(held.fetched(client("a"), () => 1_000_000, 0)).toBe(0);
+    expect(held.fetched(client("a"), () => 1_000_000, 0, 1_000_000)).toBe(0);
     clock.advance(60_000);
     expect(held.fetched(client("a"), () => 10, 0)).toBe(10_000);
     current = quotasOf([{ "client-id": "a" }, { consumer_byte_rate: 1_000_000 }]);
     clock.advance(1_000);
     expect(held.fetched(client("a"), () => 10, 0)).toBe(0);
+  });
+
+  /**
+   * Two consumers share 64 KB/s for five minutes: one tails 31 KB/s, and the other has an endless backlog. Returns the
+   * bytes per second and the longest pause of each.
+   */
+  function besideTail(batchBytes: number) {
+    const clock = new FakeClock();
+    const held = clientQuotasWith(quotasOf([{ "client-id": "a" }, { consumer_byte_rate: 64_000 }]), clock);
+    const consumer = (batch: number, dueMs: number) => ({
+      batch,
+      dueMs,
+      lastMs: dueMs,
+      perSecond: 0,
+      pauseMs: 0,
+      sent: 0,
+    });
+    const [tail, backlog] = [consumer(3_100, 0), consumer(batchBytes, 11_000)];
+    for (let ms = 0; ms < 300_000; ms += 10, clock.advance(10)) {
+      for (const each of [backlog, tail]) {
+        const available = each === tail ? Math.floor(ms / 100) - tail.sent / tail.batch : Infinity;
+        if (ms < each.dueMs || available === 0) continue;
+        const usage = new RequestUsage(held, { ...client("a"), connectionId: String(each.batch) }, 100, held.nowMs());
+        const bytes = each.batch * Math.max(1, Math.min(available, Math.floor(usage.fetchBytesMax / each.batch)));
+        const framingBytes = 90;
+        if (usage.mayFetch(() => bytes + framingBytes, bytes)) {
+          each.sent += bytes;
+          each.perSecond = each.sent / 300;
+          each.pauseMs = Math.max(each.pauseMs, ms - each.lastMs);
+          each.lastMs = ms;
+        }
+        each.dueMs = ms + usage.complete(0);
+      }
+    }
+    return { tail, backlog };
+  }
+
+  test("a backlog of small batches shares the quota with a tailing consumer, without long pauses", () => {
+    const { tail, backlog } = besideTail(1_000);
+    expect(tail.perSecond).toBeGreaterThan(29_000);
+    expect(tail.pauseMs).toBeLessThan(5_000);
+    expect(backlog.perSecond).toBeGreaterThan(25_000);
+    expect(tail.perSecond + backlog.perSecond).toBeLessThan(67_000);
+  });
+
+  test.each([16_000, 100_000, 300_000, 500_000, 639_990, 900_000])(
+    "so do batches of %d bytes, with pauses",
+    (bytes) => {
+      const { tail, backlog } = besideTail(bytes);
+      expect(Math.min(tail.perSecond, backlog.perSecond)).toBeGreaterThan(15_000);
+      expect(tail.perSecond + backlog.perSecond).toBeLessThan(67_000);
+    },
+  );
+
+  test("a consumer that reconnects for each fetch gets its oversized batches too", () => {
+    const clock = new FakeClock();
+    const held = clientQuotasWith(quotas, clock);
+    let sent = 0;
+    for (let second = 0; second < 200; second++, clock.advance(1_000)) {
+      if (held.fetched({ ...client("a"), connectionId: String(second) }, () => 14_000, 0, 14_000) === 0) sent++;
+      held.fetched({ ...client("a"), connectionId: "tail" }, () => 100, 0);
+    }
+    expect(sent).toBeGreaterThan(3);
   });
 
   test("the size is not computed for a client without a quota", () => {

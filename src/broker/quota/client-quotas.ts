@@ -32,11 +32,25 @@ export interface ClientUse {
   readonly averageWaitMs: number;
 }
 
+/** The connection tells apart the consumers that share a quota. */
+export interface Fetcher extends Client {
+  readonly connectionId?: string;
+}
+
 class ClientMeter implements Meter {
   readonly rate: Rate;
   readonly waits = new RecentValues();
-  /** Only for fetches. It is overdrawn by a response too large for `rate`, which would forget it with its window. */
+  /**
+   * The debt for a batch that was larger than the quota of all windows. `rate` cannot hold that debt, because
+   * it drops each sample after 11 s by default, and 6 MB at 64 KB/s take 94 s to cover.
+   */
   overdraft: TokenBucket | null = null;
+  /** The connection that got that batch. */
+  debtor: Fetcher["connectionId"];
+  /** Whether that debt has kept smaller responses from another connection. */
+  hasBlockedOthers = false;
+  /** The connection that is waiting for a large batch, and when the batch was first withheld. */
+  withheld: { connectionId: Fetcher["connectionId"]; readonly sinceMs: number } | null = null;
 
   constructor(windows: Windows) {
     this.rate = new Rate(windows);
@@ -88,33 +102,68 @@ export class ClientQuotas {
    * Records the bytes of a fetch response, and returns the throttle time, which is at least `waitMs`. A throttled
    * client gets an empty response, so its bytes are not counted.
    *
-   * A response has at least one batch, which can be larger than `fetchBytesMax`. Such a response is sent all the same,
-   * and the client gets nothing more until the quota has covered it: 900 KB at 64 KB/s are followed by 14 s of waiting.
+   * A response has at least one batch, even if that is over the fetch's limit. `largeBatchBytes` is the size of such a
+   * batch, and otherwise 0. If it is larger than the quota of all windows, it is sent on credit, and the client gets
+   * nothing more until the quota has covered it: 900 KB at 64 KB/s are followed by 14 s of waiting.
    */
-  fetched(client: Client, bytesOf: () => number, waitMs: number): number {
+  fetched(client: Fetcher, bytesOf: () => number, waitMs: number, largeBatchBytes = 0): number {
     const nowMs = this.nowMs();
     const account = this.#accounts.Fetch.of(this.#options.quotas(), client, nowMs);
     if (account === null) return waitMs;
     const { meter, perSecond } = account;
+    const isOversized = largeBatchBytes > this.#bytesMax(perSecond);
     const overdrawnMs = this.overdrawnMs(client);
-    if (overdrawnMs > 0) return Math.max(waitMs, overdrawnMs);
+    if (overdrawnMs > 0) {
+      if (!isOversized && client.connectionId !== meter.debtor) meter.hasBlockedOthers = true;
+      return Math.max(waitMs, overdrawnMs);
+    }
     meter.overdraft = null;
     const bytes = bytesOf();
-    const isOversized = bytes > this.#bytesMax(perSecond);
     meter.rate.record(bytes, nowMs);
-    const longerMs = Math.max(waitMs, isOversized ? 0 : meter.rate.waitMs(perSecond, nowMs));
-    if (longerMs > 0) meter.rate.record(-bytes, nowMs);
-    else if (isOversized) {
-      // The client waits for all that it has recently fetched, and at least until `rate` has forgotten that.
-      const { count, lengthMs } = this.#options.windows;
-      const owedBytes = Math.max(meter.rate.used(nowMs), (perSecond * count * lengthMs) / 1_000);
-      meter.overdraft = overdrawnBy(owedBytes, perSecond, nowMs);
+    const throttleMs = meter.rate.waitMs(perSecond, nowMs);
+    let fetchWaitMs = throttleMs;
+    // Waiting cannot make an oversized batch fit. It waits only to give the other consumers of the quota their turn.
+    if (isOversized && !meter.hasBlockedOthers) fetchWaitMs = 0;
+    else if (largeBatchBytes > 0 && throttleMs > 0)
+      fetchWaitMs = Math.min(
+        throttleMs,
+        this.#untilSentMs(meter, client, (largeBatchBytes / perSecond) * 1_000, nowMs),
+      );
+    if (fetchWaitMs > 0 || waitMs > 0) {
+      meter.rate.record(-bytes, nowMs);
+      return Math.max(waitMs, fetchWaitMs);
     }
-    return longerMs;
+    if (meter.withheld?.connectionId === client.connectionId) meter.withheld = null;
+    if (isOversized) {
+      // The debt is this response plus the others in `rate`'s windows. It is at least the quota of all windows, so
+      // that the wait lasts until these bytes have left `rate`. Otherwise they would throttle the client a second time.
+      const owedBytes = Math.max(meter.rate.used(nowMs), (perSecond * this.#allWindowsMs) / 1_000);
+      meter.overdraft = overdrawnBy(owedBytes, perSecond, nowMs);
+      meter.debtor = client.connectionId;
+      meter.hasBlockedOthers = false;
+    }
+    return 0;
   }
 
   /**
-   * The throttle time that follows a response over `fetchBytesMax`. A long wait comes in parts, so that the client's
+   * How much longer a large batch that does not fit is withheld. After all windows, the consumer's own usage has
+   * expired, so only other consumers can keep the batch from fitting: at 64 KB/s, 500 KB never fit beside a consumer
+   * that reads 31 KB/s. So the batch is then sent over the quota, and throttles the others while it is in the
+   * windows. The connections with such batches take turns.
+   */
+  #untilSentMs(meter: ClientMeter, { connectionId }: Fetcher, costMs: number, nowMs: number): number {
+    const allMs = this.#allWindowsMs;
+    meter.withheld ??= { connectionId, sinceMs: nowMs };
+    // A connection that still wanted its batch would have got it by now. Its consumer may have reconnected.
+    if (nowMs - meter.withheld.sinceMs > 3 * allMs) meter.withheld.connectionId = connectionId;
+    if (meter.withheld.connectionId !== connectionId) return allMs;
+    // Twice the batch's cost leaves the others half of the quota.
+    const totalMs = Math.max(allMs, 2 * Math.min(costMs, allMs));
+    return Math.min(allMs, Math.max(0, Math.ceil(meter.withheld.sinceMs + totalMs - nowMs)));
+  }
+
+  /**
+   * The throttle time that follows a response on credit. A long wait comes in parts, so that the client's
    * requests do not time out and a raised quota takes effect.
    */
   overdrawnMs(client: Client): number {
@@ -124,14 +173,28 @@ export class ClientQuotas {
     return Math.min(waitMs, Math.max(1_000, this.#measuredMs));
   }
 
-  /** The size to which a fetch is limited. A larger response would exceed the quota however long the client waited. */
+  /**
+   * The size to which a fetch is limited: what is left of the quota, but at least one window's share. A response is
+   * sent whole or not at all, so a larger one would never fit while another consumer uses the same quota.
+   */
   fetchBytesMax(client: Client): number {
-    const account = this.#accounts.Fetch.of(this.#options.quotas(), client, this.nowMs());
-    return account === null ? Infinity : this.#bytesMax(account.perSecond);
+    const nowMs = this.nowMs();
+    const account = this.#accounts.Fetch.of(this.#options.quotas(), client, nowMs);
+    if (account === null) return Infinity;
+    const { meter, perSecond } = account;
+    const bytesMax = this.#bytesMax(perSecond);
+    const windowBytes = Math.floor((perSecond * this.#options.windows.lengthMs) / 1_000);
+    return Math.min(bytesMax, Math.max(windowBytes, bytesMax - meter.rate.used(nowMs)));
   }
 
+  /** A larger response would exceed the quota however long the client waited. */
   #bytesMax(perSecond: number): number {
     return Math.floor((perSecond * this.#measuredMs) / 1_000);
+  }
+
+  get #allWindowsMs(): number {
+    const { count, lengthMs } = this.#options.windows;
+    return count * lengthMs;
   }
 
   /** The least time over which a rate is measured. */

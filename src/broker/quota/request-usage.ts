@@ -1,15 +1,15 @@
 /** One request's usage of its client's quotas. It is created only while quotas are configured. */
-import type { ClientQuotas, QuotaType, Resource } from "./client-quotas.ts";
-import type { Client } from "./limits.ts";
+import type { ClientQuotas, Fetcher, QuotaType, Resource } from "./client-quotas.ts";
 
 export class RequestUsage {
   readonly #quotas: ClientQuotas;
-  readonly #client: Client;
+  readonly #client: Fetcher;
   readonly #requestBytes: number;
   readonly #startedMs: number;
   /** The time until the handler returned a response or began to wait. */
   #tookMs: number | null = null;
   #chargedMs = 0;
+  #fetchBytesMax: number | null = null;
   /** Requests between nodes are exempt from the request quota. */
   readonly #isExempt: boolean;
   /** True once the request time is recorded. */
@@ -19,7 +19,7 @@ export class RequestUsage {
   /** The quota that was exceeded; null if none was, or if the throttle time is the controller's. */
   #exceeded: Resource | null = null;
 
-  constructor(quotas: ClientQuotas, client: Client, requestBytes: number, startedMs: number, isFree = false) {
+  constructor(quotas: ClientQuotas, client: Fetcher, requestBytes: number, startedMs: number, isFree = false) {
     this.#quotas = quotas;
     this.#client = client;
     this.#requestBytes = requestBytes;
@@ -47,17 +47,23 @@ export class RequestUsage {
     this.#wait("Produce", this.#quotas.produced(this.#client, this.#requestBytes));
   }
 
-  /** True if a response of this size may be sent. A throttled client gets an empty response instead. */
-  mayFetch(bytesOf: () => number): boolean {
+  /**
+   * True if a response of this size may be sent. A throttled client gets an empty response instead. `recordBytes` is
+   * the size without the response's framing. It is over the fetch's limit only if the first batch is.
+   */
+  mayFetch(bytesOf: () => number, recordBytes: number): boolean {
     this.#time();
-    this.#wait("Fetch", this.#quotas.fetched(this.#client, bytesOf, this.waitMs));
+    const largeBatchBytes = recordBytes > this.fetchBytesMax ? recordBytes : 0;
+    this.#wait("Fetch", this.#quotas.fetched(this.#client, bytesOf, this.waitMs, largeBatchBytes));
     if (this.waitMs > 0) return false;
     this.#wait("Fetch", this.#quotas.overdrawnMs(this.#client));
     return true;
   }
 
+  /** It stays the same throughout the request. */
   get fetchBytesMax(): number {
-    return this.#quotas.fetchBytesMax(this.#client);
+    this.#fetchBytesMax ??= this.#quotas.fetchBytesMax(this.#client);
+    return this.#fetchBytesMax;
   }
 
   /** Ends the accounting and returns the response's throttle time: the longer of the quotas' and the handler's. */

@@ -28,6 +28,9 @@ const sentFetch: Message<FetchRequest, SentFetch> = Fetch;
 
 const topicOf = ({ topic }: Pick<FetchTarget, "topic">): string | null => topic;
 
+const recordBytesOf = (reads: PartitionReads): number =>
+  reads.reduce((sum, { data }) => sum + (data.records?.length ?? 0), 0);
+
 export function deniedTopics(
   services: Services,
   context: RequestContext,
@@ -174,7 +177,7 @@ export class ConsumerFetch extends FetchRun {
 
   protected respond(read: PartitionReads, all: PartitionReads): SentFetch {
     const { services, context, session } = this;
-    if (context.usage?.mayFetch(() => this.sizeOf(session.preview(all))) === false) {
+    if (context.usage?.mayFetch(() => this.sizeOf(session.preview(all)), recordBytesOf(read)) === false) {
       return responseOf(session.withhold());
     }
     if (!this.isLagMonitor) countFetched(read, services.replicas.trafficOf);
