@@ -147,3 +147,24 @@ test("a request to change tags is rejected, unless it changes none", () => {
   }
   expect(register("s", { ...avro("X"), schemaTagsToAdd: [], propagateSchemaTags: false }).version).toBe(1);
 });
+
+test("an alias cannot change what a reference resolves to", () => {
+  const { run, register, stored, deleteSubject } = start();
+  const setAlias = (alias) => run({ type: "setConfig", subject: "money", changes: { alias } });
+  const references = [{ name: "Money", subject: "money", version: 1 }];
+  const order = { ...avro("Order", { name: "total", type: "Money" }), references };
+  register("money", avro("Money", "net", "tax"));
+  register("money2", avro("Money", "tax", "net"));
+  register("order", order);
+  deleteSubject("order");
+  expect([setAlias("money2"), setAlias(null)]).toEqual(["referenced", {}]);
+  deleteSubject("order", true);
+  expect(setAlias("money2")).toEqual({ alias: "money2" });
+  expect(register("order", order)).toBe("invalidSchema");
+  // An earlier release accepted this reference.
+  stored("order", order);
+  expect([setAlias("money3"), setAlias(null), run({ type: "deleteConfig", subject: "money" })]).toEqual(
+    Array(3).fill("referenced"),
+  );
+  expect(setAlias("money2")).toEqual({ alias: "money2" });
+});

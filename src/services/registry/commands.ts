@@ -4,7 +4,7 @@ import { RegistryError } from "./errors.ts";
 import type { Work } from "./parsing/jobs.ts";
 import { clearSubjectRecord, contextRecord, type JsonObject, type StoredRecord, settingsRecord } from "./records.ts";
 import { type RegisterCommand, register } from "./registration.ts";
-import { configOf, type Mode, modeOf, requireWritable } from "./settings.ts";
+import { aliasTarget, configOf, type Mode, modeOf, requireWritable, withoutAlias } from "./settings.ts";
 import { isLive, type RegistryState, recordOf } from "./state.ts";
 import { contextOf } from "./subjects.ts";
 
@@ -40,6 +40,7 @@ export function* decide(state: RegistryState, command: Command): Work<Decision> 
       return setConfig(state, subject, command.changes);
     case "deleteConfig":
       requireWritable(state, subject);
+      requireSameReferences(state, subject, null);
       return deleteSettings("CONFIG", subject, state.configs.get(subject), configOf(state, subject));
     case "setMode":
       return setMode(state, subject, command.mode, command.force);
@@ -56,9 +57,21 @@ export function* decide(state: RegistryState, command: Command): Work<Decision> 
 
 function setConfig(state: RegistryState, subject: string, changes: JsonObject): Decision {
   requireWritable(state, subject);
+  if (changes.alias !== undefined) requireSameReferences(state, subject, changes.alias);
   const { compatibilityLevel: compatibility, ...others } = withoutNulls(changes);
   const record = settingsRecord("CONFIG", subject, withoutNulls({ ...state.configs.get(subject), ...changes }));
   return { records: [record], result: { compatibility, ...others } };
+}
+
+/** Clients fetch a reference through its subject's alias, so a new alias would change what the referring ids mean. */
+function requireSameReferences(state: RegistryState, subject: string, alias: unknown): void {
+  if (aliasTarget(subject, alias) === withoutAlias(state, subject)) return;
+  const [referrer] = state.versionsOf(subject).flatMap((each) => state.referrersOf(each));
+  if (referrer === undefined) return;
+  throw new RegistryError(
+    "referenced",
+    `The alias of subject ${subject} cannot change: version ${referrer.version} of ${referrer.subject} refers to that subject, and clients would decode id ${referrer.id} with another schema. Delete the referring schemas permanently first.`,
+  );
 }
 
 const withoutNulls = (settings: JsonObject): JsonObject =>

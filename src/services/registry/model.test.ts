@@ -42,6 +42,8 @@ modelTest("an id keeps its meaning, and no version is lost", registryModel({ len
   longSeeds: 5_000,
   mustReach: [
     "imported",
+    "aliased",
+    "setConfig rejected for a reference",
     ...["deleteSubject", "deleteVersion", "setMode"].flatMap((type) => [
       `${type} removed a version`,
       `${type} rejected for a reference`,

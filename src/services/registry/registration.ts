@@ -6,9 +6,9 @@ import { guidOf } from "./guid.ts";
 import type { Work } from "./parsing/jobs.ts";
 import { contextRecord, type SchemaContent, type StoredRecord, schemaRecord } from "./records.ts";
 import { INT32_MAX, invalidSchema, LATEST, type SchemaRequest } from "./schema-request.ts";
-import { configOf, modeOf, requireWritable } from "./settings.ts";
+import { configOf, modeOf, requireWritable, withoutAlias } from "./settings.ts";
 import { isLive, type RegistryState, recordOf, representative, type StoredVersion } from "./state.ts";
-import { contextOf, DEFAULT_CONTEXT } from "./subjects.ts";
+import { contextOf, DEFAULT_CONTEXT, qualified } from "./subjects.ts";
 import { contentView } from "./views.ts";
 
 export interface RegisterCommand {
@@ -56,6 +56,7 @@ export function* register(state: RegistryState, command: RegisterCommand): Work<
   if (existing !== undefined) return { records: [], result: existing };
   requireWritable(state, subject);
   const context = contextOf(subject);
+  requireNoAliases(state, candidate.content, context);
   const versions = state.versionsOf(subject);
   const version =
     request.version === undefined || request.version === LATEST ? state.nextVersion(subject) : request.version;
@@ -73,6 +74,15 @@ export function* register(state: RegistryState, command: RegisterCommand): Work<
   const { key, value } = schemaRecord(subject, version, id, candidate.content);
   records.push({ key: state.version(subject, version)?.unusual?.key ?? key, value });
   return { records, result: registered({ id, version, guid, ...candidate.content }) };
+}
+
+/** Clients fetch a reference through its subject's alias, but the registry resolves it in the subject itself. */
+function requireNoAliases(state: RegistryState, { references }: SchemaContent, context: string): void {
+  for (const reference of references) {
+    const subject = qualified(reference.subject, context);
+    const target = withoutAlias(state, subject);
+    if (target !== subject) throw invalidSchema(`it refers to ${subject}, which is an alias. Refer to ${target}.`);
+  }
 }
 
 function* checkNewVersion(

@@ -42,7 +42,11 @@ export function modeOf(state: RegistryState, scope: string): string {
 
 /** The subject that requests for this one go to. An alias of an alias is not followed. */
 export function withoutAlias(state: RegistryState, subject: string): string {
-  const alias = state.configs.get(subject)?.alias;
+  return aliasTarget(subject, state.configs.get(subject)?.alias);
+}
+
+/** The subject that requests for this one would go to, with this value of the config's `alias`. */
+export function aliasTarget(subject: string, alias: unknown): string {
   return typeof alias === "string" && alias !== "" ? qualified(alias, contextOf(subject)) : subject;
 }
 

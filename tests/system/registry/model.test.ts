@@ -23,6 +23,8 @@ function requestOf(change: Change): [route: string, body?: object] {
       return [`DELETE /subjects/${subject}?permanent=${change.permanent}`];
     case "deleteVersion":
       return [`DELETE /subjects/${subject}/versions/${change.version}?permanent=${change.permanent}`];
+    case "setConfig":
+      return [`PUT /config/${subject}`, change.changes];
     case "setMode":
       return [`PUT /mode/${subject}?force=${change.force}`, { mode: change.mode }];
   }

@@ -1,8 +1,8 @@
 /**
- * The registry's model: histories of registrations with references, soft and permanent deletes, imports, compactions
- * and kills. After each step it reads all versions from the registry, and checks that:
+ * The registry's model: histories of registrations with references, soft and permanent deletes, imports, aliases,
+ * compactions and kills. After each step it reads all versions from the registry, and checks that:
  *
- * - an id stands for the same schema for ever, including the schemas that it refers to;
+ * - an id stands for the same schema for ever, including the schemas that it refers to, as a client resolves them;
  * - no reference points to a version that is gone;
  * - the registry has exactly the versions that its responses have promised.
  *
@@ -32,6 +32,7 @@ interface SchemaBody {
 }
 
 export type Change =
+  | { readonly type: "setConfig"; readonly subject: string; readonly changes: { readonly alias: string | null } }
   | { readonly type: "register"; readonly subject: string; readonly body: SchemaBody }
   | { readonly type: "deleteSubject"; readonly subject: string; readonly permanent: boolean }
   | { readonly type: "deleteVersion"; readonly subject: string; readonly version: number; readonly permanent: boolean }
@@ -70,6 +71,7 @@ type Step =
       readonly version: number;
       readonly force: boolean;
     }
+  | { readonly kind: "alias"; readonly variant: number; readonly target: number }
   | { readonly kind: "compact" | "kill" };
 
 /** Each subject's record, and the subject that it refers to. An invoice is in another context than its order. */
@@ -116,6 +118,7 @@ function stepsFrom(dice: Dice, { length, faultWeight }: HistoryShape): Step[] {
     [30, () => ({ kind: "delete", subject: subject(), version: null, ways: ways() })],
     [12, () => ({ kind: "delete", subject: subject(), version: dice.between(1, 3), ways: ways() })],
     [12, () => ({ kind: "import", ...schema(), ...position(), force: dice.chance(0.5) })],
+    [8, () => ({ kind: "alias", variant: dice.below(VARIANTS.length), target: dice.pick([1, 2, -1]) })],
     [faultWeight, () => ({ kind: "compact" })],
     [faultWeight, () => ({ kind: "kill" })],
   ]);
@@ -126,12 +129,21 @@ const idOf = ({ subject, id }: Pick<ListedVersion, "subject" | "id">): string =>
 const lineOf = (each: ListedVersion): string => `${placeOf(each)} id ${each.id}${each.deleted ? " deleted" : ""}`;
 const textOf = (versions: readonly ListedVersion[]): string => versions.map(lineOf).sort().join(", ");
 
-/** What a consumer decodes with: the schema and all that it refers to. Null if a referenced version is missing. */
-function meaningOf(subject: string, body: SchemaBody, versions: readonly ListedVersion[]): string | null {
+/**
+ * What a consumer decodes with: the schema and all that it refers to. It fetches a reference by subject and version,
+ * which follows the subject's alias. Null if a referenced version is missing.
+ */
+function meaningOf(
+  subject: string,
+  body: SchemaBody,
+  versions: readonly ListedVersion[],
+  aliases: ReadonlyMap<string, string>,
+): string | null {
   const parts = body.references.map((reference) => {
-    const place = placeOf({ ...reference, subject: qualified(reference.subject, contextOf(subject)) });
+    const named = qualified(reference.subject, contextOf(subject));
+    const place = placeOf({ ...reference, subject: aliases.get(named) ?? named });
     const target = versions.find((each) => placeOf(each) === place);
-    return target === undefined ? null : meaningOf(target.subject, target, versions);
+    return target === undefined ? null : meaningOf(target.subject, target, versions, aliases);
   });
   return parts.includes(null) ? null : [body.schema, ...parts].join(" with ");
 }
@@ -141,6 +153,7 @@ class Checker {
   readonly #count: RunContext["count"];
   /** What a consumer that never forgets has cached for each id. */
   readonly #meanings = new Map<string, string>();
+  readonly #aliases = new Map<string, string>();
   #versions: readonly ListedVersion[] = [];
 
   constructor(registry: RegistryUnderTest, { count }: RunContext) {
@@ -174,7 +187,28 @@ class Checker {
         return;
       case "import":
         return this.#import(step);
+      case "alias": {
+        // The alias ends with the step, because it would redirect the other steps' requests for its subject.
+        await this.#setAlias("order", "refund");
+        const subject = ":.eu:invoice";
+        await this.#change({ type: "register", subject, body: bodyOf(subject, step.variant, step.target) });
+        return this.#setAlias("order", null);
+      }
     }
+  }
+
+  async #setAlias(subject: string, alias: string | null): Promise<void> {
+    let outcome: ChangeOutcome;
+    do outcome = await this.#registry.change({ type: "setConfig", subject, changes: { alias } });
+    while (outcome.type === "unknown");
+    if (outcome.type === "rejected") {
+      if (outcome.code === errorCodes.referenced) this.#count("setConfig rejected for a reference");
+    } else if (alias === null) this.#aliases.delete(subject);
+    else {
+      this.#aliases.set(subject, alias);
+      this.#count("aliased");
+    }
+    await this.#check([this.#versions]);
   }
 
   async #import({ subject, variant, target, id, version, force }: Step & { kind: "import" }): Promise<void> {
@@ -183,7 +217,7 @@ class Checker {
     const body = { ...bodyOf(subject, variant, target), id, version };
     const cached = this.#meanings.get(idOf({ subject, id }));
     const isFreed = cached !== undefined && !this.#versions.some((each) => idOf(each) === idOf({ subject, id }));
-    if (!isFreed || cached === meaningOf(subject, body, this.#versions)) {
+    if (!isFreed || cached === meaningOf(subject, body, this.#versions, this.#aliases)) {
       const outcome = await this.#change({ type: "register", subject, body });
       if (outcome.type === "done") this.#count("imported");
     }
@@ -191,7 +225,7 @@ class Checker {
     while ((await this.#change(end)).type === "unknown");
   }
 
-  async #change(change: Change): Promise<ChangeOutcome> {
+  async #change(change: Exclude<Change, { type: "setConfig" }>): Promise<ChangeOutcome> {
     const before = this.#versions;
     const outcome = await this.#registry.change(change);
     if (outcome.type === "rejected") {
@@ -242,7 +276,7 @@ class Checker {
     }
     this.#versions = listed;
     for (const each of listed) {
-      const meaning = meaningOf(each.subject, each, listed);
+      const meaning = meaningOf(each.subject, each, listed, this.#aliases);
       if (meaning === null) throw new Error(`A reference points to a missing version: ${lineOf(each)}`);
       const cached = this.#meanings.getOrInsert(idOf(each), meaning);
       if (cached !== meaning)
@@ -254,7 +288,7 @@ class Checker {
 /** The versions after a delete or a change of mode that has succeeded. */
 function withDeletion(
   versions: readonly ListedVersion[],
-  change: Exclude<Change, { type: "register" }>,
+  change: Exclude<Change, { type: "register" | "setConfig" }>,
 ): ListedVersion[] {
   const isNamed = ({ subject, version }: ListedVersion): boolean =>
     subject === change.subject && (change.type !== "deleteVersion" || version === change.version);
