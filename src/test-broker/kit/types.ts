@@ -161,7 +161,7 @@ export interface WaitOptions {
 
 /** The options of `waitForGroupReady`. */
 export interface ReadyOptions {
-  /** Topics whose partitions must all be assigned. Default: any partition is enough. */
+  /** Topics whose partitions must all be assigned and fetched. Default: the partitions that the group is assigned. */
   readonly topics?: readonly string[];
   /** How many members the group must have at least. Default: 1. */
   readonly members?: number;

@@ -15,7 +15,7 @@ import { consumerProtocolGroup, coordinatorOf, streamsGroup } from "./groups.ts"
 import type { RequestFacts } from "./request-shape.ts";
 import { ControlError, type ReadySpec } from "./schemas.ts";
 
-/** Each is called for every Fetch request of a client. */
+/** Each is called for every Fetch request of a client, with all partitions of its fetch session. */
 export type FetchObservers = Set<(fetch: RequestFacts, connectionId: string) => void>;
 
 interface GroupMember {
@@ -32,6 +32,8 @@ interface ListedGroup {
   readonly coordinator: Services;
 }
 
+type OtherMember = GroupMember & Pick<ListedGroup, "groupId" | "groupState">;
+
 const readerOf = (clientId: string, partition: string): string => `${partition} ${clientId}`;
 
 export async function waitForGroupReady(
@@ -39,7 +41,7 @@ export async function waitForGroupReady(
   observers: FetchObservers,
   spec: ReadySpec,
 ): Promise<void> {
-  /** By client id and partition, the connections that have fetched since the group got its present assignment. */
+  /** By client id and partition, the connections that have fetched since the groups got their present assignments. */
   const fetchers = new Map<string, Set<string>>();
   let assignment = "";
   const observe = ({ clientId, topicPartitions }: RequestFacts, connectionId: string): void => {
@@ -63,10 +65,13 @@ export async function waitForGroupReady(
       throw new ControlError(`Group ${spec.groupId} is a streams group, for which the option topics is not supported`);
     }
     checkAssigned(cluster, members, spec.topics);
-    if (group.groupType === "share") return checkStartOffsets(group, members);
-    assignment = JSON.stringify(members);
+    const awaited = members.map((member) => withTopics(member, spec.topics));
+    if (group.groupType === "share") return checkStartOffsets(group, awaited);
+    const others = await rivalsOf(group, awaited, groups);
+    // The fetches of a rival that has left must not count as this group's.
+    assignment = JSON.stringify([members, others]);
     if (assignment !== previous) fetchers.clear();
-    await checkFetched(group, members, groups, fetchers);
+    checkFetched(awaited, others, fetchers);
   };
   observers.add(observe);
   try {
@@ -109,6 +114,11 @@ async function membersOf({ groupId, groupType, coordinator }: ListedGroup): Prom
   }));
 }
 
+function withTopics(member: GroupMember, topics: ReadySpec["topics"]): GroupMember {
+  if (topics === undefined || topics.length === 0) return member;
+  return { ...member, partitions: member.partitions.filter((each) => topics.includes(each.replace(/-\d+$/, ""))) };
+}
+
 function checkAssigned(cluster: TestCluster, members: readonly GroupMember[], topics: ReadySpec["topics"]): void {
   const assigned = new Set(members.flatMap(({ partitions }) => partitions));
   if (assigned.size === 0) throw new NotYet("it has no partitions");
@@ -133,30 +143,41 @@ async function checkStartOffsets(
   if (missing !== undefined) throw new NotYet(`it has not fetched ${missing}`);
 }
 
-/**
- * A fetch names its client id, but not its group, and all consumers of kafkajs have the same client id by default. So
- * if three groups read a partition under one client id, three connections must have fetched it.
- */
-async function checkFetched(
+/** While a group rebalances, its assignment is not known. */
+const mayFetchAs = (other: OtherMember, clientId: string, partition: string): boolean =>
+  other.clientId === clientId && (other.groupState !== "Stable" || other.partitions.includes(partition));
+
+/** The members of other groups whose fetches look like those of `members`. */
+async function rivalsOf(
   group: ListedGroup,
   members: readonly GroupMember[],
   groups: readonly ListedGroup[],
-  fetchers: ReadonlyMap<string, ReadonlySet<string>>,
-): Promise<void> {
-  const others: (GroupMember & Pick<ListedGroup, "groupId" | "groupState">)[] = [];
+): Promise<OtherMember[]> {
+  const others: OtherMember[] = [];
   for (const other of groups) {
     if (other === group || other.groupState === "Empty" || ["share", "streams"].includes(other.groupType)) continue;
     const { groupId, groupState } = other;
     for (const member of await membersOf(other)) others.push({ ...member, groupId, groupState });
   }
+  return others.filter((other) =>
+    members.some(({ clientId, partitions }) => partitions.some((each) => mayFetchAs(other, clientId, each))),
+  );
+}
+
+/**
+ * A fetch names its client id, but not its group, and all consumers of kafkajs have the same client id by default. So
+ * if three groups read a partition under one client id, three connections must have fetched it.
+ */
+function checkFetched(
+  members: readonly GroupMember[],
+  others: readonly OtherMember[],
+  fetchers: ReadonlyMap<string, ReadonlySet<string>>,
+): void {
   for (const { clientId, partitions } of members) {
     for (const partition of partitions) {
       const fetched = fetchers.get(readerOf(clientId, partition))?.size ?? 0;
       if (fetched === 0) throw new NotYet(`it has not fetched ${partition}`);
-      // While a group rebalances, its assignment is not known.
-      const rivals = others.filter(
-        (each) => each.clientId === clientId && (each.groupState !== "Stable" || each.partitions.includes(partition)),
-      );
+      const rivals = others.filter((each) => mayFetchAs(each, clientId, partition));
       if (fetched > rivals.length) continue;
       throw new NotYet(
         `either it or group ${rivals[0]?.groupId} has not fetched ${partition}; give them different client ids to tell them apart`,

@@ -5,6 +5,7 @@ import type { Faults } from "./faults.ts";
 import type { FetchObservers } from "./group-readiness.ts";
 import type { RequestLog } from "./request-log.ts";
 import { isFetch, topicPartitionsIn } from "./request-shape.ts";
+import { SessionPartitions } from "./session-partitions.ts";
 import { CLIENT_LISTENER } from "./settings.ts";
 
 /**
@@ -22,6 +23,7 @@ export interface Interception {
 
 export function interceptedApis(interception: Interception): ReadonlyMap<number, AnyApi> {
   const { faults, requests, fetchObservers, realFetchWait } = interception;
+  const sessions = new SessionPartitions();
   const intercepted = (api: AnyApi): AnyApi => ({
     ...api,
     handle: (services, request, context) => {
@@ -32,7 +34,10 @@ export function interceptedApis(interception: Interception): ReadonlyMap<number,
       const fault = faults.take(facts, request);
       const where = { timeMs: services.clock.nowMs(), node: services.nodeId };
       requests.add(facts, { ...where, ...who, version, principal, request, faultId: fault?.id ?? null });
-      if (facts.api === "Fetch") for (const observe of fetchObservers) observe(facts, context.connectionId);
+      if (facts.api === "Fetch") {
+        const topicPartitions = sessions.update(request, context, services.image());
+        for (const observe of fetchObservers) observe({ ...who, topicPartitions }, context.connectionId);
+      }
       const endsEarly = !realFetchWait && isFetch(facts) && request.maxWaitMs > FETCH_WAIT_MS_MAX;
       const served = endsEarly ? { ...request, maxWaitMs: FETCH_WAIT_MS_MAX } : request;
       return faults.handle(fault?.spec, api, services, served, context);

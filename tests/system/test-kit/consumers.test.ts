@@ -82,6 +82,31 @@ test("a group is ready only once it has found the end, also beside another group
   await expectReceived(consumer.values);
 });
 
+test("the fetches of a group that leaves during the wait do not make another one ready", async () => {
+  await using other = await started(broker, "other");
+  await broker.waitForGroupReady("other");
+  const fault = await broker.faults.add({ api: "OffsetFetch", delayMs: 4_000, times: 1 });
+  await using consumer = await started(broker, "g");
+  await until(() => fault.hits());
+  const ready = broker.waitForGroupReady("g");
+  const fetchCount = async (): Promise<number> => (await broker.requests({ api: "Fetch" })).length;
+  const before = await fetchCount();
+  await until(fetchCount, { holds: (count) => count > before + 5 });
+  await other.disconnect();
+  await ready;
+  await expectReceived(consumer.values);
+});
+
+test("with topics, the wait ignores a paused topic that is not among them", async () => {
+  await broker.createTopic({ name: "refunds" });
+  await using consumer = await connected(kafkaOf(broker).consumer({ groupId: "g" }));
+  await consumer.subscribe({ topics: ["orders", "refunds"] });
+  await consumer.run({ eachMessage: async () => {} });
+  consumer.pause([{ topic: "refunds" }]);
+  await broker.waitForGroupReady("g", { topics: ["orders"] });
+  await expect(broker.waitForGroupReady("g", { timeoutMs: 400 })).rejects.toThrow("group g is ready");
+});
+
 test("the wait takes a number of members and topics, and says what is missing", async () => {
   const ready = (options: object) => broker.waitForGroupReady("g", { timeoutMs: 0, ...options });
   await expect(ready({})).rejects.toThrow("no consumer has joined it");
