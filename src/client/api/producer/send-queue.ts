@@ -134,7 +134,8 @@ export class SendQueue {
       for (; part.next < messages.length; part.next++) {
         const message = messages[part.next] as Message;
         if (this.#isFull) return false;
-        // As in kafkajs, a partitioner sees the message before it is encoded.
+        // The default partitioner needs the key's bytes, so for it the message is encoded first.
+        // A custom partitioner gets the application's own message, as in kafkajs, which is encoded afterwards.
         const hashed = this.#hashesKeys ? recordOf(message, nowMs, send.headers) : null;
         const partition =
           hashed !== null && hashed.key !== null
