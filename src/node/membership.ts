@@ -9,7 +9,7 @@ import type { NodeHealth } from "../broker/lifecycle/health/node-health.ts";
 import { Lifecycle } from "../broker/lifecycle/lifecycle.ts";
 import type { LogReporter } from "../broker/lifecycle/log-reporter.ts";
 import { GROUPS_FEATURE } from "../broker/metadata/acl-groups.ts";
-import { comparisonFeatures, LISTS_READERS } from "../broker/metadata/candidates.ts";
+import { comparisonFeatures, LISTS_READERS, PAUSES_PRODUCERS_LEVEL } from "../broker/metadata/candidates.ts";
 import { ownContext } from "../broker/metadata/controller/channel.ts";
 import { supportedFeatures, supports } from "../broker/metadata/features.ts";
 import { LOST_DIRECTORY, type MetadataImage, type TopicImage, type VersionRange } from "../broker/metadata/image.ts";
@@ -53,7 +53,7 @@ export function createLifecycle(
     features: new Map([
       ...registeredFeatures(metadata),
       ...comparisonFeatures(config.get("odradek.flush.before.ack"), config.get("min.insync.replicas")),
-      [LISTS_READERS, { min: 0, max: 1 }],
+      [LISTS_READERS, { min: 0, max: PAUSES_PRODUCERS_LEVEL }],
       ...(directories.all.some(({ ignoresCase }) => ignoresCase)
         ? [[IGNORES_CASE_FEATURE, { min: 0, max: 1 }] as const]
         : []),

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { DiskBudget } from "./disk-budget.ts";
+import { DiskReserve } from "./disk-reserve.ts";
 
 test.each([
   ["client", "in", "in", 100],
@@ -26,3 +27,15 @@ test.each([
     if (from !== null) expect(errorAt(from)).toBe("KAFKA_STORAGE_ERROR");
   },
 );
+
+test("a follower whose leader has paused the producers takes records up to 120 percent", () => {
+  const reserve = new DiskReserve({
+    clock: { ticksMs: () => 0, turnEnd: () => {} },
+    space: () => ({ totalBytes: 1e9, usableBytes: 1e9 }),
+    reserveBytes: () => 0,
+  });
+  reserve.budget = Object.assign(new DiskBudget(() => false), { limitBytes: 100, usedBytes: 119 });
+  const replicate = () => reserve.admit(1, "replication", "t", { isPaused: true, isLeader: false });
+  replicate();
+  expect(replicate).toThrow("disk budget of 100 bytes");
+});

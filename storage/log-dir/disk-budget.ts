@@ -6,6 +6,8 @@ import type { AppendOrigin } from "../producer-state/append-origin.ts";
 const CATCH_UP_SHARE = 0.04;
 /** What replication may write beyond it. */
 const REPLICATION_SHARE = 0.05;
+/** What a follower may write beyond it once its leader has paused the producers, so that it stays in the ISR. */
+const PAUSED_FOLLOWER_SHARE = 0.2;
 
 export class DiskBudget {
   /** The topic that has filled the budget. While that is unknown, no producer may exceed the budget. */
@@ -27,9 +29,10 @@ export class DiskBudget {
   }
 
   /** @throws KAFKA_STORAGE_ERROR, which clients retry */
-  check(origin: AppendOrigin, topic: string): void {
+  check(origin: AppendOrigin, topic: string, isPaused = false): void {
     if (this.usedBytes < this.limitBytes || origin === "coordinator") return;
-    if (origin === "client" ? this.rejectsProducers(topic) : this.isExceededBy(REPLICATION_SHARE, topic))
+    const share = isPaused ? PAUSED_FOLLOWER_SHARE : REPLICATION_SHARE;
+    if (origin === "client" ? this.rejectsProducers(topic) : this.isExceededBy(share, topic))
       throw new KafkaError(
         "KAFKA_STORAGE_ERROR",
         `The logs have reached their disk budget of ${this.limitBytes} bytes`,

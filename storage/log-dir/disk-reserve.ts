@@ -65,10 +65,10 @@ export class DiskReserve {
     if (origin === "client" ? this.full : !this.leavesHalf(bytes)) {
       throw new KafkaError("KAFKA_STORAGE_ERROR", `The disk of ${this.options.path} is full`);
     }
-    // A paused follower takes the last records of its leader whatever its budget, and so stays in the ISR.
-    if (owner?.isPaused !== true) this.budget?.check(origin, topic);
-    else if (owner.isLeader === true && origin !== "coordinator")
+    const isPaused = owner?.isPaused === true;
+    if (isPaused && owner.isLeader === true && origin !== "coordinator")
       throw new KafkaError("KAFKA_STORAGE_ERROR", "An in-sync follower has reached its disk budget");
+    this.budget?.check(origin, topic, isPaused);
     if (this.budget !== null) this.budget.usedBytes += bytes;
     this.takenBytes += bytes;
     this.admittedBytes += bytes;

@@ -115,9 +115,12 @@ async function printed(quorum: Cluster, name: Script, args: readonly string[], a
 
 /** A broker of ours also registers these features, which tell the controller how far it can trust its logs. */
 const OWN_FEATURES = ["odradek.flush.before.ack", "odradek.log.ends", "odradek.min.insync.replicas", "odradek.readers"];
+const levelOf = (name: string): number => (name === "odradek.readers" ? 2 : 1);
 const OWN_FEATURES_PRINTED = [
-  OWN_FEATURES.map((name) => `{"name":"${name}","minSupportedVersion":0,"maxSupportedVersion":1},`).join(""),
-  OWN_FEATURES.map((name) => `${name}: 0-1, `).join(""),
+  OWN_FEATURES.map((name) => `{"name":"${name}","minSupportedVersion":0,"maxSupportedVersion":${levelOf(name)}},`).join(
+    "",
+  ),
+  OWN_FEATURES.map((name) => `${name}: 0-${levelOf(name)}, `).join(""),
 ];
 const withoutOwnFeatures = (line: string) => OWN_FEATURES_PRINTED.reduce((rest, own) => rest.replace(own, ""), line);
 

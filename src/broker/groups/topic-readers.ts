@@ -15,7 +15,8 @@ export interface ReadingGroup {
   /** The share coordinator has the offsets of such a group. */
   readonly isShare: boolean;
   readonly offsets: readonly (readonly [partition: number, offset: number])[];
-  readonly hasMembers: boolean;
+  /** A coordinator on 1.0.0-rc.1 does not report it. */
+  readonly hasMembers?: boolean;
 }
 
 interface GroupSubscription {

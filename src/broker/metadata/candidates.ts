@@ -18,6 +18,8 @@ export const REPORTS_LOG_ENDS = "odradek.log.ends";
 export const FSYNCS = "odradek.flush.before.ack";
 export const STATIC_MIN_INSYNC = "odradek.min.insync.replicas";
 export const LISTS_READERS = "odradek.readers";
+/** From this level of `LISTS_READERS` on, a broker also serves PauseProducers. */
+export const PAUSES_PRODUCERS_LEVEL = 2;
 const LEVEL_MAX = 0x7fff;
 
 export const MIN_INSYNC = "min.insync.replicas";

@@ -93,8 +93,9 @@ export async function deleteRead(
       const offset = readOffsetOf(group, replica);
       counted = Math.min(counted, offset);
       byGroup.add(group.group, localBytesFrom(log, offset));
-      if (!group.hasMembers) states.set(group.group, "stopped");
-      else if (!group.offsets.has(partition) && log.sizeBytes > 0) states.set(group.group, "uncommitted");
+      if (group.hasMembers === false) states.set(group.group, "stopped");
+      else if (group.hasMembers && !group.offsets.has(partition) && log.sizeBytes > 0)
+        states.set(group.group, "uncommitted");
     }
     const positions = positionsIn(census.replicas.get(name) ?? []);
     if (positions === null) unknownBytes += log.sizeBytes - localBytesFrom(log, counted);

@@ -7,7 +7,7 @@ import { newPauseProducers } from "../../../protocol/generated/own/pause-produce
 import type { Message } from "../../../protocol/message.ts";
 import type { Reply } from "../../../protocol/own/messages/json-reply.ts";
 import type { Peers } from "../../broker/internode/peers.ts";
-import { LISTS_READERS } from "../../broker/metadata/candidates.ts";
+import { LISTS_READERS, PAUSES_PRODUCERS_LEVEL } from "../../broker/metadata/candidates.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import type { SpaceHost } from "./host.ts";
 
@@ -32,7 +32,8 @@ export function pauseProducers({ replicas, clock }: SpaceHost, partitions: Pause
 export function pauseLeaders(services: SpaceHost, peers: Peers, full: readonly Replica[]): void {
   const followers = full.filter(({ isFollower, role }) => isFollower && role.isr.includes(services.nodeId));
   for (const [leader, replicas] of Map.groupBy(followers, ({ role }) => role.leader)) {
-    if (!services.image().brokers.get(leader)?.features.has(LISTS_READERS)) continue;
+    const level = services.image().brokers.get(leader)?.features.get(LISTS_READERS)?.max ?? 0;
+    if (level < PAUSES_PRODUCERS_LEVEL) continue;
     const request = replicas.map(({ topicId, partition }) => [topicId, partition] as const);
     peers.send(leader, PauseProducers, request, 0, { timeoutMs: PAUSE_MS }).then(
       ({ errorCode }) => errorCode === 0 && pauseProducers(services, request),

@@ -236,6 +236,20 @@ test("the finding has the command that deletes a stopped group", async () => {
   ]);
 });
 
+test("a group is not offered for deletion if its coordinator does not report whether it has members", async () => {
+  await withReader();
+  const { groups } = node.broker.services;
+  const readingGroups = groups.readingGroups.bind(groups);
+  spyOn(groups, "readingGroups").mockImplementation(function* (...args) {
+    return (yield* readingGroups(...args)).map(({ hasMembers: _, ...asInRc1 }) => asInRc1);
+  });
+  await fill("t");
+  await wait(2_000);
+  const [{ fix, commands }] = await findingsOf();
+  expect(fix).toStartWith("Start or speed up the consumers of group billing.");
+  expect(commands).toBeUndefined();
+});
+
 test("many groups are named although each holds little", async () => {
   node = await MemoryNode.start(BUDGET);
   for (let n = 0; n < 20; n++) {
@@ -257,7 +271,7 @@ test("a topic's only group, which never commits, is named", async () => {
   await wait(2_000);
   const [{ message, fix }] = await findingsOf();
   expect(message).toContain("Group console has members, but has not committed 2.0 MB");
-  expect(fix).toStartWith("Let the consumers of group console commit, or stop them.");
+  expect(fix).toStartWith("Let the consumers of group console commit, or stop or restart them.");
 });
 
 /** The group then waits for its assignment. */

@@ -98,7 +98,7 @@ export const ownMetadata: readonly OwnMetadata[] = [
   { name: REPORTS_LOG_ENDS, since: "0.8", ...feature,
     purpose: "The broker reports the ends of its logs for elections." },
   { name: LISTS_READERS, since: "1.0", ...feature,
-    purpose: "The broker serves DescribeReaders." },
+    purpose: "The broker serves DescribeReaders, and from level 2 on PauseProducers." },
   { name: FSYNCS, since: "0.8", ...feature,
     purpose: "Its highest level says whether the broker fsyncs before it acknowledges." },
   { name: STATIC_MIN_INSYNC, since: "0.8", ...feature,

@@ -41,7 +41,7 @@ export function* groupByCause(
     }
   }
   const grouped: Finding[] = [];
-  for (const [cause = outOfSync(sortedIds(unexplained)), troubled] of byCause) {
+  for (const [cause = outOfSync(sortedIds(unexplained), findings), troubled] of byCause) {
     const { symptoms, effect } = yield* partitionSymptoms(facts, troubled);
     const stopsClients = symptoms.some(isOutage);
     const ownEffect = cause.effect ?? FINDINGS[cause.code].effect;
@@ -65,9 +65,15 @@ function withClientSymptoms(facts: StatusFacts, causes: readonly Finding[]): rea
   return causes.with(causes.indexOf(cause), { ...cause, effect, symptoms: [...(cause.symptoms ?? []), ...symptoms] });
 }
 
-function outOfSync(nodes: readonly number[]): Finding {
+function outOfSync(nodes: readonly number[], findings: readonly Finding[]): Finding {
   const message = `${capitalized(nodesText(nodes))} ${nodes.length === 1 ? "has" : "have"} replicas that are not in sync.`;
-  return asPublic({ code: "out-of-sync", nodes, message });
+  const finding = asPublic({ code: "out-of-sync", nodes, message });
+  const full = nodes.filter((id) =>
+    findings.some((each) => each.code === "budget-reached" && each.nodes?.includes(id)),
+  );
+  if (full.length === 0) return finding;
+  const fix = `Free space on ${nodesText(full)}, or raise the disk budget: from 105 % of it, these replicas cannot catch up.`;
+  return { ...finding, fix };
 }
 
 function margin(losses: readonly Loss[]): string {

@@ -277,3 +277,12 @@ test("a higher feature level is offered with a warning", () => {
   const mirrors = [{ name: "dr", topics: [], errors: [], lowerFeatures: { "share.version": 2 } }];
   expect(verdictOf([], [{}], [1], { mirrors }).findings[0].fix).toEndWith("Raising a feature level cannot be undone.");
 });
+
+test("the advice for replicas that are out of sync names the disk budget if their broker has reached it", () => {
+  const outlook = { paths: ["/d"], logBytes: 106, limitBytes: 100, limitedBy: "budget", fullInMs: 0 };
+  const full = reporting({ space: { outlooks: [{ ...outlook, largestTopics: [], blocked: null }], unread: [] } });
+  const adviceFor = (nodes) =>
+    verdictOf([topic("t", [1, 2, 3], { isr: [1, 2] })], nodes).findings.find(({ code }) => code === "out-of-sync").fix;
+  expect(adviceFor([{}, {}, full])).toStartWith("Free space on node 3, or raise the disk budget");
+  expect(adviceFor([{}, full, {}])).toStartWith("Check the brokers that are out of sync (3)");
+});

@@ -72,15 +72,15 @@ function budgetAdvice(facts: StatusFacts, blocked: BlockedBudget | null): Pick<F
     };
   if (holder?.state === "stopped")
     return {
-      fix: `Start the consumers of group ${holder.group}, or delete the group if it is no longer used.`,
+      fix: `Group ${holder.group} has no members. Start its consumers, or speed them up if they use assign(). Delete the group only if no application uses it.`,
       commands: [commandLine(facts, `consumer-groups --delete --group=${shellWord(holder.group)}`)],
     };
   if (holder?.state === "uncommitted")
-    return { fix: `Let the consumers of group ${holder.group} commit, or stop them.` };
-  if (holder !== undefined) return { fix: `Speed up the consumers of group ${holder.group}.` };
+    return { fix: `Let the consumers of group ${holder.group} commit, or stop or restart them.` };
+  if (holder !== undefined) return { fix: `Start or speed up the consumers of group ${holder.group}.` };
   if (blocked?.failure || blocked?.unknownBytes) return { fix: "Wait until the readers are known." };
   return {
-    fix: "Lower the retention of these topics, or let the budget delete their read records with odradek.disk.budget.min.age.ms.",
+    fix: "Lower the retention of these topics. If a group reads them, odradek.disk.budget.min.age.ms lets the budget delete their read records.",
   };
 }
 
