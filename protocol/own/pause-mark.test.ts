@@ -2,13 +2,7 @@ import { expect, test } from "bun:test";
 import { formatPauseMark, parsePauseMark } from "./pause-mark.ts";
 
 const pause = { sinceMs: 5, cause: 'a "b", é', remedy: "c=d", partitions: 3 };
-const sent = new Map([
-  [0, "conflict"],
-  [3, "stored"],
-  [4, "stored"],
-  [5, "conflict"],
-]);
-const mark = { isHeld: true, pause, lateEnd: 9, seenEnd: 8, seenCount: 2, sent };
+const mark = { isHeld: true, pause, lateEnd: 9, seenEnd: 8, seenCount: 2, conflicts: [0, 3, 4, 5] };
 
 test.each([mark, { ...mark, isHeld: false, pause: null }])(
   "a mark is read back, also after a start mark: %j",
@@ -21,10 +15,10 @@ test.each([mark, { ...mark, isHeld: false, pause: null }])(
 
 test("long texts are cut, so that a broker takes the mark", () => {
   const long = { ...pause, cause: "\u0001".repeat(9_000), remedy: "😀".repeat(9_000) };
-  const scattered = new Map(Array.from({ length: 2_000 }, (_, n) => [13 * n, "stored"]));
-  const text = formatPauseMark({ ...mark, pause: long, sent: scattered });
+  const scattered = Array.from({ length: 2_000 }, (_, n) => 13 * n);
+  const text = formatPauseMark({ ...mark, pause: long, conflicts: scattered });
   expect(text.length).toBeLessThan(3_000);
-  expect([...parsePauseMark(text).sent]).toEqual([...scattered].slice(0, 60));
+  expect(parsePauseMark(text).conflicts).toEqual(scattered.slice(0, 60));
 });
 
 test("the mark of 1.0.0-rc.1 has no details", () => {
@@ -34,7 +28,7 @@ test("the mark of 1.0.0-rc.1 has no details", () => {
     lateEnd: 0,
     seenEnd: 0,
     seenCount: 0,
-    sent: new Map(),
+    conflicts: [],
   });
 });
 

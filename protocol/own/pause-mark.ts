@@ -17,9 +17,6 @@ export interface PauseCause {
   readonly partitions: number;
 }
 
-/** What the target has made of a record that went there together with the rejected one. */
-export type SentOutcome = "stored" | "conflict";
-
 export interface PauseMark {
   /** The record at the committed offset was rejected. */
   readonly isHeld: boolean;
@@ -30,8 +27,8 @@ export interface PauseMark {
   /** The task has seen `seenCount` records from the committed offset up to `seenEnd`, which is exclusive. */
   readonly seenEnd: number;
   readonly seenCount: number;
-  /** By distance from the committed offset. A mark keeps the nearest ones that fit into it. */
-  readonly sent: ReadonlyMap<number, SentOutcome>;
+  /** The records that have met a conflict, by distance from the committed offset. A mark keeps the nearest that fit. */
+  readonly conflicts: readonly number[];
 }
 
 /** A shorter pause is ordinary, as when a row arrives just before its parent. */
@@ -44,7 +41,7 @@ const TEXT_BYTES_MAX = 500;
 
 const RUNS_LENGTH_MAX = 300;
 /** A bulk request has far fewer records. */
-const SENT_MAX = 100_000;
+const CONFLICTS_MAX = 100_000;
 
 const encoder = new TextEncoder();
 
@@ -54,35 +51,34 @@ function shortened(text: string): string {
   return kept;
 }
 
-/** "1c2-40s" is one conflict, two offsets without an outcome, and 40 stored records. */
-function formatRuns(sent: PauseMark["sent"]): string {
+/** "1c2-40c" is one conflict, two offsets without one, and 40 conflicts. */
+function formatRuns(conflicts: readonly number[]): string {
   const runs: [length: number, kind: string][] = [];
   let next = 0;
-  for (const [distance, [kind = ""]] of [...sent].sort(([a], [b]) => a - b)) {
+  for (const distance of conflicts.toSorted((a, b) => a - b)) {
     if (distance > next) runs.push([distance - next, "-"]);
     const last = runs.at(-1);
-    if (last?.[1] === kind) last[0]++;
-    else runs.push([1, kind]);
+    if (last?.[1] === "c") last[0]++;
+    else runs.push([1, "c"]);
     next = distance + 1;
   }
   return runs.flat().join("").slice(0, RUNS_LENGTH_MAX);
 }
 
-function parseRuns(text: unknown): PauseMark["sent"] {
-  const sent = new Map<number, SentOutcome>();
+function parseRuns(text: unknown): number[] {
+  const conflicts: number[] = [];
   let next = 0;
-  for (const [, digits, kind] of typeof text === "string" ? text.matchAll(/(\d{1,15})([cs-])/g) : []) {
+  for (const [, digits, kind] of typeof text === "string" ? text.matchAll(/(\d{1,15})([c-])/g) : []) {
     const end = next + Number(digits);
-    for (; kind !== "-" && next < end && sent.size < SENT_MAX; next++)
-      sent.set(next, kind === "c" ? "conflict" : "stored");
+    for (; kind === "c" && next < end && conflicts.length < CONFLICTS_MAX; next++) conflicts.push(next);
     next = end;
   }
-  return sent;
+  return conflicts;
 }
 
-export function formatPauseMark({ isHeld, pause, sent, ...offsets }: PauseMark): string {
+export function formatPauseMark({ isHeld, pause, conflicts, ...offsets }: PauseMark): string {
   const stored = pause && { ...pause, cause: shortened(pause.cause), remedy: shortened(pause.remedy) };
-  const bytes = encoder.encode(JSON.stringify({ ...offsets, pause: stored, sent: formatRuns(sent) }));
+  const bytes = encoder.encode(JSON.stringify({ ...offsets, pause: stored, conflicts: formatRuns(conflicts) }));
   const details = `odradek_pause=${Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
   return isHeld ? `${details},${HELD}` : details;
 }
@@ -91,14 +87,14 @@ export function formatPauseMark({ isHeld, pause, sent, ...offsets }: PauseMark):
 export function parsePauseMark(metadata: string): PauseMark | null {
   const isHeld = metadata.endsWith(HELD);
   if (!isHeld && !DETAILS.test(metadata)) return null;
-  const { lateEnd, seenEnd, seenCount, sent } = fieldsOf(metadata);
+  const { lateEnd, seenEnd, seenCount, conflicts } = fieldsOf(metadata);
   return {
     isHeld,
     pause: parsePauseCause(metadata),
     lateEnd: countOf(lateEnd),
     seenEnd: countOf(seenEnd),
     seenCount: countOf(seenCount),
-    sent: parseRuns(sent),
+    conflicts: parseRuns(conflicts),
   };
 }
 

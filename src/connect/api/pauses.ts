@@ -36,6 +36,9 @@ export interface RecordScope {
   readonly snapshotId: number;
 }
 
+/** What the target has made of a record that went there together with the rejected one. */
+export type SentOutcome = "stored" | "conflict";
+
 /** The worker's side of the rule. @internal */
 export interface PauseControl {
   /**
@@ -47,10 +50,12 @@ export interface PauseControl {
   isPaused(origin: RecordPosition): boolean;
   /** Whether the record has waited behind a pause, so that newer records of other partitions may be written already. */
   isLate(origin: RecordPosition): boolean;
-  /** For a record behind a rejected one that the same request has taken to the target. Later tasks learn of it too. */
-  noteSent(origin: RecordPosition, outcome: "stored" | "conflict"): void;
-  /** What was noted for the record, or `conflict` if its partition has paused at it for one. */
-  sentOutcome(origin: RecordPosition): "stored" | "conflict" | undefined;
+  /** For a record behind a rejected one that the same request has taken to the target. */
+  noteSent(origin: RecordPosition, outcome: SentOutcome): void;
+  /** What was noted for the record, or `conflict` if its partition has paused for one. Later tasks learn of conflicts. */
+  sentOutcome(origin: RecordPosition): SentOutcome | undefined;
+  /** Whether an earlier task has paused at this record. */
+  wasRejected(origin: RecordPosition): boolean;
 }
 
 /** The task's side of the rule. @internal */

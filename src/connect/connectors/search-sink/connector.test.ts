@@ -208,11 +208,11 @@ test("a later record of its document replaces a conflict", async () => {
 });
 
 test.each([
-  ["insert", ["a", "b", "c"], ["abc", "b", "d"]],
+  ["insert", ["a", "b", "c"], ["abc", "b", "cd"]],
   // The second upsert of b lacks a field of the first, and must stay the later one.
   ["upsert", ["b", "b", "c"], ["bbc", "b", "bd"]],
 ])(
-  "with %s, a rejected document pauses its partition, and its request's others are not sent twice",
+  "with %s, a rejected document pauses its partition, and no upsert of its request is applied twice",
   async (method, keys, expected) => {
     let isRepaired = false;
     const { task, deliver, seen, bulks } = await start({ "write.method": method }, ({ body }) =>
@@ -234,7 +234,7 @@ test.each([
   },
 );
 
-test("the next task knows what the rejected request has stored, and which of its records conflict", async () => {
+test("the next task sends the rejected request again, except the records that conflict", async () => {
   const versions = new Map([["y", 99]]);
   let isRepaired = false;
   const { bulks } = await start({}, (action) =>
@@ -264,11 +264,12 @@ test("the next task knows what the rejected request has stored, and which of its
     return sink.task.flush(at(5));
   };
   expect(await run()).toEqual(at(0));
-  // The server forgets the versions of the deleted documents.
-  for (const id of ["b", "y"]) versions.delete(id);
+  expect([await run(), new Set(bulks.flat().map(({ _id }) => _id))]).toEqual([at(0), new Set("a")]);
+  // The index is created again.
+  versions.clear();
   isRepaired = true;
   expect([await run(), bulks.flat().map(({ operation, _id }) => `${operation} ${_id}`)]).toEqual([
     at(4),
-    ["index a", "index b", "delete b"],
+    ["index a", "index b", "delete b", "index c"],
   ]);
 });

@@ -84,20 +84,30 @@ export class SearchSinkTask implements SinkTask {
     let sizeBytes = 0;
     for (const record of records) {
       if (this.#pauses.isPaused(record.origin)) continue;
-      if (this.#pauses.sentOutcome(record.origin) === "stored") {
+      const action = await this.#actionOf(record);
+      if (action === null) continue;
+      if (this.#pauses.sentOutcome(record.origin) === "stored" && !this.#isRepeatable(action)) {
         this.#done.add(record);
         continue;
       }
-      const action = await this.#actionOf(record);
-      if (action === null) continue;
       if (batch.length >= this.#config["batch.size"] || sizeBytes + action.sizeBytes > bytesMax) {
         await this.#send(batch.splice(0));
         sizeBytes = 0;
       }
       batch.push(action);
       sizeBytes += action.sizeBytes;
+      // Otherwise each restart during a pause would store the records behind it once more.
+      if (this.#pauses.wasRejected(record.origin)) {
+        await this.#send(batch.splice(0));
+        sizeBytes = 0;
+      }
     }
     await this.#send(batch);
+  }
+
+  /** Such an action is sent again after a pause, because the repair may have replaced the index that has stored it. */
+  #isRepeatable({ id, operation }: Action): boolean {
+    return this.#isLenient && id !== undefined && operation !== "update";
   }
 
   #validAction(record: SinkRecord): Action | null {

@@ -6,22 +6,22 @@ import { Pauses } from "./pauses.ts";
 const at = (offset, partition = 0) => ({ topic: "t", partition, offset });
 
 /** A partition whose values are its keys. The target rejects those in `bad`. A test may remove records from `log`. */
-async function start(values, { marks = [], bad = new Set(["x"]), hasScopes = false } = {}) {
+async function start(values, { marks = [], bad = new Set(["x"]), hasScopes = false, isEndedBy, max = 0 } = {}) {
   const { context, seen } = sinkContext({});
   const log = new Map([...values].map((value, offset) => [offset, { topic: "t", value, origin: at(offset) }]));
-  const topic = { partitions: 1, start: 0, isDown: false };
+  const topic = { partitions: 1, start: 0, end: values.length, isDown: false };
   const [written, spoiled] = [[], []];
   let position = marks[0]?.offset ?? 0;
-  const offsetRanges = async () => Array(topic.partitions).fill({ start: topic.start, end: values.length });
+  const offsetRanges = async () => Array(topic.partitions).fill({ start: topic.start, end: topic.end });
   const consumer = {
     seek: ({ offset }) => (position = offset),
     partitionCount: () => topic.partitions,
     committedMarks: async () => marks,
   };
-  const pauses = new Pauses({ ...context, offsetRanges }, consumer, { first: 0, max: 0 });
+  const pauses = new Pauses({ ...context, offsetRanges }, consumer, { first: 0, max });
   const write = async (record) => {
     if (topic.isDown) throw new RetriableError("down");
-    if (bad.has(record.value)) pauses.pause(record, { cause: "no", remedy: "repair it" });
+    if (bad.has(record.value)) pauses.pause(record, { cause: "no", remedy: "repair it", isEndedBy });
     else written.push(record.value + (pauses.isLate(record.origin) ? "'" : ""));
   };
   const task = {
@@ -48,7 +48,7 @@ async function start(values, { marks = [], bad = new Set(["x"]), hasScopes = fal
     }
     return (await pauses.flush(task, [at(position)]))[0];
   };
-  return { open: () => pauses.open(task, [at(0)]), run, log, topic, bad, seen, written, spoiled };
+  return { pauses, open: () => pauses.open(task, [at(0)]), run, log, topic, bad, seen, written, spoiled };
 }
 
 test("the records behind a rejected one wait, are late when they follow it, and then leave no mark", async () => {
@@ -105,4 +105,24 @@ test.each([
     expect(await sink.run()).toEqual(at(4));
   }
   expect([running.spoiled, next.spoiled]).toEqual([ofRunning, ofNext]);
+});
+
+test("a record that only a change of its key columns replaces is first given time", async () => {
+  const sink = await start("xbX", { hasScopes: true, isEndedBy: () => true, max: 3_600_000 });
+  await sink.open();
+  expect([await sink.run(), sink.written]).toMatchObject([{ offset: 0 }, []]);
+  sink.bad.clear();
+  expect([await sink.run(), sink.written.join("")]).toEqual([at(3), "x'b'X'"]);
+});
+
+test("a topic that is created again is reported, also if the pause ends before the consumer notices", async () => {
+  const sink = await start("axbc");
+  await sink.open();
+  await sink.run();
+  sink.topic.end = 1;
+  sink.bad.clear();
+  await sink.run(1);
+  sink.pauses.close([at(0)]);
+  sink.pauses.opened(at(0), true);
+  expect(sink.spoiled).toEqual(["missed"]);
 });

@@ -10,11 +10,11 @@
  */
 import { assert } from "../../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
-import type { PauseCause, PauseMark, SentOutcome } from "../../../../protocol/own/pause-mark.ts";
+import type { PauseCause, PauseMark } from "../../../../protocol/own/pause-mark.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTask, SinkTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
-import type { PauseControl, PausingTask, Rejection } from "../../api/pauses.ts";
+import type { PauseControl, PausingTask, Rejection, SentOutcome } from "../../api/pauses.ts";
 import type { RecordPosition, SinkRecord, TopicPartition } from "../../api/records.ts";
 import { LaterChanges, type Rejected, replaces } from "./later-changes.ts";
 import { describePause, PauseStatus, remedyOf } from "./pause-status.ts";
@@ -49,14 +49,15 @@ interface Pause extends Rejected {
    * - `retried`: the task has the record once more.
    */
   phase: "new" | "waiting" | "retried";
-  /** The record is passed over if the next retry fails too. */
-  isReplaced: boolean;
+  /** A later record replaces this one, which is passed over if a retry fails from then on. */
+  passedOverFromMs: number;
   attempts: number;
   retryAtMs: number;
 }
 
 /** A partition that is paused, or has not caught up since. The offsets are those of `PauseMark`. */
 interface Backlog extends TopicPartition {
+  readonly beganMs: number;
   pause: Pause | null;
   /** The mark that an earlier task committed for a paused record, until this task has had that record. */
   inherited: MarkedPosition | null;
@@ -67,7 +68,7 @@ interface Backlog extends TopicPartition {
   lateEnd: number;
   seenEnd: number;
   seenCount: number;
-  /** By offset. */
+  /** By offset. Only the conflicts outlast the task: the next one may have another target, which has stored nothing. */
   readonly sent: Map<number, SentOutcome>;
   /** A record was passed over, so more may follow, and `LaterChanges` is worth its memory. */
   remembers: boolean;
@@ -81,7 +82,7 @@ export class Pauses implements PauseControl {
   /** By partition name. */
   readonly #backlogs = new Map<string, Backlog>();
   readonly #later = new LaterChanges();
-  /** The names of the partitions that were paused when they were closed. */
+  /** The names of the partitions that were paused, or had not caught up, when they were closed. */
   readonly #closedPaused = new Set<string>();
   #task: PausingTask | undefined;
 
@@ -126,7 +127,7 @@ export class Pauses implements PauseControl {
         rejection,
         sinceMs,
         phase: "new",
-        isReplaced: false,
+        passedOverFromMs: Infinity,
         attempts: 0,
         retryAtMs: Infinity,
       };
@@ -153,6 +154,10 @@ export class Pauses implements PauseControl {
     return this.#find(origin)?.sent.get(origin.offset);
   }
 
+  wasRejected(origin: RecordPosition): boolean {
+    return this.#find(origin)?.inherited?.offset === origin.offset;
+  }
+
   /** @throws RetriableError */
   async open(task: SinkTask, partitions: readonly TopicPartition[]): Promise<readonly RecordPosition[]> {
     this.#task = task.pausing;
@@ -162,7 +167,7 @@ export class Pauses implements PauseControl {
       const [backlog, { offset, mark }] = [this.#backlogOf(position), position];
       const start = starts.find((each) => partitionName(each) === partitionName(position))?.offset ?? offset;
       backlog.lateEnd = mark.lateEnd;
-      for (const [distance, outcome] of mark.sent) backlog.sent.set(offset + distance, outcome);
+      for (const distance of mark.conflicts) backlog.sent.set(offset + distance, "conflict");
       // A task that stores its own offsets may start elsewhere, and then reads other records than those counted.
       if (start === offset) {
         backlog.seenEnd = Math.max(mark.seenEnd, offset + Number(mark.isHeld));
@@ -230,7 +235,7 @@ export class Pauses implements PauseControl {
   close(partitions: readonly TopicPartition[]): void {
     if (this.#backlogs.size === 0) return;
     for (const partition of partitions) {
-      if (this.#find(partition)?.pause) this.#closedPaused.add(partitionName(partition));
+      if (this.#find(partition)) this.#closedPaused.add(partitionName(partition));
       this.#forget(partition);
     }
     this.status.setPauses(this.#pauses);
@@ -261,6 +266,7 @@ export class Pauses implements PauseControl {
     return this.#backlogs.getOrInsertComputed(partitionName({ topic, partition }), () => ({
       ...{ topic, partition, pause: null, inherited: null, partitions: this.#consumer.partitionCount(topic) },
       ...{ logStart: 0, lateEnd: 0, seenEnd: 0, seenCount: 0, sent: new Map(), remembers: false },
+      beganMs: performance.now(),
     }));
   }
 
@@ -279,9 +285,12 @@ export class Pauses implements PauseControl {
     if (scope === null) return true;
     if (backlog.remembers) this.#later.note(partitionName(backlog), record.origin.offset, scope);
     if (!replaces(scope, record, pause)) return true;
-    pause.isReplaced = true;
+    // Say a row waits for its parent, and later gets another one. Its own children may come in between, so it is
+    // better written than passed over, and the parent's partition gets some time to catch up.
+    const mayBeNeeded = !replaces(scope, null, pause);
+    pause.passedOverFromMs = Math.min(pause.passedOverFromMs, mayBeNeeded ? backlog.beganMs + this.#retryMs.max : 0);
     // The replacements of the next rejected records tend to follow, so the search goes on until the retry is due.
-    if (!backlog.remembers) pause.retryAtMs = 0;
+    if (!backlog.remembers) pause.retryAtMs = Math.min(pause.retryAtMs, pause.passedOverFromMs);
     return true;
   }
 
@@ -344,7 +353,7 @@ export class Pauses implements PauseControl {
       );
     }
     const isTaken = backlog.pause?.phase === "retried";
-    if (!isTaken && !pause.isReplaced) {
+    if (!isTaken && performance.now() < pause.passedOverFromMs) {
       if (pause.attempts === 1) this.#context.log("warn", describePause(pause));
       return;
     }
@@ -364,7 +373,8 @@ export class Pauses implements PauseControl {
     const ranges = await this.#context.offsetRanges(backlog.topic);
     const range = ranges[backlog.partition];
     if (!range) throw new RetriableError(`The leader of ${partitionName(backlog)} does not report its offsets`);
-    backlog.lateEnd = range.end;
+    // The end is lower if the topic was created again. The backlog then lasts until the consumer has noticed that.
+    backlog.lateEnd = Math.max(backlog.lateEnd, range.end);
     if (ranges.length > backlog.partitions) {
       const cause = `the topic went from ${backlog.partitions} to ${ranges.length} partitions while it was paused`;
       this.#spoil(backlog, "reordered", `${cause}, so a row's changes may be applied out of order`);
@@ -399,6 +409,6 @@ function markOf(backlog: Backlog, offset: number, isReached: boolean): PauseMark
     };
   }
   const isHeld = cause !== null || inherited?.offset === offset;
-  const sent = new Map([...backlog.sent].flatMap(([at, outcome]) => (at < offset ? [] : [[at - offset, outcome]])));
-  return { isHeld, pause: cause && { ...cause, partitions }, lateEnd, seenEnd, seenCount, sent };
+  const conflicts = [...backlog.sent].flatMap(([at, kind]) => (at >= offset && kind === "conflict" ? at - offset : []));
+  return { isHeld, pause: cause && { ...cause, partitions }, lateEnd, seenEnd, seenCount, conflicts };
 }
