@@ -147,16 +147,19 @@ describe("installed as kafkajs", () => {
 
   // The test above uses the newest TypeScript. Each of these has the Node types of its time.
   test.each([
+    ["4.9.5", "16.18.0"],
     ["4.9.5", "18.11.18"],
     ["5.3.3", "20.11.5"],
   ])(
-    "it also compiles with TypeScript %s, without skipLibCheck",
+    "it also compiles with TypeScript %s and @types/node %s, without skipLibCheck",
     (typescript, nodeTypes) => {
       const tools = [`typescript@${typescript}`, `@types/node@${nodeTypes}`];
-      const path = newProject(`typescript-${typescript}`, `kafkajs@file:${tarballs[0]}`, ...tools);
+      const path = newProject(`typescript-${typescript}-${nodeTypes}`, `kafkajs@file:${tarballs[0]}`, ...tools);
       copyFileSync(join(import.meta.dir, "support/for-kafkajs.cts"), join(path, "program.cts"));
       writeFileSync(join(path, "module.mts"), 'import { Kafka } from "kafkajs";\nnew Kafka({ brokers: [] });\n');
       const tsc = ["node", "node_modules/typescript/bin/tsc", "--strict", "--noEmit"];
+      // These Node types conflict with the DOM's AbortSignal in any project.
+      if (nodeTypes === "16.18.0") tsc.push("--lib", "es2020");
       run(path, ...tsc, "--module", "commonjs", "--target", "es2017", "program.cts");
       run(path, ...tsc, "--module", "node16", "--target", "es2022", "module.mts");
     },

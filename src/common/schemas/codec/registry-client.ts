@@ -1,6 +1,7 @@
 /** A small client of the schema registry's HTTP API, Odradek's or any other. It follows no redirects. */
 import { request as httpRequest, type IncomingMessage } from "node:http";
-import { request as httpsRequest, type RequestOptions } from "node:https";
+import { request as httpsRequest } from "node:https";
+import type { ConnectionOptions } from "node:tls";
 import { resolveReferencesAsync, type SchemaReference } from "../references.ts";
 import { SchemaError } from "../schema.ts";
 import type { SchemaKey } from "./framing.ts";
@@ -16,7 +17,7 @@ export interface RegistryClientOptions {
   /** A bearer token. */
   readonly token?: string | undefined;
   /** The CA to trust and the client certificate, for an `https:` URL. */
-  readonly tls?: Pick<RequestOptions, "ca" | "cert" | "key" | "checkServerIdentity"> | undefined;
+  readonly tls?: Pick<ConnectionOptions, "ca" | "cert" | "key" | "checkServerIdentity"> | undefined;
   /** How long to wait for a response. Default: 30000. */
   readonly timeoutMs?: number | undefined;
 }
