@@ -39,6 +39,7 @@ export const GENERAL_SECTIONS = [
 
 /** With what the replay leaves out. */
 export const PARTLY_REPLAYED = {
+  "schema-registry": "Moving from another registry, which needs that registry's cluster",
   "certificates-and-tokens": "An expired CA, and the loss of one node's key alone",
   nodes: "The steps for clusters that were made by hand",
   recovery: "A full or slow disk and a wrong clock: the machines share their disk and clock",
