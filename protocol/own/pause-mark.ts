@@ -8,7 +8,7 @@
  * The second pair says that the record at the offset is rejected. Release 1.0.0-rc.1 wrote only that one.
  */
 
-/** Why the record at the committed offset is not written. */
+/** Why the record at the committed offset is not written. Offsets need no `Read` ACL, so it never quotes the record. */
 export interface PauseCause {
   readonly sinceMs: number;
   readonly cause: string;

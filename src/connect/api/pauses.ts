@@ -7,6 +7,8 @@ import type { RecordPosition, SinkRecord, TopicPartition } from "./records.ts";
 /** Why the target has not taken a record. @internal */
 export interface Rejection {
   readonly cause: string;
+  /** The cause without the target's message, which can quote the record. It is for users who may not read the topic. */
+  readonly publicCause: string;
   /** What an operator can do, apart from `errors.tolerance=all`. */
   readonly remedy: string;
   /** The table that the status lists as incomplete, and the topic that its source gave it. */

@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { globSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parsePauseCause } from "../../../protocol/own/pause-mark.ts";
+import { committedOffsets } from "../../../src/client/admin/groups.ts";
 import { startTestWorker } from "../../../src/connect/testing/test-worker.ts";
 import { Kafka, logLevel } from "../../../src/lib/client.ts";
 import { checkMasking } from "../../../src/services/doctor/client-checks.ts";
@@ -84,7 +86,12 @@ test("a sink whose endpoint quotes its input: the error needs Read, and the dead
     "http.api.url": endpoint.url.href,
     "request.body.format": "json",
   };
-  const { trace } = await (await worker.run("failing", config)).reaches("FAILED");
+  const failing = await worker.run("failing", config);
+  const trace = await failing.until(() => failing.progress().warning);
+  // A viewer may read the offsets of a group.
+  const markOf = async () => (await committedOffsets(client, "connect-failing"))[0]?.metadata;
+  const { cause } = await until(async () => parsePauseCause((await markOf()) ?? ""));
+  expect([trace.includes(SECRET), cause.includes(SECRET), cause.includes("status 400")]).toEqual([true, false, true]);
   const tables = [{ table: "t", topic: "orders", state: "incomplete", reason: trace, remedy: trace }];
   for (const [type, settings, readers] of [
     ["sink", config, ["admin", "rita"]],

@@ -129,8 +129,12 @@ export class HttpSinkTask implements SinkTask {
     }
   }
 
-  private pause(record: SinkRecord, { message }: HttpError): void {
-    this.pauses.pause(record, { cause: message, remedy: "make the server accept it, and the sink goes on by itself" });
+  private pause(record: SinkRecord, { message, status }: HttpError): void {
+    this.pauses.pause(record, {
+      cause: message,
+      publicCause: `The request fails${status ? ` with status ${status}` : ""}`,
+      remedy: "make the server accept it, and the sink goes on by itself",
+    });
   }
 
   private request(batch: readonly Part[]): Promise<void> {

@@ -30,7 +30,14 @@ export function rejectionOf(
     remedy = `repair that row in the source. Or, to rebuild the table, run: ${command}`;
   else if (canRebuild) remedy += ", or repair that row in the source";
   else if (obstacles[0]?.remedy) remedy += `. Or ${obstacles[0].remedy}, and run: ${command}`;
-  return { cause: causeAt(canRebuild ? mark : null, error.message), remedy, copy, yieldsToSnapshot: canRebuild };
+  const cause = causeAt(canRebuild ? mark : null, error.message);
+  return {
+    cause,
+    publicCause: `The record does not fit table ${copy.table}`,
+    remedy,
+    copy,
+    yieldsToSnapshot: canRebuild,
+  };
 }
 
 /** For upserts. A key belongs to its topic, whichever tables it goes to. */

@@ -10,24 +10,39 @@ import { plainText } from "../sink-support/values.ts";
 import { type Change, changeOf, type Destination, destinationOf } from "./changes.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
 
+/** What the database has said about a record, besides its message. */
+export interface RejectionDetails {
+  readonly code?: string | undefined;
+  /** Of the foreign key or the unique index that the record violates. */
+  readonly keyColumns?: readonly string[] | undefined;
+}
+
+function publicCauseOf(destination: Destination | null, { code, keyColumns = [] }: RejectionDetails): string {
+  if (destination === null) return "The record cannot become a row";
+  if (code === undefined) return `The record does not fit table ${destination.table}`;
+  const key = keyColumns.length === 0 ? "" : `, because of the key on ${keyColumns.join(", ")}`;
+  return `Table ${destination.table} rejects the record with error ${code}${key}`;
+}
+
 /** `isShared`: several source tables feed the copy, so no snapshot is of all its rows. */
 export function rejectionOf(
   destination: Destination | null,
   error: Error,
+  details: RejectionDetails,
   isCopy: boolean,
   isShared: boolean,
 ): Rejection {
-  const cause = printable(error.message, []);
-  if (destination === null) return { cause, remedy: "change the connector's settings" };
+  const [cause, publicCause] = [printable(error.message, []), publicCauseOf(destination, details)];
+  if (destination === null) return { cause, publicCause, remedy: "change the connector's settings" };
   const { table, record, mark } = destination;
   const copy = { table, topic: mark?.topic ?? record.origin.topic };
-  if (!isCopy) return { cause, copy, remedy: "repair the table, and the sink goes on by itself" };
+  if (!isCopy) return { cause, publicCause, copy, remedy: "repair the table, and the sink goes on by itself" };
   const command = rereadCommand(copy.topic);
   let remedy = "repair the table, or update or delete that row in the source, and the sink goes on by itself";
   if ((record.key ?? null) === null) remedy = `give the source table a primary key, and run: ${command}`;
   // Another snapshot would have the same row.
   else if (mark === null || mark.phase === "done") remedy += `. After a migration of the source, run: ${command}`;
-  return { cause: causeAt(mark, cause), remedy, copy, yieldsToSnapshot: !isShared };
+  return { cause: causeAt(mark, cause), publicCause, remedy, copy, yieldsToSnapshot: !isShared };
 }
 
 export const validChangeOf = (record: SinkRecord, options: SinkOptions): Change | null =>

@@ -253,7 +253,8 @@ export class JdbcSinkTask implements SinkTask {
     const message = `${this.#dialect.name} rejected the record (${code}): ${printable(error.message, [])}`;
     const rejection = error instanceof DataError ? error : new DataError(message);
     if (isBadRow && isBadValue && (await writer.deletesNothing(record))) return;
-    if (!isTolerant(this.context.rawConfig)) return writer.pause(record, rejection, keyColumns);
+    const details = error instanceof DataError ? {} : { code, keyColumns };
+    if (!isTolerant(this.context.rawConfig)) return writer.pause(record, rejection, details);
     const isListed = isBadRow && (await writer.noteRejected(record, rejection));
     await this.context.reject(record, rejection);
     if (!isListed && hasCaptureHeader(record)) this.skippedChange(record.origin);

@@ -14,7 +14,7 @@ import { Copies } from "./copies.ts";
 import { keyDigest, type StoredCopy } from "./copy-states.ts";
 import type { Dialect, Table, Target, TargetName } from "./dialect.ts";
 import { followsKeys, type SinkOptions } from "./options.ts";
-import { changesColumns, rejectionOf, validChangeOf } from "./rejections.ts";
+import { changesColumns, type RejectionDetails, rejectionOf, validChangeOf } from "./rejections.ts";
 import { groupsOf, type Row, rowOf, unsentValueWarning } from "./rows.ts";
 import { Tables } from "./tables.ts";
 
@@ -157,12 +157,15 @@ export class Writer {
   }
 
   /** Pauses the partition of a record that its table rejects, unless the source has read that table again since. */
-  pause(record: SinkRecord, error: Error, keyColumns: readonly string[] = []): void {
+  pause(record: SinkRecord, error: Error, details: RejectionDetails = {}): void {
     const [copies, destination] = [this.copies, unlessBad(() => destinationOf(record, this.#options))];
     const isCopy = copies !== null && destination?.isCaptured === true;
     if (this.#pauses.isPaused(record.origin) || (isCopy && copies.isReadAgain(destination))) return;
-    const rejection = rejectionOf(destination, error, isCopy, isCopy && copies.isShared(destination));
-    this.#pauses.pause(record, { ...rejection, isEndedBy: changesColumns(record, keyColumns, this.#options) });
+    const rejection = rejectionOf(destination, error, details, isCopy, isCopy && copies.isShared(destination));
+    this.#pauses.pause(record, {
+      ...rejection,
+      isEndedBy: changesColumns(record, details.keyColumns ?? [], this.#options),
+    });
     if (isCopy && this.#pauses.isPaused(record.origin)) this.#newPauses.push(destination);
   }
 

@@ -15,6 +15,7 @@ export const documentOf = ({ index, id }: Action): string => `${index} ${id}`;
 /** To send the record again could bring back a deleted document, once the server has forgotten its version. */
 export const conflictOf = ({ record: { origin }, index }: Action): Rejection => ({
   cause: `Index ${index} has a higher version of the document than offset ${origin.offset} of ${partitionName(origin)}, as when its id has moved to another partition, or it was changed by hand`,
+  publicCause: "The index has a higher version of the document",
   remedy: "delete the document, wait for index.gc_deletes, and write the record to its partition again",
   isConflict: true,
 });

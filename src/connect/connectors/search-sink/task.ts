@@ -224,7 +224,7 @@ export class SearchSinkTask implements SinkTask {
   async #rejected(record: SinkRecord, error: DataError, behavior: string): Promise<void> {
     if (this.#isTolerant || behavior === "warn" || behavior === "ignore") return this.#giveUp(record, error, behavior);
     const remedy = "repair the index, or write a later record with the same id, and the sink goes on by itself";
-    this.#pauses.pause(record, { cause: error.message, remedy });
+    this.#pauses.pause(record, { cause: error.message, publicCause: "The index rejects the document", remedy });
     this.#done.add(record);
   }
 

@@ -21,7 +21,8 @@ async function start(values, { marks = [], bad = new Set(["x"]), hasScopes = fal
   const pauses = new Pauses({ ...context, offsetRanges }, consumer, { first: 0, max });
   const write = async (record) => {
     if (topic.isDown) throw new RetriableError("down");
-    if (bad.has(record.value)) pauses.pause(record, { cause: "no", remedy: "repair it", isEndedBy });
+    if (bad.has(record.value))
+      pauses.pause(record, { cause: "secret", publicCause: "No", remedy: "repair it", isEndedBy });
     else written.push(record.value + (pauses.isLate(record.origin) ? "'" : ""));
   };
   const task = {
@@ -56,7 +57,7 @@ test("the records behind a rejected one wait, are late when they follow it, and 
   await sink.open();
   expect([await sink.run(), sink.written]).toMatchObject([{ offset: 1, mark: { isHeld: true, seenCount: 3 } }, ["a"]]);
   sink.topic.isDown = true;
-  expect(await sink.run()).toMatchObject({ offset: 1, mark: { pause: { cause: "no" } } });
+  expect(await sink.run()).toMatchObject({ offset: 1, mark: { pause: { cause: expect.stringMatching(/^No\. /) } } });
   [sink.topic.isDown, sink.written.length] = [false, 0];
   sink.bad.clear();
   expect([await sink.run(), sink.written, sink.spoiled, sink.seen.warning]).toEqual([

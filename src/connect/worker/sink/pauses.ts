@@ -404,7 +404,7 @@ function markOf(backlog: Backlog, offset: number, isReached: boolean): PauseMark
     cause = {
       sinceMs,
       partitions,
-      cause: rejection.cause,
+      cause: `${rejection.publicCause}. The task's status and the worker's log have the details`,
       remedy: remedyOf(rejection),
     };
   }

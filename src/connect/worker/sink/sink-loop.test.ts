@@ -312,7 +312,7 @@ describe("bad records", () => {
 
 test("a record that cannot be converted fails the task only at its turn, after the pause before it", async () => {
   const sink = await script("behind", ["1"], { isRepaired: false, looked: [] });
-  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", remedy: "repair it" });
+  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", publicCause: "no", remedy: "repair it" });
   sink.put = (records, context) => {
     sink.context = context;
     if (records[0]?.value === 1) reject(records[0]);
@@ -333,7 +333,7 @@ test("a record that cannot be converted fails the task only at its turn, after t
 
 test("a topic that is created again while its partition is paused leaves a warning", async () => {
   const sink = await script("replaced", ["1"]);
-  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", remedy: "repair it" });
+  const reject = (record) => sink.context.pauses.pause(record, { cause: "no", publicCause: "no", remedy: "repair it" });
   sink.put = (records, context) => {
     sink.context = context;
     if (records[0]?.value === 1) reject(records[0]);

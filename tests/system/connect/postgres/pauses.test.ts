@@ -60,7 +60,7 @@ describe.skipIf(!hasPostgres())("a JDBC sink with a paused partition", () => {
     const status = async () => (await runCommand("status", ["--bootstrap-server", broker.bootstrapServers])).stdout;
     await sink.until(async () => (await status()).includes("has paused"));
     expect((await status()).replace(/\s+/g, " ")).toMatch(
-      /Connector "copy" has paused at offset 0 of narrow-0.*constraint "positive".*repair the table/,
+      /Connector "copy" has paused at offset 0 of narrow-0.*Table narrow .* error 23514.*repair the table/,
     );
     // The waits double from 100 ms to 10 s, so even this test's time limit has room for only 40 retries.
     expect((await tries()) - before).toBeLessThan(40);
