@@ -192,11 +192,11 @@ describe.skipIf(!hasReaders())("odradek iceberg", () => {
     expect(await s3Readers.pyiceberg(command.catalog)).toEqual(["kafka.remote"]);
   });
 
-  test("a record that does not fit ends the command, or goes to the dead-letter topic; a password guards the catalog", async () => {
+  test("a record that does not fit pauses its partition, or goes to the dead-letter topic; a password guards the catalog", async () => {
     await using failing = await start(["mixed"], []);
     await broker.seed("mixed", ['{"id":1}', '{"id":"two"}', '{"id":3}']);
-    expect(await failing.exited).toBe(1);
-    expect(failing.output()).toMatch(/^Error: .*does not fit the column's type long/m);
+    await failing.until(() => failing.output().includes("is paused"));
+    expect(failing.output()).toMatch(/is paused at offset 1 of mixed-0.*does not fit the column's type long/);
 
     const file = (name: string, text: string) => {
       writeFileSync(join(directory.path, name), text);
