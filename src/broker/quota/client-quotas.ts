@@ -149,7 +149,7 @@ export class ClientQuotas {
    * How much longer a large batch that does not fit is withheld. After all windows, the consumer's own usage has
    * expired, so only other consumers can keep the batch from fitting: at 64 KB/s, 500 KB never fit beside a consumer
    * that reads 31 KB/s. So the batch is then sent over the quota, and throttles the others while it is in the
-   * windows. The connections with such batches take turns.
+   * windows. One connection at a time gets its batch that way.
    */
   #untilSentMs(meter: ClientMeter, { connectionId }: Fetcher, costMs: number, nowMs: number): number {
     const allMs = this.#allWindowsMs;
