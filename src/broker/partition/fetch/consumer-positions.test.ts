@@ -14,11 +14,12 @@ function watched() {
 
 test.each([
   ["that is connected", {}, null, 300_000],
+  ["at the end of its partition", { isAtEnd: true }, null, 60_000],
   ["that disconnects after a minute", {}, 60_000, 75_000],
   ["that uses HTTP", { clientPort: undefined }, null, 15_000],
 ])("how long a consumer %s counts", (_, facts, closedMs, countsMs) => {
   const { clock, positions, origin, countsAt } = watched();
-  positions.note({ ...origin, ...facts }, 7);
+  positions.note({ ...origin, ...facts }, 7, facts.isAtEnd);
   clock.nowMs = closedMs ?? 0;
   if (closedMs !== null) origin.close();
   expect([countsMs, countsMs + 1].map(countsAt)).toEqual([true, false]);

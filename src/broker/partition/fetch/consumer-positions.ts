@@ -9,6 +9,11 @@ import type { Clock } from "../../../../base/ports.ts";
 
 /** The default of `max.poll.interval.ms`: a consumer may process records for this long before it fetches again. */
 export const POLL_INTERVAL_MS = 300_000;
+/**
+ * A consumer whose last fetch got no records has none to process. This is below Java's `delivery.timeout.ms`, so that
+ * producers outlast the position that such a member leaves behind in a rebalance.
+ */
+const AT_END_MS = 60_000;
 /** In this time a running consumer fetches again, on a new connection if it has lost its last one. */
 export const RECONNECT_MS = 15_000;
 /** In this time consumers find the replica that serves them after a restart, a leader change or a shrunk ISR. */
@@ -28,6 +33,8 @@ export interface NotedConsumer {
   readonly client: string;
   offset: number;
   fetchedMs: number;
+  /** Its last fetch was at the end of the partition. */
+  isAtEnd: boolean;
   /** The partition is idle in its fetch session, which updates `fetchedMs` when that ends. */
   isIdle: boolean;
   /** Infinity while it is connected. */
@@ -45,15 +52,16 @@ export class ConsumerPositions {
     this.clock = clock;
   }
 
-  note(origin: FetchOrigin, offset: number): void {
+  note(origin: FetchOrigin, offset: number, isAtEnd: boolean): void {
     const nowMs = this.clock.ticksMs();
     const noted = this.of(origin);
     if (noted === undefined) {
-      this.add(origin, offset, nowMs);
+      this.add(origin, offset, isAtEnd, nowMs);
       return;
     }
     noted.offset = offset;
     noted.fetchedMs = nowMs;
+    noted.isAtEnd = isAtEnd;
   }
 
   of({ connectionId }: FetchOrigin): NotedConsumer | undefined {
@@ -64,18 +72,19 @@ export class ConsumerPositions {
   current(): NotedConsumer[] {
     const nowMs = this.clock.ticksMs();
     this.expiredMs = nowMs;
-    for (const [key, { fetchedMs, closedMs, isIdle, forget }] of this.noted) {
-      if (nowMs <= closedMs + RECONNECT_MS && (isIdle || nowMs <= fetchedMs + POLL_INTERVAL_MS)) continue;
+    for (const [key, { fetchedMs, closedMs, isAtEnd, isIdle, forget }] of this.noted) {
+      const countsMs = isAtEnd ? AT_END_MS : POLL_INTERVAL_MS;
+      if (nowMs <= closedMs + RECONNECT_MS && (isIdle || nowMs <= fetchedMs + countsMs)) continue;
       forget?.();
       this.noted.delete(key);
     }
     return [...this.noted.values()];
   }
 
-  private add(origin: FetchOrigin, offset: number, nowMs: number): void {
+  private add(origin: FetchOrigin, offset: number, isAtEnd: boolean, nowMs: number): void {
     if (nowMs - this.expiredMs > RECONNECT_MS) this.current();
     const client = `${origin.clientId ?? ""}/${origin.clientHost}`;
-    const noted: NotedConsumer = { client, offset, fetchedMs: nowMs, isIdle: false, closedMs: Infinity };
+    const noted: NotedConsumer = { client, offset, fetchedMs: nowMs, isAtEnd, isIdle: false, closedMs: Infinity };
     // The readers of an HTTP gateway cannot be told apart, in this process or on its connection from another broker.
     // So the lowest offset of each second counts as a reader that has just disconnected.
     if (origin.clientPort === undefined || /^broker-\d+-http$/.test(origin.clientId ?? "")) {

@@ -114,7 +114,7 @@ export function readTargets(
       const replica = replicaOf(target);
       fetched = readTarget(replica, target, limits, maxBytes, pass.bytes === 0, pass, isFirst);
       if (replica.consumers && limits.origin && limits.origin.clientId !== LAG_MONITOR_CLIENT_ID) {
-        replica.consumers.note(limits.origin, target.fetchOffset);
+        replica.consumers.note(limits.origin, target.fetchOffset, target.fetchOffset >= replica.lastStableOffset);
       }
     } catch (cause) {
       fetched = failedPartition(target.partition, fetchErrorCodeOf(cause, limits.replicaId));
