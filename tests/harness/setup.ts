@@ -23,6 +23,7 @@ import { OPENSEARCH_PREFIX } from "./opensearch.ts";
 import { cache, folder, has, jars, root } from "./place.ts";
 import { findPostgres, NEWEST_POSTGRES, NEWEST_POSTGRES_PREFIX, PGBOUNCER, POSTGRES_PREFIX } from "./postgres.ts";
 import { HAPROXY, NGINX_STREAM_MODULE, NSS_WRAPPER } from "./proxies.ts";
+import { SEAWEEDFS_PREFIX } from "./seaweedfs.ts";
 
 const artifacts = (release: string, ...names: string[]): string[] => [
   ...names.map((name) => `org.apache.kafka:${name}:${release}`),
@@ -313,6 +314,7 @@ async function fetchFromCondaForge(): Promise<boolean> {
   if (!(await fetchServer(NEWEST_POSTGRES_PREFIX, "postgres", `postgresql=${NEWEST_POSTGRES}`))) return false;
   if (!(await fetchServer(MYSQL_PREFIX, "mysqld", "mysql-server=9.6.0", "mysql-client=9.6.0"))) return false;
   if (!(await fetchServer(OPENSEARCH_PREFIX, "opensearch", "opensearch=3.5.0"))) return false;
+  if (isLong && !(await fetchServer(SEAWEEDFS_PREFIX, "weed", "seaweedfs=4.18"))) return false;
   return (await fetchMinio()) && (await fetchPrograms(HELM)) && (!isLong || fetchPrograms(KUBERNETES));
 }
 

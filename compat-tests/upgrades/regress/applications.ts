@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../../src/client/client.ts";
 import { judge, type Read } from "../../../tests/harness/load/history.ts";
-import { librdkafkaLoad, type Producer } from "../../../tests/harness/load/load.ts";
+import { KafkajsConsumer } from "../../../tests/harness/load/kafkajs-load.ts";
+import { LoadTool, librdkafkaLoad, type Producer } from "../../../tests/harness/load/load.ts";
 import { connect, readPartition, transactor } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
 import { addressOf, type UsedDeployment } from "./deployment.ts";
@@ -12,6 +13,7 @@ import type { Counts } from "./verdict.ts";
 
 /** Those that the load tool would change. */
 const LIBRDKAFKA_DEFAULTS = ["message.timeout.ms=300000", "reconnect.backoff.max.ms=10000"];
+const JAVA_DEFAULT = "delivery.timeout.ms=120000";
 
 async function readTopic(client: Client, topic: string): Promise<Read[]> {
   const partitions = await inEachPartition((partition) => readPartition(client, topic, partition));
@@ -32,6 +34,8 @@ async function neverArriving(wanted: readonly string[], read: () => Promise<stri
 export class Applications {
   readonly #deployment: UsedDeployment;
   readonly #orders: Producer;
+  readonly #javaOrders: Producer;
+  readonly #kafkajs: KafkajsConsumer;
   readonly #telemetry: Producer;
   readonly #consumer: Bun.Subprocess;
   readonly #consumedFile: string;
@@ -49,6 +53,12 @@ export class Applications {
       ]);
     this.#deployment = deployment;
     this.#orders = produce("orders", 4);
+    const orders = { bootstrap, topic: "orders", partitions: PARTITIONS };
+    this.#javaOrders = new LoadTool().produce(orders, "java", 4, [JAVA_DEFAULT]);
+    this.#kafkajs = new KafkajsConsumer(orders, "invoicing");
+    this.#kafkajs.start().catch((error) => {
+      this.#kafkajs.failure = error;
+    });
     this.#telemetry = produce("telemetry", 15, "acks=1", "enable.idempotence=false");
     this.#consumedFile = join(home, "consumed");
     const consume = ["kcat", "-b", bootstrap, "-uqE", "-X", "auto.offset.reset=earliest", "-G", "shipping", "orders"];
@@ -57,7 +67,16 @@ export class Applications {
   }
 
   get errors(): string[] {
-    return [...this.#orders.failed, ...this.#telemetry.failed, ...this.#paymentErrors];
+    const producers = [this.#orders, this.#javaOrders, this.#telemetry];
+    const { failure } = this.#kafkajs;
+    const ofKafkajs = failure === null ? [] : [`kafkajs: ${failure}, caused by ${failure.cause}`];
+    return [...producers.flatMap(({ failed }) => failed), ...this.#paymentErrors, ...ofKafkajs];
+  }
+
+  /** How many records the group's consumer has got more than once. */
+  get redeliveries(): number {
+    const lines = readFileSync(this.#consumedFile, "utf8").split("\n");
+    return lines.length - new Set(lines).size;
   }
 
   /** Resolves when a further transaction has committed, and the other producers have written to every partition. */
@@ -68,6 +87,7 @@ export class Applications {
     await until(
       () => ({
         orders: writes(this.#orders),
+        java: writes(this.#javaOrders),
         telemetry: writes(this.#telemetry),
         payments: this.#payments.length > payments,
       }),
@@ -84,10 +104,11 @@ export class Applications {
   async finish(notes: string[]): Promise<Counts> {
     const { client, standby } = this.#deployment;
     this.#isStopped = true;
-    await Promise.all([this.#orders.stop(), this.#telemetry.stop(), this.#paying]);
+    await Promise.all([this.#orders.stop(), this.#javaOrders.stop(), this.#telemetry.stop(), this.#paying]);
     const lostPayments = await neverArriving(this.#payments, async () => valuesIn(await readTopic(client, "payments")));
     const orders = await readTopic(client, "orders");
-    const { lost, doubled, reordered } = judge(this.#orders.acknowledged, orders);
+    const acknowledged = [...this.#orders.acknowledged, ...this.#javaOrders.acknowledged];
+    const { lost, doubled, reordered } = judge(acknowledged, orders);
     const misplaced = lost.filter((text) => !text.endsWith("@-1"));
     for (const [kind, records] of Object.entries({ "not at their offsets": lost, duplicated: doubled, reordered })) {
       if (records.length > 0) notes.push(`${kind}: ${records.slice(0, 5).join(", ")}`);
@@ -95,9 +116,11 @@ export class Applications {
     const consumed = async (): Promise<string[]> => readFileSync(this.#consumedFile, "utf8").split("\n");
     const counts: Counts = {
       // By value: librdkafka reports no offset for a batch that only the response to a later one has confirmed.
-      lost: missingIn(valuesIn(orders), valuesIn(this.#orders.acknowledged)) + lostPayments,
+      lost: missingIn(valuesIn(orders), valuesIn(acknowledged)) + lostPayments,
       disordered: misplaced.length + doubled.length + reordered.length,
-      undelivered: await neverArriving(valuesIn(orders), consumed),
+      undelivered:
+        (await neverArriving(valuesIn(orders), consumed)) +
+        (await neverArriving(valuesIn(orders), async () => [...this.#kafkajs.values.keys()])),
       clientErrors: this.errors.length,
     };
     if (standby !== undefined) {
@@ -119,6 +142,8 @@ export class Applications {
   [Symbol.dispose](): void {
     this.#isStopped = true;
     this.#orders.kill();
+    this.#javaOrders.kill();
+    this.#kafkajs.stop().catch(() => {});
     this.#telemetry.kill();
     this.#consumer.kill("SIGKILL");
   }

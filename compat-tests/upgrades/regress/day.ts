@@ -4,7 +4,11 @@ import { allOffsets, deleteRecords, listOffsets, offsetTimes } from "../../../sr
 import { run } from "../../../tests/harness/process.ts";
 import { TIMEOUT_MS } from "../../../tests/harness/wait.ts";
 import { Applications } from "./applications.ts";
+import { Audit } from "./audit.ts";
+import { fillBudget } from "./budget.ts";
+import { Capture } from "./capture.ts";
 import type { UsedDeployment } from "./deployment.ts";
+import { measureLeaks } from "./leaks.ts";
 import { CostMeter } from "./meter.ts";
 import type { StepName } from "./plan.ts";
 import { backUp, countKept, inEachPartition, PARTITIONS, updateProducts, writeBytes } from "./used-state.ts";
@@ -104,6 +108,9 @@ const STEPS: Readonly<Record<StepName, (day: Day) => Promise<Counts> | Promise<v
   downgrade: (day) => rollingRestart(day, day.baseline),
 };
 
+/** After these steps a group may have rebalanced, and so get records again. */
+const FAULTS: readonly string[] = ["cuts", "restart", "upgrade", "downgrade"] satisfies StepName[];
+
 /** One message for each kind of problem. */
 async function findings(deployment: UsedDeployment): Promise<string[]> {
   const all = JSON.parse(await deployment.command(["doctor", "--json"], { exitCodes: [0, 1] }));
@@ -127,22 +134,31 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases):
   });
   using meter = new CostMeter(deployment);
   using applications = new Applications(deployment);
-  const day: Day = { ...releases, deployment, meter, applications };
+  await using cleanup = new AsyncDisposableStack();
   const result: DayResult = { counts: {}, notes: [], failure: null };
+  const day: Day = { ...releases, deployment, meter, applications };
   const spans: { name: string; startMs: number; endMs: number }[] = [];
-  let step = "start";
+  let [step, hadFault] = ["start", false];
   try {
     await recovered(day);
+    const capture = deployment.plan.hasCapture ? await Capture.start(deployment, releases.tested, cleanup) : null;
+    const audit = new Audit(deployment, capture, result.notes);
+    result.counts.start = await audit.ofCluster();
     for (step of deployment.plan.steps) {
+      await audit.addRound();
       result.counts[step] = await meter.measure(step === "traffic", async () => {
         const counts = await STEPS[step](day);
         await recovered(day);
         return counts ?? {};
       });
+      hadFault ||= FAULTS.includes(step);
+      Object.assign(result.counts[step], await audit.ofCluster(), step === "backup" && (await audit.ofBackup()));
+      if (!hadFault) result.counts[step].redelivered = applications.redeliveries;
       spans.push({ name: step, startMs: spans.at(-1)?.endMs ?? 0, endMs: Date.now() });
     }
     step = "end";
-    const noticed = await applications.finish(result.notes);
+    const noticed = { ...(await applications.finish(result.notes)), ...(await audit.ofSink()) };
+    if (deployment.plan.hasTiering) Object.assign(noticed, await audit.ofRemoteTier());
     const problems = await findings(deployment);
     result.notes.push(...problems);
     const lossTimes = await applications.lossTimesWithAcks1();
@@ -151,6 +167,13 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases):
     }
     result.counts.day = { ...noticed, ...(await countKept(deployment.client)) };
     result.kinds = problems.map((text) => text.split(":")[0] as string);
+    step = "failover";
+    if (deployment.standby !== undefined) Object.assign(result.counts.day, await audit.ofMirror(deployment.standby));
+    step = "budget";
+    if (deployment.plan.hasBudget)
+      result.counts.budget = { ...(await fillBudget(deployment, result.notes)), ...(await audit.ofCluster()) };
+    step = "repeated requests";
+    Object.assign(result.counts, await measureLeaks(deployment));
   } catch (error) {
     result.failure = `${step}: ${messageOf(error)}`;
   }

@@ -7,15 +7,18 @@ import { join } from "node:path";
 import type { Client } from "../../../src/client/client.ts";
 import { type ClusterNode, type Settings, type Site, startCluster } from "../../../tests/harness/cluster.ts";
 import { MKFS } from "../../../tests/harness/loop-device.ts";
-import { Network } from "../../../tests/harness/network.ts";
+import { BRIDGE_HOST, Network } from "../../../tests/harness/network.ts";
 import { folder } from "../../../tests/harness/place.ts";
 import { run } from "../../../tests/harness/process.ts";
 import { bunOf } from "../../../tests/harness/release-dependencies.ts";
+import { SEAWEEDFS, startSeaweedFs } from "../../../tests/harness/seaweedfs.ts";
 import { connect } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import type { LedgerSite } from "./ledger.ts";
 import type { RegressionPlan } from "./plan.ts";
 
 export const METRICS_PORT = 9404;
+const REGISTRY_PORT = 8081;
 
 /** The day lasts minutes, so Kafka's periodic work comes more often. */
 const SHORT_INTERVALS: Settings = {
@@ -36,8 +39,24 @@ const AUTHORIZER: Settings = {
     'org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="pw" user_node="pw";',
 };
 
+const AWS_VARIABLES = [
+  `AWS_ACCESS_KEY_ID=${SEAWEEDFS.accessKeyId}`,
+  `AWS_SECRET_ACCESS_KEY=${SEAWEEDFS.secretAccessKey}`,
+  "AWS_EC2_METADATA_DISABLED=true",
+];
+const tiering = (nodes: number): Settings => ({
+  "remote.log.storage.system.enable": "true",
+  "odradek.remote.storage.url": `s3://${SEAWEEDFS.bucket}/kafka`,
+  "odradek.remote.storage.endpoint": `http://127.0.0.1:${SEAWEEDFS.port}`,
+  "remote.log.manager.task.interval.ms": "1000",
+  "rlmm.config.remote.log.metadata.topic.replication.factor": String(nodes),
+  "rlmm.config.remote.log.metadata.topic.min.isr": String(Math.min(2, nodes)),
+});
+
 export const hostOf = (node: ClusterNode): string => node.bootstrap.split(":")[0] as string;
 export const addressOf = (node: ClusterNode): string => `${hostOf(node)}:9092`;
+
+export const registryUrlOf = (node: ClusterNode): string => `http://${hostOf(node)}:${REGISTRY_PORT}`;
 
 export class UsedDeployment {
   readonly plan: RegressionPlan;
@@ -66,6 +85,25 @@ export class UsedDeployment {
   get turnsFile(): string {
     return join(this.home, "turns");
   }
+  get heapsFile(): string {
+    return join(this.home, "heaps");
+  }
+  get ledgerFile(): string {
+    return join(this.home, "ledger.json");
+  }
+  get site(): LedgerSite {
+    const { client, bootstrap, plan } = this;
+    const registryUrl = registryUrlOf(this.nodes[0] as ClusterNode);
+    return {
+      client,
+      bootstrap,
+      registryUrl,
+      replicas: plan.nodes,
+      hasAcls: plan.hasAcls,
+      hasTiering: plan.hasTiering,
+      command: (args) => this.command(args),
+    };
+  }
   diskOf(id: number): string {
     return folder(this.home, `disk-${id}`);
   }
@@ -78,28 +116,42 @@ export class UsedDeployment {
   }
 
   async open(isNew: boolean): Promise<void> {
-    const { nodes, hasAcls, hasMirror } = this.plan;
-    const network = await Network.create(nodes + 1);
+    const { nodes, hasAcls, hasMirror, hasTiering } = this.plan;
+    const network = await Network.create(nodes + 2);
     if (typeof network === "string") throw new Error(network);
     this.network = network;
     for (let id = 1; id <= nodes; id++) await this.#mount(id, isNew);
-    writeFileSync(this.turnsFile, "");
+    for (const file of [this.turnsFile, this.heapsFile]) writeFileSync(file, "");
     const probe = [
       `BUN_OPTIONS=--preload=${join(import.meta.dir, "turn-probe.ts")}`,
       `TURN_PROBE_FILE=${this.turnsFile}`,
+      `HEAP_PROBE_FILE=${this.heapsFile}`,
     ];
-    const sites = network.sites.map(({ host, prefix }) => ({ host, prefix: [...prefix, "env", ...probe] }));
+    const sites = network.sites.map(({ host, prefix }) => ({
+      host,
+      prefix: [...prefix, "env", ...probe, ...AWS_VARIABLES],
+    }));
+    if (hasTiering) await this.#startObjectStore(network.sites.slice(0, nodes));
     this.nodes = await this.#configure(sites.slice(0, nodes), isNew, (id) => ({
       "log.dirs": join(this.diskOf(id), "data"),
       ...(hasAcls && AUTHORIZER),
+      ...(hasTiering && tiering(nodes)),
     }));
     if (hasMirror) {
       const settings = { "log.dirs": join(this.home, "standby") };
-      [this.standby] = await this.#configure(sites.slice(nodes), isNew, () => settings);
+      [this.standby] = await this.#configure(sites.slice(nodes, nodes + 1), isNew, () => settings);
     }
     await Promise.all(this.allNodes.map((node) => this.start(node)));
     this.client = this.#cleanup.adopt(await connect(this.bootstrap), (client) => client.close());
     await this.inSync();
+  }
+
+  /** A node of a new cluster, for a restore. */
+  async startEmptyNode(): Promise<ClusterNode> {
+    const settings = { "log.dirs": join(this.home, "restored"), ...(this.plan.hasAcls && AUTHORIZER) };
+    const [node] = await this.#configure(this.network.sites.slice(-1), true, () => settings);
+    await this.start(node as ClusterNode);
+    return node as ClusterNode;
   }
 
   start(node: ClusterNode): Promise<void> {
@@ -138,6 +190,13 @@ export class UsedDeployment {
     return this.#cleanup.disposeAsync();
   }
 
+  async #startObjectStore(sites: readonly Site[]): Promise<void> {
+    this.#cleanup.use(await startSeaweedFs(join(this.home, "objects")));
+    const forward = [process.execPath, join(import.meta.dir, "forward.ts"), String(SEAWEEDFS.port), BRIDGE_HOST];
+    for (const { prefix } of sites)
+      this.#cleanup.adopt(Bun.spawn([...prefix, ...forward], { stdin: "pipe" }), (child) => child.kill());
+  }
+
   async #mount(id: number, isNew: boolean): Promise<void> {
     const { fileSystem, diskBytes } = this.plan;
     const [disk, image] = [this.diskOf(id), `${this.diskOf(id)}.img`];
@@ -169,6 +228,7 @@ export class UsedDeployment {
         listeners: `PLAINTEXT://${addressOf(node)},CONTROLLER://${hostOf(node)}:9093`,
         "controller.quorum.voters": all.map((voter) => `${voter.id}@${hostOf(voter)}:9093`).join(),
         "odradek.metrics.listener": `${hostOf(node)}:${METRICS_PORT}`,
+        "odradek.schema.registry.listener": `${hostOf(node)}:${REGISTRY_PORT}`,
         "min.insync.replicas": String(Math.min(2, sites.length)),
         "transaction.state.log.min.isr": String(Math.min(2, sites.length)),
         ...SHORT_INTERVALS,

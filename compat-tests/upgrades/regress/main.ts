@@ -28,7 +28,7 @@ async function main(): Promise<number> {
   const plans = values.seeds.split(",").map((seed) => planOf(positive("--seeds", seed)));
   const rounds = positive("--rounds", values.rounds);
   if (!canRunSeeds())
-    throw new Error("This needs root on Linux, loop devices, btrfs, kcat, and `npm run compat:setup`");
+    throw new Error("This needs root on Linux, loop devices, btrfs, and `npm run compat:setup -- --long`");
   const tree = temporary("candidate");
   process.once("exit", tree.remove);
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(2));
@@ -46,7 +46,7 @@ async function main(): Promise<number> {
     regressions.push(...regressionsIn(days).map((text) => `  seed ${plan.seed}, ${text}`));
     const uncompared = uncomparedSteps(days);
     if (uncompared.length > 0) gaps.push(`seed ${plan.seed} (${uncompared.join(", ")})`);
-    hasEmptySeed ||= uncompared.length === plan.steps.length;
+    hasEmptySeed ||= plan.steps.every((step) => uncompared.includes(step));
   }
   if (regressions.length === 0) console.log(`\nNothing is clearly worse than in ${baselineName}.`);
   else console.log(`\nWorse than ${baselineName}:\n${regressions.join("\n")}`);

@@ -15,7 +15,9 @@ longOnly(test.skipIf(isLong && !canRunSeeds()))(
     const [tree, data] = [temporary("candidate"), temporary("regress", "/dev/shm")];
     for (const { remove } of [tree, data]) cleanup.defer(remove);
     const tested = await buildWorkingTree(tree.path);
-    const job = { plan: planOf(4), baseline: tested, tested, home: folder(data.path, "cluster"), logs: data.path };
+    // A full budget is worth a message.
+    const plan = { ...planOf(4), hasBudget: false };
+    const job = { plan, baseline: tested, tested, home: folder(data.path, "cluster"), logs: data.path };
     const side = (more) => runInOwnNetwork(join(import.meta.dir, "side.ts"), [JSON.stringify({ ...job, ...more })]);
     await side({ task: "build" });
     // A tenth of the default, because the day lasts only minutes.

@@ -19,3 +19,11 @@ test("the default seeds have every step, a mirror and ACLs", () => {
     true,
   );
 });
+
+test.each(["hasDeleteDelay", "hasTiering", "hasShareGroup", "hasCapture", "hasBudget"])(
+  "the default seeds have %s on one node and on three",
+  (feature) => {
+    const found = plans(4).filter((plan) => plan[feature] && (feature !== "hasDeleteDelay" || plan.hasMirror));
+    expect(found.map(({ nodes }) => nodes).sort()).toEqual([1, 3]);
+  },
+);

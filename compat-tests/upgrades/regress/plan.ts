@@ -16,6 +16,14 @@ export interface RegressionPlan {
   readonly abandonedGroups: number;
   readonly hasAcls: boolean;
   readonly hasMirror: boolean;
+  /** Of the mirror. */
+  readonly hasDeleteDelay: boolean;
+  readonly hasTiering: boolean;
+  readonly hasShareGroup: boolean;
+  /** Into a JDBC sink. */
+  readonly hasCapture: boolean;
+  /** It fills after the steps. */
+  readonly hasBudget: boolean;
   readonly purgePercent: number;
   readonly cutMs: number;
   readonly steps: readonly StepName[];
@@ -35,6 +43,8 @@ export function planOf(seed: number): RegressionPlan {
     seed % 3 === 0
       ? ["upgrade", "traffic", ...dice.shuffled<StepName>([...chores, "downgrade"])]
       : ["traffic", ...dice.shuffled<StepName>([...chores, "restart"])];
+  // Each of these features is in two of four seeds, once on one node and once on three.
+  const isOfFirstPair = bit(0) === bit(1);
   return {
     seed,
     nodes,
@@ -46,6 +56,11 @@ export function planOf(seed: number): RegressionPlan {
     abandonedGroups: 100 * dice.between(2, 20),
     hasAcls: dice.chance(0.5),
     hasMirror: dice.chance(0.75),
+    hasDeleteDelay: bit(1) === 0,
+    hasTiering: bit(1) === 1,
+    hasShareGroup: !isOfFirstPair,
+    hasCapture: !isOfFirstPair,
+    hasBudget: isOfFirstPair,
     purgePercent: dice.between(20, 60),
     cutMs: dice.between(4_000, 5_000),
     steps,
@@ -59,7 +74,11 @@ export function describePlan(plan: RegressionPlan): string {
     `${plan.idleTransactionalIds} idle transactional ids`,
     `${plan.abandonedGroups} abandoned groups`,
     ...(plan.hasAcls ? ["ACLs"] : []),
-    ...(plan.hasMirror ? ["a mirror"] : []),
+    ...(plan.hasMirror ? [plan.hasDeleteDelay ? "a mirror with a delete delay" : "a mirror"] : []),
+    ...(plan.hasTiering ? ["tiered storage"] : []),
+    ...(plan.hasShareGroup ? ["a share group"] : []),
+    ...(plan.hasCapture ? ["change capture"] : []),
+    ...(plan.hasBudget ? ["a disk budget"] : []),
   ];
   return `Seed ${plan.seed}: ${state.join(", ")}. Steps: ${plan.steps.join(", ")}.`;
 }

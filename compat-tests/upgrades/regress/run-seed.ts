@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { hasBtrfs } from "../../../tests/harness/loop-device.ts";
 import { mayHaveOwnNetwork, runInOwnNetwork } from "../../../tests/harness/own-network.ts";
 import { cache, folder, has, temporary } from "../../../tests/harness/place.ts";
+import { findPostgres } from "../../../tests/harness/postgres.ts";
+import { isSeaweedFsInstalled } from "../../../tests/harness/seaweedfs.ts";
 import type { RegressionPlan } from "./plan.ts";
 import type { SideJob } from "./side.ts";
 import { type PairedDays, regressionsIn } from "./verdict.ts";
@@ -19,7 +21,13 @@ export interface SeedOptions {
 }
 
 export const canRunSeeds = (): boolean =>
-  hasBtrfs && mayHaveOwnNetwork() && has("kcat") && existsSync(join(cache, "python/bin/python"));
+  hasBtrfs &&
+  mayHaveOwnNetwork() &&
+  has("kcat") &&
+  existsSync(join(cache, "python/bin/python")) &&
+  has("java") &&
+  findPostgres() !== null &&
+  isSeaweedFsInstalled();
 
 export async function runSeed(plan: RegressionPlan, options: SeedOptions): Promise<PairedDays[]> {
   const { baseline, candidate } = options;

@@ -3,12 +3,12 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
-import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
 import { fenceProducer } from "../../../src/client/admin/transactions.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { connect, newTopic, readPartition, recordOf, write } from "../../../tests/harness/topics.ts";
 import { addressOf, type UsedDeployment } from "./deployment.ts";
+import { KEPT, Ledger, RECORDS_TOPIC } from "./ledger.ts";
 import type { Counts } from "./verdict.ts";
 
 export const PARTITIONS = 3;
@@ -18,7 +18,8 @@ const PAYLOAD = randomBytes(RECORD_BYTES);
 const PRODUCTS = 768;
 const VISITS_RETENTION_MS = 3_600_000;
 /** Of the mirror and the backup. */
-const COPIED_TOPICS = "orders|payments|visits";
+const COPIED_TOPICS = `orders|payments|visits|${KEPT}.*`;
+const IDLE_PARTITIONS = 1_000;
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 
@@ -91,15 +92,15 @@ async function addClicks({ client, plan }: UsedDeployment): Promise<void> {
 }
 
 /** Over many connections, so that the writes share their fsyncs. */
-async function addIdleClients({ bootstrap, plan }: UsedDeployment): Promise<void> {
+async function addIdleClients({ bootstrap, plan }: UsedDeployment, ledger: Ledger): Promise<void> {
   const connections = 50;
-  const offsets = range(PARTITIONS).map((partition) => ({ topic: "orders", partition, offset: 0 }));
   await Promise.all(
     range(connections).map(async (first) => {
       const client = await connect(bootstrap);
       using _ = { [Symbol.dispose]: () => client.close() };
       for (let n = first; n < plan.idleTransactionalIds; n += connections) await fenceProducer(client, `job-${n}`);
-      for (let n = first; n < plan.abandonedGroups; n += connections) await alterOffsets(client, `old-${n}`, offsets);
+      for (let n = first; n < plan.abandonedGroups; n += connections)
+        await ledger.commit(client, `${KEPT}old-${n}`, RECORDS_TOPIC, (partition) => (n + partition) % 30);
     }),
   );
 }
@@ -137,7 +138,11 @@ export async function buildUsedState(deployment: UsedDeployment): Promise<void> 
   const { client, plan, standby, home } = deployment;
   const plain = ["orders", "payments", "telemetry", "archive"];
   for (const topic of plain) await newTopic(client, topic, PARTITIONS, {}, plan.nodes);
-  await Promise.all([addProducts, addVisits, addClicks, addIdleClients].map((add) => add(deployment)));
+  const ledger = new Ledger(deployment.ledgerFile);
+  await ledger.addRound(deployment.site);
+  await newTopic(client, "idle", IDLE_PARTITIONS, {}, plan.nodes);
+  await Promise.all([addProducts, addVisits, addClicks, addIdleClients].map((add) => add(deployment, ledger)));
+  await ledger.addRound(deployment.site);
   if (plan.hasAcls) {
     const users = ["ANONYMOUS", ...range(50).map((index) => `app-${index}`)];
     const principals = users.flatMap((user) => ["--allow-principal", `User:${user}`]);
@@ -150,6 +155,7 @@ export async function buildUsedState(deployment: UsedDeployment): Promise<void> 
     const source = join(home, "source.properties");
     writeFileSync(source, `bootstrap.servers=${deployment.bootstrap}\n`);
     const create = ["mirror", "create", "standby", "--source-config", source, "--topics", COPIED_TOPICS];
+    if (plan.hasDeleteDelay) create.push("--delete-delay-ms", "10000");
     await deployment.command(create, { bootstrap: addressOf(standby) });
   }
   await deployment.inSync();

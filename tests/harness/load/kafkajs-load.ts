@@ -68,7 +68,8 @@ export class KafkajsConsumer {
   private readonly topic: string;
   private restarted: Promise<void> = Promise.resolve();
   private stopped = false;
-  private failure: Error | null = null;
+  /** Why it has stopped for good. */
+  failure: Error | null = null;
 
   constructor(target: Target, groupId: string) {
     this.topic = target.topic;

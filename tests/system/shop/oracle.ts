@@ -1,35 +1,12 @@
 /** What every output of the shop must be, computed from the database "shop" alone, and how the outputs differ. */
 import { join } from "node:path";
 import type { Records, StoredRecord } from "../../../src/services/http/api-types.ts";
+import { compareRows, type Findings, type Row } from "../../harness/rows.ts";
 import type { PythonReaders } from "../iceberg/support.ts";
 import type { Shop } from "./shop.ts";
 
-/** What is wrong, such as "copy of orders, column note", and an example. */
-export type Findings = Map<string, string>;
-/** Each value is text or null, so that the engines' types do not matter. */
-type Row = Record<string, unknown>;
-
 const TABLES = ["customers", "orders", "order_lines"];
 const SALES = "orders JOIN customers ON customers.id = customer_id";
-
-function compare(findings: Findings, output: string, key: string[], expected: Row[], actual: Row[]): void {
-  const keyOf = (row: Row) => key.map((name) => row[name]).join("/");
-  const actualRows = new Map(actual.map((row) => [keyOf(row), row]));
-  const differences: [what: string, example: string][] = [];
-  if (actualRows.size < actual.length) differences.push(["rows", `${actual.length - actualRows.size} repeat a key`]);
-  for (const row of expected) {
-    const found = actualRows.get(keyOf(row));
-    actualRows.delete(keyOf(row));
-    if (found === undefined) differences.push(["rows", `${keyOf(row)} is missing`]);
-    for (const name of Object.keys(row).filter((each) => found !== undefined && found[each] !== row[each])) {
-      differences.push([`column ${name}`, `${keyOf(row)} has ${found?.[name]} for ${row[name]}`]);
-    }
-  }
-  for (const surplus of actualRows.keys()) differences.push(["rows", `${surplus} is not in the database`]);
-  for (const [what, all] of Map.groupBy(differences, ([each]) => each)) {
-    findings.set(`${output}, ${what}`, `${all.length} of ${expected.length} differ; ${all[0]?.[1]}`);
-  }
-}
 
 export class Oracle {
   readonly #shop: Shop;
@@ -43,7 +20,7 @@ export class Oracle {
   /** The outputs of Streams, the worker and the share group. */
   async checkResults(findings: Findings): Promise<void> {
     const expect = async (output: string, sql: string, actual: Row[]) =>
-      compare(findings, output, ["id"], await this.#rows("shop", sql), actual);
+      compareRows(findings, output, ["id"], await this.#rows("shop", sql), actual);
     const sales = await this.#latest("shop.sales", (record) => JSON.parse(`${record.valueDecoded?.text}`));
     await expect("sales", `SELECT orders.id, status, cents, country FROM ${SALES}`, sales);
 
@@ -90,7 +67,7 @@ export class Oracle {
       `SELECT column_name FROM information_schema.key_column_usage WHERE constraint_name = '${table}_pkey' ORDER BY 1`,
     );
     const names = key.map((row) => row.column_name as string);
-    compare(findings, `${sink} of ${table}`, names, await this.#rows("shop", `TABLE ${table}`), actual);
+    compareRows(findings, `${sink} of ${table}`, names, await this.#rows("shop", `TABLE ${table}`), actual);
   }
 
   /** As PostgreSQL prints the values. */

@@ -1,6 +1,7 @@
 /** One history on one shop. After each step it waits until the outputs and the health are right, or stay wrong. */
 import type { Cluster } from "../../../src/services/http/api-types.ts";
-import type { Findings, Oracle } from "./oracle.ts";
+import type { Findings } from "../../harness/rows.ts";
+import type { Oracle } from "./oracle.ts";
 import type { Shop } from "./shop.ts";
 import type { Writes } from "./writes.ts";
 

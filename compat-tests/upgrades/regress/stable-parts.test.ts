@@ -1,0 +1,49 @@
+/** Each part that docs/stability.md calls stable is used by a default seed of the gate, or by the replayed manual. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { GENERAL_SECTIONS, REPLAYED } from "../../../tests/docs/production-cluster/pages.ts";
+import { root } from "../../../tests/harness/place.ts";
+import { planOf } from "./plan.ts";
+
+const page = (name) => readFileSync(`${root}/docs/${name}.md`, "utf8");
+const inSeed = (isUsed) => [1, 2, 3, 4].map(planOf).some(isUsed);
+const inPage = (name, text) => REPLAYED.includes(name) && page(name).includes(text);
+const inSections = (name) => REPLAYED.includes(name) || GENERAL_SECTIONS.some(([each]) => each === name);
+
+/** By words of the part's name. Every day runs a broker with a registry, and ends with `doctor`. */
+const USES = {
+  "The broker": { gate: true, replay: inSections("common-tasks") },
+  "A cluster of `init`": { replay: inPage("production-cluster", "odradek init") },
+  "The verdict": { gate: true, replay: inPage("production-cluster", "odradek status") },
+  "the disk budget": { replay: inSections("balancing") && inSections("disk-space") },
+  "A running mirror": { gate: inSeed(({ hasMirror }) => hasMirror) },
+  "Backup and restore": { gate: inSeed(({ steps }) => steps.includes("backup")), replay: inSections("backup") },
+  "The client": { gate: true, replay: inSections("client") },
+  "The schema registry": { gate: true, replay: inSections("schema-registry") },
+  "Share groups": { gate: inSeed(({ hasShareGroup }) => hasShareGroup), replay: inPage("client", "## Queues") },
+  "The HTTP gateway": { replay: inSections("http") },
+  Streams: { replay: inPage("production-pipeline", "Streams") },
+  "Connect workers": {
+    gate: inSeed(({ hasCapture }) => hasCapture),
+    replay: inPage("production-pipeline", "PostgresConnector"),
+  },
+  "The Iceberg sink": { replay: inPage("production-pipeline", "IcebergSinkConnector") },
+};
+
+const stableRows = page("stability")
+  .split("\n## ")
+  .find((section) => section.startsWith("Stable\n"))
+  .split("\n")
+  .filter((line) => line.startsWith("| "))
+  .slice(1)
+  .map((line) => line.split(" | "));
+
+test("every stable part has the ordinary use that its row names", () => {
+  expect(stableRows.length).toBeGreaterThan(5);
+  const unused = stableRows.filter(([part, , use]) => {
+    const uses = Object.entries(USES).find(([words]) => part.includes(words))?.[1] ?? {};
+    const named = use.toLowerCase().match(/gate|replay/g) ?? [];
+    return named.length === 0 || !named.every((kind) => uses[kind]);
+  });
+  expect(unused.map(([part]) => part)).toEqual([]);
+});
