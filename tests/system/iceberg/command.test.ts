@@ -197,6 +197,8 @@ describe.skipIf(!hasReaders())("odradek iceberg", () => {
     await broker.seed("mixed", ['{"id":1}', '{"id":"two"}', '{"id":3}']);
     await failing.until(() => failing.output().includes("is paused"));
     expect(failing.output()).toMatch(/is paused at offset 1 of mixed-0.*does not fit the column's type long/);
+    // Two commands with one warehouse share the partitions, so this one could keep the only partition.
+    expect(await failing.stop()).toBe(0);
 
     const file = (name: string, text: string) => {
       writeFileSync(join(directory.path, name), text);
