@@ -65,6 +65,11 @@ export const ownTags: readonly OwnTag[] = [
       purpose: "The replicas that have left the ISR with all committed records, and those that an unclean election has passed over.",
       apache: "Drops it from its snapshots. A record without it empties both lists, so they are never outdated.",
       earlier: "Drop it in the same way." })),
+  ...["PartitionRecord", "PartitionChangeRecord"].map((within): OwnTag => (
+    { within, tag: 20_001, name: "firstElection", since: "1.0", layout: "int8",
+      purpose: "The partition has had no leader since its import from ZooKeeper. 1: one member of its last ISR is needed. 2: its ISR was empty, so all replicas are.",
+      apache: "Drops it, and elects by its own rules.",
+      earlier: "Drop it, and elect as after a blackout." })),
   { within: "TransactionLogValue", tag: 20_000, name: "lastProducerEpoch", since: "0.8", layout: "int16",
     purpose: "Lets the next coordinator recognize a repeated InitProducerId (KAFKA-20357).",
     apache: "Skips it, and leaves it out of the transactional id's next record.", earlier },

@@ -170,6 +170,18 @@ test.each(["PartitionRecord", "PartitionChangeRecord"])("the tagged field of %s"
   expect(hex(encoded)).toMatchSnapshot();
 });
 
+test.each(["PartitionRecord", "PartitionChangeRecord"])("the first election in a %s", (type) => {
+  const value = {
+    ...{ partitionId: 1, topicId: ID, replicas: [1], isr: [1], removingReplicas: [], addingReplicas: [], leader: -1 },
+    ...{ leaderRecoveryState: 0, directories: [ID], eligibleLeaderReplicas: null, lastKnownElr: null },
+    ...(type === "PartitionRecord" && { leaderEpoch: 2, partitionEpoch: 3 }),
+    firstElection: 2,
+  };
+  const encoded = writeRecord({ type, version: 2, value });
+  expect(readRecord(encoded).value).toEqual(value);
+  expect(hex(encoded)).toMatchSnapshot();
+});
+
 test("the tagged field of a forwarded principal", () => {
   for (const tokenGroups of [undefined, [], ["a", "b"]]) {
     const principal = { principal: "User:u", authMethod: "credentials", tokenGroups };

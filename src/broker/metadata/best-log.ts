@@ -7,6 +7,7 @@
  * passes every local check. At most one disk is assumed to be wrong unnoticed, so the better of two candidates is
  * complete.
  */
+import { FROM_ALL_REPLICAS } from "./image.ts";
 
 /** Where a replica's log ends. */
 export interface LogEnd {
@@ -44,14 +45,15 @@ export interface Comparison {
   readonly isDecided: boolean;
 }
 
-/** Of equal logs, the first in `all` wins. */
-export function compareLogs(all: readonly ComparedReplica[], minInsync: number): Comparison {
+/** Of equal logs, the first in `all` wins. `firstElection` is that of the partition's metadata. */
+export function compareLogs(all: readonly ComparedReplica[], minInsync: number, firstElection?: number): Comparison {
   const replicas = all.map((each) => (each.isInRepair === true && hasLog(each) ? withoutLog(each, all) : each));
   const reported = replicas.filter(hasLog);
   const candidates = reported.filter(({ isCandidate }) => isCandidate);
   const credible = candidates.filter(({ log }) => !candidates.some((other) => lacksCommitted(log, other.log)));
   const bestCandidate = latestOf(credible) ?? latestOf(candidates);
-  if (credible.filter(({ fsyncs }) => fsyncs).length >= 2 && !reported.some((each) => disproves(each, bestCandidate))) {
+  const better = latestOf(reported.filter((each) => disproves(each, bestCandidate)));
+  if (firstElection === undefined && better === null && credible.filter(({ fsyncs }) => fsyncs).length >= 2) {
     return { best: bestCandidate, waitsFor: [], isComplete: true, isDecided: true };
   }
   const idsWhere = (holds: (replica: ComparedReplica) => boolean): number[] =>
@@ -64,7 +66,16 @@ export function compareLogs(all: readonly ComparedReplica[], minInsync: number):
     const waitsFor = away.length > 0 ? away : idsWhere(({ isCandidate }) => isCandidate);
     return { best: latestOf(reported), waitsFor, isComplete: false, isDecided: false };
   }
-  const better = latestOf(reported.filter((each) => disproves(each, bestCandidate)));
+  if (firstElection !== undefined) {
+    // The old cluster would have elected the first member of its ISR to start, and never another replica. A member that
+    // is down is waited for only if there is a sign that the running ones lack committed records.
+    const needsAll = firstElection === FROM_ALL_REPLICAS || better !== null;
+    const waitsFor = idsWhere(
+      ({ log, isCandidate }) => isCandidate && (log === "pending" || (log === "down" && needsAll)),
+    );
+    const isDecided = waitsFor.length === 0;
+    return { best: bestCandidate, waitsFor, isComplete: isDecided, isDecided };
+  }
   const longer = latestOf(reported.filter(({ log }) => continues(log, bestCandidate.log)));
   // With min.insync.replicas above 1 a second replica has every committed record, even if it is not known which.
   const lacksCandidate = idsWhere(({ isCandidate }) => isCandidate).length < Math.min(2, minInsync);
@@ -99,9 +110,10 @@ export function isLater(log: LogEnd, other: LogEnd): boolean {
   return haveOtherEpochs(log, other) ? log.lastEpoch > other.lastEpoch : log.endOffset > other.endOffset;
 }
 
-/** Whether `log` has all records of `other`, and more. */
+/** Whether `log` has all records of `other`, and more. Records without an epoch, as in old formats, may differ. */
 function continues(log: LogEnd, other: LogEnd): boolean {
-  return log.endOffset > other.endOffset && (log.lastEpoch === other.lastEpoch || other.endOffset === 0);
+  const isSameEpoch = log.lastEpoch >= 0 && log.lastEpoch === other.lastEpoch;
+  return log.endOffset > other.endOffset && (isSameEpoch || other.endOffset === 0);
 }
 
 /** Whether `log` lacks a record below the high watermark of `other`. */

@@ -120,6 +120,11 @@ export const NO_LEADER_CHANGE = -2;
 export const RECOVERED = 0;
 export const RECOVERING = 1;
 
+/** The first election of an imported partition needs one member of the old cluster's last ISR. */
+export const FROM_LAST_ISR = 1;
+/** The old cluster has lost the ISR, so any replica may be the only one with all records. The election needs all. */
+export const FROM_ALL_REPLICAS = 2;
+
 export interface PartitionRegistration {
   /** In order of preference; `directories` has the same order. */
   readonly replicas: readonly number[];
@@ -137,6 +142,8 @@ export interface PartitionRegistration {
   readonly formerIsr?: readonly number[] | undefined;
   /** The replicas that an unclean election has passed over, until they rejoin the ISR. Missing if empty. */
   readonly overruled?: readonly number[] | undefined;
+  /** FROM_LAST_ISR or FROM_ALL_REPLICAS, from an import from ZooKeeper until the partition gets a leader. */
+  readonly firstElection?: number | undefined;
   readonly leader: number;
   readonly leaderRecoveryState: number;
   readonly leaderEpoch: number;

@@ -18,6 +18,8 @@ export interface PartitionChangeRecord {
   lastKnownElr: number[] | null;
   /** Odradek's own. */
   formerReplicas?: { formerIsr: ReadonlyArray<number>, overruled: ReadonlyArray<number> } | undefined;
+  /** Odradek's own. */
+  firstElection?: number | undefined;
 }
 
 export function readPartitionChangeRecord(from: Reader, version: number): PartitionChangeRecord {
@@ -33,6 +35,7 @@ export function readPartitionChangeRecord(from: Reader, version: number): Partit
   let eligibleLeaderReplicas: number[] | null = null;
   let lastKnownElr: number[] | null = null;
   let formerReplicas: PartitionChangeRecord["formerReplicas"];
+  let firstElection: PartitionChangeRecord["firstElection"];
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -94,11 +97,16 @@ export function readPartitionChangeRecord(from: Reader, version: number): Partit
         formerReplicas = own.readField(from, size, (from) => ({ formerIsr: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()), overruled: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()) }));
         break;
       }
+      case 20001: {
+        firstElection = own.readField(from, size, (from) => from.int8());
+        break;
+      }
       default: from.skip(size);
     }
   }
   const value: PartitionChangeRecord = { partitionId, topicId, isr, leader, replicas, removingReplicas, addingReplicas, leaderRecoveryState, directories, eligibleLeaderReplicas, lastKnownElr };
   if (formerReplicas !== undefined) value.formerReplicas = formerReplicas;
+  if (firstElection !== undefined) value.firstElection = firstElection;
   return value;
 }
 
@@ -117,7 +125,7 @@ export function writePartitionChangeRecord(to: Writer, value: PartitionChangeRec
   const hasEligibleLeaderReplicas = version === 2 && value.eligibleLeaderReplicas !== null;
   const hasLastKnownElr = version === 2 && value.lastKnownElr !== null;
   const hasDirectories = version >= 1 && value.directories !== null;
-  to.unsignedVarint((hasIsr ? 1 : 0) + (hasLeader ? 1 : 0) + (hasReplicas ? 1 : 0) + (hasRemovingReplicas ? 1 : 0) + (hasAddingReplicas ? 1 : 0) + (hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (hasDirectories ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0));
+  to.unsignedVarint((hasIsr ? 1 : 0) + (hasLeader ? 1 : 0) + (hasReplicas ? 1 : 0) + (hasRemovingReplicas ? 1 : 0) + (hasAddingReplicas ? 1 : 0) + (hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (hasDirectories ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0) + (value.firstElection !== undefined ? 1 : 0));
   if (hasIsr) {
     const mark = to.openTag(0);
     to.compactArrayLength(value.isr?.length ?? -1);
@@ -180,6 +188,11 @@ export function writePartitionChangeRecord(to: Writer, value: PartitionChangeRec
     for (const each of value.formerReplicas.overruled) {
       to.int32(each);
     }
+    to.closeTag(mark);
+  }
+  if (value.firstElection !== undefined) {
+    const mark = to.openTag(20001);
+    to.int8(value.firstElection);
     to.closeTag(mark);
   }
 }

@@ -20,6 +20,8 @@ export interface PartitionRecord {
   lastKnownElr: number[] | null;
   /** Odradek's own. */
   formerReplicas?: { formerIsr: ReadonlyArray<number>, overruled: ReadonlyArray<number> } | undefined;
+  /** Odradek's own. */
+  firstElection?: number | undefined;
 }
 
 export function readPartitionRecord(from: Reader, version: number): PartitionRecord {
@@ -42,6 +44,7 @@ export function readPartitionRecord(from: Reader, version: number): PartitionRec
   let eligibleLeaderReplicas: number[] | null = null;
   let lastKnownElr: number[] | null = null;
   let formerReplicas: PartitionRecord["formerReplicas"];
+  let firstElection: PartitionRecord["firstElection"];
   for (let tags = from.unsignedVarint(); tags > 0; tags--) {
     const tag = from.unsignedVarint();
     const size = from.unsignedVarint();
@@ -68,11 +71,16 @@ export function readPartitionRecord(from: Reader, version: number): PartitionRec
         formerReplicas = own.readField(from, size, (from) => ({ formerIsr: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()), overruled: Array.from({ length: from.compactArrayLength(1) }, () => from.int32()) }));
         break;
       }
+      case 20001: {
+        firstElection = own.readField(from, size, (from) => from.int8());
+        break;
+      }
       default: from.skip(size);
     }
   }
   const value: PartitionRecord = { partitionId, topicId, replicas, isr, removingReplicas, addingReplicas, leader, leaderRecoveryState, leaderEpoch, partitionEpoch, directories, eligibleLeaderReplicas, lastKnownElr };
   if (formerReplicas !== undefined) value.formerReplicas = formerReplicas;
+  if (firstElection !== undefined) value.firstElection = firstElection;
   return value;
 }
 
@@ -100,7 +108,7 @@ export function writePartitionRecord(to: Writer, value: PartitionRecord, version
   const hasLeaderRecoveryState = value.leaderRecoveryState !== 0;
   const hasEligibleLeaderReplicas = version === 2 && value.eligibleLeaderReplicas !== null;
   const hasLastKnownElr = version === 2 && value.lastKnownElr !== null;
-  to.unsignedVarint((hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0));
+  to.unsignedVarint((hasLeaderRecoveryState ? 1 : 0) + (hasEligibleLeaderReplicas ? 1 : 0) + (hasLastKnownElr ? 1 : 0) + (value.formerReplicas !== undefined ? 1 : 0) + (value.firstElection !== undefined ? 1 : 0));
   if (hasLeaderRecoveryState) {
     const mark = to.openTag(0);
     to.int8(value.leaderRecoveryState);
@@ -128,6 +136,11 @@ export function writePartitionRecord(to: Writer, value: PartitionRecord, version
     for (const each of value.formerReplicas.overruled) {
       to.int32(each);
     }
+    to.closeTag(mark);
+  }
+  if (value.firstElection !== undefined) {
+    const mark = to.openTag(20001);
+    to.int8(value.firstElection);
     to.closeTag(mark);
   }
 }

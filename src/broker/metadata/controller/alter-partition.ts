@@ -76,7 +76,7 @@ function alter(
   }
   const change = partitionChange({
     ...base,
-    election: electionOf(topicConfigs, image, topic.name),
+    election: electionOf(topicConfigs, image, topic.name, before),
     isr: proposed.isr.map((each) => each.brokerId),
     leaderRecoveryState,
   });

@@ -68,6 +68,7 @@ export function compareReported(change: PartitionChange): Comparison {
   return compareLogs(
     replicas.sort((a, b) => isPoor(a) - isPoor(b)),
     appliedMinInsync(image, topicName, partition.replicas),
+    partition.firstElection,
   );
 }
 

@@ -16,25 +16,25 @@ const ELECTIONS_MAX = 1_000;
 /** Elects the preferred replica if it is in the ISR. The reply is true if there may be more to do. */
 export function balanceLeaders(state: ControllerState): Steps<ControllerResult<boolean>> {
   const isImbalanced = ({ leader, replicas }: PartitionRegistration) => leader !== replicas[0];
-  return runElections(state, "preferred", isImbalanced, () => true);
+  return runElections(state, "preferred", isImbalanced);
 }
 
 /** Elects an out-of-sync leader for each leaderless partition that has `unclean.leader.election.enable`. */
 export function electUncleanLeaders(state: ControllerState): Steps<ControllerResult<boolean>> {
   const { image, topicConfigs } = state;
-  const allowsUnclean = ({ name }: TopicImage) => electionOf(topicConfigs, image, name) === "unclean";
-  return runElections(state, "unclean", ({ leader }) => leader === NO_LEADER, allowsUnclean);
+  const needsUnclean = (partition: PartitionRegistration, { name }: TopicImage) =>
+    partition.leader === NO_LEADER && electionOf(topicConfigs, image, name, partition) === "unclean";
+  return runElections(state, "unclean", needsUnclean);
 }
 
 function* runElections(
   state: ControllerState,
   election: Election,
-  selects: (partition: PartitionRegistration) => boolean,
-  allows: (topic: TopicImage) => boolean,
+  selects: (partition: PartitionRegistration, topic: TopicImage) => boolean,
 ): Steps<ControllerResult<boolean>> {
   const records: MetadataRecord[] = [];
   yield* eachPartition(state.image, (topic, partitionId, partition) => {
-    if (!selects(partition) || !allows(topic)) return false;
+    if (!selects(partition, topic)) return false;
     const change = partitionChange({ ...baseChange(state, topic, partitionId, partition), election });
     if (change !== null) records.push(change);
     return records.length === ELECTIONS_MAX;

@@ -33,7 +33,7 @@ export function* leaderUpdates(
     const up = (id: number) => !gone.includes(id) && (id === move.add || isActive(image, id));
     const change = partitionChange({
       ...baseChange(state, topic, partitionId, partition),
-      election: electionOf(topicConfigs, image, topic.name),
+      election: electionOf(topicConfigs, image, topic.name, partition),
       followsBrokerChange: true,
       leaving: move.remove ?? move.uncleanShutdown,
       isr: partition.isr.filter((id) => !gone.includes(id)),
@@ -62,7 +62,14 @@ export function* eachPartition(
   return false;
 }
 
-export function electionOf(rules: TopicConfigRules, image: MetadataImage, topic: string): Election {
+/** The kind of an automatic election. After an import, a broker that is missing has merely not been started yet. */
+export function electionOf(
+  rules: TopicConfigRules,
+  image: MetadataImage,
+  topic: string,
+  partition: PartitionRegistration,
+): Election {
+  if (partition.firstElection !== undefined) return "online";
   return rules.effective(image, topic, "unclean.leader.election.enable").value === true ? "unclean" : "online";
 }
 

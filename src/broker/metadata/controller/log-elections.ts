@@ -46,7 +46,7 @@ export function* electFromLogs(
     const isOverdue = logs.received(brokerId, report, nowMs);
     const base = baseChange(state, topic, report.partition, partition);
     if (!base.comparesLogs) return;
-    const election = electionOf(topicConfigs, image, topic.name);
+    const election = electionOf(topicConfigs, image, topic.name, partition);
     const change = epochBeyond(base, report) ?? partitionChange({ ...base, election });
     if (change !== null) records.push(...(election === "unclean" ? [] : skippedEpochs(base, change, random)), change);
     else if (isOverdue) {

@@ -140,6 +140,7 @@ export function partitionChange(change: PartitionChange): MetadataRecord | null 
     ...formerIsrField({
       formerIsr: nextFormerIsr(target, elected, wantedIsr),
       overruled: nextOverruled(target, isUnclean, wantedIsr),
+      firstElection: leader === NO_LEADER ? partition.firstElection : undefined,
     }),
   };
   const changes =
@@ -207,6 +208,9 @@ function nextIsr(target: Target, wanted: readonly number[]): readonly number[] {
 function nextFormerIsr(target: Target, { leader, unclean }: Elected, isr: readonly number[]): number[] {
   const { image, topicName, partition, assignment, comparesLogs } = target;
   if (!comparesLogs || unclean) return [];
+  // An imported log may have no leader epochs. As a follower it is then truncated to its checkpointed high watermark,
+  // and lacks committed records until it has caught up.
+  if (partition.firstElection !== undefined && leader !== NO_LEADER) return [];
   const left = candidatesOf(partition).filter((id) => !isr.includes(id) && keepsLog(target, id));
   if (left.length === 0 || leader === NO_LEADER) return left;
   return isr.length < appliedMinInsync(image, topicName, assignment.replicas) ? left : [];

@@ -108,7 +108,7 @@ function cancelled(
 ): MetadataRecord | null {
   if (!isReassigning(base.partition)) throw new KafkaError("NO_REASSIGNMENT_IN_PROGRESS");
   const { replicas, isr, unclean } = revertedReassignment(base.partition);
-  const election = electionOf(topicConfigs, image, topicName);
+  const election = electionOf(topicConfigs, image, topicName, base.partition);
   if (unclean && election !== "unclean") {
     throw new KafkaError(
       "INVALID_REPLICA_ASSIGNMENT",

@@ -13,6 +13,8 @@ export interface OldPartition {
   readonly partitionEpoch: number;
   /** False if no controller has ever brought it online, or if no replica was left in its ISR. */
   readonly hadIsr: boolean;
+  /** It has had a leader, but its ISR is empty. Kafka 1.0 lets the last member leave if unclean elections are on. */
+  readonly hasLostIsr: boolean;
 }
 
 export interface OldTopic {
@@ -102,11 +104,17 @@ export function parseCluster(znodes: Znodes, notes: string[]): OldCluster {
     [...marked].filter((name) => topics.has(name)),
     (list) => `The unfinished deletion of ${list} is not carried over. Delete these topics again after the start.`,
   );
-  note(
+  const partitionsWhere = (holds: (partition: OldPartition) => boolean): string[] =>
     [...topics].flatMap(([name, { partitions }]) =>
-      partitions.flatMap(({ hadIsr }, at) => (hadIsr ? [] : `${name}-${at}`)),
-    ),
+      partitions.flatMap((each, at) => (holds(each) ? `${name}-${at}` : [])),
+    );
+  note(
+    partitionsWhere(({ hadIsr, hasLostIsr }) => !hadIsr && !hasLostIsr),
     (list) => `ZooKeeper has no ISR for ${list}. Any of their replicas can become the leader.`,
+  );
+  note(
+    partitionsWhere(({ hasLostIsr }) => hasLostIsr),
+    (list) => `The ISR of ${list} is empty. Each waits for all its replicas, and the one with the best log then leads.`,
   );
   note(
     childrenOf(znodes, "/consumers"),
@@ -151,7 +159,13 @@ function parseTopic(znodes: Znodes, clusterId: string, name: string, isMarkedFor
     const isr = state?.isr.filter((id) => replicas.includes(id)) ?? [];
     if (isr.length === 0 && state?.isr.length) throw invalidZnode(statePath, "No broker of its ISR is a replica");
     const epochs = { leaderEpoch: state?.leader_epoch ?? 0, partitionEpoch: znodes.get(statePath)?.version ?? 0 };
-    return { replicas, isr: isr.length > 0 ? isr : replicas, ...epochs, hadIsr: isr.length > 0 };
+    return {
+      replicas,
+      isr: isr.length > 0 ? isr : replicas,
+      ...epochs,
+      hadIsr: isr.length > 0,
+      hasLostIsr: state?.isr.length === 0,
+    };
   });
   // Topics have had ids since Kafka 2.8.
   const id = data.topic_id === ZERO_UUID ? derivedId(clusterId, name, znodes.get(path)?.czxid ?? 0) : data.topic_id;
