@@ -77,6 +77,19 @@ export class EpochRecovery {
     }
   }
 
+  /**
+   * Whether the last batch has a message format from before Kafka 0.11, and so no epoch. Some releases, such as 2.0.1,
+   * note each leader's epoch in the checkpoint all the same. A follower that trusted it would keep diverged records.
+   */
+  endsInOldFormat(): boolean {
+    const last = this.segments.all.findLast(({ sizeBytes }) => sizeBytes > 0);
+    if (last === undefined) return false;
+    const walk = last.searchFor(Number.POSITIVE_INFINITY);
+    let isOld = false;
+    while (walk.next()) isOld = batch.magic(walk.bytes, walk.at) < 2;
+    return isOld;
+  }
+
   /** Without a checkpoint, only the epochs of reindexed segments are known. Other batches would contradict them. */
   dropPartialList(): void {
     if (this.wasEmpty) this.epochs.clear();

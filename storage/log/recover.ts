@@ -183,11 +183,14 @@ class Loader {
     if (this.clean && !allSegmentsRecovered) this.epochRecovery.dropPartialList();
     const logEndOffset = this.findEnd();
     this.segments.active.activate(this.options.settings.preallocate);
-    // Compare the leader epoch checkpoint with the batches only after a clean shutdown. After an unclean one, either
-    // may be older than the other.
-    if (this.clean) this.epochRecovery.compareWithBatches(logEndOffset);
-    this.epochs.dropEmpty(logEndOffset);
-    await this.epochRecovery.rebuildIfNeeded(allSegmentsRecovered);
+    if (this.epochRecovery.endsInOldFormat()) this.epochs.clear();
+    else {
+      // Compare the leader epoch checkpoint with the batches only after a clean shutdown. After an unclean one, either
+      // may be older than the other.
+      if (this.clean) this.epochRecovery.compareWithBatches(logEndOffset);
+      this.epochs.dropEmpty(logEndOffset);
+      await this.epochRecovery.rebuildIfNeeded(allSegmentsRecovered);
+    }
     const isTiered = (this.options.settings.tiering ?? "off") !== "off";
     const logStartOffset = isTiered ? this.logStart : Math.max(this.logStart, this.segments.first.baseOffset);
     this.epochs.truncateFromStart(logStartOffset); // retention may have run after the last fsync

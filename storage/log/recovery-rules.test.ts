@@ -5,6 +5,7 @@ import { checkpointText } from "../files/checkpoint.ts";
 import { indexName, logName, offsetOf, snapshotName, timeIndexName } from "../files/names.ts";
 import { diskWith, imageOf } from "../testing/images.ts";
 import { append, batchAt, finish, fixture, opened, silent } from "../testing/log-fixture.ts";
+import { legacyMessageAt } from "../testing/special-batches.ts";
 import { fileNames, finishInterruptedWork } from "./interrupted-work.ts";
 import { LEADER_EPOCHS_FILE } from "./leader-epochs.ts";
 import { Log } from "./log.ts";
@@ -187,4 +188,17 @@ test("`Log.producers` keeps the snapshot methods that version 0.4 released", asy
   producers.removeStraySnapshots([0, 2, 4]);
   expect(producers.markSnapshotDeleted(6)).toBe(`${pathOf(6)}.deleted`);
   expect([producers.snapshotPaths(), producers.latestSnapshotOffset]).toEqual([[2, 4].map(pathOf), 4]);
+});
+
+test.each<[string, Changes, Partial<LogOptions>]>([
+  ["a clean shutdown", {}, {}],
+  ["a crash", {}, crashed(0)],
+  ["a crash, in a segment that is not the last", { [logName(6)]: new Uint8Array() }, crashed(6)],
+  ["a clean shutdown that left no checkpoint", { [LEADER_EPOCHS_FILE]: null }, {}],
+])("a log that ends in an old message format has no leader epochs after %s", async (_, changes, options) => {
+  for (const magic of [0, 1] as const) {
+    const messages = [4, 5].map((offset) => legacyMessageAt(offset, { magic, key: null, value: "old" }));
+    const { log } = await load({ [logName(4)]: Buffer.concat(messages), ...changes }, options);
+    expect([log.logEndOffset, log.epochs.entries()]).toEqual([6, []]);
+  }
 });

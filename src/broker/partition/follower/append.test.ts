@@ -6,6 +6,7 @@ import * as batch from "../../../../protocol/records/batch.ts";
 import { buildBatch } from "../../../../protocol/records/builder.ts";
 import { Log } from "../../../../storage/log/log.ts";
 import { defaultLogSettings } from "../../../../storage/settings.ts";
+import { legacyMessageAt } from "../../../../storage/testing/special-batches.ts";
 import { appendFetched, BeginsEarlier, truncationOffset } from "./append.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
@@ -90,4 +91,13 @@ test.each([
   const log = await open();
   appendFetched(log, joined(batchAt(0, 4, 1), batchAt(4, 2, 3), batchAt(6, 2, 5)), 5);
   expect(truncationOffset(log, leader)).toBe(offset);
+});
+
+test("keeps no message of an old format above the high watermark, because no epoch shows that the leader has it", async () => {
+  const log = await open();
+  const old = [0, 1, 2, 3].map((offset) => legacyMessageAt(offset, { magic: 1, key: null, value: "old" }));
+  appendFetched(log, joined(...old, batchAt(4, 1, 2), batchAt(5, 1, 2)), 2);
+  await log.sync();
+  log.updateHighWatermark(1);
+  expect([3, 5].map((endOffset) => truncationOffset(log, { epoch: 2, endOffset }))).toEqual([1, 5]);
 });

@@ -5,6 +5,7 @@
 import { KafkaError } from "../../../../protocol/errors.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { smallestBytes } from "../../../../protocol/records/whole-batch.ts";
+import type { EpochEnd } from "../../../../storage/log/leader-epochs.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import { isIntact, lastOffsetOf, leaderEpochOf } from "../../../../storage/segment/batch-facts.ts";
 
@@ -88,13 +89,17 @@ function corrupt(log: Log, what: string): KafkaError {
 /**
  * Returns the truncation offset for a diverging epoch. `leader` is the leader's largest epoch at or below the last
  * fetched one, with its end offset. If this log lacks that epoch, all later epochs are removed and the next fetch
- * checks again.
+ * checks again. Messages of the old formats have no epoch, so of those only the committed ones are kept.
  */
 export function truncationOffset(
-  log: Pick<Log, "logEndOffset" | "epochs">,
-  leader: { readonly epoch: number; readonly endOffset: number },
+  log: Pick<Log, "logEndOffset" | "epochs" | "highWatermark">,
+  leader: EpochEnd,
 ): number {
-  const { logEndOffset, epochs } = log;
+  const offset = endOfSharedEpoch(log, leader);
+  return log.epochs.epochFor(offset - 1) === null ? Math.min(offset, log.highWatermark) : offset;
+}
+
+function endOfSharedEpoch({ logEndOffset, epochs }: Pick<Log, "logEndOffset" | "epochs">, leader: EpochEnd): number {
   const own = epochs.endOffsetFor(leader.epoch, logEndOffset);
   if (own.endOffset === -1) return Math.min(leader.endOffset, logEndOffset);
   const isShared = own.epoch === leader.epoch;

@@ -1,4 +1,5 @@
 /** The znodes and directories of a stopped ZooKeeper-mode broker, in memory. */
+import type { Disk } from "../../../../../base/ports.ts";
 import { MemoryDisk } from "../../../../../base/testing/memory-disk.ts";
 import { ZooKeeperError } from "../../../../services/zookeeper/protocol/errors.ts";
 import type { Requester } from "../../../../services/zookeeper/protocol/messages.ts";
@@ -29,7 +30,7 @@ export const diskOf = (files: Readonly<Record<string, string>>): MemoryDisk =>
   MemoryDisk.holding(Object.entries(files).map(([path, text]) => [path, new TextEncoder().encode(text)]));
 
 export async function planOn(
-  disk: MemoryDisk,
+  disk: Disk,
   tree: Readonly<Record<string, unknown>>,
   { paths = ["/a"], ...more }: Partial<ImportInput> = {},
   settings: Readonly<Record<string, string>> = {},
