@@ -152,7 +152,9 @@ async function succeeds(running) {
   return stdout;
 }
 
-const importOf = (cluster, node, ...more) => cluster.importer(node.file, "--controllers", cluster.controllers, ...more);
+/** The cluster has no ACL of its own, so after the import everyone may delete the topic "secret". */
+const importOf = (cluster, node, ...more) =>
+  cluster.importer(node.file, "--controllers", cluster.controllers, "--accept-new-access", ...more);
 const undoOf = (cluster, node) => cluster.importer(node.file, "--undo", "--execute");
 
 async function runOn(kind, { nodes }, ledger, file) {
@@ -200,6 +202,55 @@ describe.skipIf(!have)("the import from ZooKeeper", () => {
     for (const kind of kinds)
       await runOn(kind, cluster, ledger, kind === "odradek" && release > "3" ? node.file : undefined);
     expect((await undoOf(cluster, node)).stderr).toContain("has run since its import");
+  });
+
+  test("the plan names the decisions in which the node differs from AclAuthorizer", async () => {
+    await using cluster = await startOldCluster({ release: "2.6.0", size: 1 });
+    const [node] = cluster.nodes;
+    const sasl = { mechanism: "plain", username: "admin", password: "hunter2" };
+    const superUser = new Kafka({ brokers: [`localhost:${node.saslPort}`], sasl, logLevel: logLevel.NOTHING });
+    const aclOf = ([resourceName, host, permission, operation = "DESCRIBE"]) => ({
+      ...{ resourceType: resourceTypes.TOPIC, resourceName, resourcePatternType: patternTypes.LITERAL, host },
+      ...{ principal: "User:ANONYMOUS", operation: operations[operation], permissionType: permissionTypes[permission] },
+    });
+    const acls = ["127.0.0.0/8", "::1/128"].flatMap((network) => [
+      ["gained", network, "ALLOW"],
+      ["lost", network, "DENY"],
+    ]);
+    acls.push(["lost", "*", "ALLOW"], ["kept", "*", "ALLOW"], ["kept", "*", "DENY", "DELETE"]);
+    {
+      await using admin = await eventually(() => connected(superUser.admin()));
+      const topics = ["gained", "lost", "kept"].map((topic) => ({ topic, numPartitions: 1, replicationFactor: 1 }));
+      await eventually(() => admin.createTopics({ topics }));
+      await admin.createAcls({ acl: acls.map(aclOf) });
+    }
+    const decisions = async () => {
+      await using admin = await connected(clientOf(cluster).admin());
+      const visible = await eventually(
+        () => admin.listTopics(),
+        (topics) => topics.includes("kept"),
+      );
+      const deletion = await runCommand("topics", [
+        "--bootstrap-server",
+        cluster.bootstrap,
+        "--delete",
+        "--topic",
+        "kept",
+      ]);
+      return { visible: visible.toSorted(), deletes: deletion.exitCode === 0 };
+    };
+    expect(await decisions()).toEqual({ visible: ["kept", "lost"], deletes: false });
+    await node.stop();
+
+    const refused = await cluster.importer(node.file, "--controllers", cluster.controllers, "--execute");
+    expect(refused.stderr).toContain("--accept-new-access");
+    const [others, gains] = refused.stdout.split("New access");
+    expect(others).toContain("DENY User:ANONYMOUS DESCRIBE on TOPIC lost from 127.0.0.0/8");
+    expect(gains).toContain("ALLOW User:ANONYMOUS DESCRIBE on TOPIC gained from 127.0.0.0/8");
+    expect(gains).toContain("deleting every topic");
+    await succeeds(importOf(cluster, node, "--execute"));
+    await node.start("odradek");
+    expect(await decisions()).toEqual({ visible: ["gained", "kept"], deletes: true });
   });
 
   test("three brokers of 3.9.1, of which one lags", async () => {

@@ -222,5 +222,7 @@ describe.skipIf(!have)("on ZooKeeper 3.9", () => {
     expect(await errorOf(server)).toContain(`No broker is registered at ${server}`);
     expect(await errorOf("host:port")).toContain('Invalid server "host:port"');
     expect(await errorOf(`127.0.0.1:${closed}`)).toContain("is zookeeper-server-start.sh running?");
+    for (const address of [server, `127.0.0.1:${closed}`])
+      expect(await errorOf(address)).toContain("needs --bootstrap-server");
   });
 });

@@ -9,6 +9,9 @@ import { CommandFailed, ToolError } from "./tool.ts";
 /** Scripts wait longer, because they are often run right after the server was started. */
 const CONNECT_TIMEOUT_MS = { script: 30_000, command: 3_000 };
 
+const AFTER_IMPORT =
+  "A cluster that has left ZooKeeper, as with odradek import-zookeeper, needs --bootstrap-server instead.";
+
 const TLS_FLAG = "zookeeper.client.secure";
 
 /** @throws ToolError for an invalid connect string, CommandFailed if no server opens a session */
@@ -45,7 +48,11 @@ export async function connectZooKeeper(
 
 /** The addresses of all registered brokers, as the value of `--bootstrap-server`. @throws ToolError, CommandFailed */
 export async function brokersAt(context: ToolContext, connectString: string, protocol: string): Promise<string> {
-  const { client, chroot } = await connectZooKeeper(context, connectString);
+  const { client, chroot } = await connectZooKeeper(context, connectString).catch((cause: unknown) => {
+    throw cause instanceof CommandFailed
+      ? new CommandFailed(`${cause.message} ${AFTER_IMPORT}`, { cause: cause.cause })
+      : cause;
+  });
   const path = `${chroot}/brokers/ids`;
   const absent = (cause: unknown): null => {
     if (!(cause instanceof ZooKeeperError)) throw cause;
@@ -59,7 +66,9 @@ export async function brokersAt(context: ToolContext, connectString: string, pro
     );
     const addresses = nodes.flatMap((node) => addressIn(node?.data ?? null, protocol) ?? []);
     if (addresses.length > 0) return addresses.join(",");
-    throw new CommandFailed(`No broker is registered at ${connectString}; start one with that zookeeper.connect.`);
+    throw new CommandFailed(
+      `No broker is registered at ${connectString}; start one with that zookeeper.connect. ${AFTER_IMPORT}`,
+    );
   } finally {
     await client.close();
   }

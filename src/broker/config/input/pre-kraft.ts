@@ -8,7 +8,7 @@ import { isRemovedKey, legacyAddressKeys } from "./known-keys.ts";
 import { namesQuorum } from "./standalone.ts";
 import { reservedIdMax } from "./zookeeper-connect.ts";
 
-const zooKeeperAuthorizers: readonly string[] = [
+export const zooKeeperAuthorizers: readonly string[] = [
   "kafka.security.authorizer.AclAuthorizer",
   "kafka.security.auth.SimpleAclAuthorizer",
 ];

@@ -1,9 +1,9 @@
 /** The ACLs of Kafka's ZooKeeper authorizers as metadata records. An ACL is never left out, because it may deny. */
 import * as v from "valibot";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../../protocol/acls.ts";
-import { GROUP_PREFIX } from "../../../../protocol/principals.ts";
+import type { AclImage } from "../../../broker/metadata/image.ts";
 import { type MetadataRecord, record } from "../../../broker/metadata/records/record.ts";
-import { derivedId, invalidZnode, jsonAt, someNames } from "./old-cluster.ts";
+import { derivedId, invalidZnode, jsonAt } from "./old-cluster.ts";
 import type { Znodes } from "./znodes.ts";
 
 /** The name of a group or a transactional id may contain slashes. */
@@ -20,10 +20,21 @@ const AclData = v.object({
   ),
 });
 
+const TYPE_FOLDERS = ["Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"];
+
+export interface StoredAcl extends AclImage {
+  /** At startup the old authorizers read only the direct children of TYPE_FOLDERS. */
+  readonly isLoadedAtStartup: boolean;
+}
+
 /** @throws CommandFailed */
-export function aclRecords(znodes: Znodes, notes: string[]): MetadataRecord[] {
-  const records = new Map<string, MetadataRecord>();
-  const groups = new Set<string>();
+export function aclRecords(znodes: Znodes): MetadataRecord[] {
+  return storedAcls(znodes).map(({ isLoadedAtStartup: _, ...acl }) => record("AccessControlEntryRecord", acl));
+}
+
+/** @throws CommandFailed */
+export function storedAcls(znodes: Znodes): StoredAcl[] {
+  const acls = new Map<string, StoredAcl>();
   for (const path of [...znodes.keys()].filter((each) => ACL_PATH.test(each)).sort()) {
     const [, prefixed, type = "", resourceName = ""] = ACL_PATH.exec(path) ?? [];
     /** ZooKeeper has "ClusterAction" for CLUSTER_ACTION. */
@@ -43,14 +54,9 @@ export function aclRecords(znodes: Znodes, notes: string[]): MetadataRecord[] {
         permissionType: codeIn(permissionTypes, permissionType),
       };
       const id = derivedId(...Object.values(acl));
-      records.set(id, record("AccessControlEntryRecord", { id, ...acl }));
-      if (principal.startsWith(GROUP_PREFIX)) groups.add(principal);
+      const isLoadedAtStartup = TYPE_FOLDERS.includes(type) && !resourceName.includes("/");
+      if (isLoadedAtStartup || !acls.has(id)) acls.set(id, { id, ...acl, isLoadedAtStartup });
     }
   }
-  if (groups.size > 0) {
-    notes.push(
-      `The ACLs of ${someNames([...groups])} apply to Odradek's groups of users. Members are not carried over.`,
-    );
-  }
-  return [...records.values()];
+  return [...acls.values()];
 }

@@ -31,6 +31,7 @@ export const command = tool({
   operands: "[server.properties]",
   options: {
     execute: { help: "Make the changes. Without it, only print the plan." },
+    "accept-new-access": { help: "Import although the plan lists clients that gain access." },
     undo: {
       conflicts: ["controllers", "fingerprint", "output"],
       help: "Return the directories to the old broker, before the first start. It also needs --execute.",
@@ -94,6 +95,12 @@ export const command = tool({
     const output = named === undefined ? null : context.path(named);
     for (const line of planLines(plan, `The new ${output ?? "settings"}`)) context.print(line);
     if (!options.execute) return context.print("Nothing was changed. Add --execute to import.");
+    if (!options["accept-new-access"] && plan.accessChanges.some(({ isGain }) => isGain)) {
+      throw new CommandFailed(
+        'Clients would gain the access that the plan lists under "New access". Nothing was changed. Correct the ACLs ' +
+          "or settings of the old cluster first, or add --accept-new-access.",
+      );
+    }
     if (output !== null) await writeSettings(disk, output, plan.settings, paths);
     await asBroker(disk, paths, () => convert(disk, plan, Date.now())).catch(explainDiskError);
     for (const line of nextSteps(plan, output)) context.print(line);
@@ -107,7 +114,14 @@ function oldSettings(
 ): { host: SettingsHost; settings: ReadonlyMap<string, string> } {
   const { disk } = machinePorts((clock) => lineLogger("silent", clock, () => {}));
   const host = settingsHost(disk, io.workingDirectory, io.env);
-  if (file !== undefined) return { host, settings: withoutEmptyEntries(readConfigFile(file, host).settings) };
+  if (file !== undefined) {
+    // As Kafka has read it, in Latin-1. Otherwise a password or a principal outside ASCII would change.
+    const { settings, previous: inLatin1 } = readConfigFile(file, host);
+    return {
+      host,
+      settings: withoutEmptyEntries([...settings].map(([name, value]) => [name, inLatin1.get(name) ?? value])),
+    };
+  }
   const { environment, overrides } = containerOf(host);
   return { host: { ...host, environment }, settings: withoutEmptyEntries(overrides) };
 }
@@ -181,7 +195,18 @@ async function readZooKeeper(
   }
 }
 
-function requireFingerprint({ snapshot: { fingerprint } }: ImportPlan, expected: string | undefined): void {
+function requireFingerprint(plan: ImportPlan, expected: string | undefined): void {
+  const { brokerId, firstBrokerId, snapshot } = plan;
+  const { fingerprint, voters } = snapshot;
+  // No machine sees the --controllers of the others. If each named only itself, each would start a cluster of its own.
+  const namesOnlyItself = voters.every(({ id }) => id === brokerId);
+  if (expected === undefined && namesOnlyItself && (firstBrokerId ?? brokerId) !== brokerId) {
+    throw new CommandFailed(
+      "--controllers names only this broker, but must be the same on every machine, or each starts a cluster of its " +
+        `own. Use the --controllers and the --fingerprint of broker ${firstBrokerId}. If broker ${brokerId} is to be the ` +
+        `only controller, begin on broker ${firstBrokerId} all the same, and name broker ${brokerId} there.`,
+    );
+  }
   if (expected === undefined || expected === fingerprint) return;
   throw new CommandFailed(
     `The fingerprint is ${fingerprint}, not ${expected}. Either --controllers or Odradek's release differs from the ` +

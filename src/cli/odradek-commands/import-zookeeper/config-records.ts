@@ -8,9 +8,9 @@ import { ipQuotas, userAndClientQuotas } from "../../../broker/metadata/controll
 import { type MetadataRecord, record } from "../../../broker/metadata/records/record.ts";
 import { ownTopicSettings } from "../../../broker/metadata/records/setting-copies.ts";
 import type { Definition } from "../../../common/config/row.ts";
-import { tryParse } from "../../../common/config/value.ts";
+import { booleanOf, tryParse } from "../../../common/config/value.ts";
 import { parseScramCredential } from "../../../services/zookeeper/kafka/config-writes.ts";
-import { brokerSettingType, entityAt } from "../../../services/zookeeper/kafka/entities.ts";
+import { brokerSettingType, encodeName, entityAt } from "../../../services/zookeeper/kafka/entities.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { invalidZnode, jsonAt, type OldCluster, someNames } from "./old-cluster.ts";
 import type { Znodes } from "./znodes.ts";
@@ -57,8 +57,9 @@ export function configRecords(znodes: Znodes, cluster: OldCluster, notes: string
   const records = paths.flatMap((path) => {
     const settings = settingsAt(znodes, path);
     if (settings.size === 0) return [];
-    const entity = entityAt(path.split("/").slice(2));
-    if (entity === null) report("These znodes name no user, client or broker, and are left out", path);
+    const usual = usualPathOf(path);
+    const entity = usual !== path && settingsAt(znodes, usual).size > 0 ? null : entityAt(usual.split("/").slice(2));
+    if (entity === null) report("These znodes name no user, client or broker of their own, and are left out", path);
     if (entity === null || (entity.kind === "topic" && !cluster.topics.has(entity.name))) return [];
     if (entity.kind === "quota") return userRecords(path, entity.names, settings, report);
     const kept = (entity.kind === "topic" ? topicSettings : brokerSettings)(entity.name, settings, report);
@@ -69,7 +70,32 @@ export function configRecords(znodes: Znodes, cluster: OldCluster, notes: string
   return records;
 }
 
+/**
+ * Kafka URL-decodes the name of a user, a client or an address, however it is encoded. Its tools leave the colons of an
+ * IPv6 address as they are, and did not encode a client id before 1.0.
+ */
+function usualPathOf(path: string): string {
+  if (!/^\/config\/(users|clients|ips)\//.test(path)) return path;
+  const reencoded = (segment: string): string =>
+    segment === encodeName(null) ? segment : encodeName(decodeURIComponent(segment.replaceAll("+", " ")));
+  try {
+    return path.split("/").map(reencoded).join("/");
+  } catch {
+    return path; // it names no entity
+  }
+}
+
+/** On a broker, the setting is the default of its topics. @throws CommandFailed */
+export function refuseConfluentTier(settings: Settings, owner: string): void {
+  if (booleanOf(settings.get("confluent.tier.enable")) !== true) return;
+  throw new CommandFailed(
+    `${owner} has confluent.tier.enable=true, so records may be only in Confluent's tiered storage, which Odradek ` +
+      "cannot read. Copy the cluster with odradek mirror instead.",
+  );
+}
+
 function topicSettings(topic: string, settings: Map<string, string>, report: Report): Settings {
+  refuseConfluentTier(settings, `Topic ${topic}`);
   if (overrideIn(settings, "remote.storage.enable") === true) {
     throw new CommandFailed(
       `Topic ${topic} has records in the tiered storage of a Java plugin, which Odradek cannot read. Copy the ` +
@@ -97,6 +123,7 @@ function topicSettings(topic: string, settings: Map<string, string>, report: Rep
 
 function brokerSettings(broker: string, settings: Map<string, string>, report: Report): Settings {
   const owner = broker === "" ? "the default of all brokers" : `broker ${broker}`;
+  refuseConfluentTier(settings, `The znode /config/brokers/${broker || "<default>"}`);
   splitTimestampLimit(settings, "log.");
   for (const name of settings.keys()) {
     const type = brokerSettingType(name);

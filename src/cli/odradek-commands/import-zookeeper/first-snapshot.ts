@@ -45,7 +45,7 @@ export function firstSnapshot(
     ...topicRecords(cluster),
     ...configRecords(znodes, cluster, notes),
     ...(nextProducerId > 0 ? [record("ProducerIdsRecord", { brokerId: -1, brokerEpoch: -1, nextProducerId })] : []),
-    ...aclRecords(znodes, notes),
+    ...aclRecords(znodes),
   ];
   const sorted = controllers.toSorted((a, b) => a.id - b.id);
   const hash = createHash("sha256").update(JSON.stringify([cluster.id, controllerEpoch, listenerName, sorted]));

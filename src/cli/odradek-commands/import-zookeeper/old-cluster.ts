@@ -30,6 +30,8 @@ export interface OldCluster {
   readonly topics: ReadonlyMap<string, OldTopic>;
   /** Those with a replica. ZooKeeper knows nothing else of a stopped broker. */
   readonly brokerIds: readonly number[];
+  /** The lowest id in any ISR, so that it names no broker that died long ago. Null if there is no partition. */
+  readonly firstBrokerId: number | null;
 }
 
 const NAMES_SHOWN = 10;
@@ -43,6 +45,7 @@ const TopicData = v.object({
   removing_replicas: v.nullish(ByPartition, {}),
 });
 const StateData = v.object({ leader_epoch: count, isr: v.array(count) });
+const ReassignmentData = v.object({ partitions: v.optional(v.array(v.unknown())) });
 const ClusterData = v.object({ id: v.pipe(v.string(), v.regex(/^[!-~]{1,255}$/)) });
 const BlockData = v.object({ block_end: v.pipe(v.string(), v.regex(/^\d{1,15}$/)) });
 
@@ -87,16 +90,29 @@ export function parseCluster(znodes: Znodes, notes: string[]): OldCluster {
         "ZooKeeper runs on the data that it had under Kafka.",
     );
   }
-  if (znodes.has("/migration")) {
+  // zookeeper-security-migration.sh creates every znode that it protects, and leaves this one empty.
+  if (znodes.get("/migration")?.data?.length) {
     throw new CommandFailed(
-      "Apache Kafka's migration to KRaft has begun (/migration exists). Finish or revert it first.",
+      "Apache Kafka's migration to KRaft has begun (/migration has its state). Finish or revert it first.",
     );
   }
-  if (znodes.has("/admin/reassign_partitions")) throw openReassignment("/admin/reassign_partitions exists");
+  const reassignments = jsonAt(znodes, "/admin/reassign_partitions", ReassignmentData);
+  if (reassignments !== null && reassignments.partitions?.length !== 0) {
+    throw openReassignment("/admin/reassign_partitions exists");
+  }
   const marked = new Set(childrenOf(znodes, "/admin/delete_topics"));
   const topics = new Map(
     childrenOf(znodes, "/brokers/topics").map((name) => [name, parseTopic(znodes, id, name, marked.has(name))]),
   );
+  for (const [first, second] of Map.groupBy(topics.keys(), (name) => topics.get(name)?.id).values()) {
+    if (second !== undefined) throw invalidZnode(`/brokers/topics/${second}`, `It has the topic_id of ${first}`);
+  }
+  if (topics.has("_confluent-tier-state")) {
+    notes.push(
+      "Confluent's tiered storage has been set up. If a topic once had confluent.tier.enable=true, the records that " +
+        "are only in the object store are not carried over. In that case, copy the cluster with odradek mirror instead.",
+    );
+  }
   const note = (names: readonly string[], text: (list: string) => string): void => {
     if (names.length > 0) notes.push(text(someNames(names)));
   };
@@ -125,12 +141,14 @@ export function parseCluster(znodes: Znodes, notes: string[]): OldCluster {
   const tokens = childrenOf(znodes, "/delegation_token/tokens").length;
   if (tokens > 0) notes.push(`Delegation tokens (${tokens}) are not carried over. Create new ones after the start.`);
   const replicas = [...topics.values()].flatMap(({ partitions }) => partitions.flatMap((each) => each.replicas));
+  const inSync = new Set([...topics.values()].flatMap(({ partitions }) => partitions.flatMap(({ isr }) => isr)));
   return {
     id,
     controllerEpoch: Number(/^\d{1,10}$/.exec(textOf(znodes.get("/controller_epoch")?.data ?? null))?.[0] ?? 0),
     nextProducerId: Number(jsonAt(znodes, "/latest_producer_id_block", BlockData)?.block_end ?? -1) + 1,
     topics,
     brokerIds: [...new Set(replicas)].sort((a, b) => a - b),
+    firstBrokerId: inSync.size === 0 ? null : Math.min(...inSync),
   };
 }
 

@@ -13,6 +13,7 @@ import { readZnodes } from "./znodes.ts";
 const [TOPIC, STATE] = ["/brokers/topics/t", "/brokers/topics/t/partitions/0/state"];
 const TREE = { [TOPIC]: { partitions: { 0: [1] } }, [STATE]: { isr: [1], leader_epoch: 4 } };
 const SHARED = { ...TREE, [TOPIC]: { partitions: { 0: [1, 2] } } };
+const WITH_ID = { ...TREE[TOPIC], topic_id: derivedId("") };
 const FILES = { "/a/meta.properties": "version=0\nbroker.id=1", "/a/t-0/00000000000000000000.log": "" };
 const controllers = [{ id: 1, host: "kafka1", port: 9093 }];
 const AUTHORIZER = { "authorizer.class.name": "kafka.security.auth.SimpleAclAuthorizer" };
@@ -37,6 +38,13 @@ test.each([
   ['"Fly" is unknown in an ACL', { tree: { "/kafka-acl/Topic/t": acl("Fly") } }],
   ["needs salt", { tree: { "/config/users/a": { config: { "SCRAM-SHA-256": "salt=" } } } }],
   ["tiered storage", ofTopic({ "remote.storage.enable": "True" })],
+  ["Topic t has confluent.tier.enable=true", ofTopic({ "confluent.tier.enable": "true" })],
+  ["Broker 1 has confluent.tier.enable=true", { settings: { "confluent.tier.enable": "true" } }],
+  [
+    "<default> has confluent.tier",
+    { tree: { "/config/brokers/<default>": { config: { "confluent.tier.enable": true } } } },
+  ],
+  ["has the topic_id of u", { tree: { "/brokers/topics/u": WITH_ID, "/brokers/topics/v": WITH_ID } }],
   ['retention.ms="forever" is invalid', ofTopic({ "retention.ms": "forever" })],
   ["where it is encrypted", { tree: { "/config/brokers/1": { config: { "listener.name.a.ssl.key.password": "x" } } } }],
   ["belongs to cluster other", { files: { "/a/meta.properties": "version=0\nbroker.id=1\ncluster.id=other" } }],
@@ -59,6 +67,9 @@ test.each([
   ["groups old keep in ZooKeeper", { tree: { "/consumers/old/offsets": {} } }],
   ["Delegation tokens (1)", { tree: { "/delegation_token/tokens/a": {} } }],
   ["no ISR for t-0", { tree: { [STATE]: undefined } }],
+  ["The ISR of t-0 is empty", { tree: { [STATE]: { isr: [], leader_epoch: 4 } } }],
+  ["Confluent's tiered storage", { tree: { "/brokers/topics/_confluent-tier-state": TREE[TOPIC] } }],
+  ["with --zookeeper no longer reach the cluster", {}],
   ["will not be served: gone-0", { files: { "/a/gone-0/x": "" } }],
   ["from before Kafka 0.11: t", { files: { "/a/t-0/00000000000000000000.log": "\x01".repeat(40) } }],
   ["message.format.version is no topic setting", ofTopic({ "message.format.version": "0.10.2" })],
@@ -66,6 +77,34 @@ test.each([
   ["inter.broker.protocol.version", { settings: { "inter.broker.protocol.version": "2.6" } }],
 ])("the plan says: %s", async (note, given) => {
   expect((await plan(given)).notes.join("\n")).toContain(note);
+});
+
+test.each([
+  [
+    "the empty znodes of the security migration tool",
+    { "/migration": null, "/controller_epoch": null, "/latest_producer_id_block": null },
+  ],
+  ["an empty reassignment", { "/admin/reassign_partitions": null }],
+  ["a reassignment of no partitions", { "/admin/reassign_partitions": { version: 1, partitions: [] } }],
+])("it imports a cluster with %s", async (_, tree) => {
+  expect(imageOf(await plan({ tree })).topicsByName.has("t")).toBe(true);
+});
+
+test("names are decoded as by Kafka, and the usual encoding of a name wins", async () => {
+  const tree = {
+    "/config/ips/0:0:0:0:0:0:0:1": { config: { connection_creation_rate: "1" } },
+    "/config/clients/app@host+1": { config: { producer_byte_rate: "2" } },
+    "/config/users/a%40b": { config: { producer_byte_rate: "3" } },
+    "/config/users/a@b": { config: { producer_byte_rate: "4" } },
+    "/config/users/100%": { config: { producer_byte_rate: "5" } },
+  };
+  const planned = await plan({ tree });
+  const quotas = [...imageOf(planned).clientQuotas.values()].map(({ entity, quotas }) => [
+    ...entity.values(),
+    ...quotas.values(),
+  ]);
+  expect(Object.fromEntries(quotas)).toEqual({ "0:0:0:0:0:0:0:1": 1, "app@host 1": 2, "a@b": 3 });
+  expect(planned.notes.join()).toContain("left out: /config/users/100%, /config/users/a@b");
 });
 
 test("an old message format is found behind the segments that compaction has emptied", async () => {

@@ -12,7 +12,10 @@ import { ConfigError } from "../../../common/files/config-error.ts";
 import { brokerSettingType } from "../../../services/zookeeper/kafka/entities.ts";
 import type { SettingsHost } from "../../frame/node-settings.ts";
 import { CommandFailed } from "../../frame/tool.ts";
-import { LISTENER_SETTINGS, raisedToMinimum, settingsAt } from "./config-records.ts";
+import { type AccessChange, aclChanges, earliestRelease } from "./access-changes.ts";
+import { encodingChanges, loginChanges, settingChanges } from "./access-settings.ts";
+import { storedAcls } from "./acl-records.ts";
+import { LISTENER_SETTINGS, raisedToMinimum, refuseConfluentTier, settingsAt } from "./config-records.ts";
 import type { Conversion } from "./convert.ts";
 import { type BrokerDirectory, readDirectories } from "./directories.ts";
 import { firstSnapshot } from "./first-snapshot.ts";
@@ -43,6 +46,9 @@ export interface ImportPlan extends Conversion {
   readonly settings: ReadonlyMap<string, string>;
   /** What is not carried over, or changes. */
   readonly notes: readonly string[];
+  readonly accessChanges: readonly AccessChange[];
+  /** See `OldCluster`. */
+  readonly firstBrokerId: number | null;
 }
 
 /** An override that names the controller listener replaces what the import generates. Any other is its input. */
@@ -60,6 +66,7 @@ export function planImport(input: ImportInput, znodes: Znodes): ImportPlan {
   const { logs, hasOldFormats } = matchLogs(host.disk, directories, cluster, notes);
 
   const oldSettings = effectiveSettings(input, znodes, brokerId, notes);
+  refuseConfluentTier(oldSettings, `Broker ${brokerId}`);
   const config = parsed(oldSettings, input, brokerId);
   if (config.nodeId !== brokerId) {
     throw new CommandFailed(`${paths[0]} belongs to broker ${brokerId}, but broker.id is ${config.nodeId}.`);
@@ -97,19 +104,38 @@ export function planImport(input: ImportInput, znodes: Znodes): ImportPlan {
 
   const listenerName = next.controllerListenerNames[0] as string;
   const snapshot = firstSnapshot(znodes, cluster, { controllers, listenerName }, notes);
-  if (
-    next.values.get("authorizer.class.name")?.value === "" &&
-    applyRecords(emptyImage(), snapshot.records).acls.size > 0
-  ) {
+  const image = applyRecords(emptyImage(), snapshot.records);
+  const access = next.values.get("authorizer.class.name")?.value === "" ? null : next.access;
+  if (access === null && image.acls.size > 0) {
     notes.push(
       "ZooKeeper has ACLs, but these settings have no authorizer, so every client may do everything. If the old broker was started with --override, give the import the same overrides.",
     );
   }
+  notes.push(
+    "Apache Kafka's commands with --zookeeper no longer reach the cluster, even while ZooKeeper runs. Use " +
+      "--bootstrap-server, to which logins and ACLs apply.",
+  );
+  const acls = {
+    stored: storedAcls(znodes),
+    image,
+    hasExternalGroups: [...settings].some((entry) => /^odradek\.ldap\.|oauthbearer/i.test(entry.join("="))),
+    earliestRelease: earliestRelease(
+      znodes,
+      directories.some(({ clusterId }) => clusterId !== null),
+    ),
+  };
+  const accessChanges = [
+    ...settingChanges(input.settings, access),
+    ...encodingChanges(input.settings, input.isContainer),
+    ...loginChanges(image),
+    ...(access === null ? [] : aclChanges({ ...acls, access })),
+  ];
   const addedNames = [...new Set([...oldSettings.keys(), ...input.settings.keys()])].filter(
     (name) => !name.startsWith("zookeeper.") && oldSettings.get(name) !== input.settings.get(name),
   );
   if (hasOldFormats && !oldSettings.has(LEGACY_RECORDS)) addedNames.push(LEGACY_RECORDS);
-  return { addedNames, clusterId: cluster.id, brokerId, otherBrokerIds, paths, logs, snapshot, settings, notes };
+  const identity = { clusterId: cluster.id, brokerId, otherBrokerIds, firstBrokerId: cluster.firstBrokerId };
+  return { ...identity, addedNames, paths, logs, snapshot, settings, notes, accessChanges };
 }
 
 /** The new controller listener copies these from the file, and must not get a key store that was replaced since. */

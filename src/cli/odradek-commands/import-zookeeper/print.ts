@@ -21,7 +21,7 @@ export function controllersText({ snapshot }: ImportPlan): string {
 }
 
 export function planLines(plan: ImportPlan, settingsTitle: string): string[] {
-  const { clusterId, brokerId, paths, logs, snapshot, settings, notes } = plan;
+  const { clusterId, brokerId, paths, logs, snapshot, settings, notes, accessChanges } = plan;
   const row = (label: string, value: string | number): string => `  ${label.padEnd(19)}${value}`;
   const shown = [...settings].map(([name, value]) => {
     const isSecret = brokerSettingType(name) === "password" || isSecretName(name);
@@ -40,8 +40,18 @@ export function planLines(plan: ImportPlan, settingsTitle: string): string[] {
       .split("\n")
       .map((line) => `  ${line}`),
     "",
-    notes.length === 0 ? "Everything is carried over." : "Not carried over, or changed:",
-    ...notes.map((note) => `  - ${printable(note)}`),
-    "",
+    ...section("Not carried over, or changed:", notes),
+    ...section(
+      "Access that changes:",
+      accessChanges.filter(({ isGain }) => !isGain).map(({ text }) => text),
+    ),
+    ...section(
+      "New access, for which --execute needs --accept-new-access:",
+      accessChanges.filter(({ isGain }) => isGain).map(({ text }) => text),
+    ),
   ];
+}
+
+function section(title: string, items: readonly string[]): string[] {
+  return items.length === 0 ? [] : [title, ...items.map((item) => `  - ${printable(item)}`), ""];
 }

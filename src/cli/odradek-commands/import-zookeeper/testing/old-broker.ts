@@ -9,7 +9,7 @@ import { readZnodes } from "../znodes.ts";
 
 export const CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg";
 
-/** Serves JSON values by path, and fails on any request that is not a read. */
+/** Serves JSON values by path, or no data for null, and fails on any request that is not a read. */
 export function zooKeeperOf(tree: Readonly<Record<string, unknown>>): Requester {
   const respond = async (op: string, { path }: { path: string }): Promise<unknown> => {
     if (op === "sync") return { path };
@@ -20,7 +20,7 @@ export function zooKeeperOf(tree: Readonly<Record<string, unknown>>): Requester 
     if (value === undefined && children.length === 0) throw new ZooKeeperError("NONODE");
     if (op === "getChildren") return { children };
     if (op !== "getData") throw new Error(`${op} is not a read`);
-    const data = value === undefined ? null : Buffer.from(JSON.stringify(value));
+    const data = value === undefined || value === null ? null : Buffer.from(JSON.stringify(value));
     return { data, stat: { czxid: 1, version: typeof value === "number" ? value : 3, numChildren: children.length } };
   };
   return respond as Requester;
