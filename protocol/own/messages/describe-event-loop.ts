@@ -31,6 +31,8 @@ export interface LeaderlessReplica {
   readonly partition: number;
   readonly minInsync: number;
   readonly comparesLogs: boolean;
+  /** The tagged field of the partition's record, if it has had no leader since its import. */
+  readonly firstElection?: number | undefined;
   readonly replicas: readonly {
     readonly id: number;
     readonly isCandidate: boolean;

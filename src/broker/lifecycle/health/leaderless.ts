@@ -47,7 +47,8 @@ export function leaderlessReplicas(
         broker === node.nodeId ? own : image.brokers.get(broker)?.fenced === false ? "pending" : "down",
       );
       const minInsync = appliedMinInsync(image, topic, state.replicas);
-      found.push({ topic, partition, replicas, minInsync, comparesLogs: comparesLogs(image, state) });
+      const { firstElection } = state;
+      found.push({ topic, partition, replicas, minInsync, comparesLogs: comparesLogs(image, state), firstElection });
     }
   }
   return found;
@@ -60,7 +61,7 @@ export function explainLeaderless(nodes: readonly LeaderlessOfNode[]): Leaderles
     const ownView = ({ id }: ComparedReplica) =>
       views.find(({ broker }) => broker === id)?.replicas.find((each) => each.id === id);
     const replicas = first.replicas.map((each) => ownView(each) ?? each);
-    const { best, waitsFor } = compareLogs(replicas, minInsync);
+    const { best, waitsFor } = compareLogs(replicas, minInsync, first.firstElection);
     const waits = waitsFor.length > 0 ? `It waits for broker ${waitsFor.join(", ")}. ` : "";
     return {
       topic,

@@ -40,6 +40,10 @@ test.each([
   ["misspelt type", { acls: ["Allow User:a Read TOPIC/t"] }],
   ["on TOPIC with the prefix t", { acls: ["Allow User:a Read prefixed/Topic/t"], release: "2.0" }],
   ["ALLOW Group:ops READ", { acls: ["Allow Group:ops Read Topic/t", "Allow User:a All User/Group:ops"] }],
+  [
+    "ALLOW Group:ops READ",
+    { acls: ["Allow Group:ops Read Topic/t"], settings: { "sasl.enabled.mechanisms": "OAUTHBEARER" } },
+  ],
   ["That applies to: User:a", { acls: [`Allow User:a All ${CLUSTER}`] }],
   ["That applies to: User:a from 10.0.0.1", { acls: ["Allow User:a Delete Cluster/* 10.0.0.1"] }],
   [

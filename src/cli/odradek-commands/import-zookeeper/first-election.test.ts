@@ -1,6 +1,7 @@
 /** The controller's first election on an imported snapshot, for every ISR and every order of starts. */
 import { describe, expect, test } from "bun:test";
 import { atOnce } from "../../../../base/slices.ts";
+import { explainLeaderless, leaderlessReplicas } from "../../../broker/lifecycle/health/leaderless.ts";
 import { applyRecords } from "../../../broker/metadata/apply.ts";
 import { candidatesOf, comparisonFeatures } from "../../../broker/metadata/candidates.ts";
 import { fenceDeadBroker, heartbeat } from "../../../broker/metadata/controller/broker-heartbeat.ts";
@@ -184,4 +185,16 @@ test("with the empty ISR that Kafka 1.0 leaves, the best of all logs leads", asy
     }
     expect(cluster.partition.leader).toBe(3);
   }
+});
+
+test("odradek doctor names the replica that such a partition waits for", async () => {
+  const cluster = new Cluster(await snapshotOf([]));
+  const nodes = [1, 2].map((nodeId) => ({
+    nodeId,
+    image: () => cluster.state.image,
+    replicas: { logEnd: () => logOf(100) },
+  }));
+  for (const { nodeId } of nodes) cluster.start(nodeId, logOf(100));
+  const reports = nodes.map((node) => ({ broker: node.nodeId, leaderless: leaderlessReplicas(node) }));
+  expect(explainLeaderless(reports)).toMatchObject([{ waitsFor: [3] }]);
 });

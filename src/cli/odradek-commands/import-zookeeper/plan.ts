@@ -5,6 +5,7 @@ import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { brokerConfigs } from "../../../broker/config/table.ts";
 import { applyRecords } from "../../../broker/metadata/apply.ts";
 import { emptyImage } from "../../../broker/metadata/image.ts";
+import type { MetadataRecord } from "../../../broker/metadata/records/record.ts";
 import type { Voter } from "../../../common/config/endpoints.ts";
 import { jaasSectionNames } from "../../../common/config/jaas-file.ts";
 import { withoutListenerPrefix } from "../../../common/config/security-config.ts";
@@ -104,38 +105,48 @@ export function planImport(input: ImportInput, znodes: Znodes): ImportPlan {
 
   const listenerName = next.controllerListenerNames[0] as string;
   const snapshot = firstSnapshot(znodes, cluster, { controllers, listenerName }, notes);
-  const image = applyRecords(emptyImage(), snapshot.records);
-  const access = next.values.get("authorizer.class.name")?.value === "" ? null : next.access;
-  if (access === null && image.acls.size > 0) {
-    notes.push(
-      "ZooKeeper has ACLs, but these settings have no authorizer, so every client may do everything. If the old broker was started with --override, give the import the same overrides.",
-    );
-  }
+  const accessChanges = compareAccess(input, { znodes, directories }, next, snapshot.records, notes);
   notes.push(
     "Apache Kafka's commands with --zookeeper no longer reach the cluster, even while ZooKeeper runs. Use " +
       "--bootstrap-server, to which logins and ACLs apply.",
   );
-  const acls = {
-    stored: storedAcls(znodes),
-    image,
-    hasExternalGroups: [...settings].some((entry) => /^odradek\.ldap\.|oauthbearer/i.test(entry.join("="))),
-    earliestRelease: earliestRelease(
-      znodes,
-      directories.some(({ clusterId }) => clusterId !== null),
-    ),
-  };
-  const accessChanges = [
-    ...settingChanges(input.settings, access),
-    ...encodingChanges(input.settings, input.isContainer),
-    ...loginChanges(image),
-    ...(access === null ? [] : aclChanges({ ...acls, access })),
-  ];
   const addedNames = [...new Set([...oldSettings.keys(), ...input.settings.keys()])].filter(
     (name) => !name.startsWith("zookeeper.") && oldSettings.get(name) !== input.settings.get(name),
   );
   if (hasOldFormats && !oldSettings.has(LEGACY_RECORDS)) addedNames.push(LEGACY_RECORDS);
   const identity = { clusterId: cluster.id, brokerId, otherBrokerIds, firstBrokerId: cluster.firstBrokerId };
   return { ...identity, addedNames, paths, logs, snapshot, settings, notes, accessChanges };
+}
+
+function compareAccess(
+  input: ImportInput,
+  { znodes, directories }: { readonly znodes: Znodes; readonly directories: readonly BrokerDirectory[] },
+  next: StaticConfig,
+  records: readonly MetadataRecord[],
+  notes: string[],
+): AccessChange[] {
+  const image = applyRecords(emptyImage(), records);
+  const access = next.values.get("authorizer.class.name")?.value === "" ? null : next.access;
+  if (access === null && image.acls.size > 0) {
+    notes.push(
+      "ZooKeeper has ACLs, but these settings have no authorizer, so every client may do everything. If the old broker was started with --override, give the import the same overrides.",
+    );
+  }
+  const acls = {
+    stored: storedAcls(znodes),
+    image,
+    hasExternalGroups: [...next.originals].some((entry) => /^odradek\.ldap\.|oauthbearer/i.test(entry.join("="))),
+    earliestRelease: earliestRelease(
+      znodes,
+      directories.some(({ clusterId }) => clusterId !== null),
+    ),
+  };
+  return [
+    ...settingChanges(input.settings, access),
+    ...encodingChanges(input.settings, input.isContainer),
+    ...loginChanges(image),
+    ...(access === null ? [] : aclChanges({ ...acls, access })),
+  ];
 }
 
 /** The new controller listener copies these from the file, and must not get a key store that was replaced since. */
