@@ -10,8 +10,9 @@ import { until } from "./wait.ts";
 
 export const oldReleases = {
   "2.8.2": ["org.apache.kafka:kafka_2.13:2.8.2"],
-  // The ZooKeeper client of this release cannot resolve a host on Java 17.
+  // The ZooKeeper client of these releases cannot resolve a host on Java 17.
   "2.1.1": ["org.apache.zookeeper:zookeeper:3.5.9", "org.apache.kafka:kafka_2.12:2.1.1"],
+  "2.0.1": ["org.apache.zookeeper:zookeeper:3.5.9", "org.apache.kafka:kafka_2.12:2.0.1"],
 } as const;
 
 export type OldRelease = keyof typeof oldReleases;

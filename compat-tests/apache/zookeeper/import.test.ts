@@ -5,10 +5,12 @@ import { Kafka, logLevel } from "kafkajs";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../protocol/acls.ts";
 import { UNFINISHED_IMPORT } from "../../../src/broker/identity/imported.ts";
 import { runCommand } from "../../../src/cli/testing/run.ts";
+import { logName } from "../../../storage/files/names.ts";
 import { odradekSources } from "../../../tests/harness/launch.ts";
 import { acceptsConnections } from "../../../tests/harness/launched.ts";
 import { clientOf } from "../../../tests/harness/load/kafkajs-load.ts";
 import { LoadTool } from "../../../tests/harness/load/load.ts";
+import { fetchRelease } from "../../../tests/harness/old-kafka.ts";
 import { apacheAvailable, available, jars } from "../../../tests/harness/place.ts";
 import { until } from "../../../tests/harness/wait.ts";
 import { startOldCluster } from "./old-cluster.ts";
@@ -251,6 +253,72 @@ describe.skipIf(!have)("the import from ZooKeeper", () => {
     await succeeds(importOf(cluster, node, "--execute"));
     await node.start("odradek");
     expect(await decisions()).toEqual({ visible: ["gained", "kept"], deletes: true });
+  });
+
+  test("a killed leader of 2.0.1 drops the messages of format 0.10.2 that only it has", async () => {
+    await fetchRelease("2.0.1");
+    await using cluster = await startOldCluster({ release: "2.0.1", size: 3 });
+    const [killed, second, third] = cluster.nodes;
+    const topic = "ancient";
+    const partitionWhere = async (holds) => {
+      await using admin = await connected(clientOf(cluster).admin());
+      return await eventually(
+        async () => (await admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions[0],
+        holds,
+      );
+    };
+    const fifty = (value, acks) => ({ topic, acks, messages: Array.from({ length: 50 }, () => ({ value })) });
+    const kill = async (...nodes) => void (await Promise.all(nodes.map((node) => node.stop("SIGKILL"))));
+    const sessionsExpired = () =>
+      until(async () => !(await importOf(cluster, killed)).stderr.includes("still registered"), 2_000);
+    {
+      await using admin = await connected(clientOf(cluster).admin());
+      await eventually(
+        () => admin.describeCluster(),
+        ({ brokers }) => brokers.length === 3,
+      );
+      const settings = {
+        "message.format.version": "0.10.2",
+        "min.insync.replicas": "2",
+        "unclean.leader.election.enable": "true",
+      };
+      const configEntries = Object.entries(settings).map(([name, value]) => ({ name, value }));
+      const replicaAssignment = [{ partition: 0, replicas: [1, 2, 3] }];
+      await admin.createTopics({
+        topics: [{ topic, replicaAssignment, configEntries }],
+        waitForLeaders: false,
+        timeout: 60_000,
+      });
+    }
+    await partitionWhere(({ leader, isr }) => leader === 1 && isr.length === 3);
+    {
+      await using producer = await connected(clientOf(cluster).producer());
+      await producer.send(fifty("first", -1));
+      await kill(second, third); // they stay in the ISR for ten seconds
+      await producer.send(fifty("lost", 1));
+      await kill(killed);
+    }
+    await sessionsExpired();
+    await Promise.all([second, third].map((node) => node.startOld()));
+    const { leader } = await partitionWhere(({ leader, isr }) => leader > 1 && isr.length === 2 && !isr.includes(1));
+    {
+      await using producer = await connected(clientOf(cluster).producer());
+      await producer.send(fifty("second", -1));
+    }
+    await kill(second, third);
+    await sessionsExpired();
+    for (const node of cluster.nodes) await succeeds(importOf(cluster, node, "--execute"));
+
+    // The broker that has never led has checkpointed no epoch. The other member of the ISR stays down.
+    const follower = leader === 2 ? third : second;
+    await Promise.all([killed, follower].map((node) => node.start("odradek")));
+    await partitionWhere(({ leader, isr }) => leader === follower.id && isr.includes(1));
+    const [kept, replicated] = [follower, killed].map(({ directories }) => {
+      const segments = directories.map((path) => `${path}/${topic}-0/${logName(0)}`);
+      return readFileSync(segments.find(existsSync), "latin1").match(/first|second|lost/g);
+    });
+    expect(kept).toEqual(["first", "second"].flatMap((value) => Array(50).fill(value)));
+    expect(replicated).toEqual(kept);
   });
 
   test("three brokers of 3.9.1, of which one lags", async () => {
