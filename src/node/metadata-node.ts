@@ -67,6 +67,7 @@ import { controllerGuard, createAuthorizer, tokenSecrets } from "./access.ts";
 import { loggingAs } from "./components.ts";
 import { controllerMutations, mutationQuotas } from "./quotas.ts";
 import { controllerSettings, controllerTimes, raftSettings, snapshotSettings } from "./settings.ts";
+import { withStopNotice } from "./stop-notice.ts";
 
 export interface MetadataNode {
   readonly raft: RaftDriver;
@@ -187,7 +188,7 @@ async function openRaft(options: MetadataNodeOptions, peers: QuorumPeers): Promi
     listenerName: config.static.controllerListenerNames[0] as string,
     network: peers.network,
     bootstrapServers: config.static.quorumBootstrapServers,
-    onFatal,
+    onFatal: withStopNotice(onFatal, identity.nodeId, peers, { clock, logger }),
   }).catch((failure: unknown) => adviseSalvage(failure, [directory, ...config.static.logDirs]));
   try {
     refuseUnknownQuorum(raft.describe().voters, config, identity);

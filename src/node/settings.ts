@@ -23,6 +23,9 @@ export function raftSettings(config: LiveConfig): RaftSettings {
     get requestTimeoutMs() {
       return config.get("controller.quorum.request.timeout.ms");
     },
+    get foundsWithAllVoters() {
+      return config.get("odradek.quorum.founding.requires.all.voters");
+    },
     get autoJoin() {
       return config.get("controller.quorum.auto.join.enable");
     },

@@ -2,16 +2,20 @@
 
 import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { CLUSTER_NAME } from "../../protocol/acls.ts";
+import { configResourceTypes } from "../../protocol/config-resources.ts";
 import { AlterStatus, ReportBackup } from "../../protocol/own/messages/alter-status.ts";
 import { DescribeStatus, type DescribeStatusResponse } from "../../protocol/own/messages/describe-status.ts";
 import type { Reply } from "../../protocol/own/messages/json-reply.ts";
 import { type AnyApi, ownApi } from "../broker/apis/handler/api.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
+import { STATUS_STATE_PREFIX } from "../broker/config/rows/own.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
+import { configOf } from "../broker/metadata/image.ts";
 import { DescribeNode, type DescribeNodeResponse } from "../services/status/node/describe-node.ts";
 import { MetadataHistory } from "../services/status/node/metadata-history.ts";
 import type { StatusNode } from "../services/status/node/status-node.ts";
 import { StatusPeer } from "../services/status/node/status-peer.ts";
+import { stateChange } from "../services/status/node/stored-state.ts";
 import type { Foundation } from "./foundation.ts";
 import type { Node } from "./node.ts";
 import { describeMaskedTopic } from "./own-apis.ts";
@@ -81,6 +85,9 @@ export function serveStatus(
     apis: [...verdictApis(started), ...commandApis(started)].map((each) => [each.message.key, each]),
     startNotifications() {
       followSettings();
+      const [notice] = stateChange("stopped", String(services.nodeId), null);
+      const stored = configOf(services.image(), configResourceTypes.broker, "");
+      if (stored.has(STATUS_STATE_PREFIX + notice)) started().removeStopNotice();
       cleanup.defer(() => status?.notifier.stop());
       cleanup.defer(config.onChange([...URL_SETTINGS, "odradek.notifications.delay.ms"], followSettings));
     },

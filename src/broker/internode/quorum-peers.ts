@@ -87,6 +87,16 @@ export class QuorumPeers {
     },
   };
 
+  /** For an API of Odradek's own, which ApiVersions does not list. @throws ChannelError */
+  sendOwn<Request, Response>(
+    to: HostAndPort,
+    message: Message<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const timeoutMs = this.config.get("controller.quorum.request.timeout.ms");
+    return this.channel(to, "own").send(message, request, 0, { timeoutMs });
+  }
+
   /** Warns of a persistent top-level error in Raft responses, such as INCONSISTENT_CLUSTER_ID. Raft keeps retrying. */
   private warnOfPersistentError(subject: string, response: unknown): void {
     const { errorCode = 0 } = response as { readonly errorCode?: number };

@@ -19,7 +19,7 @@ import {
   truncate,
 } from "./follow.ts";
 import { append, countForCheckQuorum, durable, fetched, resign } from "./leader.ts";
-import { afterRestartTimeout, hasCaughtUp, unrestricted } from "./restart.ts";
+import { afterRestartTimeout, hasCaughtUp, unrestricted, withoutLogOf } from "./restart.ts";
 import type {
   Effect,
   Election,
@@ -110,6 +110,8 @@ function decide(state: RaftState, event: RaftEvent): Step {
       return electionTimeout(state);
     case "restartTimeout":
       return { state: afterRestartTimeout(state), effects: [] };
+    case "voterReplaced":
+      return { state: withoutLogOf(state, event.voter), effects: [] };
     case "voteRequest":
       return handleVoteRequest(state, event);
     case "voteReply":

@@ -36,10 +36,10 @@ import { METADATA_TOPIC, RaftServer } from "./driver/server.ts";
 import { Snapshots } from "./driver/snapshots.ts";
 import { RaftStatistics } from "./driver/statistics.ts";
 import { VoterRequests } from "./driver/voter-requests.ts";
-import { RESTART_TIMEOUTS, restartOf } from "./restart.ts";
+import { awaitedVoters, RESTART_TIMEOUTS, restartOf } from "./restart.ts";
 import type { Effect, Election, OffsetAndEpoch, Progress, RaftEvent, RaftState } from "./state.ts";
 import { validateUpgrade } from "./voter-changes.ts";
-import { isOnlyVoter, kraftVersionOf, latest, sameReplica, votersOf } from "./voters.ts";
+import { isOnlyVoter, kraftVersionOf, latest, mayCampaign, sameReplica, votersOf } from "./voters.ts";
 
 export { defaultRaftSettings, METADATA_TOPIC, type QuorumDescription, type RaftOptions, type RaftSettings };
 
@@ -157,7 +157,7 @@ export class RaftDriver {
     const self = ownKey(options, histories);
     const state = restore({ self, endpoints: options.endpoints, election, log: end, ...histories });
     const hasPeers = options.canBecomeVoter !== false && (isRepairing || !isOnlyVoter(state));
-    const restarted = hasPeers ? { ...state, restart: restartOf(election, end) } : state;
+    const restarted = hasPeers ? { ...state, restart: restartOf(election, end, settings.foundsWithAllVoters) } : state;
     return new RaftDriver(options, log, snapshots, restarted, unlock);
   }
 
@@ -340,7 +340,8 @@ export class RaftDriver {
     const times = { lastFetchMs: nowMs, lastCaughtUpMs: nowMs, leaderEndOffset: log.offset };
     const own: Progress = { id, directoryId, endOffset: log.offset, ...times };
     const progress = role.name === "leader" ? [own, ...role.progress] : [];
-    return { leaderId, epoch, highWatermark, voters, progress, kraftVersion: kraftVersionOf(this.state) };
+    const kraftVersion = kraftVersionOf(this.state);
+    return { leaderId, epoch, highWatermark, voters, progress, kraftVersion, awaitedVoters: awaitedVoters(this.state) };
   }
 
   async createSnapshot(
@@ -391,6 +392,8 @@ export class RaftDriver {
     this.truncations.decided += next.effects.filter(shortensLog).length;
     this.effects.push(...next.effects);
     if (this.repair.isUnfinished) this.idle.push(() => this.continueRepair());
+    const isAskedAsVoter = event.type === "voteRequest" && event.to.id === this.state.self.id;
+    if (isAskedAsVoter && !mayCampaign(this.state)) this.idle.push(() => this.client.replacedVoters.search());
     this.perform();
   }
 

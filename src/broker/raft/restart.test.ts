@@ -46,6 +46,16 @@ test("an empty voter votes only for the best log of all other voters, however lo
   expect([empty.grants(2, 5), empty.grants(3, 9), empty.grants(2, 5)]).toEqual([false, true, false]);
 });
 
+test.each([
+  ["its lost directory", ZERO_UUID, true],
+  ["a directory that this voter's outdated voter set lacks", "earlier", false],
+])("a replaced voter has shown a better log from %s: it counts as empty: %p", (_, directoryId, isEmpty) => {
+  const empty = voter(0);
+  empty.grants(3, 9);
+  empty.handle({ type: "voterReplaced", voter: { id: 3, directoryId } });
+  expect(empty.grants(2, 5)).toBe(isEmpty);
+});
+
 test("empty voters found a cluster while one is down, unless they know of a log", () => {
   const [founder, wiped] = [voter(0), voter(0)];
   expect([founder.grants(2, 0, false), founder.grants(2, 1)]).toEqual([true, true]);

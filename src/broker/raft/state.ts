@@ -105,8 +105,15 @@ export interface Restart {
   readonly formerEnd?: OffsetAndEpoch;
   /** The number of `restartTimeout` events so far. From the first on, it does not wait for silent voters. */
   readonly expiredWaits?: number;
-  /** By node id: where the logs of the voters that have asked for votes end. */
-  readonly logs: ReadonlyMap<number, OffsetAndEpoch>;
+  /** It votes for an empty log, which founds a cluster, only once it knows that every voter's log is empty. */
+  readonly foundsWithAllVoters?: boolean;
+  /** By node id: the logs of the voters that have asked for votes, or that have lost their disks. */
+  readonly logs: ReadonlyMap<number, KnownLog>;
+}
+
+/** Where the log in a directory ends. */
+export interface KnownLog extends OffsetAndEpoch {
+  readonly directoryId: string;
 }
 
 /** The part of the state that must survive a restart: the `quorum-state` file. */
@@ -153,6 +160,8 @@ export type RaftEvent =
   | { readonly type: "electionTimeout" }
   /** The other voters have had time to start too. */
   | { readonly type: "restartTimeout" }
+  /** The voter's node runs with another directory than the voter set has. */
+  | { readonly type: "voterReplaced"; readonly voter: ReplicaKey }
   | VoteRequest
   | VoteReply
   /** The controller appends, as the leader of `epoch`. */

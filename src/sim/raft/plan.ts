@@ -69,6 +69,7 @@ export interface RaftPlan {
     readonly retentionBytes: number;
     readonly cleanIntervalMs: number;
     readonly autoJoin: boolean;
+    readonly foundsWithAllVoters?: boolean;
   };
 }
 
@@ -111,6 +112,7 @@ export function drawRaftPlan(seed: number, without: ReadonlySet<RaftFault> = new
       retentionBytes: dice.pick([500, 3_000, 1_048_576]),
       cleanIntervalMs: new Dice(seed, "raft cleaning").pick([60_000, 1_000, 200, 30]),
       autoJoin: changes && operator.chance(0.3),
+      foundsWithAllVoters: faults.has("wipe") && new Dice(seed, "raft founding").chance(0.3),
     },
   };
 }

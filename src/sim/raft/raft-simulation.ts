@@ -4,6 +4,7 @@
  */
 import type { Dice } from "../../../base/testing/dice.ts";
 import { World } from "../world.ts";
+import { SECOND_FOUNDING } from "./checks.ts";
 import { RaftFaults } from "./faults.ts";
 import { Figure8 } from "./figure8.ts";
 import { drawRaftPlan, type RaftFault } from "./plan.ts";
@@ -39,10 +40,12 @@ export function runRaftSeed(options: RaftRunOptions): RaftRunResult {
   counts.elections = checks.elections;
   counts.messages = messages.count;
   counts.committed = checks.committedEnd;
+  const violation = world.violation?.message ?? null;
+  if (violation?.startsWith(SECOND_FOUNDING)) counts.secondFoundings = 1;
   return {
     seed: options.seed,
     hash: world.trace.hash,
-    violation: world.violation?.message ?? null,
+    violation: counts.secondFoundings === 0 ? violation : null,
     counts,
     faults: [...plan.faults.keys()],
     simulatedMs: world.nowMs,

@@ -100,6 +100,7 @@ describe.skipIf(!hasHelm() || process.platform !== "linux")("the chart", () => {
     const host = "kafka-odradek-broker-2.kafka-odradek-nodes.ns.svc.cluster.local";
     expect(voter.text("controller.quorum.voters")).toEndWith(`,2@${host}:9093`);
     expect(voter.text("advertised.listeners")).toContain(`CLIENT://${host}:9092`);
+    expect(voter.text("odradek.quorum.founding.requires.all.voters")).toBe("true");
     const names = [
       "default.replication.factor",
       "min.insync.replicas",

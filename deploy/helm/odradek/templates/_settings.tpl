@@ -71,6 +71,8 @@ transaction.state.log.min.isr: {{ $minIsr }}
 share.coordinator.state.topic.min.isr: {{ $minIsr }}
 {{- /* As long as the startup probe allows: after a blackout, the first pod waits for the others. */}}
 initial.broker.registration.timeout.ms: 3600000
+{{- /* Pods start in any order, and a lost volume comes back empty without anyone being asked. */}}
+odradek.quorum.founding.requires.all.voters: true
 odradek.balancer.mode: broker-added
 {{- end }}
 

@@ -84,6 +84,8 @@ export interface QuorumView {
   }[];
   readonly progress: readonly QuorumReplica[];
   readonly kraftVersion: number;
+  /** This node started without metadata, and does not vote before it has heard from these. */
+  readonly awaitedVoters?: readonly number[];
 }
 
 /** Handles Raft requests from other nodes. */

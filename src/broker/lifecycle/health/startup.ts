@@ -4,7 +4,7 @@ import type { StartupState } from "../../../client/network/startup-probe.ts";
 interface QuorumFollower {
   readonly nodeId: number;
   reachesController(): boolean;
-  quorum(): { readonly voters: readonly { readonly id: number }[] };
+  quorum(): { readonly voters: readonly { readonly id: number }[]; readonly awaitedVoters?: readonly number[] };
 }
 
 /** Null if the node reaches the active controller. */
@@ -15,7 +15,12 @@ export function missingQuorum({ nodeId, reachesController, quorum }: QuorumFollo
     .sort((a, b) => a - b);
   const needs =
     voters.length === 0 ? "" : ` It needs ${Math.floor(voters.length / 2) + 1} of the voters ${voters.join(", ")}.`;
-  return `Node ${nodeId} waits for the metadata quorum, and reaches no leader of it.${needs}`;
+  const { awaitedVoters = [] } = quorum();
+  const awaits =
+    awaitedVoters.length === 0
+      ? ""
+      : ` This node started without metadata, so it votes only when it has heard from every voter. Missing: ${awaitedVoters.join(", ")}.`;
+  return `Node ${nodeId} waits for the metadata quorum, and reaches no leader of it.${needs}${awaits}`;
 }
 
 export function startupState(node: QuorumFollower): StartupState {

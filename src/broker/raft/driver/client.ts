@@ -7,6 +7,7 @@ import type { ReplicaKey, VoteRequest } from "../state.ts";
 import { votersOf } from "../voters.ts";
 import { ElectionWatch } from "./election-watch.ts";
 import type { Addresses, HostAndPort, RaftHost } from "./host.ts";
+import { ReplacedVoters } from "./replaced-voters.ts";
 import { METADATA_TOPIC } from "./server.ts";
 
 const partitionIndex = 0;
@@ -26,11 +27,15 @@ export class RaftClient {
   private announcedEpoch = -1;
   /** Outdated directory ids of voters, each of which is logged once. */
   private readonly replaced = new Set<string>();
+  readonly replacedVoters: ReplacedVoters;
 
   constructor(host: RaftHost, addresses: Addresses) {
     this.host = host;
     this.addresses = addresses;
     this.election = new ElectionWatch(host, addresses);
+    this.replacedVoters = new ReplacedVoters(host, addresses, (address, to, request) =>
+      host.network.send(address, Vote, this.voteRequest(to, request)),
+    );
   }
 
   /** Retries until the voter responds or the election ends. */
@@ -43,11 +48,12 @@ export class RaftClient {
     if (address === null || !isWanted()) return;
     const retry = (): void => {
       this.election.record(to.id, "silent");
+      this.replacedVoters.search();
       host.clock.after(host.settings.retryBackoffMs, () => this.requestVote(to, request));
     };
     host.network
       .send(address, Vote, this.voteRequest(to, request))
-      .then((response) => host.whenIdle(() => this.onVoteResponse(to, request, response)), retry);
+      .then((response) => host.whenIdle(() => this.onVoteResponse(address, to, request, response)), retry);
   }
 
   private voteRequest(to: ReplicaKey, { from, epoch, logEnd, preVote }: VoteRequest) {
@@ -65,7 +71,7 @@ export class RaftClient {
     return { clusterId: this.host.clusterId, voterId: to.id, topics };
   }
 
-  private onVoteResponse(to: ReplicaKey, request: VoteRequest, response: VoteResponse): void {
+  private onVoteResponse(address: HostAndPort, to: ReplicaKey, request: VoteRequest, response: VoteResponse): void {
     const { host } = this;
     const { preVote } = request;
     const result = response.topics[0]?.partitions[0];
@@ -75,8 +81,12 @@ export class RaftClient {
       return;
     }
     this.onCurrentLeader(result, response.nodeEndpoints);
-    if (result.errorCode === code("INVALID_VOTER_KEY")) this.election.record(to.id, "replaced");
+    if (result.errorCode === code("INVALID_VOTER_KEY")) {
+      this.election.record(to.id, "replaced");
+      void this.replacedVoters.onInvalidKey(address, request);
+    }
     if (result.errorCode !== 0) return;
+    this.replacedVoters.onValidKey(to);
     const { leaderEpoch: epoch, voteGranted: granted } = result;
     this.election.record(to.id, granted ? "granted" : "refused");
     const leaderId = result.leaderId < 0 ? null : result.leaderId;

@@ -2,6 +2,7 @@
  * Logs why a long election makes no progress: how many votes are needed, and each voter's address and last response.
  * The address is the one in the voter set, which shows the operator if a voter has moved.
  */
+import { awaitedVoters } from "../restart.ts";
 import { majority, votersOf } from "../voters.ts";
 import type { Addresses, RaftHost } from "./host.ts";
 
@@ -49,7 +50,7 @@ export class ElectionWatch {
   private describe(id: number): string {
     const { self, restart } = this.host.state;
     if (id === self.id && restart?.formerEnd !== undefined) return `Voter ${id} is this node, whose log was corrupt`;
-    const waits = restart?.startedEmpty === true && [...restart.logs.values()].some(({ offset }) => offset > 0);
+    const waits = awaitedVoters(this.host.state).length > 0;
     if (id === self.id)
       return `Voter ${id} is this node${waits ? ", which started empty and waits for all voters" : ""}`;
     const address = this.addresses.ofVoter(this.host, id);

@@ -25,7 +25,7 @@ import {
   type RaftHost,
   RequestTimeoutError,
 } from "./host.ts";
-import { judge, LeaderCheck } from "./leader-check.ts";
+import { type CommittedRecord, judge, judgeSuccessor, LeaderCheck } from "./leader-check.ts";
 import { truncationPoint } from "./lineage.ts";
 import { readHistories } from "./load.ts";
 import { METADATA_TOPIC } from "./server.ts";
@@ -214,21 +214,30 @@ export class Fetcher {
       check.passedEpoch = epoch;
       return this.fetchRecords(target);
     }
-    const response = await this.send(target, Fetch, check.request(own, epoch));
-    if (response === null) return;
-    await this.idle(() => {
-      const data = this.fromLeader(response, epoch);
-      if (data === null) return undefined;
-      const verdict = judge(own, data);
-      if (verdict === "unclear") throw new Error("the leader's log cannot be compared yet");
-      if (verdict === "lacks") return this.stopNode(check);
+    const successor = check.successorOf(own);
+    const compare = async (
+      record: CommittedRecord,
+      judgeResponse: typeof judge,
+      onPassed: () => void | Promise<void>,
+    ) => {
+      const response = await this.send(target, Fetch, check.request(record, epoch));
+      if (response === null) return;
+      await this.idle(() => {
+        const data = this.fromLeader(response, epoch);
+        if (data === null) return undefined;
+        const verdict = judgeResponse(record, data);
+        if (verdict === "unclear") throw new Error("the leader's log cannot be compared yet");
+        return verdict === "lacks" ? this.stopNode(check) : onPassed();
+      });
+    };
+    const pass = (): void => {
       check.passedEpoch = epoch;
-      return undefined;
-    });
+    };
+    await compare(own, judge, successor === null ? pass : () => compare(successor, judgeSuccessor, pass));
   }
 
   private stopNode(check: LeaderCheck): Promise<never> {
-    this.host.onFatal(check.failure());
+    this.host.onFatal(check.failure(this.leader));
     return new Promise(() => {});
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { crc } from "../../../../protocol/records/batch.ts";
 import { encodeEntries } from "./batches.ts";
-import { judge } from "./leader-check.ts";
+import { judge, judgeSuccessor } from "./leader-check.ts";
 
 const batchOf = (value: number, epoch = 3) => encodeEntries({ records: [Uint8Array.of(value)] }, 40, epoch, 1_000);
 const none = { epoch: -1, endOffset: -1 };
@@ -19,6 +19,15 @@ test.each([
   ["a later snapshot of an earlier epoch", { snapshotId: { epoch: 2, endOffset: 90 } }, "lacks"],
 ])("a leader that responds with %s", (_, response, verdict) => {
   expect(judge(own, { divergingEpoch: none, snapshotId: none, records: null, ...response })).toBe(verdict);
+});
+
+test.each([
+  ["the same batch", batchOf(1), "has"],
+  ["another batch of that epoch", batchOf(2), "lacks"],
+  ["a batch of a later epoch", batchOf(2, 4), "has"],
+  ["no batch", null, "has"],
+])("for a record that may be uncommitted, a leader responds with %s", (_, records, verdict) => {
+  expect(judgeSuccessor(own, { records })).toBe(verdict);
 });
 
 test("a record that only a snapshot has is compared by its epoch", () => {

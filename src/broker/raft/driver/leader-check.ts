@@ -4,7 +4,7 @@
  *
  * Comparing epochs and offsets is not enough: the new quorum starts at epoch 1 again, so its record 40 of epoch 1 looks
  * like the survivor's record 40 of epoch 1. So the replica reads the leader's batch at its own last committed offset,
- * and compares the checksums.
+ * and compares the checksums. Where that batch cannot be compared, it compares the next one too.
  */
 
 import { ZERO_UUID } from "../../../../base/uuid.ts";
@@ -12,7 +12,7 @@ import type { FetchRequest, PartitionData } from "../../../../protocol/generated
 import * as batch from "../../../../protocol/records/batch.ts";
 import { CorruptLog } from "../../../../storage/segment/corrupt-log.ts";
 import { fetchRequest } from "./fetch-request.ts";
-import type { RaftHost } from "./host.ts";
+import type { HostAndPort, RaftHost } from "./host.ts";
 
 /** The last record that is known to be committed. */
 export interface CommittedRecord {
@@ -20,6 +20,16 @@ export interface CommittedRecord {
   readonly epoch: number;
   /** Of its batch; null if only a snapshot has the record. */
   readonly crc: number | null;
+}
+
+/** The node stops with this error. */
+export class LeaderLacksMetadata extends Error {
+  readonly leaderAddress: HostAndPort | null;
+
+  constructor(message: string, leaderAddress: HostAndPort | null) {
+    super(message);
+    this.leaderAddress = leaderAddress;
+  }
 }
 
 export class LeaderCheck {
@@ -41,9 +51,20 @@ export class LeaderCheck {
 
   /** Null if nothing is known to be committed. */
   lastCommitted(): CommittedRecord | null {
+    return this.committedOffset === 0 ? null : this.recordAt(this.committedOffset - 1);
+  }
+
+  /**
+   * The record after the last committed one, if the checksum of that one may not be available. This replica has none
+   * for a record in its snapshot, and a leader that has a snapshot never returns the batch at offset 0.
+   */
+  successorOf({ offset, crc }: CommittedRecord): CommittedRecord | null {
+    const isNeeded = offset === 0 || crc === null;
+    return isNeeded && offset + 1 < this.host.log.logEndOffset ? this.recordAt(offset + 1) : null;
+  }
+
+  private recordAt(offset: number): CommittedRecord {
     const { log, snapshots } = this.host;
-    const offset = this.committedOffset - 1;
-    if (offset < 0) return null;
     if (offset < log.logStartOffset) return { offset, epoch: snapshots.latestId?.epoch ?? 0, crc: null };
     try {
       const bytes = log.readCopy(offset, 1, log.logEndOffset, true);
@@ -65,14 +86,15 @@ export class LeaderCheck {
   }
 
   /** The error with which the node stops. */
-  failure(): Error {
+  failure(leaderAddress: HostAndPort | null): Error {
     const { state, path } = this.host;
-    return new Error(
+    return new LeaderLacksMetadata(
       `Controller ${state.leaderId} leads the quorum but lacks committed metadata that this node has in ${path}, up ` +
         `to offset ${this.committedOffset}. Nothing was truncated. If the other controllers run on the wrong disks, ` +
         "put the right ones back. If they have lost their disks, stop all nodes and run odradek controllers recover " +
         "on the best surviving controller. To give up this node's metadata instead, run odradek controllers replace " +
         "--discard-metadata here.",
+      leaderAddress,
     );
   }
 }
@@ -89,12 +111,26 @@ export function judge(own: CommittedRecord, data: PartitionData): "has" | "lacks
     return contradicts ? "lacks" : "has";
   }
   if (records === null || records.length === 0) return "lacks";
-  const isWhole = records.length >= batch.HEADER_SIZE && batch.sizeBytes(records, 0) <= records.length;
-  if (!isWhole || !batch.isValid(records, 0)) return "unclear";
+  if (!startsWithValidBatch(records)) return "unclear";
   // No checksum covers the epoch, so a mismatch counts only where there are no checksums to compare.
   const isSame =
     own.crc === null ? batch.partitionLeaderEpoch(records, 0) === own.epoch : batch.crc(records, 0) === own.crc;
   return isSame ? "has" : "lacks";
+}
+
+/**
+ * For a record that may be uncommitted, and that the leader may therefore lack. But an epoch has one leader, so
+ * another batch with the same offset and epoch belongs to another history.
+ */
+export function judgeSuccessor(own: CommittedRecord, { records }: PartitionData): ReturnType<typeof judge> {
+  if (own.crc === null || records === null || records.length === 0) return "has";
+  if (!startsWithValidBatch(records)) return "unclear";
+  return batch.partitionLeaderEpoch(records, 0) === own.epoch && batch.crc(records, 0) !== own.crc ? "lacks" : "has";
+}
+
+function startsWithValidBatch(records: Uint8Array): boolean {
+  const isWhole = records.length >= batch.HEADER_SIZE && batch.sizeBytes(records, 0) <= records.length;
+  return isWhole && batch.isValid(records, 0);
 }
 
 /**

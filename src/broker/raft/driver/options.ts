@@ -14,6 +14,8 @@ export interface RaftSettings extends QuorumTimes {
   readonly retentionMs: number;
   /** `internal.metadata.delete.delay.millis`. The delay for segments is fixed, as in Apache Kafka. */
   readonly snapshotDeleteDelayMs: number;
+  /** `odradek.quorum.founding.requires.all.voters`. Default: false, as in Apache Kafka. */
+  readonly foundsWithAllVoters?: boolean;
   /** How often old snapshots and segments are deleted. Default: one minute, as in Apache Kafka. */
   readonly cleanIntervalMs?: number;
   /** The preallocated size of an index file. Default: Apache Kafka's. */
@@ -81,6 +83,8 @@ export interface QuorumDescription {
   readonly voters: VoterSet;
   readonly progress: readonly Progress[];
   readonly kraftVersion: number;
+  /** This replica started empty, and does not vote before it has heard from these. */
+  readonly awaitedVoters: readonly number[];
 }
 
 /** Retention is off: segments are deleted only below a snapshot. */

@@ -1,4 +1,5 @@
 /** Puts the parts of the status together in a node, and routes the requests for them. It is loaded on first use. */
+import { messageOf } from "../../../../base/message-of.ts";
 import type { Net } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { BackupReport, StatusCommand } from "../../../../protocol/own/messages/alter-status.ts";
@@ -107,6 +108,16 @@ export class StatusNode {
 
   recordBackup(report: BackupReport, principal: string): Promise<void> {
     return recordBackup(this.#state, report, principal, this.#parts.services.clock.nowMs());
+  }
+
+  /** This node follows the quorum again. If that cannot be stored, its next startup tries again. */
+  removeStopNotice(): void {
+    const { nodeId, logger } = this.#parts.services;
+    this.#state
+      .change("stopped", [[String(nodeId), null]])
+      .catch((failure: unknown) =>
+        logger.warn(`Failed to remove the notice of this node's stop: ${messageOf(failure)}`),
+      );
   }
 
   close(): void {

@@ -144,7 +144,14 @@ export class StatusService {
       judgedBy: nodeId,
       nowMs: clock.nowMs(),
       nodes,
-      quorum: { ...quorum, outsiders, possiblyRecoveredWithout: former },
+      quorum: {
+        ...quorum,
+        outsiders,
+        possiblyRecoveredWithout: former,
+        // Controllers do not register below metadata.version 3.7-IV0.
+        unregistered: image.controllers.size === 0 ? [] : voters.filter((id) => !image.controllers.has(id)),
+        stopNotices: state.list("stopped"),
+      },
       backups: state.list("backup"),
       silences: state.list("silence"),
       policyFindings,

@@ -1,8 +1,12 @@
-/** Silences, backup schedules and sent notifications. Each is one cluster-wide setting, so it outlives every node. */
+/**
+ * Silences, backup schedules, sent notifications and the notices of stopped nodes. Each is one cluster-wide setting, so
+ * it outlives every node.
+ */
 import { murmur2 } from "../../../../protocol/partitioner.ts";
 import { STATUS_STATE_PREFIX } from "../../../broker/config/rows/own.ts";
 import type { Announcement } from "../notifications/announcements.ts";
 import type { BackupSchedule, Silence } from "../verdict/application-facts.ts";
+import type { StopNotice } from "../verdict/facts.ts";
 
 /** The name follows `STATUS_STATE_PREFIX`. Null deletes the entry. */
 export type StateChange = readonly [name: string, json: string | null];
@@ -12,6 +16,7 @@ interface StoredKinds {
   /** The id has the principal, so that no user can report another's backup as done. */
   readonly backup: BackupSchedule & { readonly id: string };
   readonly sent: Announcement;
+  readonly stopped: StopNotice;
 }
 
 /** An administrator can write any text under these names, so an entry counts only with these fields. */
@@ -19,6 +24,7 @@ const requiredFields: Readonly<Record<keyof StoredKinds, Readonly<Record<string,
   silence: { id: "string", untilMs: "number" },
   backup: { id: "string", location: "string", intervalMs: "number", timeMs: "number" },
   sent: { id: "string", code: "string", severity: "string", message: "string" },
+  stopped: { nodeId: "number", timeMs: "number" },
 };
 
 export interface StateSettings {
@@ -30,6 +36,14 @@ export interface StateSettings {
 
 const encoder = new TextEncoder();
 const hashOf = (text: string): string => (murmur2(encoder.encode(text)) >>> 0).toString(16).padStart(8, "0");
+
+export function stateChange<Kind extends keyof StoredKinds>(
+  kind: Kind,
+  id: string,
+  entry: StoredKinds[Kind] | null,
+): StateChange {
+  return [`${kind}.${hashOf(id)}${hashOf(`.${id}`)}`, entry && JSON.stringify(entry)];
+}
 
 export class StoredState {
   readonly #settings: StateSettings;
@@ -57,10 +71,6 @@ export class StoredState {
     kind: Kind,
     entries: Iterable<readonly [string, StoredKinds[Kind] | null]>,
   ): Promise<void> {
-    const changes = Array.from(
-      new Map(entries),
-      ([id, entry]): StateChange => [`${kind}.${hashOf(id)}${hashOf(`.${id}`)}`, entry && JSON.stringify(entry)],
-    );
-    return this.#settings.write(changes);
+    return this.#settings.write(Array.from(new Map(entries), ([id, entry]) => stateChange(kind, id, entry)));
   }
 }

@@ -151,6 +151,12 @@ export interface TopicFacts {
   readonly partitions: ReadonlyMap<number, ReplicaFacts>;
 }
 
+/** The node has stopped, because the quorum's leader lacked metadata that it knew to be committed. */
+export interface StopNotice {
+  readonly nodeId: number;
+  readonly timeMs: number;
+}
+
 export interface QuorumFacts {
   readonly hasLeader: boolean;
   /** Empty for a cluster with ZooKeeper. */
@@ -159,6 +165,9 @@ export interface QuorumFacts {
   readonly progress: QuorumProgress | null;
   /** The registered controllers that are no voters, if the quorum's epoch is as high as after a recovery. */
   readonly possiblyRecoveredWithout?: readonly number[];
+  /** The voters that have never registered, which a controller does as soon as it has the metadata. */
+  readonly unregistered?: readonly number[];
+  readonly stopNotices?: readonly StopNotice[];
   /** What the registered controllers that are no voters say. */
   readonly outsiders?: readonly (NodeStanding & { readonly id: number })[];
 }

@@ -14,20 +14,62 @@ import { asPublic, nodesText, problemOf, sentence, sortedIds } from "./wording.t
 const WITHOUT_QUORUM =
   "The metadata quorum has no leader, so no partition gets a new leader or a smaller ISR, and no topic can be created.";
 
+/** A stopped broker that this quorum has never registered may have been retired, so its notice ends by itself. */
+const UNREGISTERED_NOTICE_MS = 86_400_000;
+
 const subject = (ids: readonly number[], one: string, several: string): string =>
   `${capitalized(nodesText(ids))} ${ids.length === 1 ? one : several}`;
 
 export function nodeRules(facts: StatusFacts): Finding[] {
-  const down = nodesIn(facts, "down");
-  const ofQuorum = quorumFindings(facts).map(asPublic);
+  const stopped = stoppedNodes(facts);
+  const down = nodesIn(facts, "down").filter((id) => !stopped.includes(id));
+  const ofQuorum = quorumFindings(facts)
+    .filter(({ code, nodes }) => code !== "voter-down" || !nodes?.some((id) => stopped.includes(id)))
+    .map(asPublic);
   const symptoms = ofQuorum.filter(({ nodes }) => nodes?.some((id) => down.includes(id)));
   const clocks = explainClocksAmong(facts.nodes.flatMap(({ clock }) => clock ?? []));
   return [
+    ...(stopped.length > 0 ? [stoppedFinding(stopped)] : []),
     ...(down.length > 0 ? [downFinding(facts, down, symptoms)] : []),
     ...nodesIn(facts, "fenced").map((id) => fencedFinding(facts, id)),
     ...ofQuorum.filter((each) => !symptoms.includes(each)),
+    ...neverCaughtUpFindings(facts, stopped),
     ...clocks.map(problemOf),
   ].map(asPublic);
+}
+
+/** The nodes that have left a stop notice, and have not returned. */
+function stoppedNodes({ quorum, nodes, nowMs }: StatusFacts): number[] {
+  const current = (quorum.stopNotices ?? []).filter(({ nodeId, timeMs }) => {
+    const node = nodes.find(({ id }) => id === nodeId);
+    return node === undefined ? nowMs - timeMs < UNREGISTERED_NOTICE_MS : node.report?.standing?.isServing !== true;
+  });
+  return sortedIds(current.map(({ nodeId }) => nodeId));
+}
+
+function stoppedFinding(nodes: readonly number[]): Finding {
+  return {
+    code: "quorum-lacks-metadata",
+    nodes,
+    message: `${subject(nodes, "has", "have")} stopped, because the quorum lacks metadata that was committed. The other controllers may have started on empty or old disks.`,
+    fix: "Keep the stopped node's disk, and stop the producers. If the other controllers have the wrong disks, put the right ones back; if theirs are lost, see Lost controller majority in docs/recovery.md. Only to give up the stopped node's metadata, as after such a recovery, run `odradek controllers replace --discard-metadata` there.",
+  };
+}
+
+/** The leader knows only who has caught up in its own epoch. For the time before, a registration shows it. */
+function neverCaughtUpFindings({ quorum }: StatusFacts, stopped: readonly number[]): Finding[] {
+  const nodes = (quorum.progress?.currentVoters ?? [])
+    .filter(({ replicaId, lastCaughtUpTimestamp }) => lastCaughtUpTimestamp < 0 && !stopped.includes(replicaId))
+    .map(({ replicaId }) => replicaId)
+    .filter((id) => quorum.unregistered?.includes(id));
+  if (nodes.length === 0) return [];
+  const finding: Finding = {
+    code: "voter-never-caught-up",
+    nodes: sortedIds(nodes),
+    message: `${subject(nodes, "is a voter, but has", "are voters, but have")} never caught up with the metadata log. If another voter loses its disk, the empty voters can take the cluster for a new one.`,
+    fix: `Start ${nodesText(nodes)} before the cluster gets data that matters.`,
+  };
+  return [finding];
 }
 
 function downFinding(facts: StatusFacts, nodes: number[], symptoms: Finding[]): Finding {
