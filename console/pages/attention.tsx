@@ -63,9 +63,10 @@ export function Attention(): JSX.Element {
   const failed = connectors.data?.connectors.filter(({ state }) => state === "FAILED").map(({ name }) => name);
   const paused = mirrors.data?.mirrors.filter(isPaused).map(({ name }) => name);
   const under = (section: string) => (name: string) => `/${section}/${encodeURIComponent(name)}`;
+  const connectorUrl = connectors.data?.isConfigured ? under("connectors") : () => "/connectors";
   return (
     <>
-      <Named tone="bad" noun="failed connector" names={failed} error={connectors.error} urlOf={under("connectors")} />
+      <Named tone="bad" noun="failed connector" names={failed} error={connectors.error} urlOf={connectorUrl} />
       <Named
         tone="warn"
         noun="stalled group"

@@ -77,6 +77,7 @@ export function serveStatus(
   if (config.static.isBroker)
     services.status = {
       verdict: (request) => started().service.verdict(request),
+      applications: (waitMs) => started().service.applications(waitMs),
       recent: () => started().service.recent(),
     };
   const followSettings = (): void =>

@@ -6,13 +6,18 @@ export function startReceiver(hostname = "127.0.0.1") {
     port: 0,
     async fetch(request) {
       if (request.method === "GET") receiver.pings++;
-      else if (receiver.status < 300) receiver.messages.push(await request.json());
+      else if (receiver.status < 300) {
+        const message = await request.json();
+        if (receiver.blockedNodes.includes(message.nodeId)) return new Response("no", { status: 403 });
+        receiver.messages.push(message);
+      }
       return new Response("ok", { status: receiver.status });
     },
   });
   const receiver = {
     url: `http://${hostname}:${server.port}/hooks/hush`,
     status: 200,
+    blockedNodes: [],
     messages: [],
     pings: 0,
     /** For each message, its ids: "+id" was raised, and "-id" cleared. */

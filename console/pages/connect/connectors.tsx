@@ -114,12 +114,35 @@ export function ConnectorsPage(): JSX.Element {
         )}
       </PageHeader>
       <Loaded from={resource}>
-        {({ connectors }) => (
-          <Card>
-            <Table rows={connectors} columns={connectorColumns} keyOf={({ name }) => name} empty={empty} opens />
-          </Card>
-        )}
+        {({ connectors, isConfigured }) =>
+          isConfigured || connectors.length === 0 ? (
+            <Card>
+              <Table rows={connectors} columns={connectorColumns} keyOf={({ name }) => name} empty={empty} opens />
+            </Card>
+          ) : (
+            <ReportedConnectors connectors={connectors} />
+          )
+        }
       </Loaded>
+    </>
+  );
+}
+
+const reportedColumns: Column<ConnectorSummary>[] = [
+  { title: "Connector", class: "wrap", cell: ({ name }) => name },
+  { title: "State", cell: ({ state }) => <State state={state} /> },
+];
+
+function ReportedConnectors({ connectors }: Pick<ConnectorList, "connectors">): JSX.Element {
+  return (
+    <>
+      <Notice tone="neutral" title="As their workers last reported them.">
+        To see their tasks and to manage them, give the brokers a worker's address:{" "}
+        <code>odradek.connect.urls=http://localhost:8083</code>
+      </Notice>
+      <Card>
+        <Table rows={connectors} columns={reportedColumns} keyOf={({ name }) => name} empty={null} />
+      </Card>
     </>
   );
 }

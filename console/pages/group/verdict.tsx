@@ -46,17 +46,17 @@ export function VerdictNotice({ group }: { group: Group }): JSX.Element | null {
         <Notice tone="neutral" title="No verdict yet.">
           {group.lag === null
             ? "The end of a partition is not known."
-            : "It needs two commits, or 90 seconds without one."}
+            : "It needs two commits, the last of them within 90 seconds."}
         </Notice>
       );
   }
 }
 
-/** A verdict holds until the next commit, or until the group counts as stalled. */
+/** A verdict holds until the next commit, or for 90 seconds. */
 function nearness({ lag, lagSeconds }: Group): string {
   if (lag === 0) return "It has read every record.";
   if ((lagSeconds ?? 0) < KEEPING_UP_SECONDS) return "It is within seconds of the newest records.";
-  return "At its last commit it was within seconds of the end. After 90 seconds without a commit it is stalled.";
+  return "At its last commit it was within seconds of the end.";
 }
 
 function roughly(total: number): string {

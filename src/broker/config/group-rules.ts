@@ -24,7 +24,7 @@ const bounded: readonly (readonly [name: string, prefix: string, rest: string])[
   ["streams.num.warmup.replicas", "group.streams", "warmup.replicas"],
 ];
 
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
 /** @throws ConfigError, which the APIs answer as INVALID_CONFIG */
 export function validateGroupConfigs(after: ReadonlyMap<string, string>, broker: ReadonlyMap<string, Parsed>): void {

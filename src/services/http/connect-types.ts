@@ -63,7 +63,7 @@ export interface ConnectorSummary {
 }
 
 export interface ConnectorList {
-  /** Whether `odradek.connect.urls` is set. */
+  /** Whether `odradek.connect.urls` is set. Without it, a connector has only its name and its last reported state. */
   readonly isConfigured: boolean;
   readonly connectors: readonly ConnectorSummary[];
 }

@@ -84,34 +84,17 @@ test("topics have a size, rates and groups, are sorted by them, and show a user 
   expect(await items("GET /topics/sorted-c/groups", alice)).toMatchObject([{ id: "seen", lag: 3 }]);
 });
 
-test("a group that stands still is stalled at its offset, on every node, until it commits", async () => {
+test("a group without members, such as a nightly job, is not stalled", async () => {
   await fill("stuck", 5);
   const client = await cluster.client("admin");
   const commit = (offset) => alterOffsets(client, "stuck", [{ topic: "stuck", partition: 1, offset }]);
   await commit(3);
-  await fill("stuck-secret", 1);
-  await alterOffsets(client, "stuck", [{ topic: "stuck-secret", partition: 0, offset: 1 }]);
-  const stalled = { state: "stalled", stall: { topic: "stuck", partition: 1, offset: 3 } };
-  // The monitor's own measurements, which come in between, have the real time.
-  const measured = async (caller) => {
-    for (const { monitor } of cluster.nodes)
-      for (const aheadMs of [0, 90_000]) await monitor.sampleLag(Date.now() + aheadMs);
-    const verdicts = [
-      (await caller("GET /groups/stuck")).body.verdict,
-      (await items("GET /groups?search=stuck", caller))[0].verdict,
-    ];
-    return verdicts.every(({ state }) => state === "stalled") && verdicts;
-  };
-  for (const caller of [call, other]) expect(await until(() => measured(caller))).toMatchObject([stalled, stalled]);
-  for (const type of ["GROUP", "TOPIC"]) await change("POST /acls", acl(type, "stuck"));
-  await until(() => measured(call));
-  await until(
-    async () =>
-      (await measured(call)) && (await items("GET /cluster/stalled-groups", other)).some(({ id }) => id === "stuck"),
-  );
-  // The group of an earlier test, which she may see, can be stalled by now as well.
-  expect((await items("GET /cluster/stalled-groups", alice)).filter(({ id }) => id !== "seen")).toEqual([]);
-  expect((await alice("GET /groups/stuck")).body.verdict).toMatchObject({ state: "unknown", stall: null });
+  for (const { monitor } of cluster.nodes)
+    for (const aheadMs of [0, 3_600_000]) await monitor.sampleLag(Date.now() + aheadMs);
+  for (const caller of [call, other]) {
+    expect((await caller("GET /groups/stuck")).body.verdict).toMatchObject({ state: "unknown", stall: null });
+    expect(await items("GET /cluster/stalled-groups", caller)).toEqual([]);
+  }
   await commit(5);
   expect((await call("GET /groups/stuck")).body.verdict.state).toBe("keeping-up");
 });

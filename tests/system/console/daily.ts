@@ -101,7 +101,7 @@ export function dailyFlows(siteOf, options) {
     const { admin } = siteOf();
     await admin.setOffsets({ groupId: "halted", topic: "daily-b", partitions: [{ partition: 0, offset: "7" }] });
     await open("/groups", async (page) => {
-      // A stall takes 90 seconds. tests/integration/http/administration.test.ts has the node's side.
+      // A stall takes 15 minutes. tests/system/status/applications.test.ts has the node's side.
       await page.route("**/api/v1/groups/halted", async (route) => {
         const group = await (await route.fetch()).json();
         const stall = { topic: "daily-b", partition: 0, offset: 7, sinceMs: Date.now(), count: 1 };

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { failureHeaders } from "../../../src/client/api/consumer/retry-headers.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { writeMaskingRules } from "../../../src/services/masking/store.ts";
 import { basic, passwordOf, startHttpCluster, withUsers } from "../../harness/http.ts";
@@ -25,6 +26,8 @@ function operatorAs(user) {
     `--bootstrap-server 127.0.0.1:${cluster.nodes[0].listeners.broker[0].port} --command-config ${file}`,
   );
 }
+const get = async (path, node = 0, user = "admin") =>
+  (await cluster.http[node](`GET ${path}`, undefined, basic(user))).body;
 async function ok(line, operator = admin) {
   const result = await operator.run(line);
   expect(result).toMatchObject({ exitCode: 0 });
@@ -104,6 +107,16 @@ test("a group is stalled by records, not by markers, and can be silenced", async
   const commit = await joinGroup(client, "billing", "payments");
   await commit(0, 3);
   expect(await admin.untilFinding("group-stalled")).toMatchObject({ subject: "billing" });
+  // The gateway describes the groups of other coordinators with its broker's rights.
+  await ok("acls --add --allow-principal User:ANONYMOUS --operation Describe --group billing --topic payments");
+  await cluster.settled();
+  const stalled = { state: "stalled", stall: { topic: "payments", offset: 0 } };
+  for (const node of [0, 1, 2]) {
+    await until(async () => (await get("/cluster/stalled-groups", node)).items.some(({ id }) => id === "billing"));
+    expect((await get("/groups/billing", node)).verdict).toMatchObject(stalled);
+    expect((await get("/groups?search=billing", node)).items).toMatchObject([{ verdict: stalled }]);
+  }
+  expect((await get("/cluster/stalled-groups", 0, "saver")).items).toEqual([]);
   expect(await saver.run("status --silence group-stalled --for 1h")).toMatchObject({ exitCode: 1 });
   expect(await admin.run("status --silence stalled --for 1h")).toMatchObject({
     exitCode: 1,
@@ -116,6 +129,29 @@ test("a group is stalled by records, not by markers, and can be silenced", async
   expect((await admin.untilFinding("group-stalled")).silencedUntilMs).toBeUndefined();
   await commit(1, 3);
   await Bun.sleep(1_100);
+  await untilGone("group-stalled");
+  await until(async () => (await get("/cluster/stalled-groups")).items.length === 0);
+});
+
+test("a record in a retry topic stalls its group only when it is due", async () => {
+  const commits = [];
+  for (const [group, dueInMs] of [
+    ["patient", 3_600_000],
+    ["stuck", 0],
+  ]) {
+    const topic = `${group}.orders.retry-0`;
+    await newTopic(client, topic, 1, {}, 3);
+    const failure = { origin: { topic: "orders", partition: 0, offset: 0, timestamp: 0 }, error: new Error("no") };
+    const headers = failureHeaders([], { ...failure, groupId: group, failureCount: 1, dueMs: Date.now() + dueInMs });
+    await write(client, topic, [{ ...recordOf("a"), headers }]);
+    commits.push(await joinGroup(client, group, topic));
+    await commits.at(-1)(0);
+  }
+  const { findings } = await admin.untilVerdict((verdict) =>
+    verdict.findings.some(({ subject }) => subject === "stuck"),
+  );
+  expect(findings.filter(({ code }) => code === "group-stalled")).toMatchObject([{ subject: "stuck" }]);
+  for (const commit of commits) await commit(1);
   await untilGone("group-stalled");
 });
 
@@ -142,9 +178,18 @@ test("three nodes send one message for a failed connector, also after the receiv
   expect(await admin.run("notifications test")).toMatchObject({ exitCode: 1, stderr: has("are off") });
   const rejected = await admin.run("notifications set --webhook ftp://127.0.0.1/hush");
   expect([rejected.stderr, rejected.stderr]).toEqual([has("https://"), expect.not.stringContaining("hush")]);
+  const eventsApi = await admin.run(`notifications set --webhook ${new URL("/v2/enqueue", receiver.url)}`);
+  expect(eventsApi).toMatchObject({ exitCode: 1, stderr: has("PagerDuty") });
   await ok(`notifications set --webhook ${receiver.url} --ping ${receiver.url} --delay 1s`);
   await ok("notifications test");
-  expect(receiver.messages.filter(({ event }) => event === "test")).toHaveLength(1);
+  expect(receiver.messages.filter(({ event }) => event === "test").map(({ nodeId }) => nodeId)).toEqual([1, 2, 3]);
+  receiver.blockedNodes = [2, 3];
+  const { exitCode, stderr } = await admin.run("notifications test");
+  expect([exitCode, stderr.match(/Broker \d cannot deliver to the webhook/g).map((line) => line[7])]).toEqual([
+    1,
+    ["2", "3"],
+  ]);
+  receiver.blockedNodes = [];
   receiver.status = 500;
   await newTopic(client, "connect-status", 1, { "cleanup.policy": "compact" });
   await writeStatus(client, "connector-sink", { state: "RUNNING" });
@@ -159,6 +204,9 @@ test("three nodes send one message for a failed connector, also after the receiv
       .join(" ")
       .match(/\S+:sink/g) ?? [];
   await until(() => news().length > 0);
+  // No broker has the address of a worker.
+  await until(async () => (await get("/connectors", 1)).connectors[0]?.state === "FAILED");
+  expect(await get("/connectors", 1)).toMatchObject({ isConfigured: false, connectors: [{ name: "sink" }] });
   await writeStatus(client, "connector-sink", { state: "PAUSED" });
   await until(() => news().length > 1);
   expect(news()).toEqual(["+connector-failed:sink", "-connector-failed:sink"]);

@@ -10,7 +10,36 @@ export interface VerdictRequest extends StatusRequest {
   readonly skipsMirrors?: boolean;
 }
 
+/** A group with the finding `group-stalled`, at the partition in which it has waited longest. */
+export interface GroupStall {
+  readonly group: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly sinceMs: number;
+  /** In how many partitions it is stalled. Absent in the report of 1.0.0-rc.1. */
+  readonly count?: number;
+}
+
+/** What a distributed worker last wrote to its status topic. */
+export interface ReportedConnector {
+  readonly statusTopic: string;
+  readonly name: string;
+  /** FAILED if the connector or one of its tasks has failed. */
+  readonly state: string;
+}
+
+/** It names all groups and topics, so the caller must leave out those that its user may not describe. */
+export interface ApplicationOverview {
+  readonly stalls: ReadonlyMap<string, GroupStall>;
+  readonly connectors: readonly ReportedConnector[];
+  /** The running brokers that have not reported their applications. */
+  readonly missingBrokers: readonly number[];
+}
+
 export interface ClusterStatus {
+  /** A few seconds old at most. Undefined if it takes longer than `waitMs`. */
+  applications(waitMs: number): Promise<ApplicationOverview | undefined>;
   verdict(request: VerdictRequest): Promise<ClusterVerdict>;
   /** For metrics, which must not wait: returns the previous call's verdict, and begins the next if that one is old. */
   recent(): ClusterVerdict | undefined;

@@ -187,7 +187,7 @@ export const ownRows = [
     doc: "A URL that one broker requests every minute, for a service that raises an alarm when the requests end." },
   { name: "odradek.notifications.webhook.url", type: "password", default: null, valid: "secret-url",
     importance: "high", dynamic: "cluster-wide", status: "works",
-    doc: "A URL, such as an incoming webhook of Slack or Mattermost, that gets a JSON message when a finding of odradek status has lasted, and when it has ended." },
+    doc: "A URL, such as a webhook of Slack, Mattermost, Discord, Google Chat or Teams, that gets a JSON message when a finding of odradek status has lasted, and when it has ended." },
   { name: "odradek.oauth.groups.claim", type: "string", default: "groups", importance: "medium", dynamic: "read-only",
     status: "works",
     doc: "The claim that has a user's groups, for ACLs of Group:NAME, in OAUTHBEARER tokens and in the console's single sign-on. A path such as realm_access.roles names a nested claim." },

@@ -208,3 +208,21 @@ test.each([
     );
   },
 );
+
+test.each([
+  ["errors.deadletterqueue.topic.name", "dlq.own", "NONE"],
+  ["errors.deadletterqueue.topic.name", "dlq.other", "TOPIC_AUTHORIZATION_FAILED"],
+  ["errors.deadletterqueue.topic.name", "", "NONE"],
+  ["errors.deadletterqueue.copy.record.enable", "true", "TOPIC_AUTHORIZATION_FAILED"],
+  ["consumer.session.timeout.ms", "50000", "NONE"],
+])("a group's owner, who may write only to dlq.own, sets %s=%s: %s", (name, value, expected) => {
+  const view = { image: applyRecords(image, [set(GROUP, "g", "errors.deadletterqueue.topic.name", "dlq.admin")]) };
+  const access = { isOpen: false, allows: (_, type, resource) => type === "GROUP" || resource === "dlq.own" };
+  const write = (alter, configs) => {
+    const request = { resources: [{ resourceType: GROUP, resourceName: "g", configs }], validateOnly: false };
+    return errorName(alter(view, request, rules(), access).reply.responses[0].errorCode);
+  };
+  const kept = { name: "errors.deadletterqueue.topic.name", value: "dlq.admin" };
+  expect(write(incrementalAlterConfigs, [{ name, value, configOperation: SET }])).toBe(expected);
+  expect(write(alterConfigs, [...(name === kept.name ? [] : [kept]), { name, value }])).toBe(expected);
+});

@@ -14,6 +14,7 @@ import type {
 } from "../../../../protocol/generated/incremental-alter-configs.ts";
 import { isConnectMark } from "../../../common/config/topic-owner.ts";
 import { defaultValue } from "../../../common/config/value.ts";
+import { DEAD_LETTER_TOPIC } from "../../config/group-rules.ts";
 import {
   BROKER_HEALTH_PREFIX,
   MASKING_RULE_PREFIX,
@@ -189,6 +190,7 @@ function alterOne<Change>(
       if (value === null) after.delete(name);
       else after.set(name, value);
     }
+    if (resourceType === configResourceTypes.group) authorizeDeadLetters(access, altered, after);
     // Kafka's tools clear a topic's throttles. Without the mark among them, a lowered minimum would stay for good.
     const earlier = resourceType === configResourceTypes.topic ? earlierMinimum(before) : undefined;
     if (earlier !== undefined && markedMinimum(after) === null && after.get(MIN_INSYNC) === before.get(MIN_INSYNC))
@@ -210,6 +212,20 @@ function authorizeBalancing(access: Access, altered: readonly Altered[], before:
   );
   if (changed === undefined || access.allows("ALTER", "CLUSTER", CLUSTER_NAME)) return;
   throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED", "Controlling the balancer needs Alter on the cluster.");
+}
+
+/**
+ * The broker writes a share group's dead letters as its own principal. Apache Kafka checks no right on their topic, so
+ * the owner of a group could write to another team's.
+ */
+function authorizeDeadLetters(access: Access, altered: readonly Altered[], after: ReadonlyMap<string, string>): void {
+  const topic = after.get(DEAD_LETTER_TOPIC)?.trim() ?? "";
+  if (topic === "" || !altered.some(({ name }) => name.startsWith("errors.deadletterqueue."))) return;
+  if (access.allows("ALTER_CONFIGS", "CLUSTER", CLUSTER_NAME, true) || access.allows("WRITE", "TOPIC", topic)) return;
+  throw new KafkaError(
+    "TOPIC_AUTHORIZATION_FAILED",
+    `Sending a group's dead letters to ${topic} needs Write on that topic.`,
+  );
 }
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceTypes));

@@ -33,8 +33,7 @@ export async function requireStatusBroker(client: Client): Promise<number> {
   return brokerId;
 }
 
-export async function alterStatus<Result>(client: Client, command: StatusCommand): Promise<Result> {
-  return resultOf(
-    await client.send(await requireStatusBroker(client), AlterStatus, command, { timeoutMs: TIMEOUT_MS }),
-  );
+export async function alterStatus<Result>(client: Client, command: StatusCommand, brokerId?: number): Promise<Result> {
+  const target = brokerId ?? (await requireStatusBroker(client));
+  return resultOf(await client.send(target, AlterStatus, command, { timeoutMs: TIMEOUT_MS }));
 }

@@ -71,8 +71,12 @@ function integerOf(record: ConsumerRecord, name: string, sizeBytes: 4 | 8): numb
   return Number.isSafeInteger(value) ? value : null;
 }
 
-/** Null if the message does not say. */
-export const dueMsOf = (record: ConsumerRecord): number | null => integerOf(record, `${RETRY}backoff-timestamp`, 8);
+/** Null if the message does not say. Spring writes as few bytes as the number needs, which is six for today. */
+export function dueMsOf(record: ConsumerRecord): number | null {
+  const name = `${RETRY}backoff-timestamp`;
+  const bytes = lastHeader(record, name);
+  return bytes?.length === 6 ? bytes.readIntBE(0, 6) : integerOf(record, name, 8);
+}
 
 /** Null for a message without these headers, which something else has written to the retry topic. */
 export function originOf(record: ConsumerRecord): Origin | null {

@@ -51,7 +51,9 @@ export async function localActivity(
   { of, names }: ActivityRequest,
 ): Promise<Activity> {
   if (of === null) return { errorCode: code("UNSUPPORTED_VERSION") };
-  const steps = { topics: topicsOf, readers: readersOf, groups: groupsOf, clients: clientsOf, stalled: stalledOf }[of](
+  // Only a node of 1.0.0-rc.1 or earlier asks for these. The cluster's status has them now.
+  if (of === "stalled") return { errorCode: 0, groups: [] };
+  const steps = { topics: topicsOf, readers: readersOf, groups: groupsOf, clients: clientsOf }[of](
     services,
     monitor,
     names,
@@ -106,14 +108,6 @@ function* groupsOf(_: Services, monitor: Monitor, ids: readonly string[]): Repor
     groups.push({ id, topics: topicsIn(progress), verdict: progress.verdict, ...totalLag(progress.partitions) });
   });
   return { groups };
-}
-
-function* stalledOf(services: Services, monitor: Monitor): Report {
-  const ids: string[] = [];
-  yield* eachStep(monitor.progress, ([id, { verdict }]) => {
-    if (verdict.state === "stalled") ids.push(id);
-  });
-  return yield* groupsOf(services, monitor, ids);
 }
 
 function* clientsOf({ connections = [], clock, nodeId }: Services, monitor: Monitor): Report {

@@ -40,43 +40,21 @@ test("after a burst, a group catches up by its rate since the peak", () => {
   expect(all.at(-1)).toMatchObject({ state: "catching-up", lagPerSecond: -100, caughtUpInSeconds: 550 });
 });
 
-test("one partition that stands still for 90 seconds stalls the group, until it moves", () => {
-  const at = (time) => [
-    [1000 * time, 1000 * time, 0],
-    [42, 45, 100 + time],
-  ];
-  const all = verdicts(90, at);
-  expect(statesOf(all.slice(0, -1))).not.toContain("stalled");
-  expect(all.at(-1)).toMatchObject({ state: "stalled", stall: { partition: 1, offset: 42, sinceMs: 0, count: 1 } });
-  expect(currentVerdict(all.at(-1), lagsOf(at(91))).state).toBe("stalled");
-  expect(
-    currentVerdict(
-      all.at(-1),
-      lagsOf([
-        [0, 0, 0],
-        [43, 45, 99],
-      ]),
-    ).state,
-  ).toBe("unknown");
+test("a group without commits loses its trend after 90 seconds, and is never called stalled here", () => {
+  const stoppingAt60 = (growth) => (time) => [[100 * Math.min(time, 60), 6_001 + growth * time, 100]];
+  expect(verdicts(1_800, stoppingAt60(0)).at(-1).state).toBe("unknown");
+  expect(verdicts(1_800, stoppingAt60(5)).at(-1)).toMatchObject({ state: "falling-behind", lagPerSecond: 5 });
+  expect(statesOf(verdicts(1_800, () => [[7, 500, 100]]))).toEqual(["unknown"]);
 });
 
-test("a partition that waits while the group works on another's backlog is stalled only after 15 minutes", () => {
-  const all = verdicts(900, (time) => [
-    [30 * time, 1e5 + 80 * time, 100 + time],
-    [42, 1e5, 100 + time],
-  ]);
-  expect(statesOf(all.slice(1, -1))).toEqual(["falling-behind"]);
-  expect(all.at(-1).stall).toMatchObject({ partition: 1 });
+test("a stall ends as soon as its offset moves", () => {
+  const stalled = { state: "stalled", stall: { topic: "t", partition: 0, offset: 42 } };
+  const states = [42, 43, 45].map((offset) => currentVerdict(stalled, lagsOf([[offset, 45, 99]])).state);
+  expect(states).toEqual(["stalled", "unknown", "keeping-up"]);
 });
 
-test("a group that has stopped is stalled after 90 seconds, although more and more of its partitions get a record", () => {
-  const sparse = (time) => Array.from({ length: 20 }, (_, at) => [7, time >= 30 * at ? 8 : 7, 1 + time - 30 * at]);
-  expect(statesOf(verdicts(600, sparse).slice(90 / 15))).toEqual(["stalled"]);
-});
-
-test("a record that arrives after a long silence is no stall, and timestamps from the future hide none", () => {
+test("a record that arrives after a long silence is no backlog", () => {
   expect(statesOf(verdicts(300, (time) => [[7, time < 300 ? 7 : 8, 2]]))).toEqual(["keeping-up"]);
-  expect(verdicts(90, () => [[7, 500, 0]]).at(-1).state).toBe("stalled");
 });
 
 test("a reset of the offsets, or a partition without a leader, gives no verdict", () => {

@@ -1,14 +1,13 @@
 /**
  * Judges a group by its lag measurements. Lag counts from the committed offsets, so it rises between two commits even
- * for a group that keeps up. The trend therefore uses only the measurements that follow a commit.
+ * for a group that keeps up. The trend therefore uses only the measurements that follow a commit. Whether a
+ * group is stalled is for the cluster's status to say.
  */
 import type { Verdict } from "../admin-types.ts";
 import type { PartitionLag } from "../kafka/lag.ts";
 
 export interface Progress {
   readonly partitions: readonly PartitionLag[];
-  /** For each partition, since when it has had lag at its current offset. */
-  readonly waitingSinceMs: readonly (number | null)[];
   /** Oldest first. */
   readonly samples: readonly Sample[];
   readonly verdict: Verdict;
@@ -23,9 +22,7 @@ interface Sample {
 /** A measurement comes up to 15 seconds after a commit. */
 const KEEPING_UP_SECONDS = 20;
 /** Longer than the default commit intervals of Kafka Streams and Kafka Connect. */
-const STALLED_MS = 90_000;
-/** A consumer with a backlog works through one fetch at a time, while its other partitions wait for their turn. */
-const STALLED_WHILE_BUSY_MS = 900_000;
+const TREND_LIFETIME_MS = 90_000;
 const SAMPLES_MAX = 8;
 /** A lag of up to this many offsets with no age consists of transaction markers. */
 const MARKERS_MAX = 4;
@@ -51,16 +48,11 @@ const isCurrent = (partitions: readonly PartitionLag[]): boolean =>
 const keyOf = ({ topic, partition }: PartitionLag): string => `${topic}-${partition}`;
 
 export function advance(before: Progress | undefined, timeMs: number, partitions: readonly PartitionLag[]): Progress {
-  const indexes = new Map(before?.partitions.map((each, index) => [keyOf(each), index]));
-  let isComparable = before?.partitions.length === partitions.length;
-  const waitingSinceMs = partitions.map((each) => {
-    const index = indexes.get(keyOf(each)) ?? -1;
-    const offsetBefore = before?.partitions[index]?.offset ?? Infinity;
-    // After a reset, or with other partitions, the trend begins again.
-    if (each.offset < offsetBefore) isComparable = false;
-    if (unread(each) === 0) return null;
-    return (each.offset === offsetBefore ? before?.waitingSinceMs[index] : null) ?? timeMs;
-  });
+  const offsets = new Map(before?.partitions.map((each) => [keyOf(each), each.offset]));
+  // After a reset, or with other partitions, the trend begins again.
+  const isComparable =
+    before?.partitions.length === partitions.length &&
+    partitions.every((each) => each.offset >= (offsets.get(keyOf(each)) ?? Infinity));
   const isKnown = partitions.length > 0 && partitions.every(({ lag }) => lag !== null);
   const sample = {
     timeMs,
@@ -70,36 +62,14 @@ export function advance(before: Progress | undefined, timeMs: number, partitions
   const earlier = isComparable ? (before?.samples ?? []) : [];
   const hasNews = sample.lag === 0 || sample.offsetSum !== earlier.at(-1)?.offsetSum;
   const samples = !isKnown ? [] : hasNews ? [...earlier, sample].slice(-SAMPLES_MAX) : earlier;
-  const hasStopped = timeMs - (samples.at(-1)?.timeMs ?? timeMs) >= STALLED_MS;
-  const stall = stallOf(partitions, waitingSinceMs, timeMs, hasStopped);
+  const last = samples.at(-1) ?? sample;
   let verdict: Verdict;
-  if (stall !== null) verdict = { ...plainVerdict("stalled"), stall };
-  else if (!isKnown) verdict = plainVerdict("unknown");
+  if (!isKnown) verdict = plainVerdict("unknown");
   else if (isCurrent(partitions)) verdict = plainVerdict("keeping-up");
   else if (hasNews || before === undefined) verdict = trendOf(samples);
-  else verdict = before.verdict;
-  return { partitions, waitingSinceMs, samples, verdict };
-}
-
-function stallOf(
-  partitions: readonly PartitionLag[],
-  waitingSinceMs: Progress["waitingSinceMs"],
-  timeMs: number,
-  hasStopped: boolean,
-): Verdict["stall"] {
-  const isBusy = partitions.some(
-    (each, index) => timeMs - (waitingSinceMs[index] ?? -Infinity) < STALLED_MS && !isCurrent([each]),
-  );
-  const limitMs = isBusy && !hasStopped ? STALLED_WHILE_BUSY_MS : STALLED_MS;
-  const stalled = partitions.flatMap(({ topic, partition, offset }, index) => {
-    const sinceMs = waitingSinceMs[index] ?? timeMs;
-    return timeMs - sinceMs >= limitMs ? { topic, partition, offset, sinceMs } : [];
-  });
-  if (stalled.length === 0) return null;
-  return {
-    ...stalled.reduce((longest, each) => (each.sinceMs < longest.sinceMs ? each : longest)),
-    count: stalled.length,
-  };
+  else if (timeMs - last.timeMs < TREND_LIFETIME_MS) verdict = before.verdict;
+  else verdict = sample.lag > last.lag ? trendOf([last, sample]) : plainVerdict("unknown");
+  return { partitions, samples, verdict };
 }
 
 function trendOf(samples: readonly Sample[]): Verdict {
@@ -117,14 +87,15 @@ function trendOf(samples: readonly Sample[]): Verdict {
   return { state: "catching-up", ...trend, caughtUpInSeconds: Math.ceil(last.lag / -lagPerSecond) };
 }
 
-/** A verdict is up to 15 seconds old, and `lags` are fresh. */
+/** A verdict is up to half a minute old, and `lags` are fresh. */
 export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[]): Verdict {
   const { stall } = measured;
   if (lags.length === 0) return plainVerdict("unknown");
-  if (isCurrent(lags)) return plainVerdict("keeping-up");
-  if (stall === null) return measured;
   const isStill = lags.some(
-    ({ topic, partition, offset }) => topic === stall.topic && partition === stall.partition && offset === stall.offset,
+    ({ topic, partition, offset }) =>
+      topic === stall?.topic && partition === stall.partition && offset === stall.offset,
   );
-  return isStill ? measured : plainVerdict("unknown");
+  if (isStill) return measured;
+  if (isCurrent(lags)) return plainVerdict("keeping-up");
+  return stall === null ? measured : plainVerdict("unknown");
 }

@@ -1,13 +1,25 @@
 /** /api/v1/connectors: what the console needs of Kafka Connect. */
 import type { FastifyInstance } from "fastify";
+import { compareText } from "../../../../base/compare-text.ts";
 import { isLoopback } from "../../../common/config/endpoints.ts";
 import { ConfigError } from "../../../common/files/config-error.ts";
 import { parsePropertiesFile } from "../../../common/files/properties-file.ts";
 import { badRequest, HttpError } from "../../../common/http/errors.ts";
 import type { Workers } from "../connect/workers.ts";
+import type { ConnectorSummary } from "../connect-types.ts";
 import type { Session } from "../kafka/session.ts";
 import { flag, name, object, text } from "../requests/schemas.ts";
 import { type Resource, route } from "./route.ts";
+import { applicationsOf } from "./verdicts.ts";
+
+/** Without a worker's address, the names and states in Connect's status topics are all that is known. */
+async function reportedConnectors(session: Session): Promise<ConnectorSummary[]> {
+  const unknown = { className: "", type: "unknown", error: null, group: null, lag: null, lagSeconds: null };
+  return (await applicationsOf(session)).connectors
+    .filter(({ statusTopic }) => session.may("DESCRIBE", "TOPIC", statusTopic))
+    .map(({ name, state }) => ({ ...unknown, name, state, tasks: [], tables: [] }))
+    .sort((a, b) => compareText(a.name, b.name));
+}
 
 export const connectors: Resource = async (app, { services, settings, monitor }) => {
   const urls = (): readonly string[] => services.config.get("odradek.connect.urls");
@@ -35,7 +47,7 @@ export const connectors: Resource = async (app, { services, settings, monitor })
     { summary: "List connectors with their state, lag and last error" },
     async ({ session }) => {
       session.require("DESCRIBE", "CLUSTER");
-      if (urls().length === 0) return { isConfigured: false, connectors: [] };
+      if (urls().length === 0) return { isConfigured: false, connectors: await reportedConnectors(session) };
       const { summariesOf } = await import("../connect/summaries.ts");
       return { isConfigured: true, connectors: await summariesOf(await workers(), session, monitor.timestamps) };
     },

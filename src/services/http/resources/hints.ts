@@ -1,9 +1,9 @@
 /** What the console offers unasked: a sample for the produce form, and the groups that need attention. */
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import { pageOf, pageQuery, type Resource, route } from "./route.ts";
-import { visibleVerdict } from "./verdicts.ts";
+import { applicationsOf } from "./verdicts.ts";
 
-export const hints: Resource = async (app, { history }) => {
+export const hints: Resource = async (app) => {
   const samples = { summary: "A sample key and value, from the latest schemas of the topic's subjects" };
   route(app, "GET /api/v1/topics/:topic/samples", samples, async ({ session, name }) => {
     session.require("DESCRIBE", "TOPIC", name);
@@ -12,17 +12,15 @@ export const hints: Resource = async (app, { history }) => {
     return { key: await sampleFor(session, `${name}-key`), value: await sampleFor(session, `${name}-value`) };
   });
 
-  const stalled = { summary: "List the groups that were stalled at the last lag measurement", query: pageQuery };
+  const stalled = { summary: "List the groups that have the finding group-stalled", query: pageQuery };
   route(app, "GET /api/v1/cluster/stalled-groups", stalled, async ({ session, query }) => {
-    const { reports, missingBrokers } = await history.activity(session.liveBrokers, { of: "stalled", names: [] });
-    const visible = [...reports.values()]
-      .flatMap(({ groups = [] }) => groups)
-      .filter(
-        (group) => session.may("DESCRIBE", "GROUP", group.id) && visibleVerdict(session, group).state === "stalled",
-      );
+    const { stalls, missingBrokers } = await applicationsOf(session);
+    const visible = [...stalls.values()].filter(
+      ({ group, topic }) => session.may("DESCRIBE", "GROUP", group) && session.may("DESCRIBE", "TOPIC", topic),
+    );
     return {
       ...pageOf(
-        visible.map(({ id }) => ({ id })),
+        visible.map(({ group }) => ({ id: group })),
         query,
         ({ id }) => id,
       ),

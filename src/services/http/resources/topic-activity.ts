@@ -7,7 +7,7 @@ import type { Session } from "../kafka/session.ts";
 import type { TopicFigures } from "../monitor/activity.ts";
 import type { HistoryReader } from "../monitor/history-reader.ts";
 import { rounded } from "../monitor/rates.ts";
-import { visibleVerdict } from "./verdicts.ts";
+import { stallsOf, visibleVerdict } from "./verdicts.ts";
 
 /** `records` is for sorting: it is not read after the acknowledged writes, as an offset request is. */
 export type ActivityOf = (topic: TopicImage) => TopicActivity & { readonly records: number | null };
@@ -74,14 +74,23 @@ export async function groupsOfTopic(
   history: HistoryReader,
   topic: string,
 ): Promise<{ groups: TopicGroup[]; missingBrokers: number[] }> {
-  const { reports, missingBrokers } = await history.activity(session.liveBrokers, { of: "readers", names: [topic] });
+  const [{ reports, missingBrokers }, stalls] = await Promise.all([
+    history.activity(session.liveBrokers, { of: "readers", names: [topic] }),
+    stallsOf(session),
+  ]);
   const groups: TopicGroup[] = [];
   const steps = eachStep(
     reports.values().flatMap((report) => report.groups ?? []),
     (group) => {
       const { id, lag, lagSeconds, knownLag } = group;
       if (session.may("DESCRIBE", "GROUP", id))
-        groups.push({ id, lag, lagSeconds, ...(knownLag && { knownLag }), verdict: visibleVerdict(session, group) });
+        groups.push({
+          id,
+          lag,
+          lagSeconds,
+          ...(knownLag && { knownLag }),
+          verdict: visibleVerdict(session, id, group, stalls),
+        });
     },
   );
   await inSlices(session.services.clock, WORK, steps);

@@ -1,4 +1,6 @@
 /** The verdicts that the coordinators have reached, checked against the lag of this moment. */
+import { KafkaError } from "../../../../protocol/errors.ts";
+import type { ApplicationOverview, GroupStall } from "../../../broker/apis/handler/cluster-status.ts";
 import type { Verdict } from "../admin-types.ts";
 import type { ListedGroup } from "../kafka/groups.ts";
 import type { PartitionLag } from "../kafka/lag.ts";
@@ -9,10 +11,37 @@ import { currentVerdict, plainVerdict } from "../monitor/progress.ts";
 
 export type VerdictOf = (groupId: string, lags: readonly PartitionLag[]) => Verdict;
 
-/** A verdict covers all topics of its group, so the caller must be allowed to describe them all. */
-export function visibleVerdict(session: Session, report: GroupReport | undefined): Verdict {
-  const isVisible = report?.topics.every((topic) => session.may("DESCRIBE", "TOPIC", topic));
-  return report !== undefined && isVisible ? report.verdict : plainVerdict("unknown");
+/** A page of groups does not wait longer for a broker that hangs. It then has the last known stalls. */
+const STALLS_WAIT_MS = 1_500;
+
+type Stalls = ReadonlyMap<string, GroupStall>;
+
+/** Longer than the status waits for a broker. */
+const APPLICATIONS_WAIT_MS = 6_000;
+
+/** @throws KafkaError */
+export async function applicationsOf({ services }: Session): Promise<ApplicationOverview> {
+  const overview = await services.status?.applications(APPLICATIONS_WAIT_MS);
+  if (overview !== undefined) return overview;
+  throw new KafkaError("REQUEST_TIMED_OUT", "The brokers have not reported their groups and connectors in time.");
+}
+
+/** The groups that have the finding `group-stalled` in the cluster's status. */
+export async function stallsOf({ services }: Session): Promise<Stalls> {
+  return (await services.status?.applications(STALLS_WAIT_MS))?.stalls ?? new Map();
+}
+
+/** A trend covers all topics of its group, so the caller must be allowed to describe them all. */
+export function visibleVerdict(session: Session, id: string, report: GroupReport | undefined, stalls: Stalls): Verdict {
+  const mayDescribe = (topic: string): boolean => session.may("DESCRIBE", "TOPIC", topic);
+  const stall = stalls.get(id);
+  if (stall !== undefined && mayDescribe(stall.topic)) {
+    const { topic, partition, offset, sinceMs, count = 1 } = stall;
+    return { ...plainVerdict("stalled"), stall: { topic, partition, offset, sinceMs, count } };
+  }
+  // A coordinator of 1.0.0-rc.1 or earlier reports stalls by a rule of its own.
+  const isShown = report?.topics.every(mayDescribe) === true && report.verdict.state !== "stalled";
+  return isShown ? report.verdict : plainVerdict("unknown");
 }
 
 export async function verdictsOf(
@@ -24,7 +53,8 @@ export async function verdictsOf(
     Map.groupBy(groups, ({ coordinator }) => coordinator),
     ([coordinator, own]) => history.activity([coordinator], { of: "groups", names: own.map(({ id }) => id) }),
   );
-  const reports = (await Promise.all(asked)).flatMap((each) => [...each.reports.values()]);
+  const [stalls, activities] = await Promise.all([stallsOf(session), Promise.all(asked)]);
+  const reports = activities.flatMap((each) => [...each.reports.values()]);
   const byId = new Map(reports.flatMap((report) => report.groups ?? []).map((group) => [group.id, group]));
-  return (groupId, lags) => currentVerdict(visibleVerdict(session, byId.get(groupId)), lags);
+  return (groupId, lags) => currentVerdict(visibleVerdict(session, groupId, byId.get(groupId), stalls), lags);
 }

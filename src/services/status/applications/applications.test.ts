@@ -61,6 +61,17 @@ test.each([
   expect([first.length, (await groups.find()).length]).toEqual(expected);
 });
 
+test.each([
+  ["g.orders.retry-0", "000001900000ffff", 0x1900000ffff],
+  ["orders-retry-1000", "01900000ffff", 0x1900000ffff],
+  ["g.orders.retry-0", "0000000000000001", 7],
+  ["orders", "000001900000ffff", 7],
+])("a record in %s with the due time %s waits from %d", async (topic, due, sinceMs) => {
+  const headers = [{ key: "retry_topic-backoff-timestamp", value: Buffer.from(due, "hex") }];
+  const log = { ...logOf([{ timestamp: 7, headers }]), topic };
+  expect(await new WaitingRecords({ nowMs: () => 50 }).since(log, 0)).toBe(sinceMs);
+});
+
 test("markers do not wait, a future timestamp counts from now, and nothing is read twice", async () => {
   const waiting = new WaitingRecords({ nowMs: () => 50 });
   const log = logOf([null, { timestamp: 7 }, { timestamp: 99 }, null]);

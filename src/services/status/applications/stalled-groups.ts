@@ -137,5 +137,6 @@ function stallOf(watched: WatchedGroup, times: readonly (number | null)[], limit
   const sinceMs = waits.reduce((a, b) => Math.min(a, b), Infinity);
   if (sinceMs > limitMs) return null;
   const { topic, partition, offset } = offsets[waits.indexOf(sinceMs)] as GroupOffset;
-  return { group, topic, partition, offset, sinceMs, connector: connectorOf(clientId) };
+  const count = waits.filter((each) => each <= limitMs).length;
+  return { group, topic, partition, offset, sinceMs, count, connector: connectorOf(clientId) };
 }

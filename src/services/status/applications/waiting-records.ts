@@ -1,12 +1,15 @@
 /** On a leader: since when the first record at a group's offset has waited. Markers and aborted records are no lag. */
 import { BoundedMap } from "../../../../base/bounded-map.ts";
 import type { Clock } from "../../../../base/ports.ts";
+import { dueMsOf } from "../../../client/api/consumer/retry-headers.ts";
 import type { LedLog } from "./led-log.ts";
 
 const REMEMBERED_MAX = 50_000;
 const FETCH_BYTES = 16 << 10;
 /** For one position in one check. The next check goes on from there. */
 const FETCHES_MAX = 16;
+/** Those of our client, and of Spring Kafka. A consumer leaves a record there until the time in its header. */
+const RETRY_TOPIC_NAME = /retry/i;
 
 interface RecordSearch {
   nextOffset: number;
@@ -24,7 +27,7 @@ export class WaitingRecords {
     this.#clock = clock;
   }
 
-  /** Null if no record waits. */
+  /** Null if no record waits. In the future for a record of a retry topic that is not due. */
   async since(log: LedLog, offset: number): Promise<number | null> {
     const key = `${log.topicId} ${log.partition} ${offset}`;
     const search = this.#searches.get(key) ?? { nextOffset: offset, sinceMs: null, emptyMs: 0 };
@@ -43,7 +46,8 @@ export class WaitingRecords {
         search.emptyMs,
         isLast ? log.appendedMs() : 0,
       );
-      search.sinceMs = Math.min(this.#clock.nowMs(), arrivedMs);
+      const dueMs = RETRY_TOPIC_NAME.test(log.topic) ? dueMsOf(record) : null;
+      search.sinceMs = Math.max(Math.min(this.#clock.nowMs(), arrivedMs), dueMs ?? -Infinity);
     }
     if (search.sinceMs === null && search.nextOffset >= log.stableOffset) search.emptyMs = this.#clock.nowMs();
     return search.sinceMs;

@@ -7,7 +7,7 @@ import { stackOf } from "../../../../base/stack.ts";
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { DescribeQuorum } from "../../../../protocol/generated/describe-quorum.ts";
 import type { ClusterVerdict, StatusFinding } from "../../../../protocol/own/messages/verdict.ts";
-import type { VerdictRequest } from "../../../broker/apis/handler/cluster-status.ts";
+import type { ApplicationOverview, VerdictRequest } from "../../../broker/apis/handler/cluster-status.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import { ownerOf } from "../../../broker/config/own-topics.ts";
 import { SKIPPED_EPOCHS } from "../../../broker/identity/repair/skipped-epochs.ts";
@@ -19,6 +19,7 @@ import { configOf, type MetadataImage } from "../../../broker/metadata/image.ts"
 import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
 import type { MirrorResults } from "../../mirror/types.ts";
+import { applicationOverview } from "../verdict/application-rules.ts";
 import {
   type NodeFacts,
   type NodeStanding,
@@ -42,6 +43,7 @@ const FENCED_WAIT_MS = 1_000;
 /** The share of the wait that a node's own checks get, so that its report still arrives in time. */
 const CHECKS_SHARE = 0.6;
 const RECENT_MS = 10_000;
+const OVERVIEW = { lifetimeMs: 5_000, waitMs: 4_000 };
 const MIRRORS_LIFETIME_MS = 10_000;
 /** A finding that no verdict has confirmed for this long may have ended and begun again. */
 const UNOBSERVED_MS = 600_000;
@@ -59,6 +61,7 @@ export class StatusService {
   readonly #parts: VerdictSources;
   /** A text says why they cannot be listed. */
   readonly #mirrors: SlowCheck<MirrorResults["list"] | string>;
+  readonly #overview: SlowCheck<ApplicationOverview>;
   #firstSeenMs = new Map<string, number>();
   #judgedMs = -Infinity;
   #recent: ClusterVerdict | undefined;
@@ -72,6 +75,24 @@ export class StatusService {
       () => listMirrors(services),
       () => MIRRORS_LIFETIME_MS,
     );
+    this.#overview = new SlowCheck(
+      services.clock,
+      () => this.#gatherOverview(),
+      () => OVERVIEW.lifetimeMs,
+    );
+  }
+
+  applications(waitMs: number): Promise<ApplicationOverview | undefined> {
+    return this.#overview.result({ isFresh: false, waitMs });
+  }
+
+  async #gatherOverview(): Promise<ApplicationOverview> {
+    const { clock, image } = this.#parts.services;
+    const running = [...image().brokers.values()].filter(({ fenced }) => !fenced);
+    const nodes = await Promise.all(
+      running.map(({ id }) => this.#ask(id, { isFresh: false, waitMs: OVERVIEW.waitMs })),
+    );
+    return applicationOverview({ nodes, nowMs: clock.nowMs(), mayDescribe: () => true });
   }
 
   async verdict(request: VerdictRequest): Promise<ClusterVerdict> {

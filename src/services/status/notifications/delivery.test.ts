@@ -15,7 +15,9 @@ test.each([[{ text: "a" }], [undefined]])("any success counts, and no redirect i
   const send = (status) => deliver({ ask: askHttp }, `http://me:p%40ss@127.0.0.1:${server.port}/${status}`, json);
   expect([await send(200), await send(202)]).toEqual([null, null]);
   expect((await send(307)).reason).toEndWith("307, and redirects are not followed");
-  expect(seen).toEqual(Array(3).fill(`Basic ${btoa("me:p@ss")}`));
+  const areRejections = await Promise.all([400, 413, 429, 503].map(async (status) => (await send(status)).isRejection));
+  expect(areRejections).toEqual([true, true, false, false]);
+  expect(seen).toEqual(Array(7).fill(`Basic ${btoa("me:p@ss")}`));
 });
 
 test("a failure does not quote the URL", async () => {

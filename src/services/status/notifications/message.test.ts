@@ -3,7 +3,11 @@ import { newsMessage } from "./message.ts";
 
 function messageOf(count, code, message) {
   const one = { finding: { code, severity: "problem", message }, announcements: [{ id: code }] };
-  return newsMessage({ clusterName: "@all", nodeId: 1, host: "h" }, { raised: Array(count).fill(one), cleared: [] });
+  return newsMessage(
+    { clusterName: "@all", nodeId: 1, host: "h" },
+    { raised: Array(count).fill(one), cleared: [] },
+    3_600,
+  );
 }
 
 test("names stay inside one code block, without mentions or links, however many there are", () => {

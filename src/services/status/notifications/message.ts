@@ -2,8 +2,8 @@
 import type { StatusFinding } from "../../../../protocol/own/messages/verdict.ts";
 import { type Announcement, messageForWebhook, type News } from "./announcements.ts";
 
-/** Slack may split a text above 4,000 characters, which would end the code block in the middle. */
-const LINES_LENGTH_MAX = 3_400;
+/** For the last line, which counts the entries that do not fit, and the end of the code block. */
+const ENDING_LENGTH = 80;
 const ENTRY_LENGTH_MAX = 1_500;
 const NAME_LENGTH_MAX = 100;
 
@@ -32,19 +32,26 @@ const LOOK_ALIKES: Readonly<Record<string, string>> = { "<": "‹", ">": "›", 
 const plain = (text: string): string => text.replace(/[<>&`@\p{C}\p{Zl}\p{Zp}]/gu, (each) => LOOK_ALIKES[each] ?? " ");
 
 /** Each entry is a list of lines. */
-function textOf(headline: string, origin: MessageOrigin, entries: readonly (readonly string[])[]): string {
+function textOf(
+  headline: string,
+  origin: MessageOrigin,
+  entries: readonly (readonly string[])[],
+  lengthMax: number,
+): string {
   const name = (origin.clusterName || origin.clusterId).slice(0, NAME_LENGTH_MAX);
-  let body = plain(`Cluster ${name}, as node ${origin.nodeId} (${origin.host}) sees it`);
+  let body = `Odradek: ${headline}\n\`\`\`\n${plain(`Cluster ${name}, as node ${origin.nodeId} (${origin.host}) sees it`)}`;
+  // The first entry always fits.
+  const entryLengthMax = Math.min(ENTRY_LENGTH_MAX, lengthMax - ENDING_LENGTH - body.length);
   for (const [index, lines] of entries.entries()) {
-    const entry = lines.map(plain).join("\n").slice(0, ENTRY_LENGTH_MAX).toWellFormed();
-    const fits = body.length + entry.length <= LINES_LENGTH_MAX;
+    const entry = lines.map(plain).join("\n").slice(0, entryLengthMax).toWellFormed();
+    const fits = body.length + entry.length <= lengthMax - ENDING_LENGTH;
     body += `\n\n${fits ? entry : `And ${entries.length - index} more. odradek status --all shows what is wrong now.`}`;
     if (!fits) break;
   }
-  return `Odradek: ${headline}\n\`\`\`\n${body}\n\`\`\``;
+  return `${body}\n\`\`\``;
 }
 
-export function newsMessage(origin: MessageOrigin, { raised, cleared }: News): WebhookMessage {
+export function newsMessage(origin: MessageOrigin, { raised, cleared }: News, textLengthMax: number): WebhookMessage {
   const idsIn = (announcements: readonly Announcement[]): string => announcements.map(({ id }) => id).join(", ");
   const entries = [
     ...raised.map(({ finding, announcements }) => [
@@ -65,7 +72,12 @@ export function newsMessage(origin: MessageOrigin, { raised, cleared }: News): W
       ? `resolved, ${plain(cleared[0]?.code ?? "")}`
       : `${worst.finding.severity}, ${worst.finding.code}`;
   return {
-    text: textOf(entries.length > 1 ? `${first} and ${entries.length - 1} more` : first, origin, entries),
+    text: textOf(
+      entries.length > 1 ? `${first} and ${entries.length - 1} more` : first,
+      origin,
+      entries,
+      textLengthMax,
+    ),
     event: "findings",
     ...origin,
     raised: raised.flatMap(({ finding: { effect, fix, commands, manual }, announcements }) =>
@@ -83,7 +95,11 @@ const notices = {
   ],
 } as const;
 
-export function noticeMessage(origin: MessageOrigin, event: keyof typeof notices): WebhookMessage {
+export function noticeMessage(
+  origin: MessageOrigin,
+  event: keyof typeof notices,
+  textLengthMax: number,
+): WebhookMessage {
   const [headline, line] = notices[event];
-  return { text: textOf(headline, origin, [[line]]), event, ...origin, raised: [], cleared: [] };
+  return { text: textOf(headline, origin, [[line]], textLengthMax), event, ...origin, raised: [], cleared: [] };
 }

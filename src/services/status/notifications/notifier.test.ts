@@ -28,6 +28,7 @@ function newWorld() {
         async deliver(_, { raised, cleared, event }) {
           world.attempts++;
           const ids = [...raised.map(({ id }) => `+${id}`), ...cleared.map(({ id }) => `-${id}`)];
+          if (world.rejects?.(ids)) return { reason: "status 400", retryAfterMs: 0, isRejection: true };
           if (world.failure === null) sent.push(`${nodeId} ${ids.join(" ") || event}`);
           return world.failure;
         },
@@ -86,6 +87,24 @@ test("a failed delivery is reported, retried no faster than the receiver asks, a
   expect([world.attempts, world.notifiers[0].failures]).toMatchObject([6, [{ reason: "status 429" }]]);
   world.failure = null;
   expect([await world.run(60, []), world.notifiers[0].failures]).toEqual([["1 delivery-restored"], []]);
+});
+
+test("a finding that the receiver rejects holds back neither its neighbours nor later news", async () => {
+  const world = newWorld();
+  world.rejects = (ids) => ids.includes("+group-stalled:g");
+  expect(await world.run(10, [stalled, down([2])])).toEqual(["1 +node-down:2"]);
+  expect(await world.run(6, [stalled, down([3])])).toEqual(["1 -node-down:2", "1 +node-down:3"]);
+  expect(world.notifiers[0].failures).toMatchObject([{ reason: "status 400" }]);
+  world.rejects = null;
+  expect([await world.run(1, [stalled, down([3])]), world.notifiers[0].failures]).toEqual([["1 +group-stalled:g"], []]);
+});
+
+test("a message that is too large for the receiver arrives in parts, each finding once", async () => {
+  const world = newWorld();
+  world.rejects = (ids) => ids.length > 10;
+  const findings = Array.from({ length: 50 }, (_, n) => ({ ...stalled, subject: `g${n}` }));
+  const ids = (await world.run(15, findings)).flatMap((line) => line.split(" ").slice(1));
+  expect(ids.sort()).toEqual(findings.map(({ subject }) => `+group-stalled:${subject}`).sort());
 });
 
 test("without a URL there is no timer", () => {

@@ -9,6 +9,8 @@ import type { DeliveryFailure, NotificationChannel } from "../verdict/facts.ts";
 import { type Announcement, FindingTimes, type ObservedVerdict } from "./announcements.ts";
 import type { FailedDelivery } from "./delivery.ts";
 import { type MessageOrigin, newsMessage, noticeMessage } from "./message.ts";
+import { receiverOf } from "./receivers.ts";
+import { RejectedNews } from "./rejected-news.ts";
 
 const CHECK_INTERVAL_MS_MAX = 30_000;
 const CHECKS_PER_DELAY_MIN = 4;
@@ -36,6 +38,7 @@ export interface NotifierParts {
 export class Notifier {
   readonly #parts: NotifierParts;
   readonly #times = new FindingTimes();
+  readonly #rejected = new RejectedNews();
   /** What was sent but is not stored yet, as without a quorum or on a full disk. */
   readonly #unstored = new Map<string, Announcement | null>();
   readonly #failures = new Map<NotificationChannel, DeliveryFailure & { url: string; retryFromMs: number }>();
@@ -80,9 +83,9 @@ export class Notifier {
   }
 
   test(): Promise<DeliveryResult[]> {
-    const { deliver, urlOf, origin } = this.#parts;
+    const { deliver, urlOf } = this.#parts;
     const results = this.channels.map(async (channel) => {
-      const failed = await deliver(urlOf(channel), channel === "webhook" ? noticeMessage(origin(), "test") : undefined);
+      const failed = await deliver(urlOf(channel), channel === "webhook" ? this.#notice("test") : undefined);
       if (failed === null) this.#failures.delete(channel);
       return { channel, failure: failed?.reason ?? null };
     });
@@ -116,13 +119,24 @@ export class Notifier {
     const receiver = murmur2(Buffer.from(this.#parts.urlOf("webhook"))) & 0xffff;
     for (const each of this.#announced().values()) if (each.receiver !== receiver) this.#unstored.set(each.id, null);
     const news = this.#times.observe({ ...verdict, findings }, this.#announced(), nowMs, delayMs());
-    if (news.raised.length + news.cleared.length === 0) {
-      if (this.#failures.has("webhook")) await this.#send("webhook", noticeMessage(origin(), "delivery-restored"));
-    } else if (await this.#send("webhook", newsMessage(origin(), news))) {
-      for (const each of news.raised.flatMap(({ announcements }) => announcements))
+    const parts = this.#rejected.split(news);
+    if (parts.length === 0 && this.#failures.has("webhook"))
+      await this.#send("webhook", this.#notice("delivery-restored"));
+    for (const part of parts) {
+      const { bodyOf, textLengthMax } = receiverOf(this.#parts.urlOf("webhook"));
+      const outcome = await this.#send("webhook", bodyOf(newsMessage(origin(), part, textLengthMax)));
+      if (outcome === "rejected") this.#rejected.onRejected(part);
+      if (outcome !== "accepted") return;
+      this.#rejected.onAccepted(part);
+      for (const each of part.raised.flatMap(({ announcements }) => announcements))
         this.#unstored.set(each.id, { ...each, receiver });
-      for (const { id } of news.cleared) this.#unstored.set(id, null);
+      for (const { id } of part.cleared) this.#unstored.set(id, null);
     }
+  }
+
+  #notice(event: "test" | "delivery-restored"): object {
+    const { bodyOf, textLengthMax } = receiverOf(this.#parts.urlOf("webhook"));
+    return bodyOf(noticeMessage(this.#parts.origin(), event, textLengthMax));
   }
 
   #announced(): Map<string, Announcement> {
@@ -134,20 +148,20 @@ export class Notifier {
     return announced;
   }
 
-  async #send(channel: NotificationChannel, json?: object): Promise<boolean> {
+  async #send(channel: NotificationChannel, json?: object): Promise<"accepted" | "rejected" | "failed"> {
     const { clock, logger, deliver, urlOf, origin } = this.#parts;
     const [url, earlier] = [urlOf(channel), this.#failures.get(channel)];
-    if (!this.channels.includes(channel) || clock.ticksMs() < (earlier?.retryFromMs ?? 0)) return false;
+    if (!this.channels.includes(channel) || clock.ticksMs() < (earlier?.retryFromMs ?? 0)) return "failed";
     const failed = await deliver(url, json);
     if (failed === null) {
       if (this.#failures.delete(channel)) logger.info(`Deliveries to the ${channel} URL work again`);
-      return true;
+      return "accepted";
     }
     const { reason, retryAfterMs } = failed;
     if (earlier === undefined) logger.warn(`Failed to deliver to the ${channel} URL, and will retry: ${reason}`);
     const retryFromMs = clock.ticksMs() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
     this.#failures.set(channel, { channel, url, reason, retryFromMs, sinceMs: earlier?.sinceMs ?? origin().timeMs });
-    return false;
+    return failed.isRejection === true ? "rejected" : "failed";
   }
 
   async #store(): Promise<void> {

@@ -11,6 +11,8 @@ export interface StalledGroup extends TopicPartition {
   readonly group: string;
   readonly offset: number;
   readonly sinceMs: number;
+  /** In how many partitions it is stalled. Absent in the report of 1.0.0-rc.1. */
+  readonly count?: number;
   /** The sink connector whose tasks are the members. */
   readonly connector?: string | undefined;
 }

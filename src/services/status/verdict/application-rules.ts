@@ -1,8 +1,10 @@
 /** What applications notice although the brokers work: connectors, transactions, groups, compaction and backups. */
 import { compareText } from "../../../../base/compare-text.ts";
+import { NameMap } from "../../../../base/name-map.ts";
 import { shellWord } from "../../../../base/shell-word.ts";
 import { counted, someOf } from "../../../../base/text.ts";
 import type { ClusterVerdict } from "../../../../protocol/own/messages/verdict.ts";
+import type { ApplicationOverview } from "../../../broker/apis/handler/cluster-status.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type {
   BackupSchedule,
@@ -11,7 +13,7 @@ import type {
   PausedPartition,
   StalledGroup,
 } from "./application-facts.ts";
-import { reportsIn, type StatusFacts } from "./facts.ts";
+import { type NodeFacts, reportsIn, type StatusFacts } from "./facts.ts";
 import type { Finding } from "./finding.ts";
 import { nodesIn } from "./node-states.ts";
 import { commandLine, nodesText, sentence } from "./wording.ts";
@@ -39,7 +41,11 @@ export function applicationCoverage(facts: StatusFacts): NonNullable<ClusterVerd
   return isComplete && facts.policyFindings !== null ? "checked" : "unfinished";
 }
 
-export function applicationRules(facts: StatusFacts): Finding[] {
+interface ApplicationFacts extends Pick<StatusFacts, "nowMs" | "mayDescribe"> {
+  readonly nodes: readonly Pick<NodeFacts, "id" | "report">[];
+}
+
+function judgeApplications(facts: ApplicationFacts) {
   const reports = reportsIn(facts).flatMap(({ broker, applications }) =>
     applications ? { ...applications, broker } : [],
   );
@@ -63,6 +69,26 @@ export function applicationRules(facts: StatusFacts): Finding[] {
     .filter((each) => isVisible(each) && facts.mayDescribe("GROUP", each.group))
     .filter(({ connector }) => connector === undefined || running.has(connector))
     .filter(({ group }) => !paused.some((each) => each.group === group));
+  return { reports, isVisible, connectors, paused, ofConnectors, stalled };
+}
+
+/** For the console, which has no rule of its own. */
+export function applicationOverview(facts: ApplicationFacts): ApplicationOverview {
+  const { connectors, stalled } = judgeApplications(facts);
+  return {
+    stalls: new NameMap(stalled.map((each) => [each.group, each])),
+    connectors: [...connectors.values()].flatMap((units) => {
+      const own = units.find(({ task }) => task === null);
+      if (own === undefined) return [];
+      const state = units.some((each) => each.state === "FAILED") ? "FAILED" : own.state;
+      return { statusTopic: own.topic, name: own.connector, state };
+    }),
+    missingBrokers: facts.nodes.flatMap(({ id, report }) => (report?.applications === undefined ? id : [])),
+  };
+}
+
+export function applicationRules(facts: StatusFacts): Finding[] {
+  const { reports, isVisible, paused, ofConnectors, stalled } = judgeApplications(facts);
   const findings = [
     ...hangingFindings(reports.flatMap(({ hanging }) => hanging).filter(isVisible), facts),
     ...Array.from(Map.groupBy(paused, ({ group }) => group).values(), pausedFinding),

@@ -206,6 +206,10 @@ export type Rule = (facts: StatusFacts) => Finding[] | Steps<Finding[]>;
 export const seesAllTopics = ({ gaps }: StatusFacts): boolean => !gaps.some(({ code }) => code === "hidden-topics");
 
 /** The reports that have arrived, each with the id of its node. */
-export function reportsIn({ nodes }: Pick<StatusFacts, "nodes">): (NodeReport & { readonly broker: number })[] {
+export function reportsIn({
+  nodes,
+}: {
+  readonly nodes: readonly Pick<NodeFacts, "id" | "report">[];
+}): (NodeReport & { readonly broker: number })[] {
   return nodes.flatMap(({ id, report }) => (report === null ? [] : { ...report, broker: id }));
 }
