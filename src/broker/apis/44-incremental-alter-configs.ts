@@ -15,8 +15,9 @@ import {
   type IncrementalAlterConfigsResponse,
 } from "../../../protocol/generated/incremental-alter-configs.ts";
 import { currentBrokerConfigs, incremented, validateBrokerConfigs } from "../config/alter.ts";
-import { checkBrokerName, checkChanges } from "../config/changes.ts";
+import { type ConfigChange, checkBrokerName, checkChanges, operation } from "../config/changes.ts";
 import type { LiveConfig } from "../config/live.ts";
+import { THROTTLE_RATES } from "../config/throttle-names.ts";
 import { preprocess, reassemble, rejectAll } from "./configs/config-changes.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
@@ -81,6 +82,16 @@ async function byController(
 
 const standardMessage = (errorCode: number): string | null => errors[errorName(errorCode)].message;
 
+/**
+ * Apache Kafka takes a broker's configs only at that broker, so the throttle of a reassignment to a dead broker cannot
+ * be removed. Such a removal needs no validation, and any broker forwards it.
+ */
+function removesThrottle(resourceName: string, changes: readonly ConfigChange[]): boolean {
+  const isRemoval = (change: ConfigChange): boolean =>
+    change.operation === operation.delete && THROTTLE_RATES.includes(change.name);
+  return /^\d{1,9}$/.test(resourceName) && changes.length > 0 && changes.every(isRemoval);
+}
+
 function check(
   config: LiveConfig,
   resource: AlterConfigsResource,
@@ -98,6 +109,7 @@ function check(
       return "done";
     case configResourceTypes.broker: {
       if (!mayAlter()) throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED");
+      if (removesThrottle(resourceName, changes)) return "controller";
       if (resourceName !== "") checkBrokerName(resourceName, nodeId);
       const after = incremented(currentBrokerConfigs(config, resourceName), changes);
       validateBrokerConfigs(config, resourceName, after);

@@ -9,15 +9,13 @@
 
 import { eachStep, inSlices } from "../../../base/slices.ts";
 import type { TopicPartition } from "../../../protocol/topic-partition.ts";
+import { REPLICATION_RATES, THROTTLED_REPLICAS } from "../../broker/config/throttle-names.ts";
 import { type LoweredMinimum, MARK, markedMinimum, markOf } from "../../broker/metadata/lowered-minimum.ts";
 import type { ClusterAccess, Configs } from "./cluster/access.ts";
 import { configChange, writeConfigs } from "./cluster/configs.ts";
 import type { Move } from "./results.ts";
 
-const LEADERS = "leader.replication.throttled.replicas";
-const FOLLOWERS = "follower.replication.throttled.replicas";
-const lists = [LEADERS, FOLLOWERS];
-const rates = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
+const [LEADERS] = THROTTLED_REPLICAS;
 
 export type Copy = Pick<Move, "topic" | "partition" | "from" | "to">;
 
@@ -26,7 +24,7 @@ export async function loweredMinimums(
   topics: Iterable<string>,
 ): Promise<Map<string, LoweredMinimum>> {
   const found = new Map<string, LoweredMinimum>();
-  for (const [topic, configs] of await access.topicConfigs([...topics], lists)) {
+  for (const [topic, configs] of await access.topicConfigs([...topics], THROTTLED_REPLICAS)) {
     const lowered = markedMinimum(configs);
     if (lowered !== null) found.set(topic, lowered);
   }
@@ -47,8 +45,8 @@ export async function markedPartitions(
   topics: readonly string[] | null = null,
 ): Promise<TopicPartition[]> {
   const marked: TopicPartition[] = [];
-  const steps = eachStep(await access.topicConfigs(topics, lists), ([topic, configs]) => {
-    const own = new Set(lists.flatMap((list) => markedIn(entriesOf(configs, list))));
+  const steps = eachStep(await access.topicConfigs(topics, THROTTLED_REPLICAS), ([topic, configs]) => {
+    const own = new Set(THROTTLED_REPLICAS.flatMap((list) => markedIn(entriesOf(configs, list))));
     for (const partition of own) marked.push({ topic, partition });
   });
   await inSlices(access.clock, "balancer", steps);
@@ -66,9 +64,9 @@ export async function throttleOnly(
   lowered: ReadonlyMap<string, LoweredMinimum>,
 ): Promise<Set<string>> {
   const byTopic = Map.groupBy(copies, ({ topic }) => topic);
-  const changes = [...(await access.topicConfigs([...new Set(topics)], lists))].map(([topic, configs]) => {
+  const changes = [...(await access.topicConfigs([...new Set(topics)], THROTTLED_REPLICAS))].map(([topic, configs]) => {
     const own = byTopic.get(topic) ?? [];
-    const values = lists.flatMap((list): [string, string | null][] => {
+    const values = THROTTLED_REPLICAS.flatMap((list): [string, string | null][] => {
       const entries = entriesOf(configs, list);
       if (entries.includes("*")) return [];
       const replaced = [MARK, ...markedIn(entries), ...own.map(({ partition }) => partition)];
@@ -89,13 +87,13 @@ export async function throttleOnly(
 }
 
 export function hasOwnRate(configs: Configs): boolean {
-  return rates.some((name) => configs.get(name)?.startsWith("+"));
+  return REPLICATION_RATES.some((name) => configs.get(name)?.startsWith("+"));
 }
 
 /** 0 removes the rates. A rate that an operator has set stays, and applies instead. */
 export async function setRate(access: ClusterAccess, bytesPerSecond: number): Promise<void> {
   const configs = await access.clusterConfigs();
-  const own = rates.filter((name) => configs.get(name)?.startsWith("+") ?? true);
+  const own = REPLICATION_RATES.filter((name) => configs.get(name)?.startsWith("+") ?? true);
   const changes = own.map((name) => [name, bytesPerSecond === 0 ? null : `+${bytesPerSecond}`] as const);
   if (changes.length > 0) await writeConfigs(access, [configChange("broker", "", changes)]);
 }
