@@ -16,7 +16,6 @@ import {
   GROWN_MIN_ISR,
   growDefaults,
   hasGrownDefaults,
-  keepWritable,
   needsMinIsr,
   needsReplicas,
   raiseMinIsr,
@@ -24,6 +23,7 @@ import {
   type TopicReplication,
 } from "../../services/balancer/growth/steps.ts";
 import { prepare, runningJob } from "../../services/balancer/operations.ts";
+import type { Goal } from "../../services/balancer/results.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { Execution } from "../frame/partition-moves/execution.ts";
 
@@ -46,6 +46,8 @@ export function grow(client: Client, options: GrowOptions, context: ToolContext)
     if (live.length < GROWN_FACTOR) {
       throw new Rejected(`Three replicas need three running brokers, and the cluster has ${live.length}.`);
     }
+    // An interrupted run has left its job running, which may have lowered the minimums for now.
+    if (!options["dry-run"] && (await runningJob(access))?.goal.kind === "replication-factor") await execution.watch();
     const chosen = await chosenTopics(access, options);
     const due = chosen.filter((each) => needsReplicas(each) || needsMinIsr(each));
     for (const each of due) context.print(planLine(each));
@@ -56,10 +58,15 @@ export function grow(client: Client, options: GrowOptions, context: ToolContext)
       context.print("Nothing was changed. To carry out this plan, leave out --dry-run.");
       return 0;
     }
-    for (const topics of inJobs(due.filter(needsReplicas))) await addReplicas(execution, topics);
-    // Before the topics' own minimums, so that most topics only inherit the new one.
-    if (changesDefaults) await changeDefaults(client, access, live, context);
+    const goals = inJobs(due.filter(needsReplicas)).map(
+      (some) => ({ kind: "replication-factor", topics: some.map(({ topic }) => topic), factor: GROWN_FACTOR }) as const,
+    );
+    for (const goal of goals) await prepare(access, goal); // no setting changes for a plan that is rejected
+    // The settings come first: after an interruption only replicas are missing, which odradek status reports.
+    // The defaults come before the topics' own minimums, so that most topics only inherit the new one.
+    if (changesDefaults) await changeDefaults(client, execution, { live, chosen }, context);
     await raiseMinimums(execution, due);
+    for (const goal of goals) await addReplicas(execution, goal);
     context.print(`${counted(chosen.length, "topic")} with at least three replicas, of which two must be in sync.`);
     if (isWholeCluster) await growVoters(execution, context);
     return 0;
@@ -80,7 +87,7 @@ function planLine(each: TopicReplication): string {
     needsReplicas(each) && `from ${counted(each.factor, "replica")} to ${GROWN_FACTOR}`,
     needsMinIsr(each) && `${MIN_ISR} from ${each.minIsr} to ${GROWN_MIN_ISR}`,
   ];
-  return `${each.topic}: ${changes.filter(Boolean).join(", then ")}`;
+  return `${each.topic}: ${changes.filter(Boolean).join(", and ")}`;
 }
 
 export function inJobs<Topic extends { readonly topic: string }>(topics: readonly Topic[]): Topic[][] {
@@ -92,25 +99,22 @@ export function inJobs<Topic extends { readonly topic: string }>(topics: readonl
   return [...jobs.values()];
 }
 
-async function addReplicas(execution: Execution, topics: readonly TopicReplication[]): Promise<void> {
+async function addReplicas(execution: Execution, goal: Goal): Promise<void> {
   const { access } = execution;
-  const goal = { kind: "replication-factor", topics: topics.map(({ topic }) => topic), factor: GROWN_FACTOR } as const;
-  // An interrupted run has left its job running, with topics that may be complete by now.
-  const running = await runningJob(access);
-  if (running?.goal.kind === goal.kind) await execution.watch();
-  const prepared = await prepare(access, goal);
-  await keepWritable(access, await readReplication(access, goal.topics));
-  await execution.start({ ...prepared, warnings: [] });
+  // The controller may have begun to grow the internal topics meanwhile.
+  if ((await runningJob(access))?.goal.kind === goal.kind) await execution.watch();
+  await execution.start({ ...(await prepare(access, goal)), warnings: [] });
 }
 
+/** @throws Rejected */
 async function changeDefaults(
   client: Client,
-  access: ClusterAccess,
-  brokers: readonly number[],
+  { access }: Execution,
+  { live, chosen }: { readonly live: readonly number[]; readonly chosen: readonly TopicReplication[] },
   context: ToolContext,
 ): Promise<void> {
   const valuesOf = async (name: string): Promise<number[]> => {
-    const described = await describeOnBrokers(client, brokers, name);
+    const described = await describeOnBrokers(client, live, name);
     return described.map((value) => Number(value ?? Number.NaN));
   };
   if ((await valuesOf(FACTOR_FLOOR_SETTING)).some(Number.isNaN)) {
@@ -119,22 +123,25 @@ async function changeDefaults(
         `default.replication.factor=3 and ${MIN_ISR}=2 in the nodes' files.`,
     );
   }
-  await growDefaults(access, Math.max(...(await valuesOf(MIN_ISR))));
+  const growing = new Set(chosen.map(({ topic }) => topic));
+  const awaited = await growDefaults(access, Math.max(...(await valuesOf(MIN_ISR))), growing);
+  if (awaited !== null) throw notInSync(awaited);
   context.print("New topics get three replicas, of which two must be in sync.");
 }
 
-/** A broker's metadata can be a moment behind the job's end. @throws Rejected */
+const notInSync = (topic: string): Rejected =>
+  new Rejected(
+    `Topic ${topic} has a partition with fewer than two replicas in sync, so ${MIN_ISR}=2 would stop its writes. ` +
+      "See odradek status, and run this command again.",
+  );
+
+/** Returns when a broker reports the new minimums, so that the mover knows of them. @throws Rejected */
 async function raiseMinimums(execution: Execution, topics: readonly TopicReplication[]): Promise<void> {
   const { access } = execution;
   const endMs = access.clock.ticksMs() + SETTLE_MS;
   for (let names = topics.map(({ topic }) => topic); names.length > 0; await execution.pause(POLL_MS)) {
-    if (access.clock.ticksMs() > endMs) {
-      throw new Rejected(
-        `${counted(names.length, "topic")}, such as ${names[0]}, did not get three replicas in sync, so ${MIN_ISR} ` +
-          "was not raised there. See odradek status, and run this command again.",
-      );
-    }
-    const left = (await readReplication(access, names)).filter((each) => needsReplicas(each) || needsMinIsr(each));
+    if (access.clock.ticksMs() > endMs) throw notInSync(names[0] as string);
+    const left = (await readReplication(access, names)).filter(needsMinIsr);
     await raiseMinIsr(access, left);
     names = left.map(({ topic }) => topic);
   }

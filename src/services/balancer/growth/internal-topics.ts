@@ -10,7 +10,6 @@ import {
   GROWN_MIN_ISR,
   growDefaults,
   hasGrownDefaults,
-  keepWritable,
   needsReplicas,
   raiseMinIsr,
   readReplication,
@@ -55,20 +54,28 @@ export class InternalTopicGrowth {
     if (usable.length < GROWN_FACTOR) return null;
 
     this.#nextCheckMs = nowMs + RETRY_MS;
-    if (!(await hasGrownDefaults(access))) {
-      await growDefaults(access, config.get("min.insync.replicas"));
-      logger.info(`New topics now get ${GROWN_FACTOR} replicas. For existing ones, run: odradek cluster grow`);
-    }
     const names = [...current.topicsByName.keys()].filter((topic) => isStateTopic(current, topic));
+    const hasDefaults = (await hasGrownDefaults(access)) || (await this.#growDefaults(names));
     const internal = await readReplication(access, names);
     const raised = await raiseMinIsr(access, internal);
     if (raised.length > 0) logger.info(`Raised min.insync.replicas of ${raised.join(", ")} to ${GROWN_MIN_ISR}`);
     const small = internal.filter(needsReplicas);
     const proposal = small.length === 0 ? null : await this.#propose(small.map(({ topic }) => topic));
-    if (proposal === null) this.#settled = watched;
-    else await keepWritable(access, small);
-    this.#nextCheckMs = nowMs + CHECK_MS;
+    if (proposal === null && hasDefaults) this.#settled = watched;
+    if (proposal !== null || hasDefaults) this.#nextCheckMs = nowMs + CHECK_MS;
     return proposal;
+  }
+
+  /** Returns false if the defaults have to wait. */
+  async #growDefaults(internal: readonly string[]): Promise<boolean> {
+    const { access, config, logger } = this.#options;
+    const awaited = await growDefaults(access, config.get("min.insync.replicas"), new Set(internal));
+    logger.info(
+      awaited === null
+        ? `New topics now get ${GROWN_FACTOR} replicas. For existing ones, run: odradek cluster grow`
+        : `New topics will get ${GROWN_FACTOR} replicas once ${awaited} has ${GROWN_MIN_ISR} replicas in sync`,
+    );
+    return awaited === null;
   }
 
   async #propose(topics: readonly string[]): Promise<Proposal> {

@@ -2,14 +2,14 @@
  * The steps that take topics from one replica to three without stopping their writes. The controller takes them for
  * the internal topics, and `odradek cluster grow` for any. Each reads the cluster's state, so it can be repeated.
  *
- * Kafka caps a partition's minimum ISR at its number of replicas, but counts those that are still being copied. So the
- * minimum must be low while a topic grows, and may rise only when the new replicas are in sync.
+ * Kafka caps a partition's minimum ISR at its number of replicas, so the minimum can rise before the copying, and an
+ * interruption leaves nothing to restore. For the time of a copy, the mover lowers it: see `lowered-minimums.ts`.
  */
 
 import { ownerOf } from "../../../broker/config/own-topics.ts";
 import { FACTOR_FLOOR_SETTING } from "../../../broker/config/replication-defaults.ts";
 import { isInternalTopic } from "../../../broker/metadata/topic-names.ts";
-import { type ClusterAccess, isReassigning, type PartitionState } from "../cluster/access.ts";
+import type { ClusterAccess, PartitionState } from "../cluster/access.ts";
 import { configChange, MIN_ISR, minIsrs, writeConfigs } from "../cluster/configs.ts";
 
 export const GROWN_FACTOR = 3;
@@ -20,8 +20,8 @@ export interface TopicReplication {
   /** The fewest replicas of a partition, without those that are being added. */
   readonly factor: number;
   readonly minIsr: number;
-  /** Every partition has all its replicas in sync, and none is moving. */
-  readonly isInSync: boolean;
+  /** A minimum of two would stop no partition's writes: each has two replicas in sync, or only one replica. */
+  readonly bearsMinIsr: boolean;
 }
 
 /** Null reads all topics. */
@@ -35,7 +35,7 @@ export async function readReplication(
     topic,
     factor: partitions.reduce((least, each) => Math.min(least, settledReplicas(each)), Infinity),
     minIsr: minIsrOf(topic),
-    isInSync: partitions.every((each) => !isReassigning(each) && each.isr.length === each.replicas.length),
+    bearsMinIsr: partitions.every(({ replicas, isr }) => replicas.length === 1 || isr.length >= GROWN_MIN_ISR),
   }));
 }
 
@@ -46,18 +46,9 @@ function settledReplicas({ replicas, addingReplicas }: PartitionState): number {
 export const needsReplicas = ({ factor }: TopicReplication): boolean => factor < GROWN_FACTOR;
 export const needsMinIsr = ({ minIsr }: TopicReplication): boolean => minIsr < GROWN_MIN_ISR;
 
-/**
- * Before the copying: writes down the minimum of 1 that a topic with one replica has in effect. A minimum above two
- * stays, because a repeated run could not know what it was.
- */
-export async function keepWritable(access: ClusterAccess, topics: readonly TopicReplication[]): Promise<void> {
-  const capped = topics.filter(({ factor, minIsr }) => factor < minIsr && minIsr === GROWN_MIN_ISR);
-  await setMinIsr(access, capped, 1);
-}
-
-/** After the copying. Returns the topics whose minimum has risen. */
+/** Returns the topics whose minimum has risen. */
 export async function raiseMinIsr(access: ClusterAccess, topics: readonly TopicReplication[]): Promise<string[]> {
-  const ready = topics.filter((each) => !needsReplicas(each) && needsMinIsr(each) && each.isInSync);
+  const ready = topics.filter((each) => needsMinIsr(each) && each.bearsMinIsr);
   // An application's topic should follow later changes of the default. The cluster's own keep their minimum.
   const isDefault = ready.length > 0 && Number((await access.clusterConfigs()).get(MIN_ISR)) === GROWN_MIN_ISR;
   const inherits = ({ topic }: TopicReplication): boolean =>
@@ -74,19 +65,28 @@ export async function hasGrownDefaults(access: ClusterAccess): Promise<boolean> 
 }
 
 /**
- * Gives new topics three replicas and a minimum ISR of two. Existing topics inherit that minimum, so those that it
- * would stop, now or when one node restarts, first get their present minimum as their own setting.
- * `presentMinIsr` is the brokers' default.
+ * Gives new topics three replicas and a minimum ISR of two, which existing topics inherit. If that would stop a topic's
+ * writes now, nothing changes, and the topic's name is returned. `presentMinIsr` is the brokers' default.
+ *
+ * A topic that stays at two replicas would stop whenever a node restarts, so it keeps its present minimum as its own
+ * setting. That is no temporary value: it is right until the topic grows.
  */
-export async function growDefaults(access: ClusterAccess, presentMinIsr: number): Promise<void> {
+export async function growDefaults(
+  access: ClusterAccess,
+  presentMinIsr: number,
+  growing: ReadonlySet<string>,
+): Promise<string | null> {
   const defaults: [string, string][] = [[FACTOR_FLOOR_SETTING, String(GROWN_FACTOR)]];
   if (presentMinIsr < GROWN_MIN_ISR) {
-    const topics = await readReplication(access, null);
-    const endangered = topics.filter((each) => needsMinIsr(each) && (each.factor === 2 || !each.isInSync));
-    await setMinIsr(access, endangered, 1);
+    const low = (await readReplication(access, null)).filter(needsMinIsr);
+    const staysAtTwo = ({ topic, factor }: TopicReplication): boolean => factor === 2 && !growing.has(topic);
+    const endangered = low.find((each) => !each.bearsMinIsr && !staysAtTwo(each));
+    if (endangered !== undefined) return endangered.topic;
+    await setMinIsr(access, low.filter(staysAtTwo), presentMinIsr);
     defaults.push([MIN_ISR, String(GROWN_MIN_ISR)]);
   }
   await writeConfigs(access, [configChange("broker", "", defaults)]);
+  return null;
 }
 
 /** The controller limits the records of one request. */
