@@ -9,6 +9,7 @@ import { AutoTopicCreation } from "../broker/apis/topics/auto-topic-creation.ts"
 import { InternalTopicCreation } from "../broker/apis/topics/internal-topic-creation.ts";
 import { isCordoned } from "../broker/config/cordoned.ts";
 import type { Component } from "../broker/config/log-levels.ts";
+import { lostDirectoryIds } from "../broker/config/lost-directories.ts";
 import { ownerOf } from "../broker/config/own-topics.ts";
 import type { GroupCoordinatorService } from "../broker/groups/group-coordinator-service.ts";
 import { followImage } from "../broker/groups/image.ts";
@@ -124,6 +125,7 @@ function createPartitions(
     onProducerExpired: () => ports.work.released?.(PRODUCER_BYTES),
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
+    lostDirectoryIds: lostDirectoryIds(config.get("odradek.lost.directory.ids")),
     isCordoned: (path) => isCordoned(config, path),
     rulesFor: (topic) => topicRules(config.topic(topic), nodeId),
     logOpened: protectLog,

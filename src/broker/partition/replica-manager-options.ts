@@ -19,6 +19,8 @@ export interface ReplicaManagerOptions {
   readonly directories: readonly LogDirectory[];
   /** Log directory ids by path. */
   readonly directoryIds?: ReadonlyMap<string, string>;
+  /** The ids of the former log directories that the operator has given up. */
+  readonly lostDirectoryIds?: readonly string[];
   /** Whether the log directory of this path gets no new replicas. */
   readonly isCordoned?: (path: string) => boolean;
   /** Whether the disk of this log directory is slow, stalled or full. */

@@ -20,7 +20,7 @@ import { emptyImage, type MetadataImage, type TopicImage } from "../metadata/ima
 import type { TopicRules } from "./configs/topic-rules.ts";
 import { DirectoryTasks } from "./directories/directory-tasks.ts";
 import { LogMoves } from "./directories/log-moves.ts";
-import { LogMissing, LogPlacement } from "./directories/log-placement.ts";
+import { DirectoryMissing, LogMissing, LogPlacement } from "./directories/log-placement.ts";
 import { DiskWork, type TopicPartition } from "./disk-work.ts";
 import { LingerWindow } from "./fetch/linger.ts";
 import type { FetchProgress } from "./follower/fetcher.ts";
@@ -291,6 +291,12 @@ export class ReplicaManager {
     const name = logDirectoryName(topic, partition);
     if (this.byName.get(topic)?.broken.get(partition) instanceof LogMissing) return true;
     return this.onlineDirectories().some(({ corruptLogs }) => corruptLogs.has(name));
+  }
+
+  /** The ids of the directories that are not in `log.dirs`, and for which replicas are offline. */
+  missingDirectories(): string[] {
+    const causes = this.byId.values().flatMap(({ broken }) => broken.values());
+    return [...new Set(causes.flatMap((cause) => (cause instanceof DirectoryMissing ? [cause.directoryId] : [])))];
   }
 
   /**

@@ -3,7 +3,9 @@ import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { StrayLog } from "../../../../storage/log-dir/stray-logs.ts";
+import { LOST_DIRECTORIES_SETTING } from "../../config/lost-directories.ts";
 import { candidatesOf } from "../../metadata/candidates.ts";
+import { isReserved } from "../../metadata/controller/brokers.ts";
 import {
   LOST_DIRECTORY,
   MIGRATING_DIRECTORY,
@@ -23,6 +25,21 @@ export class LogMissing extends KafkaError {
       `its log is missing, and an empty one must not lead. It is copied again once another replica leads. If none ` +
         `can, put the directory ${name} back and restart, or see what odradek doctor says of an unclean election`,
     );
+  }
+}
+
+/** The replica's log directory is no longer among the node's, and no other replica has taken over. */
+export class DirectoryMissing extends KafkaError {
+  readonly directoryId: string;
+
+  constructor(directoryId: string) {
+    super(
+      "KAFKA_STORAGE_ERROR",
+      `its log is in the directory with the id ${directoryId}, which is not in log.dirs, and an empty log must not ` +
+        `take its place. Add that directory to log.dirs and restart. If it is lost for good, restart with ` +
+        `${LOST_DIRECTORIES_SETTING}=${directoryId}, which gives up its records`,
+    );
+    this.directoryId = directoryId;
   }
 }
 
@@ -59,6 +76,8 @@ export class LogPlacement {
       return stray.directory.restoreStray(stray.log, topic.name);
     }
     if (this.isMissing(topic, partition, directory)) throw new LogMissing(`${topic.name}-${partition}`);
+    const awaited = this.awaitedDirectory(topic, partition, directory);
+    if (awaited !== null) throw new DirectoryMissing(awaited);
     this.countCreating(directory, 1);
     return directory.create(topic.name, partition, topic.id).finally(() => this.countCreating(directory, -1));
   }
@@ -106,15 +125,37 @@ export class LogPlacement {
     if (role === undefined || role.replicas.length === 1 || chosen.logs.has(name) || chosen.corruptLogs.has(name)) {
       return false;
     }
-    const hasOtherLeader = role.leader !== NO_LEADER && role.leader !== nodeId;
-    const isSafe = hasOtherLeader && !role.isr.includes(nodeId);
     const key = `${topic.id}-${partition}`;
     const assigned = role.directories[role.replicas.indexOf(nodeId)];
     const wasFormattedAgain = directories.some(({ path, isNew }) => isNew && directoryIds?.get(path) === assigned);
     const hasLostIt = assigned === LOST_DIRECTORY || wasFormattedAgain || directories.some((each) => each.lacks(name));
-    if (isSafe || !this.isElectable(role)) this.missing.delete(key);
+    if (this.isServedByOthers(role) || !this.isElectable(role)) this.missing.delete(key);
     else if (this.isFirstImage && hasLostIt) this.missing.add(key);
     return this.missing.has(key);
+  }
+
+  private isServedByOthers({ leader, isr }: PartitionRegistration): boolean {
+    const { nodeId } = this.options;
+    return leader !== NO_LEADER && leader !== nodeId && !isr.includes(nodeId);
+  }
+
+  /**
+   * The id of the replica's directory, if the node has registered without it and it may have the only copy. The disk
+   * may just have been left out of `log.dirs`, so only the operator can say that it is lost. As long as no log is
+   * created, the metadata keeps naming that directory, and no controller elects this replica.
+   *
+   * A node whose log directories have all just been formatted is a replacement, and starts empty as in Apache Kafka.
+   */
+  private awaitedDirectory(topic: TopicImage, partition: number, chosen: LogDirectory): string | null {
+    const { nodeId, directories, directoryIds, lostDirectoryIds = [] } = this.options;
+    const name = `${topic.name}-${partition}`;
+    const role = topic.partitions.get(partition);
+    const assigned = role?.directories[role.replicas.indexOf(nodeId)];
+    if (role === undefined || assigned === undefined || directoryIds === undefined) return null;
+    if (chosen.logs.has(name) || chosen.corruptLogs.has(name)) return null;
+    if (directories.some(({ path }) => directoryIds.get(path) === assigned) || isReserved(assigned)) return null;
+    if (lostDirectoryIds.includes(assigned) || directories.every(({ isNew }) => isNew)) return null;
+    return this.isServedByOthers(role) ? null : assigned;
   }
 
   private countCreating(directory: LogDirectory, change: number): void {

@@ -32,6 +32,7 @@ export class TwoDirectories {
     ["/a", "id-a"],
     ["/b", "id-b"],
   ]);
+  readonly lostDirectoryIds: string[] = [];
   /** The directory of each report to the controller. */
   readonly assignments: (string | undefined)[] = [];
   /** The requests that fetchers have sent, and the ISR changes that leaders have proposed. */
@@ -54,6 +55,7 @@ export class TwoDirectories {
       nodeId: 1,
       directories: await finish(broker.clock, Promise.all(opening)),
       directoryIds: broker.directoryIds,
+      lostDirectoryIds: broker.lostDirectoryIds,
       isCordoned: (path) => broker.cordoned.has(path),
       rulesFor: (topic) => topicRules(config.topic(topic), 1),
       flushBeforeAck: () => true,

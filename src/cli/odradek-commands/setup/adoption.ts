@@ -14,7 +14,8 @@ import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { readingFiles } from "../controllers/node-files.ts";
 import { dataIn } from "./checks.ts";
-import { hasTieredStorage, logDirsOf, type NodeLayout } from "./layout.ts";
+import { checkDisksKept } from "./kept-disks.ts";
+import { hasTieredStorage, type NodeLayout } from "./layout.ts";
 
 export interface EarlierNode {
   readonly clusterId: string;
@@ -54,9 +55,7 @@ export function earlierNodeIn(context: ToolContext, layout: NodeLayout, director
       "its quorum is static. Start it, and run odradek features upgrade --feature kraft.version=1. That cannot be undone.",
     );
   }
-  if ((image.brokers.get(nodeId)?.directories.length ?? 1) > logDirsOf(layout).length) {
-    refuse(`its node has other log directories. Name them with --override log.dirs=${layout.dataDir},OTHER.`);
-  }
+  checkDisksKept(context, layout, { nodeId, directory, image });
   if (hasTieredTopics(image) && !hasTieredStorage(layout)) refuse(`it has tiered topics. ${TIERED_HINT}`);
   const topics = [...image.topicsByName.keys()].filter((topic) => !isStateTopic(image, topic)).length;
   return { clusterId, nodeId, topics };

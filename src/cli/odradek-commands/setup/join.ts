@@ -2,6 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { readStoredMetadata } from "../../../broker/identity/repair/metadata-files.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { decodeText } from "../../../common/files/encoding.ts";
 import type { JoinApplication } from "../../../services/trust/admission.ts";
@@ -12,9 +13,10 @@ import type { TrustMember } from "../../../services/trust/state.ts";
 import { type JoinToken, parseToken } from "../../../services/trust/token.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed, type Tool, ToolError, tool } from "../../frame/tool.ts";
-import { readNodeSettings, whileDirectoriesLocked } from "../controllers/node-files.ts";
+import { readingFiles, readNodeSettings, whileDirectoriesLocked } from "../controllers/node-files.ts";
 import { checkSettingsAndFiles, dataIn, whileListening } from "./checks.ts";
 import { activate, finishedNode, formatData, writeNewIdentity, writeProperties } from "./install.ts";
+import { checkDisksKept } from "./kept-disks.ts";
 import { hasTieredStorage, layoutOf, type NodeLayout, setupOptions } from "./layout.ts";
 import { adaptedToNat } from "./nat.ts";
 import { checkService } from "./service.ts";
@@ -74,6 +76,10 @@ async function setUp(context: ToolContext, layout: NodeLayout, cluster: JoinClie
   checkSettingsAndFiles(context, layout);
   const work = async (nonce: string): Promise<LocalTrust> => {
     const found = dataIn(context, dataDir);
+    if (found !== null) {
+      const { image } = readingFiles(() => readStoredMetadata(context.io.ports.disk, dataDir));
+      checkDisksKept(context, layout, { nodeId: found.nodeId, directory: dataDir, image });
+    }
     const data = found && { clusterId: found.clusterId, nodeId: found.nodeId };
     const application = { release: context.io.version, host, port, data, hasTieredStorage: hasTieredStorage(layout) };
     const local = await enrol(context, layout, cluster, application, nonce);

@@ -110,6 +110,7 @@ export class NodeReporter {
       hasController: services.reachesController(),
       quorum: quorum.leaderId === nodeId ? progressOf(quorum) : undefined,
       disks: this.#disks(),
+      missingDirectories: replicas.missingDirectories(),
       space,
       faults: faultsOf(services),
       leaderless: leaderlessReplicas(services),

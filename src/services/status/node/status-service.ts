@@ -32,6 +32,7 @@ import { idsOf } from "../verdict/finding.ts";
 import { judge } from "../verdict/judge.ts";
 import { sortedIds } from "../verdict/wording.ts";
 import type { Freshness } from "./describe-node.ts";
+import { leftoversIn } from "./leftovers.ts";
 import { type NodeReporter, type ReporterParts, WORK } from "./node-reporter.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import type { PolicyWatch } from "./policy-watch.ts";
@@ -176,6 +177,7 @@ export class StatusService {
       backups: state.list("backup"),
       silences: state.list("silence"),
       policyFindings,
+      leftovers: seesSettings ? await inSlices(clock, WORK, leftoversIn(image)) : undefined,
       ...topics,
       mirrors: typeof mirrors === "string" ? [] : mirrors.mirrors,
       gaps,

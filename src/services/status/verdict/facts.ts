@@ -86,6 +86,8 @@ export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode">
   /** Only from the active controller. */
   readonly quorum?: QuorumProgress | undefined;
   readonly disks?: readonly DiskFacts[];
+  /** The ids of former log directories for which replicas are offline. */
+  readonly missingDirectories?: readonly string[];
   readonly space?: SpaceReport | undefined;
   readonly settings?: Readonly<Partial<Record<UsabilitySetting, number>>>;
   readonly certificates?: readonly (CertificateStatus & { readonly isBetweenNodes: boolean })[];
@@ -172,6 +174,15 @@ export interface QuorumFacts {
   readonly outsiders?: readonly (NodeStanding & { readonly id: number })[];
 }
 
+/** Temporary settings that exist although nothing is moving. */
+export interface LeftoverFacts {
+  readonly throttledTopics: readonly string[];
+  readonly throttledBrokers: readonly number[];
+  /** Those with the cordon of a drain that still have replicas. */
+  readonly cordonedBrokers: readonly number[];
+  readonly hasUnfinishedShrink: boolean;
+}
+
 export interface StatusFacts {
   readonly clusterId: string;
   readonly judgedBy: number | null;
@@ -189,6 +200,8 @@ export interface StatusFacts {
   readonly silences?: readonly Silence[];
   /** The results of comparing the topic policies and masking rules with the topics. Null while that runs. */
   readonly policyFindings?: readonly Finding[] | null;
+  /** Only from a broker, and for a caller that may describe the settings. */
+  readonly leftovers?: LeftoverFacts | undefined;
   /** What could not be gathered. `subject` completes "Cannot check". */
   readonly gaps: readonly { readonly code: FindingCode; readonly subject: string; readonly reason: string }[];
   /** The flags with which a printed command reaches the cluster. */

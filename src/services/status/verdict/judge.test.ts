@@ -286,3 +286,11 @@ test("the advice for replicas that are out of sync names the disk budget if thei
   expect(adviceFor([{}, {}, full])).toStartWith("Free space on node 3, or raise the disk budget");
   expect(adviceFor([{}, full, {}])).toStartWith("Check the brokers that are out of sync (3)");
 });
+
+test("a topic cannot grow before a drained broker takes replicas again", () => {
+  const [{ commands }] = verdictOf([topic("t", [1])], [{}, {}, { isCordoned: true }]).findings;
+  expect(commands).toEqual([
+    "odradek brokers undrain 3 --wait --profile p",
+    "odradek cluster grow --topic t --profile p",
+  ]);
+});

@@ -15,6 +15,7 @@ import { auditRules, faultRules, repairRules, restoreRules } from "./fault-rules
 import { breaksCluster, completed, type Finding, isSilenced, withSilence } from "./finding.ts";
 import { hostNamer, withHosts } from "./hosts.ts";
 import { duplicateRules, splitQuorumRules } from "./identity-rules.ts";
+import { leftoverRules } from "./leftover-rules.ts";
 import { costsNothing, lossesOf } from "./losses.ts";
 import { metadataRules } from "./metadata-rules.ts";
 import { mirrorRules } from "./mirror-rules.ts";
@@ -48,6 +49,7 @@ const rules: readonly Rule[] = [
   directoryRules,
   ({ policyFindings }) => [...(policyFindings ?? [])],
   redundancyRules,
+  leftoverRules,
   uncheckedRules,
   detailRules,
 ];

@@ -120,10 +120,9 @@ function growth(facts: StatusFacts, topics: readonly TopicFacts[]): Advice {
     ...(names.length > 0 ? [` ${names.join(" ")}`] : []),
   ];
   const chosen = names.length > TOPICS_IN_COMMAND ? [""] : selections;
-  return moves(
-    facts,
-    chosen.map((selection) => `cluster grow${selection}`),
-  );
+  const cordoned = facts.nodes.flatMap(({ id, isCordoned }) => (isCordoned ? id : []));
+  const undrain = brokerCount(facts) - cordoned.length < 3 ? [`brokers undrain ${cordoned.join(" ")} --wait`] : [];
+  return moves(facts, [...undrain, ...chosen.map((selection) => `cluster grow${selection}`)]);
 }
 
 /** A printed command must work, and one that moves replicas may need every broker. */

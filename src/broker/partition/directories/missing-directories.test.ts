@@ -1,0 +1,55 @@
+/** No empty log takes the place of one in a directory that has left `log.dirs`. */
+import { expect, test } from "bun:test";
+import { finish } from "../../../../storage/testing/log-fixture.ts";
+import { lostDirectoryIds } from "../../config/lost-directories.ts";
+import { TwoDirectories } from "../testing/two-directories.ts";
+
+const alone = { replicas: [1], isr: [1], leader: -1, directories: ["id-c"] };
+const lastLeader = { replicas: [1, 2], isr: [], leader: -1, lastKnownElr: [1], directories: ["id-c", "id-d"] };
+
+/** A broker that has run before, with the log of `orders-0`. */
+async function restarted() {
+  const earlier = await TwoDirectories.open();
+  await earlier.setTopic([{}]);
+  for (const directory of earlier.replicas.directories) await finish(earlier.clock, directory.close(1));
+  return TwoDirectories.open(earlier.disk);
+}
+
+test.each([
+  ["an only replica", alone],
+  ["a replica of a partition without a leader", lastLeader],
+])("%s stays offline, and keeps its directory in the metadata", async (_, role) => {
+  const broker = await restarted();
+  await broker.setTopic([{}, role]);
+  expect(broker.logs()).toEqual(["/a/orders-0"]);
+  expect(broker.replicas.missingDirectories()).toEqual(["id-c"]);
+  expect(broker.replicas.isCorrupt("orders", 1)).toBe(false);
+});
+
+test("the replica is copied again once another one leads", async () => {
+  const broker = await restarted();
+  await broker.setTopic([{}, lastLeader]);
+  await broker.setTopic([{}, { ...lastLeader, isr: [2], leader: 2, leaderEpoch: 1, partitionEpoch: 1 }]);
+  expect(broker.logs()).toEqual(["/a/orders-0", "/b/orders-1"]);
+  expect(broker.replicas.missingDirectories()).toEqual([]);
+});
+
+test("only a directory in odradek.lost.directory.ids is replaced", async () => {
+  const broker = await restarted();
+  broker.lostDirectoryIds.push(...lostDirectoryIds("id-x, id-c"));
+  await broker.setTopic([{}, alone, { ...alone, directories: ["id-d"] }]);
+  expect(broker.logs()).toEqual(["/a/orders-0", "/b/orders-1"]);
+  expect(broker.replicas.missingDirectories()).toEqual(["id-d"]);
+});
+
+test("a log that was copied into another directory is served", async () => {
+  const broker = await restarted();
+  await broker.setTopic([alone]);
+  expect(broker.replicas.get("orders", 0)).toBeDefined();
+});
+
+test("a node whose directories are all new starts empty", async () => {
+  const broker = await TwoDirectories.open();
+  await broker.setTopic([alone]);
+  expect(broker.logs()).toEqual(["/a/orders-0"]);
+});
