@@ -24,13 +24,18 @@ export async function programOutputIn(program: string, cwd: string, args: readon
   return stdout;
 }
 
+/** For a command that the test signals. */
+export function spawnOdradek(cwd: string, args: readonly string[]): Bun.Subprocess<"ignore", "pipe", "pipe"> {
+  const env = { ...process.env, ...environmentOf(cwd) };
+  return Bun.spawn([...commandOf(sources), ...args], { cwd, env, stdout: "pipe", stderr: "pipe" });
+}
+
 export class NodeProcess {
   output = "";
   readonly #child: Bun.Subprocess<"ignore", "pipe", "pipe">;
 
   constructor(cwd: string, ...args: string[]) {
-    const env = { ...process.env, ...environmentOf(cwd) };
-    this.#child = Bun.spawn([...commandOf(sources), "start", ...args], { cwd, env, stdout: "pipe", stderr: "pipe" });
+    this.#child = spawnOdradek(cwd, ["start", ...args]);
     for (const stream of [this.#child.stdout, this.#child.stderr]) void this.#follow(stream);
   }
 

@@ -9,6 +9,8 @@ export interface RunOptions {
   readonly cwd?: string;
   readonly env?: Record<string, string>;
   readonly isTerminal?: boolean;
+  /** The release that the command takes itself for. */
+  readonly version?: string;
   /** Replaces real ports, such as the clock or the network. */
   readonly ports?: Partial<ToolIo["ports"]>;
 }
@@ -32,7 +34,7 @@ export interface Running {
 /** `word`: "topics" is `odradek topics`; "kafka-topics" is the script. */
 export function startCommand(word: string, args: readonly string[], options: RunOptions = {}): Running {
   const { stdin = "", isTerminal = false } = options;
-  const real = processIo("0.0.0", options.cwd ?? process.cwd());
+  const real = processIo(options.version ?? "0.0.0", options.cwd ?? process.cwd());
   const chunks: Buffer[] = [];
   let stderr = "";
   let closed = false;
