@@ -58,8 +58,8 @@ export function write(client, topic, values, partition = 0, options = {}) {
 }
 
 /** With the protocol before Kafka 4.0, in which the epoch does not tell transactions apart. */
-export async function transactor(bootstrap, id) {
-  const client = await connect(bootstrap, { "transactional.id": id, "linger.ms": "0" });
+export async function transactor(bootstrap, id, properties = {}) {
+  const client = await connect(bootstrap, { ...properties, "transactional.id": id, "linger.ms": "0" });
   const producer = await Producer.create(client);
   const failures = [];
   return {

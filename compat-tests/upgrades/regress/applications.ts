@@ -7,6 +7,7 @@ import { KafkajsConsumer } from "../../../tests/harness/load/kafkajs-load.ts";
 import { LoadTool, librdkafkaLoad, type Producer } from "../../../tests/harness/load/load.ts";
 import { connect, readPartition, transactor } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import { asArguments } from "./access.ts";
 import { addressOf, type UsedDeployment } from "./deployment.ts";
 import { inEachPartition, PARTITIONS } from "./used-state.ts";
 import type { Counts } from "./verdict.ts";
@@ -45,23 +46,25 @@ export class Applications {
   #isStopped = false;
 
   constructor(deployment: UsedDeployment) {
-    const { bootstrap, home } = deployment;
+    const { bootstrap, home, shopAccess } = deployment;
     const produce = (topic: string, perSecond: number, ...settings: string[]): Producer =>
       librdkafkaLoad.produce({ bootstrap, topic, partitions: PARTITIONS }, topic, perSecond, [
         ...LIBRDKAFKA_DEFAULTS,
+        ...shopAccess.librdkafka,
         ...settings,
       ]);
     this.#deployment = deployment;
     this.#orders = produce("orders", 4);
     const orders = { bootstrap, topic: "orders", partitions: PARTITIONS };
-    this.#javaOrders = new LoadTool().produce(orders, "java", 4, [JAVA_DEFAULT]);
-    this.#kafkajs = new KafkajsConsumer(orders, "invoicing");
+    this.#javaOrders = new LoadTool().produce(orders, "java", 4, [JAVA_DEFAULT, ...asArguments(shopAccess.properties)]);
+    this.#kafkajs = new KafkajsConsumer(orders, "invoicing", shopAccess.kafkajs);
     this.#kafkajs.start().catch((error) => {
       this.#kafkajs.failure = error;
     });
     this.#telemetry = produce("telemetry", 15, "acks=1", "enable.idempotence=false");
     this.#consumedFile = join(home, "consumed");
-    const consume = ["kcat", "-b", bootstrap, "-uqE", "-X", "auto.offset.reset=earliest", "-G", "shipping", "orders"];
+    const kcat = ["kcat", "-b", bootstrap, ...shopAccess.kcatFlags];
+    const consume = [...kcat, "-uqE", "-X", "auto.offset.reset=earliest", "-G", "shipping", "orders"];
     this.#consumer = Bun.spawn(consume, { stdout: Bun.file(this.#consumedFile), stderr: "ignore" });
     this.#paying = this.#pay();
   }
@@ -150,9 +153,10 @@ export class Applications {
 
   /** After an error it starts again, as a supervised application does. */
   async #pay(): Promise<void> {
+    const { bootstrap, shopAccess } = this.#deployment;
     for (let number = 0; !this.#isStopped; await Bun.sleep(1_000)) {
       try {
-        using producer = await transactor(this.#deployment.bootstrap, "billing");
+        using producer = await transactor(bootstrap, "billing", shopAccess.properties);
         for (; !this.#isStopped; await Bun.sleep(500)) {
           const value = `payment:${number++}`;
           await producer.send("payments", value);

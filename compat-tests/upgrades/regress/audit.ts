@@ -4,6 +4,7 @@ import { allOffsets, listOffsets, offsetTimes } from "../../../src/client/admin/
 import type { ClusterNode } from "../../../tests/harness/cluster.ts";
 import { connect } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import { OPEN_ACCESS } from "./access.ts";
 import type { Capture } from "./capture.ts";
 import { addressOf, registryUrlOf, type UsedDeployment } from "./deployment.ts";
 import { Jobs } from "./jobs.ts";
@@ -88,7 +89,7 @@ export class Audit {
 
   async #readAt(node: ClusterNode, kinds: readonly EntryKind[], patienceMs = this.#patienceMs): Promise<string[]> {
     const client = await connect(addressOf(node));
-    const site = { client, registryUrl: registryUrlOf(node) };
+    const site = { client, access: OPEN_ACCESS, registryUrl: registryUrlOf(node) };
     return readBack(site, this.#ledger.entries, kinds, patienceMs).finally(() => client.close());
   }
 

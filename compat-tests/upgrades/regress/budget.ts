@@ -48,7 +48,7 @@ async function fill({ client }: UsedDeployment): Promise<number> {
 }
 
 export async function fillBudget(deployment: UsedDeployment, notes: string[]): Promise<Counts> {
-  const { client, bootstrap, plan } = deployment;
+  const { client, bootstrap, shopAccess, plan } = deployment;
   const setBudget = (bytes: string | null) => alterConfigs(client, "broker", "", [["odradek.disk.budget", bytes]]);
   const settings = { "odradek.disk.budget.min.age.ms": "0", "segment.bytes": String(MIB) };
   await newTopic(client, BACKLOG.topic, 1, settings, plan.nodes);
@@ -68,7 +68,8 @@ export async function fillBudget(deployment: UsedDeployment, notes: string[]): P
   const length = Math.ceil((budgetBytes * WRITTEN_SHARE) / PRODUCERS / RECORD_BYTES);
   const valuesOf = (producer: number): string[] =>
     Array.from({ length }, (_, n) => `${producer}:${n}:`.padEnd(RECORD_BYTES, "x"));
-  const kcat = ["kcat", "-b", bootstrap, "-Pt", "invoices", "-X", "enable.idempotence=true", "-X", "batch.size=30000"];
+  const flags = [...shopAccess.kcatFlags, "-X", "enable.idempotence=true", "-X", "batch.size=30000"];
+  const kcat = ["kcat", "-b", bootstrap, "-Pt", "invoices", ...flags];
   const producers = Array.from({ length: PRODUCERS }, async (_, producer) => {
     await Bun.sleep((producer * FULL_MS) / PRODUCERS);
     return run(kcat, { input: `${valuesOf(producer).join("\n")}\n`, timeoutMs: FULL_MS + TIMEOUT_MS });

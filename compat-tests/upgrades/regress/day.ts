@@ -1,4 +1,5 @@
 /** The steps of a day on a used cluster. Each does a fixed amount of work, however long that takes. */
+import { appendFileSync } from "node:fs";
 import { messageOf } from "../../../base/message-of.ts";
 import { allOffsets, deleteRecords, listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
 import { run } from "../../../tests/harness/process.ts";
@@ -40,7 +41,16 @@ async function replay(deployment: UsedDeployment): Promise<number> {
   const reset = ["--reset-offsets", "--to-earliest", "--execute", "--group", "report", "--topic", "visits"];
   await deployment.command(["consumer-groups", ...reset]);
   await Bun.sleep(TRAFFIC_MS * 0.75);
-  const consume = ["kcat", "-b", deployment.bootstrap, "-e", "-G", "report", "visits"];
+  const consume = [
+    "kcat",
+    "-b",
+    deployment.bootstrap,
+    ...deployment.shopAccess.kcatFlags,
+    "-e",
+    "-G",
+    "report",
+    "visits",
+  ];
   const { exitCode, stdout, stderr } = await run(consume, { timeoutMs: TIMEOUT_MS });
   if (exitCode !== 0) throw new Error(`The replay's consumer exited with ${exitCode}: ${stderr}`);
   return Math.abs(retained - (stdout.split("\n").length - 1));
@@ -126,8 +136,8 @@ function loggedErrors({ allNodes }: UsedDeployment): string[] {
   return [...new Map(lines.map((line) => [kindOfError(line), line])).values()];
 }
 
-/** The day ends at the first step that fails. */
-export async function runDay(deployment: UsedDeployment, releases: DayReleases): Promise<DayResult> {
+/** The day ends at the first step that fails. `stepsFile` gets the time at which each step begins. */
+export async function runDay(deployment: UsedDeployment, releases: DayReleases, stepsFile: string): Promise<DayResult> {
   // Which node leads what after a start is chance, and both sides must begin alike.
   await deployment.command(["leader-election", "--election-type", "preferred", "--all-topic-partitions"], {
     exitCodes: [0, 1],
@@ -139,15 +149,21 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases):
   const day: Day = { ...releases, deployment, meter, applications };
   const spans: { name: string; startMs: number; endMs: number }[] = [];
   let [step, hadFault] = ["start", false];
+  const begin = (name: string): void => {
+    step = name;
+    appendFileSync(stepsFile, `${new Date().toISOString()} ${name}\n`);
+  };
   try {
+    begin("start");
     await recovered(day);
     const capture = deployment.plan.hasCapture ? await Capture.start(deployment, releases.tested, cleanup) : null;
     const audit = new Audit(deployment, capture, result.notes);
     result.counts.start = await audit.ofCluster();
-    for (step of deployment.plan.steps) {
+    for (const name of deployment.plan.steps) {
+      begin(name);
       await audit.addRound();
       result.counts[step] = await meter.measure(step === "traffic", async () => {
-        const counts = await STEPS[step](day);
+        const counts = await STEPS[name](day);
         await recovered(day);
         return counts ?? {};
       });
@@ -156,7 +172,7 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases):
       if (!hadFault) result.counts[step].redelivered = applications.redeliveries;
       spans.push({ name: step, startMs: spans.at(-1)?.endMs ?? 0, endMs: Date.now() });
     }
-    step = "end";
+    begin("end");
     const noticed = { ...(await applications.finish(result.notes)), ...(await audit.ofSink()) };
     if (deployment.plan.hasTiering) Object.assign(noticed, await audit.ofRemoteTier());
     const problems = await findings(deployment);
@@ -167,12 +183,12 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases):
     }
     result.counts.day = { ...noticed, ...(await countKept(deployment.client)) };
     result.kinds = problems.map((text) => text.split(":")[0] as string);
-    step = "failover";
+    begin("failover");
     if (deployment.standby !== undefined) Object.assign(result.counts.day, await audit.ofMirror(deployment.standby));
-    step = "budget";
+    begin("budget");
     if (deployment.plan.hasBudget)
       result.counts.budget = { ...(await fillBudget(deployment, result.notes)), ...(await audit.ofCluster()) };
-    step = "repeated requests";
+    begin("repeated requests");
     Object.assign(result.counts, await measureLeaks(deployment));
   } catch (error) {
     result.failure = `${step}: ${messageOf(error)}`;

@@ -14,14 +14,17 @@ import { bunOf } from "../../../tests/harness/release-dependencies.ts";
 import { SEAWEEDFS, startSeaweedFs } from "../../../tests/harness/seaweedfs.ts";
 import { connect } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
+import { asArguments, type ClusterAccess, OPEN_ACCESS } from "./access.ts";
+import { InitCluster } from "./init-cluster.ts";
 import type { LedgerSite } from "./ledger.ts";
 import type { RegressionPlan } from "./plan.ts";
 
 export const METRICS_PORT = 9404;
 const REGISTRY_PORT = 8081;
+const INIT_HTTP_PORT = 8092;
 
 /** The day lasts minutes, so Kafka's periodic work comes more often. */
-const SHORT_INTERVALS: Settings = {
+const SHORT_INTERVALS = {
   "log.initial.task.delay.ms": "1000",
   "log.retention.check.interval.ms": "2000",
   "log.segment.delete.delay.ms": "1000",
@@ -44,7 +47,7 @@ const AWS_VARIABLES = [
   `AWS_SECRET_ACCESS_KEY=${SEAWEEDFS.secretAccessKey}`,
   "AWS_EC2_METADATA_DISABLED=true",
 ];
-const tiering = (nodes: number): Settings => ({
+const tiering = (nodes: number): Record<string, string> => ({
   "remote.log.storage.system.enable": "true",
   "odradek.remote.storage.url": `s3://${SEAWEEDFS.bucket}/kafka`,
   "odradek.remote.storage.endpoint": `http://127.0.0.1:${SEAWEEDFS.port}`,
@@ -68,6 +71,10 @@ export class UsedDeployment {
   client!: Client;
   nodes: readonly ClusterNode[] = [];
   standby: ClusterNode | undefined;
+  /** Of the operator and the ledger. The standby and a restored node are open. */
+  access: ClusterAccess = OPEN_ACCESS;
+  /** Of the stock clients. */
+  shopAccess: ClusterAccess = OPEN_ACCESS;
   readonly #cleanup = new AsyncDisposableStack();
 
   constructor(plan: RegressionPlan, home: string, checkout: string) {
@@ -91,12 +98,18 @@ export class UsedDeployment {
   get ledgerFile(): string {
     return join(this.home, "ledger.json");
   }
+  /** The operator's client properties, with the cluster's address. */
+  get clientFile(): string {
+    return join(this.home, "client.properties");
+  }
   get site(): LedgerSite {
-    const { client, bootstrap, plan } = this;
-    const registryUrl = registryUrlOf(this.nodes[0] as ClusterNode);
+    const { client, bootstrap, access, plan } = this;
+    const first = this.nodes[0] as ClusterNode;
+    const registryUrl = plan.isOfInit ? `https://${hostOf(first)}:${INIT_HTTP_PORT}` : registryUrlOf(first);
     return {
       client,
       bootstrap,
+      access,
       registryUrl,
       replicas: plan.nodes,
       hasAcls: plan.hasAcls,
@@ -116,7 +129,7 @@ export class UsedDeployment {
   }
 
   async open(isNew: boolean): Promise<void> {
-    const { nodes, hasAcls, hasMirror, hasTiering } = this.plan;
+    const { nodes, isOfInit, hasAcls, hasMirror, hasTiering } = this.plan;
     const network = await Network.create(nodes + 2);
     if (typeof network === "string") throw new Error(network);
     this.network = network;
@@ -132,23 +145,33 @@ export class UsedDeployment {
       prefix: [...prefix, "env", ...probe, ...AWS_VARIABLES],
     }));
     if (hasTiering) await this.#startObjectStore(network.sites.slice(0, nodes));
-    this.nodes = await this.#configure(sites.slice(0, nodes), isNew, (id) => ({
+    const storage = hasTiering ? tiering(nodes) : {};
+    this.nodes = await this.#configure(sites.slice(0, nodes), isNew && !isOfInit, (id) => ({
       "log.dirs": join(this.diskOf(id), "data"),
       ...(hasAcls && AUTHORIZER),
-      ...(hasTiering && tiering(nodes)),
+      ...storage,
     }));
+    if (isOfInit) await this.#secure(sites, isNew, storage);
+    const properties = { "bootstrap.servers": this.bootstrap, ...this.access.properties };
+    writeFileSync(this.clientFile, `${asArguments(properties).join("\n")}\n`);
     if (hasMirror) {
       const settings = { "log.dirs": join(this.home, "standby") };
       [this.standby] = await this.#configure(sites.slice(nodes, nodes + 1), isNew, () => settings);
     }
-    await Promise.all(this.allNodes.map((node) => this.start(node)));
-    this.client = this.#cleanup.adopt(await connect(this.bootstrap), (client) => client.close());
+    await Promise.all(this.allNodes.map((node) => node.isRunning || this.start(node)));
+    this.client = this.#cleanup.adopt(await this.connect(), (client) => client.close());
     await this.inSync();
+  }
+
+  connect(properties: Readonly<Record<string, string>> = {}): Promise<Client> {
+    return connect(this.bootstrap, { ...this.access.properties, ...properties });
   }
 
   /** A node of a new cluster, for a restore. */
   async startEmptyNode(): Promise<ClusterNode> {
-    const settings = { "log.dirs": join(this.home, "restored"), ...(this.plan.hasAcls && AUTHORIZER) };
+    // The restored ACLs of a cluster of `init` allow only its own users.
+    const authorizer = { ...AUTHORIZER, "super.users": "User:node;User:ANONYMOUS" };
+    const settings = { "log.dirs": join(this.home, "restored"), ...(this.plan.hasAcls && authorizer) };
     const [node] = await this.#configure(this.network.sites.slice(-1), true, () => settings);
     await this.start(node as ClusterNode);
     return node as ClusterNode;
@@ -167,6 +190,7 @@ export class UsedDeployment {
   async command(args: readonly string[], { bootstrap = this.bootstrap, exitCodes = [0] } = {}): Promise<string> {
     const program = join(this.checkout, "dist/main.js");
     const command = [bunOf(program), program, ...args, "--bootstrap-server", bootstrap];
+    if (this.plan.isOfInit && bootstrap === this.bootstrap) command.push("--command-config", this.clientFile);
     const { exitCode, stdout, stderr } = await run(command, { timeoutMs: TIMEOUT_MS });
     if (exitCodes.includes(exitCode ?? -1)) return stdout;
     throw new Error(`odradek ${args.join(" ")} exited with ${exitCode}:\n${stdout}${stderr}`);
@@ -188,6 +212,19 @@ export class UsedDeployment {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#cleanup.disposeAsync();
+  }
+
+  async #secure(sites: readonly Site[], isNew: boolean, storage: Record<string, string>): Promise<void> {
+    const cluster = new InitCluster(this.home, this.checkout);
+    const machines = this.nodes.map((node, index) => ({
+      node,
+      site: sites[index] as Site,
+      dataDirectory: join(this.diskOf(node.id), "data"),
+      overrides: { "odradek.metrics.listener": `${hostOf(node)}:${METRICS_PORT}`, ...SHORT_INTERVALS, ...storage },
+    }));
+    if (isNew) await cluster.create(machines, (node) => this.start(node));
+    else for (const node of this.nodes) cluster.configure(node);
+    [this.access, this.shopAccess] = [cluster.accessAs("admin"), cluster.accessAs("shop")];
   }
 
   async #startObjectStore(sites: readonly Site[]): Promise<void> {

@@ -2,7 +2,7 @@
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { ShareConsumer } from "../../../src/client/consumer/share-consumer.ts";
 import { compareRows, type Findings } from "../../../tests/harness/rows.ts";
-import { connect, newTopic, transactor } from "../../../tests/harness/topics.ts";
+import { newTopic, transactor } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS } from "../../../tests/harness/wait.ts";
 import type { UsedDeployment } from "./deployment.ts";
 import { PARTITIONS } from "./used-state.ts";
@@ -20,12 +20,12 @@ export class Jobs {
   }
 
   async add(): Promise<void> {
-    const { client, bootstrap, plan } = this.#deployment;
+    const { client, bootstrap, access, plan } = this.#deployment;
     if (this.#count === 0) {
       await newTopic(client, NAME, PARTITIONS, {}, plan.nodes);
       await alterConfigs(client, "group", NAME, [["share.auto.offset.reset", "earliest"]]);
     }
-    using producer = await transactor(bootstrap, NAME);
+    using producer = await transactor(bootstrap, NAME, access.properties);
     for (let n = 0; n < JOBS_OF_PARTITION; n++) {
       const job = `job ${this.#count++}`;
       await producer.send(NAME, job);
@@ -37,7 +37,7 @@ export class Jobs {
   /** Accepts the open jobs. One that was accepted before, and comes again, would be ahead of them in its partition. */
   async work(): Promise<string[]> {
     if (this.#open.length === 0) return [];
-    const client = await connect(this.#deployment.bootstrap, { "group.id": NAME });
+    const client = await this.#deployment.connect({ "group.id": NAME });
     using _ = { [Symbol.dispose]: () => client.close() };
     const consumer = new ShareConsumer(client, [NAME], { warn() {} });
     const [open, delivered, deadlineMs] = [this.#open.splice(0), [] as string[], performance.now() + TIMEOUT_MS];

@@ -10,7 +10,7 @@ import { fenceProducer } from "../../../src/client/admin/transactions.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { findLeaders } from "../../../src/client/partition-leaders.ts";
 import { readRecordsAt } from "../../../src/client/requests/partition-read.ts";
-import { connect, newTopic, write } from "../../../tests/harness/topics.ts";
+import { newTopic, write } from "../../../tests/harness/topics.ts";
 import { until } from "../../../tests/harness/wait.ts";
 import type { UsedDeployment } from "./deployment.ts";
 import type { Counts } from "./verdict.ts";
@@ -32,7 +32,7 @@ async function heapBytes({ nodes, heapsFile }: UsedDeployment): Promise<number> 
 
 /** By the name of a request: the bytes that the nodes retain for each. */
 export async function measureLeaks(deployment: UsedDeployment): Promise<Record<string, Counts>> {
-  const { bootstrap, client, plan } = deployment;
+  const { client, plan } = deployment;
   await newTopic(client, PLACE.topic, 1, {}, plan.nodes);
   const leaderId = (await findLeaders(client, [PLACE]))(PLACE) as number;
   const requests: Record<string, (client: Client, n: number) => Promise<unknown>> = {
@@ -45,13 +45,13 @@ export async function measureLeaks(deployment: UsedDeployment): Promise<Record<s
     InitProducerId: (each, n) => fenceProducer(each, `repeated-${n % CONNECTIONS}`),
     DescribeConfigs: (each) => describeConfigs(each, "topic", [PLACE.topic]),
     async connection() {
-      const own = await connect(bootstrap);
+      const own = await deployment.connect();
       await own.metadata([PLACE.topic]).finally(() => own.close());
     },
   };
   using cleanup = new DisposableStack();
   const clients = await Array.fromAsync({ length: CONNECTIONS }, async () =>
-    cleanup.adopt(await connect(bootstrap), (each) => each.close()),
+    cleanup.adopt(await deployment.connect(), (each) => each.close()),
   );
   const counts: Record<string, Counts> = {};
   for (const [name, request] of Object.entries(requests)) {

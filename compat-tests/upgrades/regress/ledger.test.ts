@@ -7,6 +7,7 @@ import { deleteCredential } from "../../../src/client/admin/scram.ts";
 import { startBroker } from "../../../src/test-broker/kit/index.ts";
 import { temporary } from "../../../tests/harness/place.ts";
 import { connect, recordOf, write } from "../../../tests/harness/topics.ts";
+import { OPEN_ACCESS } from "./access.ts";
 import { ENTRY_KINDS, KEYS_TOPIC, Ledger, RECORDS_TOPIC, SETTING } from "./ledger.ts";
 import { readBack } from "./read-back.ts";
 
@@ -18,7 +19,15 @@ test("a cluster holds its ledger, and any change behind the ledger's back is fou
   const client = cleanup.adopt(await connect(bootstrap), (each) => each.close());
   const command = async ([name, ...args]) =>
     expect(await runCommand(name, [...args, "--bootstrap-server", bootstrap])).toMatchObject({ exitCode: 0 });
-  const site = { client, bootstrap, registryUrl: broker.schemaRegistryUrl, replicas: 1, hasAcls: false, command };
+  const site = {
+    client,
+    bootstrap,
+    access: OPEN_ACCESS,
+    registryUrl: broker.schemaRegistryUrl,
+    replicas: 1,
+    hasAcls: false,
+    command,
+  };
   for (const _ of [1, 2, 3]) await new Ledger(file).addRound(site);
   const { entries } = new Ledger(file);
   const kinds = ENTRY_KINDS.filter((kind) => kind !== "acls");

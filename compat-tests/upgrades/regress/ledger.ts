@@ -10,6 +10,7 @@ import { createPartitions, deleteTopics } from "../../../src/client/admin/topics
 import type { Client } from "../../../src/client/client.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { connect, newTopic, recordOf, transactor } from "../../../tests/harness/topics.ts";
+import type { ClusterAccess } from "./access.ts";
 
 export const LEDGER_PARTITIONS = 3;
 /** The ledger has all topics, groups, principals and subjects with this prefix, so nothing else may have it. */
@@ -27,6 +28,7 @@ export type Entries = Record<EntryKind, Record<string, string>>;
 export interface LedgerSite {
   readonly client: Client;
   readonly bootstrap: string;
+  readonly access: ClusterAccess;
   readonly registryUrl: string;
   readonly replicas: number;
   readonly hasAcls: boolean;
@@ -88,20 +90,20 @@ export class Ledger {
     }
   }
 
-  async #writeRecords({ bootstrap }: LedgerSite): Promise<void> {
+  async #writeRecords({ bootstrap, access }: LedgerSite): Promise<void> {
     const [round, { records, keys }] = [this.#round, this.entries];
     const note = (partition: number, value: string): void => {
       const count = Object.keys(records).filter((id) => id.startsWith(`${partition}#`)).length;
       records[`${partition}#${count}`] = value;
     };
-    using transactions = await transactor(bootstrap, `${KEPT}writer`);
+    using transactions = await transactor(bootstrap, `${KEPT}writer`, access.properties);
     for (const commits of [true, false, true]) {
       const value = `${commits ? "committed" : "aborted"} in round ${round}`;
       await transactions.send(RECORDS_TOPIC, value);
       await transactions.end(commits);
       for (const partition of commits ? range(LEDGER_PARTITIONS) : []) note(partition, value);
     }
-    const client = await connect(bootstrap);
+    const client = await connect(bootstrap, access.properties);
     using _ = { [Symbol.dispose]: () => client.close() };
     const producer = await Producer.create(client);
     const failures: Error[] = [];
@@ -166,12 +168,13 @@ export class Ledger {
     delete acls[`User:${former}`];
   }
 
-  async #registerSchema({ registryUrl }: LedgerSite): Promise<void> {
+  async #registerSchema({ registryUrl, access }: LedgerSite): Promise<void> {
     const fields = range(this.#round).map((n) => ({ name: `f${n}`, type: "int", default: n }));
     const schema = JSON.stringify({ type: "record", name: "Kept", fields });
     const response = await fetch(`${registryUrl}/subjects/${KEPT}value/versions`, {
       method: "POST",
-      headers: { "content-type": "application/json" },
+      ...access.http,
+      headers: { ...access.http.headers, "content-type": "application/json" },
       body: JSON.stringify({ schema }),
     });
     if (!response.ok) throw new Error(`The registry responded with ${response.status}: ${await response.text()}`);

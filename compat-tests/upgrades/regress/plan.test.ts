@@ -11,9 +11,10 @@ test("four seeds have every pair of the main choices, and eight every combinatio
   expect(new Set(plans(8).map((plan) => choices(plan).join())).size).toBe(8);
 });
 
-test("the default seeds have every step, a mirror and ACLs", () => {
+test("the default seeds have every step, a mirror, ACLs and a cluster of init", () => {
   const steps = new Set(plans(4).flatMap((plan) => plan.steps));
   expect([...steps].sort()).toEqual(["backup", "cuts", "downgrade", "purge", "restart", "traffic", "upgrade"]);
+  expect(plans(4).some(({ isOfInit }) => isOfInit)).toBe(true);
   expect(plans(4).some(({ hasAcls }) => hasAcls)).toBe(true);
   expect(plans(4).some(({ hasMirror, idleTransactionalIds }) => hasMirror && idleTransactionalIds >= 20_000)).toBe(
     true,

@@ -8,6 +8,8 @@ export type StepName = "upgrade" | "traffic" | "purge" | "cuts" | "restart" | "b
 export interface RegressionPlan {
   readonly seed: number;
   readonly nodes: 1 | 3;
+  /** Made by `init` and `join`: a dynamic quorum, with TLS, SCRAM and ACLs. */
+  readonly isOfInit: boolean;
   /** btrfs has a snapshot from just before the day. */
   readonly fileSystem: "ext4" | "btrfs";
   readonly diskBytes: number;
@@ -45,16 +47,18 @@ export function planOf(seed: number): RegressionPlan {
       : ["traffic", ...dice.shuffled<StepName>([...chores, "restart"])];
   // Each of these features is in two of four seeds, once on one node and once on three.
   const isOfFirstPair = bit(0) === bit(1);
+  const isOfInit = nodes === 3 && isOfFirstPair;
   return {
     seed,
     nodes,
+    isOfInit,
     fileSystem,
     diskBytes: (nodes === 1 ? 768 : fileSystem === "btrfs" ? 512 : 384) * MIB,
     fullPercent: bit(1) === 0 ? dice.between(85, 90) : dice.between(50, 84),
     // Each id is one replicated write, which takes most of the time of building three nodes.
     idleTransactionalIds: 1_000 * (nodes === 1 ? dice.between(20, 40) : dice.between(1, 5)),
     abandonedGroups: 100 * dice.between(2, 20),
-    hasAcls: dice.chance(0.5),
+    hasAcls: dice.chance(0.5) || isOfInit,
     hasMirror: dice.chance(0.75),
     hasDeleteDelay: bit(1) === 0,
     hasTiering: bit(1) === 1,
@@ -69,7 +73,7 @@ export function planOf(seed: number): RegressionPlan {
 
 export function describePlan(plan: RegressionPlan): string {
   const state = [
-    plan.nodes === 1 ? "1 node" : `${plan.nodes} nodes`,
+    plan.nodes === 1 ? "1 node" : `${plan.nodes} nodes${plan.isOfInit ? " of init" : ""}`,
     `${plan.fileSystem === "btrfs" ? "btrfs with a snapshot" : plan.fileSystem} at ${plan.fullPercent} %`,
     `${plan.idleTransactionalIds} idle transactional ids`,
     `${plan.abandonedGroups} abandoned groups`,

@@ -21,7 +21,7 @@ import {
   SETTING,
 } from "./ledger.ts";
 
-type Site = Pick<LedgerSite, "client" | "registryUrl">;
+type Site = Pick<LedgerSite, "client" | "access" | "registryUrl">;
 type Found = [id: string, value: string][];
 
 /** Brokers learn of a change one after the other, and a mirror copies groups every few seconds. */
@@ -73,9 +73,9 @@ const READERS: Readonly<Record<EntryKind, (site: Site, entries: Entries) => Prom
     (await readQuotas(client))
       .filter(({ entity }) => isKept(entity[0]?.entityName))
       .flatMap(({ entity, values }) => values.map(({ key, value }) => [entity[0]?.entityName, `${key} ${value}`])),
-  schemas: ({ registryUrl }, { schemas }) =>
+  schemas: ({ registryUrl, access }, { schemas }) =>
     Array.fromAsync(Object.keys(schemas), async (id) => {
-      const body = await (await fetch(`${registryUrl}/schemas/ids/${id}`)).json();
+      const body = await (await fetch(`${registryUrl}/schemas/ids/${id}`, access.http)).json();
       return [id, body.schema ?? JSON.stringify(body)];
     }),
 };

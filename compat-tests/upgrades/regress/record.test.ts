@@ -20,7 +20,7 @@ const longTest = longOnly(test.skipIf(isLong && !(canRunSeeds() && hasCommit(REL
 
 /** Without the features that 0.7 and 0.8 lack in part. */
 function basicPlan(seed) {
-  const features = ["hasDeleteDelay", "hasTiering", "hasShareGroup", "hasCapture", "hasBudget"];
+  const features = ["isOfInit", "hasDeleteDelay", "hasTiering", "hasShareGroup", "hasCapture", "hasBudget"];
   return { ...planOf(seed), ...Object.fromEntries(features.map((feature) => [feature, false])) };
 }
 

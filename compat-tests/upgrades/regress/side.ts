@@ -27,7 +27,9 @@ async function replaceByCopy(home: string): Promise<void> {
   await Bun.$`mount -t tmpfs none ${copy} && env cp -a --sparse=always ${home}/. ${copy} && mount --bind ${copy} ${home}`;
 }
 
-async function runNotifiedDay(deployment: UsedDeployment, releases: DayReleases, delay: string): Promise<unknown> {
+const stepsFileOf = ({ logs }: SideJob): string => join(folder(logs), "steps.log");
+
+async function runNotifiedDay(deployment: UsedDeployment, job: SideJob, delay: string): Promise<unknown> {
   using receiver = startReceiver(BRIDGE_HOST);
   await deployment.command([
     "notifications",
@@ -39,7 +41,7 @@ async function runNotifiedDay(deployment: UsedDeployment, releases: DayReleases,
     "--delay",
     delay,
   ]);
-  return { ...(await runDay(deployment, releases)), messages: receiver.messages, pings: receiver.pings };
+  return { ...(await runDay(deployment, job, stepsFileOf(job))), messages: receiver.messages, pings: receiver.pings };
 }
 
 async function runJob(job: SideJob): Promise<unknown> {
@@ -50,7 +52,7 @@ async function runJob(job: SideJob): Promise<unknown> {
     await deployment.open(task === "build");
     if (task === "build") return await buildUsedState(deployment);
     if (job.notificationDelay !== undefined) return await runNotifiedDay(deployment, job, job.notificationDelay);
-    const result = await runDay(deployment, { baseline, tested });
+    const result = await runDay(deployment, { baseline, tested }, stepsFileOf(job));
     await Promise.all(deployment.allNodes.map((node) => node.kill()));
     const corrupt = (
       await Promise.all(deployment.allNodes.flatMap((node) => node.configuredDirectories).map(corruptionIn))

@@ -13,9 +13,15 @@ const inSections = (name) => REPLAYED.includes(name) || GENERAL_SECTIONS.some(([
 /** By words of the part's name. Every day runs a broker with a registry, and ends with `doctor`. */
 const USES = {
   "The broker": { gate: true, replay: inSections("common-tasks") },
-  "A cluster of `init`": { replay: inPage("production-cluster", "odradek init") },
+  "A cluster of `init`": {
+    gate: inSeed(({ isOfInit }) => isOfInit),
+    replay: inPage("production-cluster", "odradek init"),
+  },
   "The verdict": { gate: true, replay: inPage("production-cluster", "odradek status") },
-  "the disk budget": { replay: inSections("balancing") && inSections("disk-space") },
+  "the disk budget": {
+    gate: inSeed(({ hasBudget }) => hasBudget),
+    replay: inSections("balancing") && inSections("disk-space"),
+  },
   "A running mirror": { gate: inSeed(({ hasMirror }) => hasMirror) },
   "Backup and restore": { gate: inSeed(({ steps }) => steps.includes("backup")), replay: inSections("backup") },
   "The client": { gate: true, replay: inSections("client") },

@@ -1,12 +1,11 @@
 /** Gives a new cluster the state of one that a shop has used for a long time. */
 import { randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
 import { fenceProducer } from "../../../src/client/admin/transactions.ts";
 import type { Client } from "../../../src/client/client.ts";
-import { connect, newTopic, readPartition, recordOf, write } from "../../../tests/harness/topics.ts";
+import { newTopic, readPartition, recordOf, write } from "../../../tests/harness/topics.ts";
 import { addressOf, type UsedDeployment } from "./deployment.ts";
 import { KEPT, Ledger, RECORDS_TOPIC } from "./ledger.ts";
 import type { Counts } from "./verdict.ts";
@@ -92,11 +91,12 @@ async function addClicks({ client, plan }: UsedDeployment): Promise<void> {
 }
 
 /** Over many connections, so that the writes share their fsyncs. */
-async function addIdleClients({ bootstrap, plan }: UsedDeployment, ledger: Ledger): Promise<void> {
+async function addIdleClients(deployment: UsedDeployment, ledger: Ledger): Promise<void> {
+  const { plan } = deployment;
   const connections = 50;
   await Promise.all(
     range(connections).map(async (first) => {
-      const client = await connect(bootstrap);
+      const client = await deployment.connect();
       using _ = { [Symbol.dispose]: () => client.close() };
       for (let n = first; n < plan.idleTransactionalIds; n += connections) await fenceProducer(client, `job-${n}`);
       for (let n = first; n < plan.abandonedGroups; n += connections)
@@ -135,7 +135,7 @@ export async function countKept(client: Client): Promise<Counts> {
 }
 
 export async function buildUsedState(deployment: UsedDeployment): Promise<void> {
-  const { client, plan, standby, home } = deployment;
+  const { client, plan, standby } = deployment;
   const plain = ["orders", "payments", "telemetry", "archive"];
   for (const topic of plain) await newTopic(client, topic, PARTITIONS, {}, plan.nodes);
   const ledger = new Ledger(deployment.ledgerFile);
@@ -152,8 +152,7 @@ export async function buildUsedState(deployment: UsedDeployment): Promise<void> 
   if (plan.steps.includes("backup")) await backUp(deployment);
   await fillDisks(deployment);
   if (standby !== undefined) {
-    const source = join(home, "source.properties");
-    writeFileSync(source, `bootstrap.servers=${deployment.bootstrap}\n`);
+    const source = deployment.clientFile;
     const create = ["mirror", "create", "standby", "--source-config", source, "--topics", COPIED_TOPICS];
     if (plan.hasDeleteDelay) create.push("--delete-delay-ms", "10000");
     await deployment.command(create, { bootstrap: addressOf(standby) });

@@ -10,9 +10,9 @@ const BATCH = 10;
 const PAUSE_MS = 20;
 
 /** Patient, as an application that rides out a failover is: by default kafkajs gives up after five tries. */
-export function clientOf({ bootstrap }: Pick<Target, "bootstrap">): Kafka {
+export function clientOf({ bootstrap }: Pick<Target, "bootstrap">, security = {}): Kafka {
   const retry = { initialRetryTime: 50, maxRetryTime: 500, retries: 200 };
-  return new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry });
+  return new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry, ...security });
 }
 
 export class KafkajsProducer {
@@ -71,9 +71,9 @@ export class KafkajsConsumer {
   /** Why it has stopped for good. */
   failure: Error | null = null;
 
-  constructor(target: Target, groupId: string) {
+  constructor(target: Target, groupId: string, security = {}) {
     this.topic = target.topic;
-    this.consumer = clientOf(target).consumer({
+    this.consumer = clientOf(target, security).consumer({
       groupId,
       sessionTimeout: 6_000,
       heartbeatInterval: 500,
