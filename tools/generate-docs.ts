@@ -1,6 +1,7 @@
 /**
- * Writes the documents that come from tables and types: docs/generated/*.md, docs/compatibility.md and the chart's
- * version. `--check` writes nothing and fails where a committed document is not what the tables say.
+ * Writes the documents that come from tables and types: docs/generated/*.md, docs/compatibility.md, the pages' notes on
+ * parts in preview, and the chart's version. `--check` writes nothing and fails where a committed document is not what
+ * the tables say.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -15,14 +16,24 @@ import { findingsDocument } from "./docs/findings.ts";
 import { httpRoutesDocument } from "./docs/http-routes.ts";
 import { declarationsOf, libraries, referencePage } from "./docs/libraries/reference.ts";
 import { metricsDocument } from "./docs/metrics.ts";
+import { previewPartsIn, withPreviewNote } from "./docs/preview-notes.ts";
 import { CHART_FILE, chartDocument } from "./release/chart.ts";
 
 const root = join(import.meta.dirname, "..");
 
 type Generator = () => string | Promise<string>;
 
-/** Path → content, both from the code alone. */
+/** The pages that are written by hand, apart from their note. */
+function notedPages(): [string, Generator][] {
+  const read = (page: string): string => readFileSync(join(root, page), "utf8");
+  const parts = previewPartsIn(read("docs/stability.md"));
+  const pages = ["docs/*.md", "docs/connect/*.md"].flatMap((glob) => [...new Bun.Glob(glob).scanSync({ cwd: root })]);
+  return pages.map((page) => [page, () => withPreviewNote(page, read(page), parts.get(page) ?? [])]);
+}
+
+/** Path → content. A later entry for a path replaces an earlier one. */
 export const documents: ReadonlyMap<string, Generator> = new Map<string, Generator>([
+  ...notedPages(),
   ["docs/generated/apis.md", apisDocument],
   ["docs/generated/cli.md", cliDocument],
   ["docs/generated/config.md", configDocument],

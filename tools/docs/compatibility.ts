@@ -11,6 +11,7 @@ import type { AnyRow } from "../../src/common/config/row.ts";
 import { apiRows } from "./apis.ts";
 import { differencesBySubject } from "./differences.ts";
 import { code, list, page, table } from "./markdown.ts";
+import { testedProgramsSection } from "./tested-programs.ts";
 
 /** Mismatches that the comparison tests tolerate, as case → reason. These lists may only shrink. */
 const knownMismatches = ["compat-tests/apache/oracle/raw.known.json", "compat-tests/apache/oracle/scripts.known.json"];
@@ -61,10 +62,9 @@ function statusRow(level: string, rows: readonly AnyRow[]): string[] {
 
 const supported = [
   "The [APIs](generated/apis.md) in every stable version; [client telemetry](monitoring.md#client-metrics) when enabled.",
-  "Clients: Java (from 1.0), librdkafka, kafka-python, kafkajs and @platformatic/kafka, and Apache's scripts.",
   "Idempotent producers, transactions, compaction, quotas, follower fetching and multiple log directories.",
   "Classic groups, `group.protocol=consumer` (KIP-848) with online migration, share groups and `group.protocol=streams` (KIP-1071).",
-  `Kafka Streams ${KAFKA_RELEASE}, and Connect in distributed mode and MirrorMaker 2 of 4.3.1; Streams and Connect also with exactly-once.`,
+  "Java's Kafka Streams, and its Connect in distributed mode, both also with exactly-once.",
   "TLS, SASL (Kerberos, PLAIN, SCRAM, OAUTHBEARER), delegation tokens and StandardAuthorizer ACLs: see [Security](security.md).",
   "JAAS files, and Kafka's File, Directory and EnvVar config providers.",
   `Static and dynamic KRaft quorums. Apache Kafka ${KAFKA_RELEASE} and 4.3.1 nodes can take any role in the same cluster: see [Migration](migration.md).`,
@@ -85,6 +85,7 @@ export function compatibilityDocument(): string {
     "# Compatibility",
     `The reference is Apache Kafka ${KAFKA_RELEASE}. ` +
       "The tests in `compat-tests/` send the same requests and commands to both brokers and compare responses, output and files.",
+    ...testedProgramsSection(),
     "## Supported",
     list(...supported),
     "## Not supported",

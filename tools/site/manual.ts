@@ -1,4 +1,4 @@
-/** The pages of the manual, and its navigation by task. */
+/** The pages of the manual, and its navigation: the guide, the optional parts, and the reference. */
 import { join } from "node:path";
 import { version } from "../../package.json";
 import { OTHER_TITLES } from "./other-titles.ts";
@@ -10,7 +10,7 @@ export interface Manual {
   /** Globs of the Markdown files that become pages. */
   readonly pages: readonly string[];
   /**
-   * For each task, its pages with their labels. A page that is missing here is listed under "Other pages", unless its
+   * For each group, its pages with their labels. A page that is missing here is listed under "Other pages", unless its
    * folder is in `indexedFolders`.
    */
   readonly navigation: Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -23,43 +23,46 @@ export interface Manual {
 }
 
 const navigation: Manual["navigation"] = {
-  Start: {
+  Guide: {
     "README.md": "Overview",
     "docs/concepts.md": "Concepts",
-    "docs/stability.md": "What is stable",
     "docs/getting-started.md": "Getting started",
-    "docs/tutorial.md": "Tutorial",
-    "docs/common-tasks.md": "Common tasks",
-    "docs/troubleshooting.md": "Troubleshooting",
-    "docs/cli.md": "The command line",
-    "docs/configuration.md": "Configuration",
+    "docs/testing-your-code.md": "Testing your code",
+    "docs/production-cluster.md": "A production cluster",
+    "docs/users.md": "Users of applications",
+    "docs/status.md": "Status",
+    "docs/backup.md": "Backup and restore",
+    "docs/notifications.md": "Notifications",
+    "docs/what-survives-what.md": "What survives what",
+    "docs/upgrade.md": "Restart and upgrade",
   },
-  "Write applications": {
+  "Optional: write applications": {
     "docs/client.md": "The client",
     "docs/other-languages.md": "Java, Python, Go and .NET",
     "docs/from-kafkajs.md": "Moving from kafkajs",
     "docs/streams.md": "Streams",
     "docs/streams-from-java.md": "Moving from Java's Streams",
-    "docs/testing-your-code.md": "Testing your code",
     "docs/http.md": "HTTP gateway",
     "docs/rest-proxy.md": "REST Proxy's API",
     "docs/packages.md": "Packages and the binary",
     "examples/README.md": "Examples",
     "examples/shop/README.md": "A shop that uses every part",
   },
-  "Look at data": {
+  "Optional: look at data": {
     "docs/console.md": "The console",
     "docs/search.md": "Finding records",
   },
-  "Use schemas": {
+  "Optional: use schemas": {
     "docs/schema-registry.md": "Schema registry",
     "docs/schema-formats.md": "Formats and compatibility",
     "docs/schema-validation.md": "Validation",
   },
-  "Move data in and out": {
+  "Optional: move data in and out": {
+    "docs/tutorial.md": "Tutorial",
     "docs/connect/README.md": "Kafka Connect",
     "docs/connect/workers.md": "Running workers",
     "docs/connect/tasks.md": "Configuring connectors",
+    "docs/production-pipeline.md": "A pipeline in production",
     "docs/connect/change-events.md": "Change capture",
     "docs/connect/postgres-tutorial.md": "PostgreSQL tutorial",
     "docs/connect/postgres-source.md": "PostgreSQL source",
@@ -77,14 +80,8 @@ const navigation: Manual["navigation"] = {
     "docs/connect/writing-connectors.md": "Writing a connector",
     "docs/connect-and-streams.md": "Java's Connect and Streams",
   },
-  Deploy: {
-    "docs/production-cluster.md": "A production cluster",
-    "docs/users.md": "Users of applications",
-    "docs/production-pipeline.md": "A pipeline in production",
-    "docs/machines.md": "Disks, addresses and uninstalling",
-    "docs/certificates-and-tokens.md": "Certificates and tokens",
-    "docs/sizing.md": "Sizing",
-    "docs/clusters.md": "Clusters",
+  "Optional: deploy in other ways": {
+    "docs/clusters.md": "Clusters by hand",
     "docs/containers.md": "Containers",
     "docs/compose-services.md": "Other Compose services",
     "docs/kubernetes.md": "Kubernetes",
@@ -92,8 +89,9 @@ const navigation: Manual["navigation"] = {
     "docs/apply.md": "A cluster as code",
     "docs/tiered-storage.md": "Tiered storage",
   },
-  Secure: {
+  "Optional: more security": {
     "SECURITY.md": "What is open by default",
+    "docs/certificates-and-tokens.md": "Certificates and tokens",
     "docs/security.md": "Securing a cluster by hand",
     "docs/tls.md": "TLS",
     "docs/sasl.md": "SASL",
@@ -106,29 +104,38 @@ const navigation: Manual["navigation"] = {
     "docs/quotas.md": "Quotas",
     "docs/topic-policies.md": "Topic policies",
   },
-  Operate: {
-    "docs/what-survives-what.md": "What survives what",
-    "docs/status.md": "Status",
-    "docs/notifications.md": "Notifications",
+  "Optional: more operations": {
+    "docs/nodes.md": "Add and replace nodes",
+    "docs/machines.md": "Disks, addresses and uninstalling",
+    "docs/sizing.md": "Sizing",
     "docs/monitoring.md": "Monitoring",
     "docs/disk-space.md": "Disk space",
-    "docs/upgrade.md": "Restart and upgrade",
-    "docs/nodes.md": "Add and replace nodes",
     "docs/balancing.md": "Balancing",
-    "docs/backup.md": "Backup and restore",
+    "docs/mirroring.md": "Mirroring",
+    "docs/failover.md": "Site failover",
     "docs/recovery.md": "Recovery",
     "docs/corruption.md": "Corruption",
-    "docs/performance.md": "Performance",
   },
-  "Come from Apache Kafka": {
-    "docs/compatibility.md": "Compatibility",
+  "Optional: come from Apache Kafka": {
     "docs/migration.md": "Migrating node by node",
     "docs/import-zookeeper.md": "Importing from ZooKeeper",
-    "docs/mirroring.md": "Mirroring",
-    "docs/failover.md": "Failing over",
     "docs/zookeeper.md": "ZooKeeper and old clients",
   },
-  "Look up": {
+  "Reference: questions": {
+    "docs/common-tasks.md": "Common tasks",
+    "docs/troubleshooting.md": "Troubleshooting",
+    "docs/stability.md": "What is stable",
+    "docs/compatibility.md": "Compatibility",
+    "docs/performance.md": "Performance",
+    "docs/limits.md": "Limits",
+    "docs/platforms.md": "Platforms",
+    "docs/glossary.md": "Glossary",
+    "CHANGELOG.md": "Changelog",
+    "docs/earlier-releases.md": "Releases before 0.9",
+  },
+  "Reference: details": {
+    "docs/cli.md": "The command line",
+    "docs/configuration.md": "Configuration",
     "docs/generated/config.md": "Settings",
     "docs/generated/cli.md": "Commands and flags",
     "docs/generated/odradek-client.md": "odradek/client",
@@ -141,14 +148,12 @@ const navigation: Manual["navigation"] = {
     "docs/generated/errors.md": "Errors",
     "docs/generated/findings.md": "Findings",
     "docs/generated/metrics.md": "Metrics",
+    "docs/backup-reference.md": "How backups work",
+    "docs/status-reference.md": "Findings in detail",
     "docs/failure-reference.md": "How failures are handled",
     "docs/repair-reference.md": "How logs are repaired",
     "docs/balancer-reference.md": "How the balancer works",
     "docs/security-reference.md": "Security reference",
-    "docs/limits.md": "Limits",
-    "docs/platforms.md": "Platforms",
-    "docs/glossary.md": "Glossary",
-    "CHANGELOG.md": "Changelog",
   },
   "Work on Odradek": {
     "CONTRIBUTING.md": "Contributing",
@@ -177,7 +182,7 @@ export const manual: Manual = {
   // Most readers want an answer first, then a guide, then the reference, and last what is written for contributors.
   searchWeights: [
     [/^docs\/(common-tasks|troubleshooting|other-languages)\./, 1.5],
-    [/^(docs\/(adr|internals)\/|bench\/|ARCHITECTURE|CHANGELOG|CONTRIBUTING)/, 0.35],
+    [/^(docs\/(adr|internals)\/|bench\/|docs\/earlier-releases|ARCHITECTURE|CHANGELOG|CONTRIBUTING)/, 0.35],
     [/^docs\/generated\/odradek-/, 0.4],
     [/^(docs\/(generated\/|glossary)|examples\/)/, 0.5],
     [/-reference\./, 0.7],

@@ -112,7 +112,7 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     "change-the-port-or-the-data-directory": "another port; where data is stored; which ports are used; ports to open",
     "accept-remote-clients":
       "allow access from other machines; cannot connect from another machine; listen on all interfaces; reachable from the network",
-    "run-as-a-service": "too many open files; start at boot; graceful shutdown; exit codes",
+    "run-as-a-service": "start at boot",
   },
   "docs/cli.md": {
     "starting-and-stopping": "stop the broker; run in the background",
@@ -151,6 +151,7 @@ export const OTHER_TITLES: Readonly<Record<string, Readonly<Record<string, strin
     "on-one-machine": "local cluster; several or three brokers on a laptop",
     "on-several-machines": "production cluster; multi-node cluster; high availability",
     "racks-and-fetching-from-followers": "rack awareness; availability zones",
+    "as-a-systemd-service": "too many open files; graceful shutdown; exit codes",
   },
   "docs/nodes.md": {
     "add-a-broker": "add a node; scale a cluster; more capacity",

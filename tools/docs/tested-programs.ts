@@ -1,0 +1,64 @@
+/** The clients and programs of other projects that the tests run, for docs/compatibility.md. */
+import { KAFKA_RELEASE } from "../../protocol/release.ts";
+import { table } from "./markdown.ts";
+
+interface TestedProgram {
+  readonly name: string;
+  /** Each version, with the file that installs it. */
+  readonly versions: Readonly<Record<string, string>>;
+  /** Programs that reach Kafka through this one, and that no test runs. */
+  readonly builtOnIt?: string;
+}
+
+const SETUP = "tests/harness/setup.ts";
+const NPM = "compat-tests/package.json";
+const RECENT_JAVA = { [KAFKA_RELEASE]: "protocol/release.ts", "4.3.1": "tests/harness/java.ts" };
+
+export const testedPrograms: readonly TestedProgram[] = [
+  {
+    name: "Apache's Java clients and scripts",
+    versions: { ...RECENT_JAVA, "2.6.0": SETUP, "1.0.0": SETUP },
+    builtOnIt: "Spring Kafka, Flink, Spark's Kafka source, Kafka UI, AKHQ, Logstash",
+  },
+  { name: "Kafka Streams", versions: { [KAFKA_RELEASE]: "protocol/release.ts" }, builtOnIt: "ksqlDB" },
+  {
+    name: "Kafka Connect and MirrorMaker 2",
+    versions: { "4.3.1": "tests/harness/java.ts" },
+    builtOnIt: "Java's connectors",
+  },
+  {
+    name: "librdkafka, as confluent-kafka for Python, and as Debian's kcat",
+    versions: { "2.11.0": SETUP },
+    builtOnIt: "Confluent's clients for .NET and Go, rust-rdkafka, ClickHouse, Vector",
+  },
+  { name: "kafkajs", versions: { "2.2.4": "package.json" }, builtOnIt: "NestJS's Kafka transport" },
+  { name: "@platformatic/kafka", versions: { "2.12.1": NPM } },
+  { name: "kafka-python", versions: { "2.2.15": SETUP } },
+  { name: "aiokafka", versions: { "0.12.0": SETUP }, builtOnIt: "FastStream" },
+  {
+    name: "Sarama",
+    versions: { "1.45.2": "compat-tests/clients/legacy/clients.test.ts" },
+    builtOnIt: "Filebeat, Telegraf",
+  },
+  {
+    name: "franz-go, only with the manual's example",
+    versions: { "1.22.5": "tests/docs/other-languages.test.ts" },
+    builtOnIt: "Redpanda Console",
+  },
+  { name: "Confluent's schema registry client for Python", versions: { "2.16.2": SETUP } },
+  { name: "Confluent's schema registry client for Node", versions: { "1.10.1": NPM } },
+];
+
+export function testedProgramsSection(): string[] {
+  return [
+    "## Does my client or program work?",
+    "Odradek's tests run the programs in the first column. **No test runs those in the last column.** " +
+      "They reach Kafka through a tested client, so expect them to produce, consume and administer as they do on Apache Kafka. " +
+      "A feature that reads the brokers' JMX metrics does not work, such as some of the charts of Kafka UI. " +
+      "Neither does one that needs a Java plugin inside the broker.",
+    table(
+      ["Tested", "Versions", "Built on it, and not tested"],
+      testedPrograms.map(({ name, versions, builtOnIt = "" }) => [name, Object.keys(versions).join(", "), builtOnIt]),
+    ),
+  ];
+}
