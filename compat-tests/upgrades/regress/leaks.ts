@@ -16,6 +16,8 @@ import type { UsedDeployment } from "./deployment.ts";
 import type { Counts } from "./verdict.ts";
 
 const SPAN_REQUESTS = 3_000;
+/** Each costs a TLS handshake and the hashing of a password. */
+const SPAN_LOGINS = 450;
 const NOISE_BYTES = 100 * SPAN_REQUESTS;
 /** They share their fsyncs. */
 const CONNECTIONS = 30;
@@ -55,9 +57,11 @@ export async function measureLeaks(deployment: UsedDeployment): Promise<Record<s
   );
   const counts: Record<string, Counts> = {};
   for (const [name, request] of Object.entries(requests)) {
+    const isLogin = name === "connection" && plan.isOfInit;
+    const count = isLogin ? SPAN_LOGINS : SPAN_REQUESTS;
     const span = async (): Promise<number> => {
       const repeat = async (each: Client, first: number): Promise<void> => {
-        for (let n = first; n < SPAN_REQUESTS; n += CONNECTIONS) await request(each, n);
+        for (let n = first; n < count; n += CONNECTIONS) await request(each, n);
       };
       await Promise.all(clients.map(repeat));
       return heapBytes(deployment);
@@ -66,7 +70,7 @@ export async function measureLeaks(deployment: UsedDeployment): Promise<Record<s
     let bytes = second - first;
     // A table that doubles its capacity, or a periodic task, can add that much once. A leak adds it again.
     if (bytes > NOISE_BYTES) bytes = Math.min(bytes, (await span()) - second);
-    counts[`each ${name}`] = { retained: Math.max(0, bytes) / SPAN_REQUESTS };
+    counts[`each ${name}`] = { [isLogin ? "retainedByLogin" : "retained"]: Math.max(0, bytes) / count };
   }
   return counts;
 }

@@ -34,6 +34,8 @@ const MEASURES = {
   keptProducts: { label: "keys kept in the compacted topic", factor: 1, slack: 0, moreIsBetter: true },
   lostWithAcks1: { label: "records lost with acks=1", factor: 3, slack: 5, isHarm: true },
   retained: { label: "memory retained, bytes", factor: 2, slack: 300 },
+  // The same noise, divided by fewer requests.
+  retainedByLogin: { label: "memory retained with TLS and SCRAM, bytes", factor: 2, slack: 2_000 },
   freeSpace: { label: "least free space, MiB", factor: 2, slack: 0, moreIsBetter: true },
   written: { label: "written, MiB", factor: 1.3, slack: 20 },
   diskPages: { label: "written in disk pages, MiB", factor: 1.5, slack: 30 },
