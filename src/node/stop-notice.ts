@@ -1,6 +1,7 @@
 /**
  * A node stops rather than follow a leader that lacks its committed metadata. To the others it would look like any
- * node that is down, while they serve without that metadata. So it leaves a notice for `odradek status` with the leader.
+ * node that is down, while they serve without that metadata. So it leaves a notice for `odradek status` with the
+ * leader.
  */
 import { messageOf } from "../../base/message-of.ts";
 import type { Ports } from "../../base/ports.ts";

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { backupMutants } from "./backup/mutants.ts";
 import { balancerMutants } from "./balancer/mutants.ts";
 import { clusterMutants } from "./cluster/mutants.ts";
+import { deletionMutants } from "./deletions/mutants.ts";
 import { mirrorMutants } from "./mirror/mutants.ts";
 import { changesOf, mutants } from "./mutants.ts";
 import { raftMutants } from "./raft/mutants.ts";
@@ -22,6 +23,7 @@ const all = [
   mirrorMutants,
   balancerMutants,
   backupMutants,
+  deletionMutants,
 ].flat();
 
 test.each(all.map((mutant) => [mutant.name, mutant] as const))("%s: the mutant applies", (_, mutant) => {

@@ -4,6 +4,7 @@
  * start until an operator deletes one. A copy is not served while its original is corrupt or may be in an offline
  * directory.
  */
+import { assert } from "../../base/assert.ts";
 import type { Logger } from "../../base/ports.ts";
 import type { Log } from "../log/log.ts";
 import type { LogDirectory } from "./log-dir.ts";
@@ -56,6 +57,8 @@ function takeOver(kept: Log | null, strayed: Log | null): void {
  * Startup never resumes a move. A future log without its original may be the only data. It is kept while the original
  * may be in an offline directory, and marked stray if that is corrupt or missing, so that it is not mistaken for the
  * copy of a new log.
+ *
+ * Example: orders-0 was moving from disk 1 to disk 2. Its copy on disk 2 is deleted only if disk 1 has loaded orders-0.
  */
 async function cleanUpFutureLogs(
   directory: LogDirectory,
@@ -64,6 +67,8 @@ async function cleanUpFutureLogs(
 ): Promise<void> {
   for (const { name, topic, partition } of directory.moving.left()) {
     if (directories.some((each) => each.offline === null && each.log(topic, partition) !== null)) {
+      const hasOriginal = directories.some(({ logs }) => logs.has(`${topic}-${partition}`));
+      assert(hasOriginal, "an unfinished copy is deleted only beside its original");
       await directory.moving.drop(topic, partition);
     } else if (directories.every(({ offline }) => offline === null)) {
       const kept = await directory.moving.markStray(name);

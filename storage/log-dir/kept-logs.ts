@@ -28,7 +28,9 @@ export type Deletion =
   | { readonly why: "unconfirmed" }
   /** Its records were being set aside for a truncation that has not taken place. */
   | { readonly why: "unfinished" }
-  /** The repair's log has its records below that offset. "passed" deletes only the segments that end there or earlier. */
+  /**
+   * The repair's log has its records below that offset. "passed" deletes only the segments that end there or earlier.
+   */
   | {
       readonly why: "copied" | "passed";
       readonly repair: RepairManifest;
@@ -48,8 +50,8 @@ export const keptKindOf = (name: string): KeptKind | undefined => NAME.exec(name
 export const keptName = (topic: string, partition: number, kind: KeptKind, id: string): string =>
   markedDirectoryName(topic, partition, `${kind}_${id}`, STRAY_DIRECTORY_SUFFIX);
 
-/** An unfinished copy that has given way to the former files is kept under its repair's id. */
-export const isSpareOf = (name: string, { id }: RepairManifest): boolean => name.includes(`.committed_${id}_`);
+/** An abandoned copy is an unfinished one that the former files have replaced. Its name has the id of its repair. */
+export const isAbandonedCopyOf = (name: string, { id }: RepairManifest): boolean => name.includes(`.committed_${id}_`);
 
 /** The paths of the segments, ascending. In a stopped node's directory of release 0.8 they are not hidden yet. */
 export function keptSegments(disk: Disk, path: string): string[] {
@@ -132,7 +134,11 @@ export class KeptLogs {
     return exists;
   }
 
-  /** The only function that deletes kept records. */
+  /**
+   * The only function that deletes kept records. For example, the segments of a replica's former files begin at 0, 100
+   * and 200, and its new copy is fsynced up to 150. Then `passed` deletes only the first segment. `copied` deletes all
+   * three, once the copy has caught up with the leader.
+   */
   async delete(name: string, deletion: Deletion): Promise<void> {
     assertMayDelete(name, deletion);
     const { disk } = this.options;
@@ -185,7 +191,7 @@ function assertMayDelete(name: string, deletion: Deletion): void {
   else if (deletion.why === "unfinished") assert(kind !== "replaced", "former files are not set aside by a truncation");
   else {
     const { repair } = deletion;
-    assert(kind === "replaced" || isSpareOf(name, repair), "a repair deletes only its own files");
+    assert(kind === "replaced" || isAbandonedCopyOf(name, repair), "a repair deletes only its own files");
     assert(!repair.keepsFiles, "files with records that the leader may lack are kept");
     assert(deletion.why === "copied" || !repair.missedElection, "files that no election has compared are kept");
     if (deletion.why === "unassigned") return;

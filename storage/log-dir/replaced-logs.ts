@@ -18,7 +18,7 @@ import { isCorruption } from "../segment/corrupt-file.ts";
 import type { FilePool } from "../segment/file-pool.ts";
 import { Segment } from "../segment/segment.ts";
 import { defaultLogSettings } from "../settings.ts";
-import { type Deletion, isSpareOf, type KeptLogs, keptName, keptSegments } from "./kept-logs.ts";
+import { type Deletion, isAbandonedCopyOf, type KeptLogs, keptName, keptSegments } from "./kept-logs.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import type { RepairManifest } from "./repair-manifests.ts";
 import type { SetAside } from "./set-aside.ts";
@@ -113,8 +113,8 @@ export class ReplacedLogs {
     if (deleted !== null) this.host.deleteSoon(deleted);
   }
 
-  /** Sets the partition's current log aside, which is an unfinished copy, until its repair has ended. */
-  async keepSpare(topic: string, partition: number, repair: RepairManifest): Promise<void> {
+  /** Renames the partition's current log, which is an unfinished copy, and keeps it until its repair has ended. */
+  async abandonCopy(topic: string, partition: number, repair: RepairManifest): Promise<void> {
     const { kept, setAside, logs } = this.host;
     const name = keptName(topic, partition, "committed", `${repair.id}_${kept.randomId()}`);
     await logs.get(logDirectoryName(topic, partition))?.sync();
@@ -123,12 +123,12 @@ export class ReplacedLogs {
     setAside.found([name]);
   }
 
-  sparesOf(repair: RepairManifest): string[] {
-    return this.host.setAside.all.flatMap(({ name }) => (isSpareOf(name, repair) ? name : []));
+  abandonedCopiesOf(repair: RepairManifest): string[] {
+    return this.host.setAside.all.flatMap(({ name }) => (isAbandonedCopyOf(name, repair) ? name : []));
   }
 
-  async deleteSpares(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
-    for (const name of this.sparesOf(deletion.repair)) await this.host.setAside.delete(name, deletion);
+  async deleteAbandonedCopies(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
+    for (const name of this.abandonedCopiesOf(deletion.repair)) await this.host.setAside.delete(name, deletion);
   }
 
   /**

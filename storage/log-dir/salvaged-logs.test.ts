@@ -92,7 +92,7 @@ test("former files come back with their offsets, also after a restart, and the c
   await run(directory.replaced.replace("orders", 0, TOPIC_ID));
   append(await run(directory.create("orders", 0, TOPIC_ID)));
   const { replaced } = await restart();
-  await run(replaced.keepSpare("orders", 0, { id: "id" }));
+  await run(replaced.abandonCopy("orders", 0, { id: "id" }));
   await run(replaced.restore(replaced.all[0], "orders", 0));
   const last = await restart();
   expect(last.log("orders", 0)).toMatchObject({ logStartOffset: 2, highWatermark: 5, logEndOffset: 5 });

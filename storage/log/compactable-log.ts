@@ -141,6 +141,9 @@ export class CompactableLog {
    * Replaces the inputs with the fsynced output, and resolves when that is durable. It renames the output to `.swap`,
    * the inputs to `.deleted`, and the output to its final names. After a crash, interrupted-work.ts completes or rolls
    * back the swap.
+   *
+   * Example: the inputs begin at 0 and 100, and the next segment at 200. The output begins at 0, and has those records
+   * below 200 that compaction has kept, at their old offsets.
    */
   async replace(inputs: readonly Segment[], output: Segment): Promise<void> {
     const { segments, store, commit, producers, options } = this.log;

@@ -86,6 +86,10 @@ export class LocalLog {
     return this.highWatermark;
   }
 
+  /**
+   * Hides the records below `offset` from readers. Only committed records can be hidden: with a high watermark of 100,
+   * offset 80 is accepted, and offset 120 is an error. Returns false if the log starts there or later already.
+   */
   advanceLogStart(offset: number, reason: LogStartReason): boolean {
     this.health.ensureUsable();
     if (offset > this.highWatermark) {
@@ -142,8 +146,14 @@ export class LocalLog {
     this.commit.noteDirectory();
   }
 
-  /** Deletes the oldest segments that the rule selects, at most `countMax`. Returns how many. */
-  deleteBy(rule: RetentionRule, countMax = Infinity): number {
+  /**
+   * Deletes the oldest segments that the rule selects, at most `countMax`. Returns how many. `keptFrom` selects
+   * nothing: it is the first offset that the caller relies on keeping, and is asserted against the rule's choice.
+   *
+   * Example: the segments begin at 0, 100 and 200, and the high watermark is 150. Even if the rule selects all three,
+   * only the first is deleted, because the second has uncommitted records. The log then starts at 100.
+   */
+  deleteBy(rule: RetentionRule, countMax = Infinity, keptFrom = Infinity): number {
     if (this.isSplitting) return 0;
     return this.health.guard(() => {
       const found = deletable(this, rule, countMax);
@@ -153,9 +163,9 @@ export class LocalLog {
       if (found.length === 0) return 0;
       const next = this.segments.at(found.length) as Segment;
       assert(next.baseOffset <= this.highWatermark, "retention deletes only committed records");
+      assert(next.baseOffset <= keptFrom, "retention deletes no record that its caller must keep");
       if (!rule.isLocalOnly && next.baseOffset > this.logStartOffset)
         this.advanceLogStart(next.baseOffset, rule.reason);
-      assert(rule.isLocalOnly || next.baseOffset <= this.logStartOffset, "no reader can reach a deleted segment");
       const what = rule.isLocalOnly ? "local copies of segments" : "segments";
       this.options.logger.info(
         `${this.name}: Deleting ${what} below offset ${next.baseOffset} (${found.length} in all) due to ${reasonText[rule.reason]}`,

@@ -434,7 +434,10 @@ export class Log {
     return deleted;
   }
 
-  /** Advances the log start offset and deletes the segments below it: for the metadata log, after a snapshot. */
+  /**
+   * Advances the log start offset and deletes the segments below it: for the metadata log, after a snapshot. If the
+   * segments begin at 0, 100 and 200, a snapshot at offset 150 hides the records below 150, and deletes one segment.
+   */
   deleteBefore(offset: number, reason: LogStartReason = "snapshot"): number {
     this.advanceLogStart(offset, reason);
     return this.local.deleteBy(belowLogStart(this.local.logStartOffset));

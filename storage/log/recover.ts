@@ -327,7 +327,12 @@ class Loader {
     return walk.position + walk.sizeBytes === segment.sizeBytes && next === this.fsyncedOffset;
   }
 
-  /** Reads every segment from the recovery point on, and truncates the log after the last valid batch. */
+  /**
+   * Reads every segment from the recovery point on, and truncates the log after the last valid batch.
+   *
+   * Example: the log is known to be fsynced up to offset 100. An invalid batch at 120 is a torn write, so the log is
+   * truncated to 120. One at 80 is corruption, so nothing is truncated, and the log fails to load.
+   */
   private async recoverTail(): Promise<void> {
     const from = this.options.recoverAll === true ? 0 : this.recoveryPoint;
     const unflushed = this.segments.count === 0 ? [] : this.segments.from(from);

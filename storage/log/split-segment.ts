@@ -187,6 +187,12 @@ export class SegmentSplit {
     piece.setModified(segment.modifiedMs());
   }
 
+  /**
+   * Adds the fsynced piece to the log, and removes its batches from the segment. The last piece replaces the segment.
+   *
+   * Example: a segment has the offsets 0 to 99, and the log starts at 40. The first piece has 70 to 99, so the segment
+   * is truncated to 0 to 69. The last piece has 40 to 69, and the segment is deleted with the offsets below 40.
+   */
   private async install(piece: Segment, isLast: boolean): Promise<void> {
     const { segment } = this;
     const { local } = this.log;
@@ -195,9 +201,12 @@ export class SegmentSplit {
     local.isSplitting = true;
     local.truncationCount++;
     try {
+      assert(
+        !isLast || piece.baseOffset <= local.logStartOffset,
+        "a split deletes no record above the log start offset",
+      );
       local.segments.insertAfter(segment, piece);
       if (isLast) {
-        assert(piece.baseOffset <= local.logStartOffset, "a split deletes no record above the log start offset");
         const freedBytes = segment.sizeBytes - piece.sizeBytes;
         logger.info(`${local.name}: Split a segment at offset ${piece.baseOffset} to free ${freedBytes} bytes`);
         local.deleteSegments([segment]);

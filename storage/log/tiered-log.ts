@@ -2,7 +2,6 @@
  * What tiered storage needs of a log: the files of its closed segments, their deletion after the upload, and a restart
  * above records that exist only in the remote tier.
  */
-import { assert } from "../../base/assert.ts";
 import { inSlices } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { producerSnapshotAt } from "../producer-state/producer-rebuild.ts";
@@ -95,7 +94,12 @@ export class TieredLog {
     return { logStartOffset, endOffset: offset, epochs: below, producerSnapshot };
   }
 
-  /** Empties the log and continues it after the history. @throws CORRUPT_MESSAGE, before anything is removed */
+  /**
+   * Empties the log, and continues it after records that only the remote tier has. If the history covers the offsets 0
+   * to 499, the log still starts at 0, and its next record gets offset 500.
+   *
+   * @throws CORRUPT_MESSAGE, before anything is removed
+   */
   startAfter(history: LogHistory): Promise<void> {
     return startAfterHistory(this.local, history);
   }
@@ -123,9 +127,12 @@ export class TieredLog {
     if (!this.local.truncating) this.deleteLocalCopies(oldestBytes(bytes), copiedEndOffset);
   }
 
+  /**
+   * Deletes the local segments that the rule selects, as far as the remote tier has them. If the segments begin at 0,
+   * 100 and 200, and the records below 100 are uploaded, at most the first segment is deleted.
+   */
   private deleteLocalCopies(rule: RetentionRule, copiedEndOffset: number): void {
-    if (this.local.deleteBy(copiedOnly(rule, copiedEndOffset)) === 0) return;
-    assert(this.local.segments.first.baseOffset <= copiedEndOffset, "the remote tier has every deleted local segment");
+    this.local.deleteBy(copiedOnly(rule, copiedEndOffset), Infinity, copiedEndOffset);
   }
 
   private find({ baseOffset, sizeBytes }: ClosedSegment): Segment {

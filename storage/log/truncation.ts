@@ -9,6 +9,10 @@ import type { Segment } from "../segment/segment.ts";
 import type { EpochEntry } from "./leader-epochs.ts";
 import type { LocalLog } from "./local-log.ts";
 
+/**
+ * Removes the records from `offset` on, in whole batches. If the last two batches have the offsets 90 to 94 and 95 to
+ * 99, then offset 97 removes the second batch, and the log ends at 95. Resolves with false if nothing was removed.
+ */
 export async function truncateTo(log: LocalLog, offset: number): Promise<boolean> {
   const { segments, epochs, health } = log;
   health.ensureUsable();
@@ -41,6 +45,10 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
   return true;
 }
 
+/**
+ * Removes all records. A log with the offsets 0 to 99 that is restarted at 500 gives its next record offset 500.
+ * The caller asserts that the records may go, because only it knows why.
+ */
 export async function truncateFullyAndStartAt(log: LocalLog, offset: number, logStartOffset: number): Promise<void> {
   log.health.ensureUsable();
   log.options.logger.info(`${log.name}: Truncating the whole log and starting at offset ${offset}`);

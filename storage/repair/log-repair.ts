@@ -1,7 +1,7 @@
 /**
- * The steps that repair a segment of a running log (ADR 80): `survey`, `collect`, `plan` and `apply`, and `refresh` when
- * no damaged segment is left. Only the last two change a record or a derived file. The swap is that of the cleaner, so
- * a crash leaves either the damaged segment, which is found again, or the repaired one.
+ * The steps that repair a segment of a running log (ADR 80): `survey`, `collect`, `plan` and `apply`, and `refresh`
+ * when no damaged segment is left. Only the last two change a record or a derived file. The swap is that of the
+ * cleaner, so a crash leaves either the damaged segment, which is found again, or the repaired one.
  *
  * A step throws CompactionStopped if the log is truncated or closed meanwhile.
  */
@@ -82,7 +82,13 @@ export class LogRepair {
     });
   }
 
-  /** Swaps the segment. Resolves to where the damaged bytes of the patches that are not harmless are kept. */
+  /**
+   * Replaces the segment by a copy that has the patches. Resolves with the files that keep the corrupt bytes of each
+   * patch that loses or revives a record.
+   *
+   * Example: the batch with the offsets 40 to 49 is corrupt. If another replica has supplied it, the copy has all
+   * records. If none has, the copy has a gap from 40 to 49, which only `mayDrop` allows.
+   */
   apply(plan: SegmentPlan, mayDrop = true): Promise<string[]> {
     const { log, directory } = this;
     const { segment, patches } = plan;

@@ -1,4 +1,7 @@
-/** The note at the top of each page on a part in preview. The links in the table of docs/stability.md decide which pages get one. */
+/**
+ * The note at the top of each page on a part in preview. The links in the table of docs/stability.md decide which pages
+ * get one.
+ */
 import { dirname, join, relative } from "node:path";
 
 const STABILITY_PAGE = "docs/stability.md";

@@ -619,6 +619,10 @@ export class ReplicaManager {
     await this.diskWork.onLogs(dropped, DELETING_MAX, "log deletion", (each) => this.deleteLog(each));
   }
 
+  /**
+   * Deletes the log of a replica that the metadata has removed. Broker 1 does that when a reassignment from the brokers
+   * 1, 2 and 3 to the brokers 2, 3 and 4 is complete.
+   */
   private async deleteLog({ topic: { name: topic }, partition, replica }: Dropped): Promise<void> {
     if (replica !== undefined)
       await Promise.all([this.fetchers.unfollow(replica), this.moves.cancel(topic, partition)]);

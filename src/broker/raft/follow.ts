@@ -62,7 +62,10 @@ export function replicated(state: RaftState, event: EventOf<"replicated">): Step
   return unchanged({ ...state, voters, kraftVersion, log });
 }
 
-/** Committed records are never truncated. No valid leader asks for that. */
+/**
+ * Committed records are never truncated, and no valid leader asks for that. If the log ends at 100, and the high
+ * watermark is 90, `endOffset` is between 90 and 100.
+ */
 export function truncate(state: RaftState, endOffset: number, lastEpoch: number): Step {
   assert(state.role.name !== "leader", "a leader's log only grows");
   assert(endOffset >= (state.highWatermark ?? 0), "what is committed is not truncated");

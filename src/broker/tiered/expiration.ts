@@ -12,7 +12,10 @@ import { type RemoteSegment, states } from "./segment.ts";
 
 const CONFIRMATION_POLL_MS = 100;
 
-/** Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. */
+/**
+ * Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. If both tiers
+ * together have 350 MB, and the limit is 200 MB, one segment of 100 MB goes. A second would leave less than the limit.
+ */
 export function applyTotalRetention({ config, clock }: TierContext, remote: RemoteLog): void {
   const { log, rules, topic } = remote.replica;
   if (!rules.deletes) return;
@@ -53,6 +56,10 @@ function obsoleteSegments({ config }: TierContext, remote: RemoteLog): RemoteSeg
   });
 }
 
+/**
+ * Deletes the remote segments that no reader can reach. If the log starts at 150, the segment with the offsets 0 to 99
+ * is deleted, and the one with 100 to 199 stays.
+ */
 export async function deleteObsolete(context: TierContext, remote: RemoteLog): Promise<void> {
   const { replica } = remote;
   const wasEnabled = replica.log.tiered.isEnabled;

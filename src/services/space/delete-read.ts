@@ -23,6 +23,9 @@ export interface ReadLogPrefix {
 /**
  * Deletes the oldest segments that have been read, until `wantedBytes` are gone. If those are not enough, it splits
  * segments, provided that `splitEffort` returns an effort.
+ *
+ * Example: the segments of a log begin at 0, 100 and 200, and its slowest reader is at offset 150. The first segment is
+ * deleted. A split then removes the offsets 100 to 149 from the second. Everything from 150 on stays.
  */
 export async function deleteReadRecords(
   { clock, clusterClock, replicas }: SpaceHost,
@@ -54,8 +57,7 @@ export async function deleteReadRecords(
     await step(log, () => {
       const { sizeBytes, logStartOffset } = log;
       const offset = readOffset();
-      log.local.deleteBy(readByAll(log.local, offset, minAgeMs, nowMs), 1);
-      assert(log.logStartOffset <= Math.max(logStartOffset, offset), "the budget deletes no unread segment");
+      log.local.deleteBy(readByAll(log.local, offset, minAgeMs, nowMs), 1, Math.max(logStartOffset, offset));
       leftBytes -= sizeBytes - log.sizeBytes;
     });
   }

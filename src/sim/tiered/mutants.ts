@@ -9,8 +9,8 @@ export const tieredMutants: readonly Mutant[] = [
     replace: "segment.baseOffset <= copiedEndOffset",
     // Otherwise the assertion would stop the node before a reader misses the records.
     also: {
-      file: "storage/log/tiered-log.ts",
-      find: "this.local.segments.first.baseOffset <= copiedEndOffset",
+      file: "storage/log/local-log.ts",
+      find: "next.baseOffset <= keptFrom",
       replace: "true",
     },
   },

@@ -169,9 +169,13 @@ export class LogMove {
     }
   }
 
-  /** Restarts the copy at the log start offset, possibly inside a batch, if the next records were deleted. */
+  /**
+   * Restarts the copy if retention has deleted the records that it needs next. If the copy ends at 100, and the
+   * original now starts at 300, the copy is emptied, and continues with the batch that has offset 300.
+   */
   private async restartIfBehindLogStart(copy: Log): Promise<boolean> {
     const { log } = this.options.replica;
+    assert(copy !== log, "a move restarts only a copy that no client reads");
     if (copy.logEndOffset >= log.localLogStartOffset) return false;
     if (log.localLogStartOffset > log.logStartOffset) {
       await copy.tiered.startAfter(await log.tiered.historyBelow(log.localLogStartOffset));
@@ -179,12 +183,14 @@ export class LogMove {
     }
     const first = firstOffsetOf(log);
     if (copy.logEndOffset === first) return false;
-    assert(copy !== log, "a move restarts only a copy that no client reads");
     await copy.truncateFullyAndStartAt(first);
     return true;
   }
 
-  /** Synchronous, so that nothing is appended to either log meanwhile. */
+  /**
+   * Replaces the original by the copy. If the copy ends at 990 and the original at 1,000, it first copies those ten
+   * records. It is synchronous, so that nothing is appended to either log meanwhile.
+   */
   private swap(copy: Log): void {
     const { replica, source, target } = this.options;
     const { log } = replica;
@@ -195,6 +201,7 @@ export class LogMove {
     copy.updateHighWatermark(log.highWatermark);
     if (log.logStartOffset > copy.logStartOffset) copy.advanceLogStart(log.logStartOffset, "leader");
     copy.producers.takeOver(log.producers);
+    assert(copy.logEndOffset === log.logEndOffset, "a log moves with all its records");
     source.moving.giveUp(log);
     target.moving.takeOver(copy);
     replica.moveTo(copy);

@@ -308,14 +308,14 @@ test.each([
   lone.shared.tier = {
     async historyAt(_: Replica, offset: number, isInLeaderLog: LineageCheck) {
       lineage.push([offset, await isInLeaderLog(2, offset)]);
-      return {};
+      return { endOffset: offset + 1 };
     },
   } as unknown as RemoteTier;
   await follow();
   await respond({ error: "OFFSET_MOVED_TO_TIERED_STORAGE" });
   expect([await listOffset(local), await listOffset(start)]).toEqual([-4, -2]);
   if (end !== null) await reply({ topics: [{ partitions: [{ errorCode: 0, ...end }] }] });
-  expect([lineage, started]).toEqual([expected, end === null ? [] : [{ logStartOffset: start }]]);
+  expect([lineage, started]).toEqual([expected, end === null ? [] : [{ logStartOffset: start, endOffset: local }]]);
 });
 
 test.each([

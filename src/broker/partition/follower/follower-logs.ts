@@ -122,7 +122,8 @@ export class FollowerLogs {
         replica.onLeaderFetchResponse(highWatermark, logStartOffset);
       }
       if (!(cause instanceof BeginsEarlier)) throw cause;
-      // Append this batch now: the leader rejects a fetch below its log start offset.
+      // This log is empty at offset 45, say, where the leader's log starts, but the leader's batch has 40 to 49. The
+      // log restarts at 40. The batch is appended now, because the leader would reject a fetch at 40.
       const kept = new Uint8Array(records as Uint8Array); // the response is discarded meanwhile
       assert(log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset), "the log has only deleted records");
       const emptied = log.truncateFullyAndStartAt(cause.firstOffset);
@@ -200,10 +201,18 @@ export class FollowerLogs {
     this.truncateFrom(followed, offset, truncate);
   }
 
-  /** Runs the truncation once the records from that offset on are set aside, where they must be. */
+  /**
+   * Runs the truncation, after a copy of the records from `offset` on has been set aside if they may be committed.
+   *
+   * Example: the follower is in the ISR, its log ends at 100, and its high watermark is 90. A truncation to 95 needs no
+   * copy. One to 80, as after an unclean election, first copies the offsets 80 to 99 to a `-stray` directory.
+   */
   private truncateFrom(followed: FetchState, offset: number, truncate: Reset): void {
     assert(!followed.replica.isLeader, "replication truncates only a follower");
     const copied = this.keepDiverged(followed, offset);
+    const { log, rules } = followed.replica;
+    const isExpendable = offset >= log.highWatermark || rules.mirror !== null;
+    assert(copied !== null || isExpendable, "committed records are set aside before a follower truncates them");
     if (copied === null) this.startDiskWork(followed, truncate());
     else
       this.changeLog(

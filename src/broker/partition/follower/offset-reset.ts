@@ -22,7 +22,11 @@ export interface FollowedLeader {
 /** Changes the log. The fetcher calls it only if it still follows that leader. */
 export type Reset = () => Promise<unknown>;
 
-/** After OFFSET_OUT_OF_RANGE: the leader's log ends earlier (after an unclean election), or starts later. */
+/**
+ * After OFFSET_OUT_OF_RANGE. Say the follower's log ends at 100. If the leader's ends at 80, as after an unclean
+ * election, the follower truncates to 80. If the leader's starts at 300, the follower empties its log, and continues at
+ * 300.
+ */
 export async function resetToLeaderRange(
   leader: FollowedLeader,
   logger: Logger,
@@ -64,7 +68,10 @@ export async function resetAfterRemoteTier(leader: FollowedLeader): Promise<Rese
   // Retention on the leader has overtaken the response: the next fetch gets OFFSET_OUT_OF_RANGE.
   if (localStart <= Math.max(logStartOffset, replica.logEndOffset)) throw new KafkaError("OFFSET_OUT_OF_RANGE");
   const history = await tier.historyAt(replica, localStart - 1, (epoch, offset) => isInEpoch(leader, epoch, offset));
-  return () => log.tiered.startAfter({ ...history, logStartOffset });
+  return () => {
+    assert(log.logEndOffset <= history.endOffset, "the remote tier has every record of this log");
+    return log.tiered.startAfter({ ...history, logStartOffset });
+  };
 }
 
 export async function leaderOffset(leader: FollowedLeader, place: keyof typeof timestamps): Promise<number> {

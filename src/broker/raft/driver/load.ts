@@ -44,10 +44,13 @@ export async function reconcile(log: Log, snapshots: Snapshots): Promise<void> {
 /**
  * Replaces the log by the latest snapshot. The older snapshots are durably deleted first: recovery accepts missing
  * records only below the earliest snapshot, so a power loss in between would otherwise look like corruption.
+ *
+ * Example: the log ends at 100, and the leader has sent a snapshot up to 500. The log is emptied, and continues at 500.
  */
 export async function startLogAt(offset: number, log: Log, snapshots: Snapshots): Promise<void> {
+  assert(offset <= (snapshots.latestId?.offset ?? -1), "the latest snapshot has the metadata below the new log");
   await snapshots.keepLatest();
-  assert(offset <= (snapshots.earliestId?.offset ?? -1), "a snapshot has the metadata below the new log");
+  assert(offset <= (snapshots.earliestId?.offset ?? -1), "no older snapshot is left below the new log");
   await log.truncateFullyAndStartAt(offset);
 }
 

@@ -6,7 +6,7 @@ import { CorruptFile } from "../../../../storage/segment/corrupt-file.ts";
 import { bytes, path, silent } from "../testing/raft-fixture.ts";
 import { encodeEntries } from "./batches.ts";
 import { electionText, readElection } from "./quorum-store.ts";
-import { setAsideCorruptLog } from "./repair.ts";
+import { MetadataRepair, setAsideCorruptLog } from "./repair.ts";
 
 const SEGMENT = "00000000000000000000.log";
 const batch = (offset: number, epoch = 2) => encodeEntries({ records: [bytes("a")] }, offset, epoch, 0);
@@ -55,3 +55,15 @@ test.each([RangeError, ReferenceError, Error])(
     await expect(setAside([batch(1)], {}, new Bug("a bug"))).rejects.toThrow("a bug");
   },
 );
+
+test("the former files stay until the new log has all that the leader has committed", async () => {
+  const disk = await setAside([batch(1)], { committedOffset: 2 });
+  const log = { logEndOffset: 0, setOwner() {} };
+  const repair = new MetadataRepair({ disk, path, logger: silent, clock: { ticksMs: () => 0 } }, log, {});
+  const hasFormerFilesAt = (offset) => {
+    log.logEndOffset = offset;
+    repair.step({ highWatermark: offset, leaderHighWatermark: 500, role: { name: "follower" } });
+    return disk.info(`${path}.corrupt-stray`) !== null;
+  };
+  expect([hasFormerFilesAt(499), hasFormerFilesAt(500)]).toEqual([true, false]);
+});

@@ -2,6 +2,7 @@
  * Repairs the metadata log (ADR 78). If it cannot be loaded, its files are set aside, and the node fetches it again
  * like a new one. A running node has the metadata in memory, so it replaces a corrupt log with a new snapshot.
  */
+import { assert } from "../../../../base/assert.ts";
 import { messageOf } from "../../../../base/message-of.ts";
 import * as batch from "../../../../protocol/records/batch.ts";
 import { LOG_SUFFIX, offsetOf, STRAY_DIRECTORY_SUFFIX } from "../../../../storage/files/names.ts";
@@ -163,6 +164,9 @@ export class MetadataRepair implements LogOwner {
       restart?.formerEnd === undefined &&
       (role.name === "leader" || highWatermark >= (leaderHighWatermark ?? Infinity))
     ) {
+      // If the leader has committed 500 records, say, the former files stay until the new log has those 500.
+      const hasCommitted = role.name === "leader" || log.logEndOffset >= (leaderHighWatermark ?? Infinity);
+      assert(hasCommitted, "the new metadata log has every committed record before the former files are deleted");
       removeTree(disk, strayPath(path));
       this.hasStray = false;
       logger.info(`The metadata log is repaired, up to offset ${highWatermark}`);

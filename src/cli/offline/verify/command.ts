@@ -107,8 +107,8 @@ function verifyIdentity(disk: Disk, path: string, report: VerifyReport, known: K
     const text = readText(disk, file) ?? "";
     const idKey = properties.version === 0 ? "broker.id" : "node.id";
     if (!text.includes(`${idKey}=`)) report.damage(file, `version ${properties.version} requires ${idKey}`);
-    const stranger = text.split("\n").find((line) => line !== "" && !IDENTITY_LINE.test(line));
-    if (stranger !== undefined) report.damage(file, `unexpected line ${stranger}`);
+    const unexpected = text.split("\n").find((line) => line !== "" && !IDENTITY_LINE.test(line));
+    if (unexpected !== undefined) report.damage(file, `unexpected line ${unexpected}`);
     if (!/^[A-Za-z0-9_-]+$/.test(clusterId)) report.damage(file, `invalid cluster.id ${clusterId}`);
     const conflict = identityConflict(nodeId, directoryId, readCleanShutdown(disk, path).brokerEpoch, known);
     if (conflict !== null) report.damage(file, conflict);

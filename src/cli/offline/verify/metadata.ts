@@ -245,8 +245,8 @@ function verifyVote({ disk, report }: MetadataToVerify, directory: string, known
   report.read(text.length);
   try {
     const { leaderId, votedFor, epoch } = parseElection(text, path);
-    const stranger = Object.keys(JSON.parse(text)).find((name) => !VOTE_FIELDS.has(name));
-    if (stranger !== undefined) report.damage(path, `unknown entry ${stranger}`);
+    const unexpected = Object.keys(JSON.parse(text)).find((name) => !VOTE_FIELDS.has(name));
+    if (unexpected !== undefined) report.damage(path, `unknown entry ${unexpected}`);
     const version = /"data_version":0/.test(text) ? 0 : 1;
     if ((version === 0) !== text.includes("currentVoters"))
       report.damage(path, `the fields do not match data_version ${version}`);

@@ -3,6 +3,7 @@
  * runs inside `exclusively`, and can be repeated, because MySQL commits its statements one by one.
  */
 import { type CopySnapshot, type CopyState, type CopyStep, stepCopy } from "../sink-support/copy-machine.ts";
+import { assertMayRemoveRows } from "../sink-support/row-removal.ts";
 import { type Change, Misfit } from "./changes.ts";
 import type { CopyStates } from "./copy-states.ts";
 import type { Column, Table, Target, TargetName } from "./dialect.ts";
@@ -75,8 +76,13 @@ export class Rebuilds {
     return (table !== null || snapshot?.mode === "rebuild") && this.#target.exists(this.workName(copy, table, slot));
   }
 
-  /** Performs the step's effect, and stores its state. */
-  async perform(copy: string, before: CopyState, { state, effect }: CopyStep, save: SaveState): Promise<void> {
+  /**
+   * Performs the step's effect, and stores its state. If the table has the keys 1, 2 and 3, and the snapshot has 1 and
+   * 3, `prune` deletes the row with key 2. `replace` swaps in the work table, which has the other two rows.
+   */
+  async perform(copy: string, before: CopyState, step: CopyStep, save: SaveState): Promise<void> {
+    assertMayRemoveRows(before, step);
+    const { state, effect } = step;
     if (effect === undefined) return state === before ? undefined : save(state);
     const target = this.#target;
     const table = await target.describe(this.#tables.nameOf(copy));

@@ -15,20 +15,27 @@ export async function applyKeep(archive: Archive, keepMs: number, transfer: Tran
  * Keeps every time from `sinceMs` on restorable, so the last backup before it stays too. An object is deleted only
  * after all manifests that need it, and before the one that lists it as released. Resolves with the number of removed
  * backups.
+ *
+ * Example: backups 1 to 4 are from 01:00, 02:00, 03:00 and 04:00, and `sinceMs` is 03:30. Backups 1 and 2 are removed.
+ * Backup 3 stays, because a restore as of 03:30 begins with it.
  */
 export async function prune(archive: Archive, sinceMs: number, transfer: Transfer): Promise<number> {
   const { store } = archive;
   const sequences = await archive.sequences();
   const old = sequences.slice(0, await archive.countUpTo(sequences, sinceMs));
-  const oldestKept = (await archive.firstBackup(old.toReversed()))?.sequence;
-  if (oldestKept === undefined || oldestKept === sequences[0]) return 0;
+  const kept = await archive.firstBackup(old.toReversed());
+  if (kept === null || kept.sequence === sequences[0]) return 0;
+  assert(
+    kept.isComplete && kept.timeMs <= sinceMs,
+    "the oldest backup that stays restores the first time that is kept",
+  );
+  const oldestKept = kept.sequence;
   let removed = 0;
   for (const sequence of old.filter((each) => each <= oldestKept)) {
     const manifest = await archive.findManifest(sequence);
     if (manifest === null) continue; // another process is pruning too
     await transfer.each(manifest.released, SMALL_REQUESTS, (key) => store.delete(key));
     if (sequence === oldestKept) break;
-    assert(sequence < oldestKept, "a later backup restores every time that is kept");
     await store.delete(manifestKey(sequence));
     if (manifest.isComplete) removed++;
   }

@@ -2,6 +2,7 @@
  * The broker's part of a restore. A restored topic is a mirror topic whose batches a client brings: it is created,
  * appended to, stopped, sealed and released by the mirror's own steps (ADR 35). The broker keeps no state of a restore.
  */
+import { assert } from "../../../../base/assert.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { resultOf } from "../../../../protocol/own/messages/json-reply.ts";
@@ -127,13 +128,18 @@ function committedEnd({ clock }: RestoreHost, replica: Replica): Promise<number>
   });
 }
 
+/**
+ * Moves the start of an empty log to the backup's first offset, such as 300. A log that has records stays as it is,
+ * because an interrupted restore continues at its end.
+ */
 async function begin(services: RestoreHost, command: Command<"begin">): Promise<number> {
   const replica = ownedLeader(services, command);
   const mustMove = (): boolean => replica.log.sizeBytes === 0 && replica.logEndOffset < command.offset;
   if (mustMove()) {
     await rewrite(services, replica, async () => {
-      if (ownedLeader(services, command) === replica && mustMove())
-        await replica.log.truncateFullyAndStartAt(command.offset);
+      if (ownedLeader(services, command) !== replica || !mustMove()) return;
+      assert(replica.log.logStartOffset === replica.logEndOffset, "a restore restarts only a log without records");
+      await replica.log.truncateFullyAndStartAt(command.offset);
     });
   }
   return committedEnd(services, replica);

@@ -422,7 +422,10 @@ export class CopiedPartition {
     return this.#context.ports.clock.nowMs() - Math.max(this.lagSinceMs, this.#emptiedMs) > retentionMs;
   }
 
-  /** Empties the log, unless it has changed meanwhile. */
+  /**
+   * Empties the log, unless it has changed meanwhile. If the copy ends at 100, and the source now starts at 300, the
+   * copy continues at 300.
+   */
   #restartAt(offset: number, onRestarted: () => void): Promise<void> {
     const { replica } = this;
     const { logEndOffset } = replica;

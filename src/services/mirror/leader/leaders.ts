@@ -1,5 +1,6 @@
 /** The mirror partitions that this broker leads, and its responses to the coordinator. */
 
+import { assert } from "../../../../base/assert.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicLag } from "../../../broker/apis/handler/mirrors.ts";
 import { partitionOf } from "../../../broker/metadata/image.ts";
@@ -199,7 +200,10 @@ export class MirrorLeaders {
     const restart = async (): Promise<void> => {
       // Also a log that ends exactly there: the source's first batch may begin below its log start.
       const isBelow = replica.logEndOffset <= offset && replica.log.logStartOffset < offset;
-      if (isAllowed() && isBelow) await replica.log.truncateFullyAndStartAt(offset);
+      if (!isAllowed() || !isBelow) return;
+      // The copy ends at 100, say, and the source starts at 300. An operator has accepted that gap.
+      assert(replica.highWatermark <= offset, "the source has deleted every committed record of its copy");
+      await replica.log.truncateFullyAndStartAt(offset);
     };
     if (!isAllowed()) return false;
     this.#truncating.add(replica);

@@ -26,6 +26,9 @@ export function rewrite(
 /**
  * Removes the records from `offset` on, and keeps all earlier ones in either tier. If the leader changes while a remote
  * segment is being read back, the log ends below `offset`, and the mirror copies the rest from the source.
+ *
+ * Example: the copy ends at 200, but the source has lost its records from 150 on. If a remote segment has 100 to 199,
+ * the local log restarts at 100, and gets the offsets 100 to 149 back from that segment.
  */
 export async function truncateBothTiers(
   context: MirrorContext,

@@ -160,7 +160,11 @@ export class TransactionUndo {
     return endOffset === tail.to;
   }
 
-  /** Resolves with false while it waits for the followers. */
+  /**
+   * Writes the end of the log again, with ABORT markers in place of its COMMIT markers. If the first commit after the
+   * recovery point is at offset 90, and the log ends at 100, the offsets 90 to 99 are set aside, truncated, and
+   * appended again. Resolves with false while it waits for the followers.
+   */
   async #undo(replica: Replica, tail: UndoneTail): Promise<boolean> {
     const { log, leaderEpoch } = replica;
     const isLed = (): boolean => replica.isLeader && replica.leaderEpoch === leaderEpoch && replica.log === log;
@@ -169,8 +173,11 @@ export class TransactionUndo {
     if (isRewritten && log.logEndOffset >= tail.to) return isReplicated(replica);
     if (!(await this.#hasWholeCopy(replica, tail)) && !(await this.#keep(replica, tail)))
       throw new Error("This broker lacks the records that were set aside. Move the leadership to one that has them.");
-    if (!isRewritten && log.logEndOffset > tail.from)
+    if (!isRewritten && log.logEndOffset > tail.from) {
+      const [firstKept = null] = this.#keptBatches(replica, tail);
+      assert(firstKept !== null, "the records are set aside before a failover truncates them");
       await rewrite(this.#context, replica, async () => isLed() && log.truncateTo(tail.from));
+    }
     // Until a follower has truncated too, its old position would count as an acknowledgement of the new batches.
     if (!isRewritten && !isReplicated(replica)) return false;
     assert(leaderEpoch > tail.sourceEpoch, "the promotion's leader epoch is above those of the source");

@@ -145,7 +145,10 @@ export class Attempt {
     return this.directory.reserve.hasSpare(sizeBytes);
   }
 
-  /** Resolves to where damaged bytes are kept; null if the disk has no room. */
+  /**
+   * Resolves with the files that keep the dropped bytes, or with null if the disk has no room. If the offsets 40 to 49
+   * are corrupt here and on broker 2, and broker 3 has not responded, they are not dropped: broker 3 may have them.
+   */
   private async apply(plan: SegmentPlan, mayDrop: boolean): Promise<string[] | null> {
     const { segment, patches } = plan;
     const { path } = segment.file;

@@ -5,7 +5,7 @@ const blocked = (kind, copyHelps, isLeader = false) => {
   return { type: "blocked", obstacle: { kind, sources: ["broker 2"] }, copyHelps, isLeader };
 };
 const copying = blocked("loss", true);
-const failed = (isSpare) => ({ type: "failed", message: "EIO", isSpare });
+const failed = (hasMinIsrWithout) => ({ type: "failed", message: "EIO", hasMinIsrWithout });
 
 test.each([
   ["a whole copy is not requested early", 4, [copying], "repairing"],
@@ -17,7 +17,7 @@ test.each([
   ["a loss is reported at once", 0, [blocked("loss", false)], "lost report acceptWrites"],
   ["a loss ends the copy", 5, [copying, blocked("size", false)], "lost report acceptWrites withdrawCopy"],
   ["a valid log ends the copy", 5, [copying, { type: "valid" }], "repairing withdrawCopy resumeService"],
-  ["errors get a spare replica copied", 6, [failed(true)], "waiting report requestCopy"],
+  ["errors get a replica copied that producers do not need", 6, [failed(true)], "waiting report requestCopy"],
   ["errors leave a needed replica in the ISR", 6, [failed(false)], "waiting report"],
   ["the fourth retry surveys again", 3, [{ type: "retry" }], "repairing surveyAgain"],
   ["the fifth does not", 4, [{ type: "retry" }], "repairing"],

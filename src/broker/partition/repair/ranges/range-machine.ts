@@ -19,8 +19,8 @@ export interface RangeState {
 
 export type RangeEvent =
   | { readonly type: "blocked"; readonly obstacle: Obstacle; readonly copyHelps: boolean; readonly isLeader: boolean }
-  /** `isSpare`: the partition accepts all writes without this replica. */
-  | { readonly type: "failed"; readonly message: string; readonly isSpare: boolean }
+  /** `hasMinIsrWithout`: the partition accepts all writes without this replica. */
+  | { readonly type: "failed"; readonly message: string; readonly hasMinIsrWithout: boolean }
   | { readonly type: "replaced"; readonly wasAllValid: boolean }
   /** "recurring": rewrites find no bad batch, and yet do not end the errors. */
   | { readonly type: "retry" | "recurring" | "valid" | "stop" };
@@ -49,7 +49,7 @@ export function stepRange(state: RangeState, event: RangeEvent): RangeStep {
     }
     case "failed":
       if (failures < FAILURES_BEFORE_COPY) return [state];
-      return event.isSpare ? requestCopy(state) : wait(state, `the end of this error: ${event.message}`);
+      return event.hasMinIsrWithout ? requestCopy(state) : wait(state, `the end of this error: ${event.message}`);
     case "replaced":
       return [{ ...state, wasAllValid: event.wasAllValid }];
     case "retry": {

@@ -95,7 +95,8 @@ export class RangeRepair {
       });
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof DiskError)) throw error;
-      if (this.isNeeded) this.handle({ type: "failed", message: error.message, isSpare: this.isSpare });
+      if (this.isNeeded)
+        this.handle({ type: "failed", message: error.message, hasMinIsrWithout: this.hasMinIsrWithout });
     }
     if (this.isNeeded) {
       this.stepAfter(exponentialBackoffMs(RETRY_MIN_MS, this.state.failures, RETRY_MAX_MS));
@@ -104,12 +105,12 @@ export class RangeRepair {
     if (!this.log.local.health.isUsable) return this.end();
     const backoffMs = this.host.repairs.history.corruptionFound({ ...this.subject, cause: "corruption" });
     const restMs = this.state.wasAllValid ? Math.min(REST_MAX_MS, backoffMs) : 0;
-    if (restMs > 0 && this.isSpare) this.handle({ type: "recurring" });
+    if (restMs > 0 && this.hasMinIsrWithout) this.handle({ type: "recurring" });
     this.stepAfter(restMs);
   }
 
   /** Whether the partition accepts all writes without this replica. */
-  private get isSpare(): boolean {
+  private get hasMinIsrWithout(): boolean {
     const { role, rules } = this.replica;
     return role.isr.filter((id) => id !== this.host.nodeId).length >= rules.minInsyncReplicas;
   }

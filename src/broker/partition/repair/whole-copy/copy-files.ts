@@ -1,4 +1,4 @@
-/** The files of one repair: the current log, the former files, the spare copies and the manifest. */
+/** The files of one repair: the current log, the former files, the abandoned copies and the manifest. */
 import type { Log } from "../../../../../storage/log/log.ts";
 import type { Deletion } from "../../../../../storage/log-dir/kept-logs.ts";
 import type { LogDirectory } from "../../../../../storage/log-dir/log-dir.ts";
@@ -27,7 +27,7 @@ export class RepairFiles {
     this.home = directory;
   }
 
-  /** That of the former files. Until there are any, it follows the log, which may be moved. */
+  /** The log directory that has the former files. Until there are any, it is the one that has the log now. */
   get directory(): LogDirectory {
     if (this.former === undefined) this.home = this.holders[0] ?? this.home;
     return this.home;
@@ -41,16 +41,19 @@ export class RepairFiles {
     return this.directories.filter(({ offline }) => offline === null);
   }
 
-  /** After an interrupted move there may be two. */
+  /** The log directories that have the partition's log. After an interrupted move between disks there may be two. */
   private get holders(): LogDirectory[] {
     return this.online.filter(({ logs, corruptLogs }) => logs.has(this.name) || corruptLogs.has(this.name));
   }
 
-  hasSpare(manifest: RepairManifest): boolean {
-    return this.online.some(({ replaced }) => replaced.sparesOf(manifest).length > 0);
+  hasAbandonedCopy(manifest: RepairManifest): boolean {
+    return this.online.some(({ replaced }) => replaced.abandonedCopiesOf(manifest).length > 0);
   }
 
-  /** Each fact reads the disk when it is used. A mirror may truncate committed records, so its copy lacks none. */
+  /**
+   * Compares the former files with the copy; each getter reads the disk. A mirror may truncate committed records on
+   * purpose, so for a mirror's topic the copy never counts as lacking records.
+   */
   compare(copy: Log | undefined, isMirror: boolean): FormerFacts | null {
     const { former } = this;
     if (former === undefined) return null;
@@ -73,7 +76,7 @@ export class RepairFiles {
     };
   }
 
-  /** Null if corruption hides it. */
+  /** The log end offset and last epoch of the former files. Null if there are none, or if their end is corrupt. */
   formerEnd(): LogEnd | null {
     const end = this.former === undefined ? null : this.home.replaced.endOf(this.former);
     return end === null ? null : logEndOf(end);
@@ -90,7 +93,11 @@ export class RepairFiles {
     for (const { manifests } of this.online) manifests.remove(this.subject.topicId, this.subject.partition);
   }
 
-  /** Leaves an empty log in place of the current one. */
+  /**
+   * Renames the current log, which becomes the former files, and creates an empty log. If orders-0 has the offsets 0 to
+   * 99, they are now in `orders-0.replaced_…-stray`, and orders-0 begins at 0 again. If there are former files already,
+   * the current log is an unfinished copy, and is deleted.
+   */
   async replace(): Promise<void> {
     const { topic, topicId, partition } = this.subject;
     const { directory } = this;
@@ -101,8 +108,9 @@ export class RepairFiles {
   }
 
   /**
-   * Makes the former files the current log, with their corrupt batches in place if they do not load otherwise. The
-   * unfinished copy becomes a spare, because it may have newer records, or the only valid copy of a batch.
+   * Makes the former files the current log again, with their corrupt batches in place if they do not load otherwise.
+   * The unfinished copy is kept as an abandoned copy. If it has the offsets 0 to 59, and batch 40 of the former files
+   * is corrupt, it may have the only valid copy of that batch. It may also have newer records than the former files.
    */
   async restore(manifest: RepairManifest): Promise<void> {
     const { topic, partition } = this.subject;
@@ -112,7 +120,7 @@ export class RepairFiles {
         const copy = holders[0]?.log(topic, partition) ?? undefined;
         const mayHaveMore = manifest.cause !== "compaction" || this.compare(copy, false)?.isReached === true;
         for (const { replaced } of holders) {
-          if (mayHaveMore && copy?.sizeBytes !== 0) await replaced.keepSpare(topic, partition, manifest);
+          if (mayHaveMore && copy?.sizeBytes !== 0) await replaced.abandonCopy(topic, partition, manifest);
           else await replaced.discardCopy(topic, partition);
         }
         await directory.replaced.restore(former, topic, copy?.logStartOffset ?? 0);
@@ -123,13 +131,16 @@ export class RepairFiles {
     await directory.salvaged.load(topic, partition);
   }
 
-  /** The spares go first: without the former files, a startup would take them for the sign of an unfinished repair. */
+  /**
+   * Deletes the abandoned copies, and then the former files. In the other order, a crash in between would leave an
+   * abandoned copy without former files, which tells the next startup that the current log is faulty.
+   */
   async deleteKept(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
-    for (const { replaced } of this.online) await replaced.deleteSpares(deletion);
+    for (const { replaced } of this.online) await replaced.deleteAbandonedCopies(deletion);
     if (this.former !== undefined) await this.home.replaced.delete(this.former, deletion);
   }
 
-  /** Leaves the kept files to the operator. Returns the path of the former files, if there were any. */
+  /** Keeps the former files until an operator deletes them. Returns their path, or null if there are none. */
   async setAside(): Promise<string | null> {
     return this.former === undefined ? null : await this.home.replaced.setAside(this.former, this.subject.topic);
   }

@@ -62,7 +62,7 @@ test.each([
   ["corruption", [1, 2], "waiting"],
   ["request", [1, 2, 3], "waiting"],
 ])("a leader that has no room for a copy after a %s, with the ISR %j, is %s", (cause, isr, phase) => {
-  const state = initialState({ manifest: { cause }, isLoaded: true, hasFormer: false, hasSpare: true });
+  const state = initialState({ manifest: { cause }, isLoaded: true, hasFormer: false, hasAbandonedCopy: true });
   const next = observe(state, { directories: [], leader: 1, isr }, { former: null, queueWaitsFor: "space" });
   expect(next.state.phase).toBe(phase);
 });

@@ -7,6 +7,10 @@
  * 3. When the copy is whole, it deletes those files and reports its real directory.
  *
  * If the partition loses its leader meanwhile, the replica takes its former files back, and starts over later.
+ *
+ * Example: broker 2 has the offsets 0 to 99 of orders-0, and one segment is missing. It leaves the ISR, renames its
+ * directory, and fetches from offset 0. The leader has 120 records by then. When the copy has those 120 and is fsynced,
+ * broker 2 deletes the renamed directory, and joins the ISR again.
  */
 import { assert } from "../../../../../base/assert.ts";
 import type { RepairManifest } from "../../../../../storage/log-dir/repair-manifests.ts";
@@ -36,13 +40,16 @@ export interface RepairStart {
   readonly isLoaded: boolean;
   readonly isMarked: boolean;
   readonly hasFormer: boolean;
-  /** An unfinished copy has given way to the current log, which therefore is the one that had to be replaced. */
-  readonly hasSpare: boolean;
+  /** The replica has abandoned a copy and taken its former files back, so its current log is the faulty one. */
+  readonly hasAbandonedCopy: boolean;
 }
 
-/** Without kept files, a repair ends unless it is requested: whatever had caused it will be found again. */
-export function initialState({ manifest, isLoaded, isMarked, hasFormer, hasSpare }: RepairStart): RepairState {
-  const withOwnLog = hasSpare ? "waiting" : "whole";
+/**
+ * The state follows from the directories on disk. If there are neither former files nor an abandoned copy, the repair
+ * counts as whole and ends. If the log is still faulty, the broker finds that again, and requests a new repair.
+ */
+export function initialState({ manifest, isLoaded, isMarked, hasFormer, hasAbandonedCopy }: RepairStart): RepairState {
+  const withOwnLog = hasAbandonedCopy ? "waiting" : "whole";
   return {
     phase: hasFormer ? "copying" : withOwnLog,
     manifest,
@@ -79,7 +86,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     }
     case "requested": {
       const { manifest, isAdmitted } = state;
-      // A copy that has missed a tombstone says nothing about the former files, which may be corrupt.
+      // The cause describes the former files. If they are corrupt, a copy that then misses a tombstone must not change
+      // the cause to compaction.
       const keepsCause = event.cause === "compaction" && (isAdmitted || hasBadLog(state));
       const caused = keepsCause ? state : { ...state, manifest: { ...manifest, cause: event.cause } };
       return to(hasBadLog(state) ? caused : { ...caused, phase: "waiting", copiesAfterMs: event.copiesAfterMs });
@@ -97,7 +105,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     case "batchSupplied":
       return to(withFlag(state, "suppliedBatch", true));
     case "released":
-      // The copy may have turned out bad meanwhile. It is then the replica's own log, and is replaced in turn.
+      // The finished copy may have turned out to be corrupt meanwhile. It is now the replica's own log, so the repair
+      // goes on, and replaces it by a further copy.
       if (hasBadLog(state)) return to({ ...state, isAdmitted: false });
       return to({ ...state, phase: "ended", isLost: false }, "end", "report");
   }
@@ -116,14 +125,15 @@ function withFlag(
 function noteElections(state: RepairState, { partition, nodeId, log }: RepairFacts, isBusy: boolean): RepairState {
   if (partition === undefined) return state;
   const isUnclean = partition.leaderRecoveryState === RECOVERING || partition.overruled?.includes(nodeId) === true;
-  // While an effect reopens the log there is none, although it has not failed to load.
+  // While an effect reopens the log, `log` is null too, but that does not mean that it has failed to load.
   const isMissed = log === null && !isBusy && leavesOneCandidate(partition, nodeId);
   return withFlag(withFlag(state, "keepsFiles", isUnclean), "missedElection", isMissed);
 }
 
 function observed(state: RepairState, facts: RepairFacts): RepairStep {
   const next = decide(state, facts);
-  // A replica with a full disk must still be able to return to its partition, so the report goes first.
+  // Storing the manifest can wait on a full disk. The report comes before it, so that the replica can return to its
+  // partition even then.
   const isUrgent = (effect: RepairEffect): boolean => effect === "pause" || effect === "report";
   if (!next.state.mustStore && !next.effects.includes("replace") && !next.effects.includes("restore")) return next;
   return to(next.state, ...next.effects.filter(isUrgent), "store", ...next.effects.filter((each) => !isUrgent(each)));
@@ -140,7 +150,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   }
   if (mustRestore(state, facts)) return to(state, "restore");
   if (log !== null && (state.phase === "whole" || hasEveryRecord(state, facts, partition))) return finish(state, facts);
-  // A log that has only missed a tombstone has become the partition's truth, or has caught up under another leader.
+  // The log had only missed a tombstone, and is in the ISR again before its copy began. It has either been elected, so
+  // that the other replicas follow it, or caught up with another leader. No copy is needed.
   if (former === null && state.manifest.cause === "compaction" && !state.isLost && partition.isr.includes(nodeId)) {
     return finish({ ...state, phase: "whole", isAdmitted: false }, facts);
   }
@@ -163,7 +174,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
     return to({ ...state, warnedInEpoch: partition.leaderEpoch }, "warnCannotLead");
   }
   if (hasBadLog(state)) return leave(state, facts, partition);
-  // The copy was offered while there was no leader, or Apache Kafka has run on this directory and removed the mark.
+  // An unfinished copy may lack its lost mark: it withdrew the mark while the partition had no leader, or Apache Kafka
+  // has run on this directory and removed it. Once there is a leader, the replica reports itself as lost again.
   const isElectable = former !== null && !state.isLost && !isMarkedLost(partition, nodeId);
   if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER)
     return to({ ...state, isLost: true }, "report");
@@ -171,7 +183,10 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   return needsRoom && mayDeletePassed(state, partition, nodeId) ? to(state, "fsync", "deletePassed") : to(state);
 }
 
-/** Whether the replica must offer another log than its current one, because the partition has no leader. */
+/**
+ * Whether the replica must load other files, because the partition has no leader and may need them. If the copy has 30
+ * records, and the former files have 100, the former files become the log again.
+ */
 export function mustRestore(state: RepairState, facts: RepairFacts): boolean {
   const { partition, nodeId, former } = facts;
   if (partition?.leader !== NO_LEADER || state.phase === "whole") return false;
@@ -179,7 +194,10 @@ export function mustRestore(state: RepairState, facts: RepairFacts): boolean {
   return !hasEveryRecord(state, facts, partition) && former.canLead;
 }
 
-/** Whether a copy that has not caught up with a leader is nevertheless as good as the former files. */
+/**
+ * Whether a copy that has not caught up with a leader can replace the former files anyway. For example, the leader has
+ * died, the former files end at offset 100, and the copy has reached 100 too.
+ */
 function hasEveryRecord(
   state: RepairState,
   { nodeId, former, log }: RepairFacts,
@@ -190,11 +208,16 @@ function hasEveryRecord(
   // A copy becomes a candidate by joining the ISR, or by an unclean election.
   if (isCandidate && !state.isLost && !isMarkedLost(partition, nodeId)) return true;
   if (partition.leader !== NO_LEADER || state.phase !== "copying") return false;
-  // A compacted copy lacks each key whose last record it has not reached. Only a candidate's files reach all of those.
+  // The leader's compaction may have removed a key's record at offset 50, because a newer one is at 110. A copy up to
+  // 100 then lacks that key. A candidate's files have all committed records, so no newer one lies beyond them.
   return (isCandidate || !log.isCompacted) && former.isReached;
 }
 
-/** The former files may stop being electable only while two other replicas have every committed record. */
+/**
+ * Whether a copy that lacks disk space may delete the former segments whose offsets it has already fetched. The former
+ * files can then never lead again, so two other replicas must have every committed record. On broker 3, an ISR of 1 and
+ * 2 allows it, and an ISR of only broker 1 does not.
+ */
 export function mayDeletePassed(
   { manifest }: RepairState,
   { isr, leader }: PartitionRegistration,
@@ -204,6 +227,10 @@ export function mayDeletePassed(
   return leader !== NO_LEADER && isr.filter((id) => id !== nodeId).length >= 2;
 }
 
+/**
+ * Ends a copy. The former files are deleted, unless they may have committed records that the copy lacks. If they had
+ * committed 100 records, and an unclean election has left the leader with 80, they are kept for the operator.
+ */
 function finish(state: RepairState, { former }: RepairFacts): RepairStep {
   const lacksRecords = former !== null && (former.isAhead || (state.manifest.missedElection && !former.isContained));
   const next = withFlag(hasBadLog(state) ? state : { ...state, phase: "whole" }, "keepsFiles", lacksRecords);
@@ -219,10 +246,11 @@ function leave(state: RepairState, facts: RepairFacts, partition: PartitionRegis
     nowMs < state.copiesAfterMs ? "the end of a backoff, because it was corrupt repeatedly" : queueWaitsFor;
   const next = { ...state, isAdmitted: state.isAdmitted || obstacle === null, waitsFor: obstacle ?? "the controller" };
   if (state.phase === "waiting") {
-    // A damaged replica is worth more than none. But a corrupt leader's readers are stuck, so it goes if producers
-    // can spare it.
-    const isSpare = partition.isr.length > (facts.log?.minInsync ?? 0);
-    const isUrgent = partition.leader === nodeId && state.manifest.cause === "corruption" && isSpare;
+    // While its copy cannot start, a corrupt replica stays in service, because most of its records are valid. A corrupt
+    // leader leaves at once if the ISR keeps `min.insync.replicas` without it, because consumers cannot read past the
+    // corrupt batch.
+    const hasMinIsrWithout = partition.isr.length > (facts.log?.minInsync ?? 0);
+    const isUrgent = partition.leader === nodeId && state.manifest.cause === "corruption" && hasMinIsrWithout;
     if (obstacle !== null && !state.isLost && !isUrgent) return to(next);
     return to({ ...next, phase: "leaving", isLost: state.isLost || canMarkLost }, "pause", "report");
   }
@@ -238,6 +266,7 @@ function reasonToStay(state: RepairState, facts: RepairFacts, partition: Partiti
   if (!facts.canMarkLost && !hasLeft(partition, nodeId, false)) return "metadata.version 3.7-IV2 or later";
   if (state.isLost) return null;
   if (!mayLeave(partition, nodeId, log.minInsync)) return "another replica to join the ISR";
-  // A mark that this broker has withdrawn may be removed at any moment, so it must not be taken for the new one.
+  // The metadata may still show a lost mark that this broker has withdrawn. The controller could remove it at any
+  // moment, so the replica waits until it is gone, and only then reports a new one.
   return isMarkedLost(partition, nodeId) || facts.nowMs < state.leavesAfterMs ? "the controller" : null;
 }

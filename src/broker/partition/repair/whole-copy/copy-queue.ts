@@ -1,17 +1,17 @@
 /**
- * Admits the whole copies of one log directory (ADR 78). It is rebuilt for each round of steps, from the copies that
- * were admitted earlier, so a reservation cannot outlive its repair.
+ * Decides which whole copies of one log directory may start (ADR 78). Each round of steps builds a new queue from the
+ * copies that are running, so the space that is reserved for a copy is free again as soon as its repair has ended.
  */
 import { RESERVED_TOPICS } from "../../../metadata/topic-names.ts";
 
 export const COPIES_MAX = 4;
-/** A copy that has not grown for this long keeps its space, but lets another one start. */
+/** A copy that has not grown for this long keeps its reserved space, but no longer counts towards `COPIES_MAX`. */
 export const STALLED_MS = 30_000;
 const HEADROOM_BYTES_MAX = 1 << 30;
 const PARTS_OF_DISK = 50;
 
 export interface CopySpace {
-  /** Above `odradek.disk.reserve.bytes`. */
+  /** The disk's free space, less `odradek.disk.reserve.bytes`. */
   readonly spareBytes: number;
   readonly totalBytes: number;
 }
@@ -19,17 +19,20 @@ export interface CopySpace {
 export interface CopyDemand {
   /** What the copy has yet to write, if it gets as large as the log that it replaces. */
   readonly remainingBytes: number;
-  /** What it needs if it may delete the former segments that it has passed; otherwise the same. */
+  /** The space that the copy needs if it may delete the former segments that it has passed; else `remainingBytes`. */
   readonly leastBytes: number;
   readonly isStalled: boolean;
 }
 
 const headroomOf = ({ totalBytes }: CopySpace): number => Math.min(HEADROOM_BYTES_MAX, totalBytes / PARTS_OF_DISK);
 
-/** Copies leave some headroom to the producers. The leader's log may be larger than expected, so each append checks. */
+/**
+ * The free space that copies may use. They leave 2 % of the disk, at most 1 GiB, to the producers. Each append of a
+ * copy checks this again, because the leader's log may be larger than the one that it replaces.
+ */
 export const bytesForCopies = (space: CopySpace): number => space.spareBytes - headroomOf(space);
 
-/** For a stable sort. Groups, transactions and schemas of the whole cluster depend on the internal topics. */
+/** Sorts the internal topics first, because the whole cluster's groups, transactions and schemas depend on them. */
 export const internalFirst = (a: { readonly topic: string }, b: { readonly topic: string }): number =>
   Number(RESERVED_TOPICS.includes(b.topic)) - Number(RESERVED_TOPICS.includes(a.topic));
 
@@ -48,7 +51,10 @@ export class CopyQueue {
     if (!isStalled) this.running++;
   }
 
-  /** Null if the copy may start. One that does not fit beside its former files runs alone. */
+  /**
+   * Why the copy cannot start, or null if it can. A copy that fits only by deleting its former segments as it goes
+   * waits until no other copy runs. For example, with 3 GB free, a log of ten segments of 1 GB is copied alone.
+   */
   waitsFor(demand: () => CopyDemand): string | null {
     const others = "other copies on its disk";
     if (this.running >= COPIES_MAX) return others;

@@ -44,7 +44,7 @@ export interface RepairOptions {
   readonly subject: RepairedPartition;
   readonly directory: LogDirectory;
   readonly manifest: FoundManifest["manifest"];
-  /** The repair has entered another phase, so it or another one may be able to go on. */
+  /** Called when the repair has entered another phase, so that it or a waiting repair takes its next step at once. */
   advanced(): void;
   ended(isRepaired: boolean): void;
 }
@@ -80,11 +80,14 @@ export class CopyRepair implements RepairedPartition {
       isLoaded: this.replica !== undefined,
       isMarked: registration !== undefined && isMarkedLost(registration, host.nodeId),
       hasFormer: files.former !== undefined,
-      hasSpare: files.hasSpare(manifest),
+      hasAbandonedCopy: files.hasAbandonedCopy(manifest),
     });
   }
 
-  /** Release 0.8 stored no manifest, so its former files may have missed an election if they had failed to load. */
+  /**
+   * For a repair whose manifest is missing or corrupt. Release 0.8 stored none. If its former files had failed to load,
+   * an election may have taken place without them, so the new manifest says that they have missed one.
+   */
   private newManifest(): RepairManifest {
     return {
       id: this.files.directory.kept.randomId(),
@@ -107,7 +110,7 @@ export class CopyRepair implements RepairedPartition {
     return { ...subject, state: "copying" };
   }
 
-  /** The replica is about to have another log, for which an election must wait. */
+  /** Whether the replica is about to load its former files. An election must wait for that, and then compare them. */
   get isChangingLog(): boolean {
     return this.isRestoring || this.mustRestore;
   }
@@ -117,14 +120,17 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * For an election, while the replica is marked as lost: the later end of a candidate's copy and its former files. A
-   * high watermark would not do, because a follower's lags behind what was acknowledged. Null if the end is unknown.
+   * The log end that a replica with a lost mark reports for an election. If it is a candidate, that is the later end of
+   * its copy and its former files: 100, if the copy ends at 30 and the former files at 100. The high watermark would be
+   * too low, because a follower learns it only after the leader has acknowledged the records. Null if the end is
+   * unknown.
    */
   logEndOfCopy(): LogEnd | "offline" | null {
     const { registration, files, replica } = this;
     if (registration === undefined || files.former === undefined || files.directory.offline !== null) return "offline";
     const copy = replica === undefined ? null : logEndOf(replica.log);
-    if (this.state.phase === "whole") return copy; // the controller may still have this report when the mark is withdrawn
+    // The lost mark is about to be withdrawn, and the controller may use this report afterwards.
+    if (this.state.phase === "whole") return copy;
     if (!needsFormerLog(registration, this.host.nodeId)) return "offline";
     const former = this.guard(() => files.formerEnd());
     return former !== null && copy !== null && isLater(copy, former) ? copy : former;
@@ -151,7 +157,7 @@ export class CopyRepair implements RepairedPartition {
     return !lacksRoom;
   }
 
-  /** Does what the metadata and the disk allow now. */
+  /** Gives the machine the present metadata and disk facts, and starts the effects that it chooses. */
   observe(queue: CopyQueue): void {
     const wasAdmitted = this.state.isAdmitted;
     if (this.files.directory.offline !== null) this.resume();
@@ -165,7 +171,8 @@ export class CopyRepair implements RepairedPartition {
     const { phase } = this.state;
     const { state, effects } = step(this.state, event);
     this.current = state;
-    // The decision holds for the log as it is now. The fetcher may append more before an effect runs.
+    // The machine has decided for the log as it ends now, so the effects get that end offset. The fetcher may append
+    // more before they run.
     const work = this.perform(effects, this.replica?.logEndOffset ?? 0);
     if (work === undefined) {
       if (state.phase !== phase) this.options.advanced();
@@ -212,13 +219,14 @@ export class CopyRepair implements RepairedPartition {
     };
   }
 
-  /** Synchronous up to the first effect that waits for the disk. */
+  /** Runs the effects in order. It is synchronous up to the first effect that waits for the disk. */
   private perform([effect, ...rest]: readonly RepairEffect[], endOffset: number): Promise<void> | undefined {
     if (effect === undefined) return undefined;
     const { manifest } = this.state;
     const work = this.performOne(effect, endOffset);
     if (work === undefined) return this.perform(rest, endOffset);
-    // An election during the wait may have changed the manifest. The next observation then decides again.
+    // If an election has changed the manifest during the wait, the remaining effects are dropped. The next observation
+    // chooses new ones.
     return work.then(() => (this.state.manifest === manifest ? this.perform(rest, endOffset) : undefined));
   }
 
@@ -253,7 +261,7 @@ export class CopyRepair implements RepairedPartition {
     }
   }
 
-  /** A fetch would make the leader add the replica to the ISR again. */
+  /** Stops the replica's fetcher, because a further fetch would make the leader add the replica to the ISR again. */
   private pause(): void {
     this.paused = this.replica ?? null;
     if (this.paused !== null) void this.host.pause(this.paused);
@@ -272,7 +280,8 @@ export class CopyRepair implements RepairedPartition {
       if (partition === undefined || this.state.phase !== "leaving" || this.state.mustStore) return false;
       return partition.leaderEpoch === leaderEpoch && hasLeft(partition, host.nodeId, canMarkLost);
     };
-    // A successor that has just died is in the ISR until it is fenced. This replica must then be able to return.
+    // The metadata may name a leader that has just died and is not fenced yet. This replica may then have to return, so
+    // it gives up its log only after that leader has responded.
     if (replica !== undefined && !(await host.isLeaderServing(replica))) return;
     await host.reopen(this, isWanted, async () => {
       await files.replace();
@@ -306,6 +315,10 @@ export class CopyRepair implements RepairedPartition {
     );
   }
 
+  /**
+   * Frees space for the copy. If the former segments begin at 0, 100 and 200, and the copy is committed and fsynced up
+   * to 150, the first of them is deleted.
+   */
   private async deletePassed(): Promise<void> {
     const { directory, former } = this.files;
     const log = this.replica?.log;
@@ -314,12 +327,13 @@ export class CopyRepair implements RepairedPartition {
     await directory.kept.delete(former.name, { why: "passed", repair: this.state.manifest, log, endOffset });
   }
 
+  /** Deletes the former files. If the machine found the copy whole at offset 120, it must be fsynced up to 120. */
   private async deleteKept(endOffset: number): Promise<void> {
     const { manifest: repair } = this.state;
     const log = this.replica?.log;
     if (this.registration === undefined && !repair.missedElection)
       await this.files.deleteKept({ why: "unassigned", repair });
-    // A truncation or a move may have come between. The next observation then compares the logs again.
+    // The copy may have been truncated or moved since the decision. The next observation then compares the logs again.
     else if (log === undefined || log.flushedOffset < endOffset) return;
     else await this.files.deleteKept({ why: "copied", repair, log, endOffset });
     this.handle({ type: "released" });
@@ -348,7 +362,7 @@ export class CopyRepair implements RepairedPartition {
     this.guard(() => files.removeManifest());
   }
 
-  /** Null after a fault of the disk. */
+  /** Returns the function's result, or null if it has failed with a disk error or a Kafka error. */
   private guard<Result>(use: () => Result): Result | null {
     try {
       return use();
@@ -358,7 +372,7 @@ export class CopyRepair implements RepairedPartition {
     }
   }
 
-  /** The next observation tries again. */
+  /** Takes the log directory offline after a disk error, unless the disk is only full. The next observation retries. */
   private failed(error: unknown): void {
     if (!(error instanceof DiskError || error instanceof KafkaError)) throw error;
     if (error instanceof DiskError && !isDiskFull(error)) this.files.directory.fail(error);

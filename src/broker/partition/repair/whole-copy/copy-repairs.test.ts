@@ -9,7 +9,7 @@ const alone = { leader: 1, replicas: [1], isr: [1], elr: [], lastKnownElr: [], d
 /** Broker 1 has the only replicas of three partitions. */
 function started(clock, corruptLogs) {
   const topic = { id: TOPIC_ID, name: "orders", partitions: new Map([0, 1, 2].map((n) => [n, alone])) };
-  const replaced = { all: [], of: () => undefined, sparesOf: () => [] };
+  const replaced = { all: [], of: () => undefined, abandonedCopiesOf: () => [] };
   const manifests = { found: [], take: () => undefined };
   const parts = { replaced, manifests, kept: { randomId: () => "id" }, salvaged: { mayLoad: () => false } };
   const repairs = new CopyRepairs({

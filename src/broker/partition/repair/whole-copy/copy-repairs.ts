@@ -43,7 +43,7 @@ export class CopyRepairs {
     return Array.from(this.running.values(), ({ status }) => status);
   }
 
-  /** The metadata is up to date. Continues the interrupted copies, and repairs the logs that have failed to load. */
+  /** Call once the metadata is up to date. Continues interrupted copies, and repairs the logs that failed to load. */
   start(): void {
     const { topicsById, topicsByName } = this.host.image();
     const directories = this.host.directories.filter(({ offline }) => offline === null);
@@ -77,13 +77,13 @@ export class CopyRepairs {
     await Promise.all(Array.from(this.running.values(), ({ working }) => working));
   }
 
-  /** Only notes the request, so a read may call it. */
+  /** Requests a copy of the replica. It changes no file yet, so a read that has found corruption may call it. */
   request(replica: Replica, cause: keyof typeof reasons): void {
     const directory = this.host.directories.find(({ logs }) => logs.get(replica.name) === replica.log);
     if (directory !== undefined) this.replaceLog(this.repairOf(replica, directory), cause);
   }
 
-  /** The replica's corruption is gone. A copy that has begun, or that has another cause, goes on. */
+  /** Call when the replica's corruption is gone. That cancels its copy, unless it has begun or has another cause. */
   withdraw({ topicId, partition }: Replica): void {
     const repair = this.find(topicId, partition);
     if (repair?.state.manifest.cause !== "corruption" || !hasBadLog(repair.state)) return;
@@ -99,7 +99,10 @@ export class CopyRepairs {
     return state !== undefined && isMarkedLost(state, this.host.nodeId);
   }
 
-  /** A replica that still has its own log reports that, so that an election waits until it has withdrawn its mark. */
+  /**
+   * Whether the replica is marked as lost and has former files. One that is marked but still has its own log is no
+   * unfinished copy: it reports that log for an election, which then waits until the mark is withdrawn.
+   */
   isUnfinishedCopy(topicId: string, partition: number): boolean {
     const hasFormerLog = this.host.directories.some(({ replaced }) => replaced.of(topicId, partition) !== undefined);
     return hasFormerLog && this.isLost(topicId, partition);
@@ -132,8 +135,12 @@ export class CopyRepairs {
   }
 
   /**
-   * The batch that continues a copy, from the replica's former files. Null if they have no valid one, or if they may
-   * have removed a tombstone or marker from there on: the copy may have the record that it deleted.
+   * The batch of the former files that continues the copy, for when the leader cannot read that batch. Null if they
+   * have no valid one. Also null if compaction has removed a tombstone or a marker from them at or after the copy's
+   * end.
+   *
+   * Example: the copy ends at 40, and has a key's value at offset 10. If the former files have dropped that key's
+   * tombstone at 45, continuing from them would bring the deleted key back.
    */
   formerBatch(replica: Replica): Uint8Array | null {
     const { logEndOffset } = replica.log;

@@ -3,10 +3,11 @@ import type { RepairManifest } from "../../../../../storage/log-dir/repair-manif
 import type { PartitionRegistration } from "../../../metadata/image.ts";
 
 /**
- * - `waiting`: the current log must be replaced, but is still in service. It may itself be an earlier copy.
+ * - `waiting`: the current log must be replaced, but is still in service. It may be an unfinished copy that has
+ *   turned out to be corrupt too.
  * - `leaving`: the replica has stopped fetching, and has reported its directory as lost.
  * - `copying`: its former files are kept aside, and it fetches into a new log.
- * - `whole`: the current log needs no further record, so the kept files can go.
+ * - `whole`: the current log lacks no record, so the former files can be deleted.
  */
 export type RepairPhase = "waiting" | "leaving" | "copying" | "whole" | "ended";
 
@@ -23,7 +24,7 @@ export interface RepairState {
   readonly manifest: RepairManifest;
   /** The manifest has a change that must be on disk before any file is renamed or deleted. */
   readonly mustStore: boolean;
-  /** What this broker reports to the controller. */
+  /** Whether this broker reports the replica's log directory to the controller as lost. */
   readonly isLost: boolean;
   /** The disk's queue has admitted the copy, and reserves its space. */
   readonly isAdmitted: boolean;
@@ -35,13 +36,13 @@ export interface RepairState {
 
 /** How the former files compare with the current log. */
 export interface FormerFacts {
-  /** They are a whole log that was open. */
+  /** The former files had loaded without an error, and none has been deleted since, so they can be the log again. */
   readonly canLead: boolean;
-  /** Their log was open, and the copy has reached its end. */
+  /** The former files had loaded without an error, and the copy has reached their log end offset. */
   readonly isReached: boolean;
-  /** They have committed records that the copy lacks. */
+  /** The former files have committed records that the copy lacks. */
   readonly isAhead: boolean;
-  /** The copy is known to have their last record, committed or not. */
+  /** The copy is known to have the last record of the former files, whether that record is committed or not. */
   readonly isContained: boolean;
 }
 
@@ -49,7 +50,10 @@ export interface FormerFacts {
 export interface RepairFacts {
   readonly nodeId: number;
   readonly nowMs: number;
-  /** How long a replica that returns now waits before it leaves again. It is random, in case two have left at once. */
+  /**
+   * How long a replica that withdraws its lost mark now waits before it leaves again. The time is random, so that two
+   * replicas that have left at the same moment do not do so again.
+   */
   readonly returnedWaitMs: number;
   /** Undefined once this broker has no replica of the partition. */
   readonly partition: PartitionRegistration | undefined;
@@ -59,18 +63,20 @@ export interface RepairFacts {
   /** The log has failed to load, and may load with its corrupt batches in place. */
   readonly maySalvage: boolean;
   readonly former: FormerFacts | null;
-  /** What the disk's queue waits for; null if it would admit the copy. */
+  /**
+   * Why the log directory's queue would not start this copy now, such as a lack of space. Null if it would start it.
+   */
   readonly queueWaitsFor: string | null;
   /** The copy has run out of space. */
   readonly isDiskTight: boolean;
 }
 
 export type RepairEvent =
-  /** `isBusy`: earlier effects are still running, so the facts are only noted. */
+  /** With `isBusy`, earlier effects are still running. The machine then notes elections, and starts no effect. */
   | { readonly type: "observed"; readonly facts: RepairFacts; readonly isBusy: boolean }
   | { readonly type: "requested"; readonly cause: RepairManifest["cause"]; readonly copiesAfterMs: number }
   | { readonly type: "stored"; readonly manifest: RepairManifest }
-  /** The replica's own log needs no copy after all. */
+  /** The corruption in the replica's own log has been repaired in another way, so no copy is needed. */
   | { readonly type: "withdrawn" }
   /** The current log is now an empty one. */
   | { readonly type: "replaced" }
@@ -83,7 +89,7 @@ export type RepairEvent =
   | { readonly type: "released" };
 
 /**
- * They run in order, and a failure skips the rest. The next observation tries again.
+ * The effects of a step run in order, and a failure skips the rest. The next observation tries again.
  *
  * - `store`, `replace`, `restore`, `deleteKept` and `setAside` report back with an event.
  * - `report` tells the controller whether the replica is lost.

@@ -20,6 +20,7 @@ import {
   stepCopy,
 } from "../../sink-support/copy-machine.ts";
 import type { ReadingMark } from "../../sink-support/readings.ts";
+import { assertMayRemoveRows } from "../../sink-support/row-removal.ts";
 import { rereadRemedy } from "../../sink-support/table-states.ts";
 import { nameOf } from "../catalog/files.ts";
 import { nextSchemaIdOf, type Properties, schemaUpdatesOf, type Update } from "../format/metadata.ts";
@@ -315,7 +316,9 @@ export class Rebuilder {
       return Math.max(offset ?? 0, lostUntil === undefined ? (ofGroup[partition] ?? 0) : 0) >= endOffset;
     });
     if (!isWritten) return false;
-    const step = stepCopy(copyStateOf(rebuild), { type: "written", id: readingId, deletes: true, hasTables: true });
+    const copy = copyStateOf(rebuild);
+    const step = stepCopy(copy, { type: "written", id: readingId, deletes: true, hasTables: true });
+    assertMayRemoveRows(copy, step);
     if (step.state.fault !== null) this.#failure = { readingId, reason: step.state.fault.text };
     return step.effect === "replace";
   }
