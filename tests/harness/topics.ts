@@ -6,11 +6,14 @@ import { processIo } from "../../src/cli/frame/process-io.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../src/client/admin/leaders.ts";
 import { createTopic, partitionsOf, topicMetadata } from "../../src/client/admin/topics.ts";
 import { Client } from "../../src/client/client.ts";
+import { commitInTransaction } from "../../src/client/consumer/committed-offsets.ts";
+import { CoordinatorConnection } from "../../src/client/coordinator-connection.ts";
 import { check } from "../../src/client/errors.ts";
 import { findLeaders } from "../../src/client/partition-leaders.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { ClientProperties } from "../../src/client/properties.ts";
 import { FetchedRecords } from "../../src/client/requests/fetched-records.ts";
+import { NO_MEMBER } from "../../src/client/requests/group-offsets.ts";
 import { sendProduce } from "../../src/client/requests/produce.ts";
 import { sendRawFetch } from "../../src/client/requests/raw-fetch.ts";
 
@@ -64,13 +67,17 @@ export async function transactor(bootstrap, id, properties = {}) {
   const failures = [];
   return {
     /** The same value to each partition. */
-    async send(topic, value) {
+    async send(topic, value, key = null) {
       await producer.prepare(topic);
       for (let n = 0; n < producer.partitionCount(topic); n++) {
-        producer.send(topic, recordOf(value), (failure) => failure && failures.push(failure), n);
+        producer.send(topic, recordOf(value, key), (failure) => failure && failures.push(failure), n);
       }
       await producer.flush();
       if (failures.length > 0) throw failures[0];
+    },
+    sendOffset(groupId, position) {
+      const coordinator = new CoordinatorConnection(client, "group", groupId);
+      return commitInTransaction(producer.transaction, coordinator, { ...NO_MEMBER, groupId }, [position]);
     },
     end: (commits) => producer.endTransaction(() => commits),
     [Symbol.dispose]: () => client.close(),

@@ -6,7 +6,9 @@ import { connect } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
 import { OPEN_ACCESS } from "./access.ts";
 import type { Capture } from "./capture.ts";
+import { earlyDeletions } from "./delete-delay.ts";
 import { addressOf, registryUrlOf, type UsedDeployment } from "./deployment.ts";
+import { unenforcedAcls } from "./enforcement.ts";
 import { Jobs } from "./jobs.ts";
 import { ENTRY_KINDS, type EntryKind, LEDGER_PARTITIONS, Ledger, RECORDS_TOPIC } from "./ledger.ts";
 import { readBack } from "./read-back.ts";
@@ -45,6 +47,11 @@ export class Audit {
     return { unlikeLedger: this.#note("the cluster", [...found, ...((await this.#jobs?.work()) ?? [])]) };
   }
 
+  async ofAcls(): Promise<Counts> {
+    const { plan } = this.#deployment;
+    return plan.hasAcls ? { unenforced: this.#note("the cluster", await unenforcedAcls(this.#deployment)) } : {};
+  }
+
   /** Reads the ledger's records once more, when the first of each partition are only in the remote tier. */
   async ofRemoteTier(): Promise<Counts> {
     const { client, site } = this.#deployment;
@@ -79,8 +86,12 @@ export class Audit {
   /** A failover keeps only what the mirror has copied, so it comes once the standby has caught up. */
   async ofMirror(standby: ClusterNode): Promise<Counts> {
     await this.#readAt(standby, MIRRORED);
+    const early = this.#deployment.plan.hasDeleteDelay ? await earlyDeletions(this.#deployment, standby) : [];
     await this.#deployment.command(["mirror", "failover", "standby"], { bootstrap: addressOf(standby) });
-    return { unlikeFailedOver: this.#note("the standby", await this.#readAt(standby, MIRRORED, 2_000)) };
+    return {
+      deletedEarly: this.#note("the standby", early),
+      unlikeFailedOver: this.#note("the standby", await this.#readAt(standby, MIRRORED, 2_000)),
+    };
   }
 
   get #kinds(): EntryKind[] {

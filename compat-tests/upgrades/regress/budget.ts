@@ -13,6 +13,7 @@ import { newTopic, readPartition, recordOf, write } from "../../../tests/harness
 import { TIMEOUT_MS, until } from "../../../tests/harness/wait.ts";
 import type { UsedDeployment } from "./deployment.ts";
 import { MIB } from "./plan.ts";
+import { countDeletedTooEarly, untilReadRecordsGo } from "./read-records.ts";
 import type { Counts } from "./verdict.ts";
 
 const BACKLOG = { topic: "backlog", partition: 0 };
@@ -63,6 +64,7 @@ export async function fillBudget(deployment: UsedDeployment, notes: string[]): P
   await Bun.sleep(3_000);
   const budgetBytes = (await logBytes(deployment)) + 8 * MIB;
   await setBudget(String(budgetBytes));
+  await untilReadRecordsGo(client);
   const taken = await fill(deployment);
 
   const length = Math.ceil((budgetBytes * WRITTEN_SHARE) / PRODUCERS / RECORD_BYTES);
@@ -84,6 +86,7 @@ export async function fillBudget(deployment: UsedDeployment, notes: string[]): P
   const missing = producers.flatMap((_, producer) => valuesOf(producer)).filter((value) => !written.has(value));
   return {
     clientErrors: failed.length,
+    deletedEarly: await countDeletedTooEarly(client),
     lost: taken - backlog.records.length + (failed.length > 0 ? 0 : missing.length),
     disordered: invoices.records.length - written.size,
   };

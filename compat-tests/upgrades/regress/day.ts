@@ -173,7 +173,11 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases, 
       spans.push({ name: step, startMs: spans.at(-1)?.endMs ?? 0, endMs: Date.now() });
     }
     begin("end");
-    const noticed = { ...(await applications.finish(result.notes)), ...(await audit.ofSink()) };
+    const noticed = {
+      ...(await applications.finish(result.notes)),
+      ...(await audit.ofSink()),
+      ...(await audit.ofAcls()),
+    };
     if (deployment.plan.hasTiering) Object.assign(noticed, await audit.ofRemoteTier());
     const problems = await findings(deployment);
     result.notes.push(...problems);

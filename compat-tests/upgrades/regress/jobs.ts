@@ -1,6 +1,8 @@
 /** A share group whose jobs wait through each step of the day. */
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
+import type { Client } from "../../../src/client/client.ts";
 import { ShareConsumer } from "../../../src/client/consumer/share-consumer.ts";
+import type { ConsumerRecord } from "../../../src/client/requests/fetched-records.ts";
 import { compareRows, type Findings } from "../../../tests/harness/rows.ts";
 import { newTopic, transactor } from "../../../tests/harness/topics.ts";
 import { TIMEOUT_MS } from "../../../tests/harness/wait.ts";
@@ -10,47 +12,93 @@ import { PARTITIONS } from "./used-state.ts";
 const NAME = "jobs";
 const JOBS_OF_PARTITION = 5;
 
+interface Worker {
+  readonly client: Client;
+  readonly consumer: ShareConsumer;
+}
+
+const jobOf = ({ value, partition }: ConsumerRecord): string => `${Buffer.from(value ?? [])} of partition ${partition}`;
+
 export class Jobs {
   readonly #deployment: UsedDeployment;
-  #open: string[] = [];
   #count = 0;
+  /** A worker that is busy with the first job of each partition during the step, and has accepted the later ones. */
+  #busy: (Worker & { readonly held: string[]; readonly accepted: string[] }) | null = null;
 
   constructor(deployment: UsedDeployment) {
     this.#deployment = deployment;
   }
 
   async add(): Promise<void> {
-    const { client, bootstrap, access, plan } = this.#deployment;
+    const { client, plan } = this.#deployment;
     if (this.#count === 0) {
       await newTopic(client, NAME, PARTITIONS, {}, plan.nodes);
       await alterConfigs(client, "group", NAME, [["share.auto.offset.reset", "earliest"]]);
     }
+    const jobs = await this.#write();
+    const [held, accepted] = [jobs.slice(0, PARTITIONS), jobs.slice(PARTITIONS)];
+    const worker = await this.#join();
+    this.#busy = { ...worker, held, accepted };
+    const differences = compare(jobs, await receive(worker.consumer, jobs, held));
+    if (differences.length > 0) throw new Error(differences.join("; "));
+  }
+
+  /**
+   * The busy worker leaves, and another one must get the jobs that it held, and new ones. A job of an earlier round
+   * that comes again would be ahead of them in its partition.
+   */
+  async work(): Promise<string[]> {
+    const busy = this.#busy;
+    if (busy === null) return [];
+    this.#busy = null;
+    // The step may have ended its session, and so have cost it the last acknowledgements.
+    await busy.consumer.close().catch(() => {});
+    busy.client.close();
+    const open = [...busy.held, ...(await this.#write())];
+    const { client, consumer } = await this.#join();
+    using _ = { [Symbol.dispose]: () => client.close() };
+    const delivered = await receive(consumer, open, []);
+    await consumer.close();
+    return compare(
+      open,
+      delivered.filter((job) => !busy.accepted.includes(job)),
+    );
+  }
+
+  async #join(): Promise<Worker> {
+    const client = await this.#deployment.connect({ "group.id": NAME });
+    return { client, consumer: new ShareConsumer(client, [NAME], { warn() {} }) };
+  }
+
+  async #write(): Promise<string[]> {
+    const { bootstrap, access } = this.#deployment;
     using producer = await transactor(bootstrap, NAME, access.properties);
+    const jobs: string[] = [];
     for (let n = 0; n < JOBS_OF_PARTITION; n++) {
       const job = `job ${this.#count++}`;
       await producer.send(NAME, job);
-      for (let partition = 0; partition < PARTITIONS; partition++) this.#open.push(`${job} of partition ${partition}`);
+      for (let partition = 0; partition < PARTITIONS; partition++) jobs.push(`${job} of partition ${partition}`);
     }
     await producer.end(true);
+    return jobs;
   }
+}
 
-  /** Accepts the open jobs. One that was accepted before, and comes again, would be ahead of them in its partition. */
-  async work(): Promise<string[]> {
-    if (this.#open.length === 0) return [];
-    const client = await this.#deployment.connect({ "group.id": NAME });
-    using _ = { [Symbol.dispose]: () => client.close() };
-    const consumer = new ShareConsumer(client, [NAME], { warn() {} });
-    const [open, delivered, deadlineMs] = [this.#open.splice(0), [] as string[], performance.now() + TIMEOUT_MS];
-    while (open.some((job) => !delivered.includes(job)) && performance.now() < deadlineMs) {
-      for (const record of await consumer.poll(500)) {
-        delivered.push(`${Buffer.from(record.value ?? [])} of partition ${record.partition}`);
-        consumer.acknowledge(record, "accept");
-      }
+/** Polls until it has had the wanted jobs, and accepts all but those that it holds. */
+async function receive(consumer: ShareConsumer, wanted: readonly string[], held: readonly string[]): Promise<string[]> {
+  const [delivered, deadlineMs] = [[] as string[], performance.now() + TIMEOUT_MS];
+  while (wanted.some((job) => !delivered.includes(job)) && performance.now() < deadlineMs) {
+    for (const record of await consumer.poll(500)) {
+      delivered.push(jobOf(record));
+      if (!held.includes(jobOf(record))) consumer.acknowledge(record, "accept");
     }
-    await consumer.close();
-    const findings: Findings = new Map();
-    const rowsOf = (jobs: readonly string[]) => jobs.map((id) => ({ id }));
-    compareRows(findings, "jobs", ["id"], rowsOf(open), rowsOf(delivered));
-    return Array.from(findings, ([what, example]) => `${what}: ${example}`);
   }
+  return delivered;
+}
+
+function compare(wanted: readonly string[], delivered: readonly string[]): string[] {
+  const findings: Findings = new Map();
+  const rowsOf = (jobs: readonly string[]) => jobs.map((id) => ({ id }));
+  compareRows(findings, "jobs", ["id"], rowsOf(wanted), rowsOf(delivered));
+  return Array.from(findings, ([what, example]) => `${what}: ${example}`);
 }

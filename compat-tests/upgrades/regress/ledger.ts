@@ -66,6 +66,7 @@ export class Ledger {
     const round = ++this.#round;
     if (round === 1) await this.#createTopics(site);
     await this.#writeRecords(site);
+    await this.#writeTransactions(site);
     for (const group of [`${KEPT}${round}`, `${KEPT}busy`])
       await this.commit(site.client, group, RECORDS_TOPIC, (partition) => round + partition);
     await this.#changeTopics(site);
@@ -91,18 +92,7 @@ export class Ledger {
   }
 
   async #writeRecords({ bootstrap, access }: LedgerSite): Promise<void> {
-    const [round, { records, keys }] = [this.#round, this.entries];
-    const note = (partition: number, value: string): void => {
-      const count = Object.keys(records).filter((id) => id.startsWith(`${partition}#`)).length;
-      records[`${partition}#${count}`] = value;
-    };
-    using transactions = await transactor(bootstrap, `${KEPT}writer`, access.properties);
-    for (const commits of [true, false, true]) {
-      const value = `${commits ? "committed" : "aborted"} in round ${round}`;
-      await transactions.send(RECORDS_TOPIC, value);
-      await transactions.end(commits);
-      for (const partition of commits ? range(LEDGER_PARTITIONS) : []) note(partition, value);
-    }
+    const [round, { keys }] = [this.#round, this.entries];
     const client = await connect(bootstrap, access.properties);
     using _ = { [Symbol.dispose]: () => client.close() };
     const producer = await Producer.create(client);
@@ -119,7 +109,7 @@ export class Ledger {
           `${n}.${(round + batch) % 4}`,
         ];
         send(RECORDS_TOPIC, partition, value);
-        note(partition, value);
+        this.#noteRecord(partition, value);
         const isDeleted = (n + round) % 7 === 0;
         send(KEYS_TOPIC, partition, isDeleted ? null : value, key);
         if (isDeleted) delete keys[key];
@@ -128,6 +118,31 @@ export class Ledger {
       await producer.flush();
     }
     if (failures.length > 0) throw failures[0];
+  }
+
+  #noteRecord(partition: number, value: string): void {
+    const { records } = this.entries;
+    const count = Object.keys(records).filter((id) => id.startsWith(`${partition}#`)).length;
+    records[`${partition}#${count}`] = value;
+  }
+
+  /** Each has records, a new value for some keys, and a group's offset. The aborted one comes last, and must undo all. */
+  async #writeTransactions({ bootstrap, access }: LedgerSite): Promise<void> {
+    const [round, group] = [this.#round, `${KEPT}transactional`];
+    using transactions = await transactor(bootstrap, `${KEPT}writer`, access.properties);
+    for (const [n, commits] of [true, false, true, false].entries()) {
+      const [value, key] = [`${commits ? "committed" : "aborted"} ${round}.${n}`, `of round ${round}`];
+      await transactions.send(RECORDS_TOPIC, value);
+      await transactions.send(KEYS_TOPIC, value, key);
+      await transactions.sendOffset(group, { topic: RECORDS_TOPIC, partition: 0, offset: round + n, metadata: value });
+      // Longer than `segment.ms`, so that the marker is in a later segment than its records.
+      if (n === 1) await Bun.sleep(1_100);
+      await transactions.end(commits);
+      if (!commits) continue;
+      for (const partition of range(LEDGER_PARTITIONS)) this.#noteRecord(partition, value);
+      this.entries.keys[key] = value;
+      this.entries.offsets[`${group} ${RECORDS_TOPIC}-0`] = `${round + n} ${value}`;
+    }
   }
 
   async #changeTopics({ client, replicas }: LedgerSite): Promise<void> {
@@ -181,5 +196,12 @@ export class Ledger {
     const { id } = (await response.json()) as { id: number };
     if (id in this.entries.schemas) throw new Error(`The registry has given the id ${id} to a second schema`);
     this.entries.schemas[id] = schema;
+    // Records may still have the id of a version that is soft-deleted.
+    if (this.#round % 2 === 1) return;
+    const deleted = await fetch(`${registryUrl}/subjects/${KEPT}value/versions/latest`, {
+      method: "DELETE",
+      ...access.http,
+    });
+    if (!deleted.ok) throw new Error(`The registry responded with ${deleted.status}: ${await deleted.text()}`);
   }
 }

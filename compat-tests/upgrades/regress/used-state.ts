@@ -8,6 +8,7 @@ import type { Client } from "../../../src/client/client.ts";
 import { newTopic, readPartition, recordOf, write } from "../../../tests/harness/topics.ts";
 import { addressOf, type UsedDeployment } from "./deployment.ts";
 import { KEPT, Ledger, RECORDS_TOPIC } from "./ledger.ts";
+import { addReadRecords } from "./read-records.ts";
 import type { Counts } from "./verdict.ts";
 
 export const PARTITIONS = 3;
@@ -16,8 +17,10 @@ const BATCH_RECORDS = 32;
 const PAYLOAD = randomBytes(RECORD_BYTES);
 const PRODUCTS = 768;
 const VISITS_RETENTION_MS = 3_600_000;
+export const DRAFTS_TOPIC = "drafts";
+export const DELETE_DELAY_MS = 10_000;
 /** Of the mirror and the backup. */
-const COPIED_TOPICS = `orders|payments|visits|${KEPT}.*`;
+const COPIED_TOPICS = `orders|payments|visits|${DRAFTS_TOPIC}|${KEPT}.*`;
 const IDLE_PARTITIONS = 1_000;
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
@@ -140,6 +143,9 @@ export async function buildUsedState(deployment: UsedDeployment): Promise<void> 
   for (const topic of plain) await newTopic(client, topic, PARTITIONS, {}, plan.nodes);
   const ledger = new Ledger(deployment.ledgerFile);
   await ledger.addRound(deployment.site);
+  await newTopic(client, DRAFTS_TOPIC, 1, {}, plan.nodes);
+  for (const draft of ["first", "second", "third"]) await write(client, DRAFTS_TOPIC, [draft]);
+  if (plan.hasBudget) await addReadRecords(client, plan.nodes);
   await newTopic(client, "idle", IDLE_PARTITIONS, {}, plan.nodes);
   await Promise.all([addProducts, addVisits, addClicks, addIdleClients].map((add) => add(deployment, ledger)));
   await ledger.addRound(deployment.site);
@@ -154,7 +160,7 @@ export async function buildUsedState(deployment: UsedDeployment): Promise<void> 
   if (standby !== undefined) {
     const source = deployment.clientFile;
     const create = ["mirror", "create", "standby", "--source-config", source, "--topics", COPIED_TOPICS];
-    if (plan.hasDeleteDelay) create.push("--delete-delay-ms", "10000");
+    if (plan.hasDeleteDelay) create.push("--delete-delay-ms", String(DELETE_DELAY_MS));
     await deployment.command(create, { bootstrap: addressOf(standby) });
   }
   await deployment.inSync();

@@ -23,10 +23,12 @@ const MEASURES = {
   redelivered: guarantee("records delivered again without a cause"),
   clientErrors: guarantee("clients' errors"),
   unlikeLedger: guarantee("differences from the ledger"),
+  unenforced: guarantee("changes of ACLs without effect"),
   unlikeRestored: guarantee("differences after a restore"),
   unlikeFailedOver: guarantee("differences after a failover"),
   unlikeTiered: guarantee("differences in the remote tier"),
   unlikeSink: guarantee("differences in the sink's table"),
+  deletedEarly: guarantee("records deleted before their time"),
   corrupt: guarantee("files that verify rejects"),
   keptArchive: { label: "records kept in the purged topic", factor: 1, slack: 0, moreIsBetter: true },
   // A tenth of them is beyond the retention time, and may go on a full disk.
