@@ -23,7 +23,10 @@ const USES = {
     replay: inSections("balancing") && inSections("disk-space"),
   },
   "A running mirror": { gate: inSeed(({ hasMirror }) => hasMirror) },
-  "Backup and restore": { gate: inSeed(({ steps }) => steps.includes("backup")), replay: inSections("backup") },
+  "Backup and restore": {
+    gate: inSeed(({ steps }) => steps.includes("backup")),
+    replay: inSections("backup-reference"),
+  },
   "The client": { gate: true, replay: inSections("client") },
   "The schema registry": { gate: true, replay: inSections("schema-registry") },
   "Share groups": { gate: inSeed(({ hasShareGroup }) => hasShareGroup), replay: inPage("client", "## Queues") },

@@ -86,7 +86,7 @@ await onMachines(process.argv[2], async () => {
   });
 
   values.set("s3://bucket/kafka", "/srv/backups");
-  const [backUp, restore] = blocksOf(sectionOf("backup", "Users and settings"), "sh")[0].split("\n");
+  const [backUp, restore] = blocksOf(sectionOf("backup-reference", "Users and settings"), "sh")[0].split("\n");
   await enter(kafka2, backUp);
 
   await check("a change of mind", async () => {

@@ -21,7 +21,7 @@ export const GENERAL_SECTIONS = [
     "Reset a consumer group", "List consumer groups", "Delete a single message", "Find the cluster id",
     "Show the version", "Run a load test"],
   ["search", "Finding records"],
-  ["backup", "Missing and corrupt"], // machine-changes.ts restores a backup into a new cluster
+  ["backup-reference", "Missing and corrupt"], // machine-changes.ts restores a backup into a new cluster
   ["apply", "A cluster as code"],
   ["acls", "Groups and presets"],
   ["balancing", "Balance the cluster"],
@@ -46,7 +46,8 @@ export const PARTLY_REPLAYED = {
   corruption: "A page that the disk cannot read",
   sasl: "OAUTHBEARER, Kerberos and delegation tokens",
   ldap: "A login, because the machines have no directory",
-  status: "The procedures of single findings",
+  status: "A bug report",
+  backup: "Backups to S3, and a rehearsal on another node",
   notifications: "The ping",
   configuration: "All but the dead-letter queues, because the rest is a reference",
 };
@@ -65,5 +66,6 @@ export const NOT_REPLAYED = {
   "It is a reference or an explanation": `
     adr/ generated/ internals/ balancer-reference cli compatibility concepts connect-and-streams earlier-releases
     failure-reference from-kafkajs glossary limits packages performance platforms repair-reference schema-formats
-    security-reference sizing stability streams-from-java what-survives-what`,
+    security-reference sizing stability status-reference streams-from-java
+    what-survives-what`,
 };
