@@ -65,7 +65,8 @@ export class Capture {
     if (round === 2) await this.#shop.query("INSERT INTO stock VALUES (0, -1)");
     if (round === 3) await this.#server.query("ALTER TABLE shop_public_stock DROP CONSTRAINT positive");
     await this.#shop.query(`UPDATE stock SET amount = amount + 1, note = 'round ${round}' WHERE id % 3 = 1;
-      UPDATE stock SET note = NULL WHERE id % 30 = ${3 * round + 1}; UPDATE stock SET id = -id WHERE id = ${100 + round};
+      UPDATE stock SET note = NULL WHERE id % 30 = ${3 * round + 1};
+      UPDATE stock SET id = -id WHERE id = ${100 + round};
       DELETE FROM stock WHERE id % 50 = ${round}; INSERT INTO stock VALUES (${1_000 + round}, 0)`);
   }
 

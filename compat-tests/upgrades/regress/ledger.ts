@@ -126,7 +126,7 @@ export class Ledger {
     records[`${partition}#${count}`] = value;
   }
 
-  /** Each has records, a new value for some keys, and a group's offset. The aborted one comes last, and must undo all. */
+  /** Each has records, a new value for a key, and a group's offset. An aborted one comes last, and must undo all. */
   async #writeTransactions({ bootstrap, access }: LedgerSite): Promise<void> {
     const [round, group] = [this.#round, `${KEPT}transactional`];
     using transactions = await transactor(bootstrap, `${KEPT}writer`, access.properties);

@@ -118,7 +118,7 @@ async function useNewFeatures(webhook: string): Promise<void> {
   await follow("production-pipeline", "Get notified");
   await enter(kafka1, "odradek status --silence node-down:2 --for 12h");
   await follow("production-pipeline", "Start a Connect worker");
-  await follow("production-pipeline", "Back up every night");
+  await follow("backup", "Back up every night");
 }
 
 async function checkLeftovers(): Promise<void> {

@@ -82,7 +82,7 @@ test.each(["True", " TRUE "])("unclean.leader.election.enable=%j allows the elec
     nodeWith(BROKER, "1", name, text),
     nodeWith(TOPIC, "other", name, "false", startWith([name, text])),
   ];
-  expect(nodes.map(({ rules, image }) => electionOf(rules, image, "t"))).toEqual(Array(4).fill("unclean"));
+  expect(nodes.map(({ rules, image }) => electionOf(rules, image, "t", {}))).toEqual(Array(4).fill("unclean"));
 });
 
 test("the guards of tiered and own topics know every spelling", () => {

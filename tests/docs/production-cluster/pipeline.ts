@@ -55,7 +55,7 @@ await onMachines(process.argv[2], async () => {
   await follow(PAGE, "Start a Connect worker");
   save(kafka1, "shop.yaml", blocksOf(sectionOf(PAGE, "Copy the tables"), "yaml")[0]);
   await follow(PAGE, "Copy the tables");
-  await check("backups", async () => assert.match(await follow(PAGE, "Back up every night"), /Verified 1 backup/));
+  await check("backups", async () => assert.match(await follow("backup", "Back up every night"), /Verified 1 backup/));
   await check("notifications", () => follow(PAGE, "Get notified"));
   await untilTableHas("[12, 20, 30]");
   await check("the registry", async () =>
@@ -115,7 +115,7 @@ await onMachines(process.argv[2], async () => {
   await check("a first backup that reports something", async () => {
     await enter(kafka2, "find /var/backups/odradek/data -type f -delete");
     const withErrors = (text) => text.replace("--keep 30d", "$& 2>&1");
-    assert.match(await follow(PAGE, "Back up every night", 1, 2, withErrors), /something is missing/);
+    assert.match(await follow("backup", "Back up every night", 1, 2, withErrors), /something is missing/);
   });
   await follow(PAGE, "Remove the services");
   await postgres.dispose();
