@@ -313,8 +313,9 @@ class Operator {
   }
 
   async #checkBackup(): Promise<void> {
-    const page = readFileSync(`${root}/docs/production-pipeline.md`, "utf8");
+    const page = readFileSync(`${root}/docs/backup.md`, "utf8");
     const flags = /odradek backup --service --command-config \S+ --to \S+ (.*)/.exec(page)?.[1];
+    ok(flags !== undefined, "The manual no longer has the nightly backup on this page.");
     const [machine, location] = [this.#on(2), `${this.#path}/backups`];
     await machine.output(`backup --command-config ${this.#path}/backup.properties --to ${location} ${flags}`);
     await machine.output(`backup --from ${location} --verify`);
