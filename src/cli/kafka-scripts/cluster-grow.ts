@@ -1,6 +1,6 @@
 /** `cluster grow`, which Apache's script does not have: three replicas for topics, and as the default. */
 
-import { counted } from "../../../base/text.ts";
+import { counted, someOf } from "../../../base/text.ts";
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import { ownerOf } from "../../broker/config/own-topics.ts";
 import { FACTOR_FLOOR_SETTING, GROWTH_SETTING } from "../../broker/config/replication-defaults.ts";
@@ -22,6 +22,7 @@ import {
   readReplication,
   type TopicReplication,
 } from "../../services/balancer/growth/steps.ts";
+import { withFixedMinimum } from "../../services/balancer/lowered-minimums.ts";
 import { prepare, runningJob } from "../../services/balancer/operations.ts";
 import type { Goal } from "../../services/balancer/results.ts";
 import type { ToolContext } from "../frame/context.ts";
@@ -63,10 +64,12 @@ export function grow(client: Client, options: GrowOptions, context: ToolContext)
     );
     for (const goal of goals) await prepare(access, goal); // no setting changes for a plan that is rejected
     // The settings come first: after an interruption only replicas are missing, which odradek status reports.
+    const copiesFirst = await mustCopyFirst(access, due, context);
+    if (copiesFirst) for (const goal of goals) await addReplicas(execution, goal);
     // The defaults come before the topics' own minimums, so that most topics only inherit the new one.
     if (changesDefaults) await changeDefaults(client, execution, { live, chosen }, context);
     await raiseMinimums(execution, due);
-    for (const goal of goals) await addReplicas(execution, goal);
+    if (!copiesFirst) for (const goal of goals) await addReplicas(execution, goal);
     context.print(`${counted(chosen.length, "topic")} with at least three replicas, of which two must be in sync.`);
     if (isWholeCluster) await growVoters(execution, context);
     return 0;
@@ -97,6 +100,26 @@ export function inJobs<Topic extends { readonly topic: string }>(topics: readonl
     return Math.floor(length / JOB_NAMES_LENGTH_MAX);
   });
   return [...jobs.values()];
+}
+
+/** Whether a minimum of two would stop the writes of a topic with one replica before it has been copied. */
+async function mustCopyFirst(
+  access: ClusterAccess,
+  topics: readonly TopicReplication[],
+  context: ToolContext,
+): Promise<boolean> {
+  const single = topics.filter(({ factor }) => factor === 1);
+  const names = single.map(({ topic }) => topic);
+  const fixed = await withFixedMinimum(access, names);
+  const stopped = single.flatMap((each) => (fixed.has(each.topic) && !needsMinIsr(each) ? each.topic : []));
+  if (stopped.length > 0) {
+    context.warn(
+      `A topic policy, or throttled replicas of "*", keep the job from lowering ${MIN_ISR}. So these topics reject ` +
+        `acks=all while they are copied: ${someOf(stopped)}.`,
+    );
+  }
+  // Apache Kafka before 3.7 does not cap the minimum at the number of replicas.
+  return fixed.size > stopped.length || !(await access.hasBalancer());
 }
 
 async function addReplicas(execution: Execution, goal: Goal): Promise<void> {

@@ -7,10 +7,13 @@
  * throttled replicas records the earlier setting, so that any later mover can restore it.
  */
 import { KafkaError } from "../../../protocol/errors.ts";
+import { type TopicFacts, violationsOf } from "../../broker/config/policies/violations.ts";
+import { THROTTLED_REPLICAS } from "../../broker/config/throttle-names.ts";
 import type { LoweredMinimum } from "../../broker/metadata/lowered-minimum.ts";
+import { covering, policiesIn } from "../../broker/metadata/topic-policies.ts";
 import type { ClusterAccess } from "./cluster/access.ts";
 import { configChange, MIN_ISR, minIsrs, writeConfigs } from "./cluster/configs.ts";
-import { type Copy, throttleOnly } from "./throttles.ts";
+import { type Copy, holdsMarks, throttleOnly } from "./throttles.ts";
 
 /**
  * Gives these topics the throttles and the minimum ISR that `copies` need, and updates `lowered`. A mark is written
@@ -40,6 +43,20 @@ export async function configureCopies(
   for (const [topic, minimum] of due) {
     if (!marked.has(topic) || !(await tryLowering(access, topic, minimum))) lowered.delete(topic);
   }
+}
+
+/** Those of the topics whose minimum `configureCopies` could not lower from 2 to 1. */
+export async function withFixedMinimum(access: ClusterAccess, topics: readonly string[]): Promise<Set<string>> {
+  if (topics.length === 0) return new Set();
+  const { policies } = policiesIn(await access.clusterConfigs());
+  const isForbidden = (name: string): boolean => {
+    const withMinimum = (value: string): TopicFacts => {
+      return { name, partitions: 1, replicas: 2, overrides: new Map([[MIN_ISR, value]]), defaults: new Map() };
+    };
+    return covering(policies, name).some((each) => violationsOf(each, withMinimum("1"), withMinimum("2")).length > 0);
+  };
+  const lists = await access.topicConfigs(topics, THROTTLED_REPLICAS);
+  return new Set([...lists].flatMap(([topic, configs]) => (isForbidden(topic) || !holdsMarks(configs) ? topic : [])));
 }
 
 /** A topic policy's minimum holds during a move too. */

@@ -35,6 +35,11 @@ function entriesOf(configs: Configs, list: string): string[] {
   return (configs.get(list) ?? "").split(",").flatMap((entry) => entry.trim() || []);
 }
 
+/** A list that is "*" has no room for marks. */
+export function holdsMarks(configs: Configs): boolean {
+  return THROTTLED_REPLICAS.some((list) => !entriesOf(configs, list).includes("*"));
+}
+
 function markedIn(entries: readonly string[]): number[] {
   return entries.flatMap((entry) => (entry.endsWith(`:${MARK}`) ? Number.parseInt(entry, 10) : []));
 }
