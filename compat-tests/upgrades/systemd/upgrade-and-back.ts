@@ -30,7 +30,7 @@ const BACKUPS = "/var/backups/odradek";
 values.set("VERSION", version);
 const [restart] = blocksOf(sectionOf("upgrade", "Rolling restarts"), "sh");
 const [upgrade] = blocksOf(sectionOf("upgrade", "Upgrade"), "sh");
-const [adaptBackup, disableWorker, goBack] = blocksOf(sectionOf("upgrade", "Go back"), "sh");
+const [adaptBackup, disableWorker, goBack] = blocksOf(sectionOf("upgrade", "Go back to 0.9"), "sh");
 
 /** Returns the application's user. The machine kafkaN has node N. */
 async function buildOldCluster() {
