@@ -64,8 +64,9 @@ export async function fillBudget(deployment: UsedDeployment, notes: string[]): P
   await Bun.sleep(3_000);
   const budgetBytes = (await logBytes(deployment)) + 8 * MIB;
   await setBudget(String(budgetBytes));
+  let taken = await fill(deployment);
   await untilReadRecordsGo(client);
-  const taken = await fill(deployment);
+  taken += await fill(deployment);
 
   const length = Math.ceil((budgetBytes * WRITTEN_SHARE) / PRODUCERS / RECORD_BYTES);
   const valuesOf = (producer: number): string[] =>
