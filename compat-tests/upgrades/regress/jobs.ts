@@ -11,6 +11,8 @@ import { PARTITIONS } from "./used-state.ts";
 
 const NAME = "jobs";
 const JOBS_OF_PARTITION = 5;
+/** A consumer that does not poll sends its acknowledgements within this time, unless the machine is slow. */
+const ACKNOWLEDGEMENT_MS = 2_000;
 
 interface Worker {
   readonly client: Client;
@@ -41,6 +43,7 @@ export class Jobs {
     this.#busy = { ...worker, held, accepted };
     const differences = compare(jobs, await receive(worker.consumer, jobs, held));
     if (differences.length > 0) throw new Error(differences.join("; "));
+    await Bun.sleep(ACKNOWLEDGEMENT_MS);
   }
 
   /**
