@@ -133,8 +133,8 @@ describe.skipIf(!canRun)("the manual's site", () => {
       const pages = page.getByRole("navigation", { name: "Pages" });
       expect(await pages.isVisible()).toBe(false);
       await button(page, "Menu").click();
-      await pages.getByText("Deploy").click();
-      await link(pages, "Clusters").click();
+      await pages.getByText("Optional: deploy in other ways").click();
+      await link(pages, "Clusters by hand").click();
       await page.waitForURL(urlOf("docs/clusters.html"));
       for (const path of ["docs/clusters.html", "index.html", "docs/generated/odradek-connect.html"]) {
         await page.goto(urlOf(path));
