@@ -138,6 +138,7 @@ try {
   const serials = await Promise.all([kafka2, kafka3].map(serialAt));
   await bothProgress();
   await until(async () => /kafka1:9092: down/.test((await kafka2.run("odradek trust list")).stdout), 1_000);
+  await section("Client settings for a fast failover");
   await section("Replace a dead machine");
   const renewed = async () =>
     (await Promise.all([kafka2, kafka3].map(serialAt))).every((one) => !serials.includes(one));
