@@ -15,8 +15,8 @@ export async function resolveDuplicateLogs(directories: readonly LogDirectory[],
   for (const directory of online) {
     for (const { topic, partition, name } of [...directory.logs.values()]) {
       const log = directory.log(topic, partition);
-      const other = online.find((each) => each !== directory && each.logs.has(name));
       if (log === null) continue;
+      const other = online.find((each) => each !== directory && isOfSameTopic(log, each.log(topic, partition)));
       if (other === undefined) {
         if (directory.moving.isCopy(log)) await resolveLoneCopy(directory, log, directories);
         continue;
@@ -33,6 +33,14 @@ export async function resolveDuplicateLogs(directories: readonly LogDirectory[],
     }
     if (directory.offline === null) await cleanUpFutureLogs(directory, directories, logger);
   }
+}
+
+/**
+ * A disk that was away can return with the log of a deleted topic of the same name. Only the metadata tells which log
+ * is the current one, so both stay until the replica is opened.
+ */
+function isOfSameTopic({ topicId }: Log, other: Log | null): boolean {
+  return other !== null && (topicId === null || other.topicId === null || topicId === other.topicId);
 }
 
 /** A lone copy with the plain name becomes the log, unless the original may have more records. */

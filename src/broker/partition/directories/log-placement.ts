@@ -67,9 +67,11 @@ export class LogPlacement {
   async open(topic: TopicImage, partition: number, started: boolean): Promise<Log> {
     const directory = this.directoryFor(topic, partition, started);
     if (directory === null) throw new KafkaError("KAFKA_STORAGE_ERROR", "All log directories are offline");
-    // A topic of the same name may have been deleted while this broker was down.
-    const found = directory.topicIdOf(topic.name, partition);
-    if (found !== null && found !== topic.id) await directory.markStray(topic.name, partition);
+    // A topic of the same name may have been deleted while this broker was down, or one of its disks was away.
+    for (const each of this.options.directories) {
+      const found = each.offline === null ? each.topicIdOf(topic.name, partition) : null;
+      if (found !== null && found !== topic.id) await each.markStray(topic.name, partition);
+    }
     const stray = started ? null : this.strayToRestore(topic, partition, directory);
     if (stray !== null) {
       await directory.delete(topic.name, partition); // the empty log, if there is one
@@ -171,6 +173,7 @@ export class LogPlacement {
     const name = `${topic.name}-${partition}`;
     const online = this.options.directories.filter((directory) => directory.offline === null);
     const here =
+      online.find((each) => each.logs.get(name)?.topicId === topic.id) ??
       online.find((each) => each.logs.has(name) || each.corruptLogs.has(name)) ??
       online.find(({ replaced }) => replaced.of(topic.id, partition) !== undefined);
     if (here !== undefined) return here;

@@ -1,7 +1,9 @@
 /** No empty log takes the place of one in a directory that has left `log.dirs`. */
 import { expect, test } from "bun:test";
-import { finish } from "../../../../storage/testing/log-fixture.ts";
+import { resolveDuplicateLogs } from "../../../../storage/log-dir/duplicate-logs.ts";
+import { finish, silent } from "../../../../storage/testing/log-fixture.ts";
 import { lostDirectoryIds } from "../../config/lost-directories.ts";
+import { TOPIC_ID } from "../testing/lone-replica.ts";
 import { TwoDirectories } from "../testing/two-directories.ts";
 
 const alone = { replicas: [1], isr: [1], leader: -1, directories: ["id-c"] };
@@ -52,4 +54,22 @@ test("a node whose directories are all new starts empty", async () => {
   const broker = await TwoDirectories.open();
   await broker.setTopic([alone]);
   expect(broker.logs()).toEqual(["/a/orders-0"]);
+});
+
+test.each([
+  [0, "/a/orders-0-stray", "/b/orders-0"],
+  [1, "/a/orders-0", "/b/orders-0-stray"],
+])("directory %d returns with the log of a deleted topic of the same name", async (returning, ...logs) => {
+  const broker = await TwoDirectories.open();
+  const { directories } = broker.replicas;
+  for (const [index, directory] of directories.entries()) {
+    const topicId = index === returning ? "4L6g3nShT-eMCtK--X86sw" : TOPIC_ID;
+    const log = await finish(broker.clock, directory.create("orders", 0, topicId));
+    if (index === returning) await finish(broker.clock, log.truncateFullyAndStartAt(100));
+  }
+  await finish(broker.clock, resolveDuplicateLogs(directories, silent));
+  const current = directories[1 - returning].log("orders", 0);
+  await broker.setTopic([{ ...alone, directories: [returning === 0 ? "id-b" : "id-a"] }]);
+  expect(broker.logs()).toEqual(logs);
+  expect(broker.replicas.get("orders", 0).log === current).toBe(true);
 });
